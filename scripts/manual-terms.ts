@@ -36,17 +36,19 @@ export const searchTerms: Readonly<Record<string, string>> = {
   'using/consuming#consuming-without-a-group':
     'replay or rewind from a timestamp, date or offset, yesterday, seek, last N messages, ephemeral',
   'using/consuming#request-and-reply': 'RPC, request response, correlation ID',
-  'using/consuming#managing-groups': 'reset offsets, reprocess, rewind, delete a group',
+  'using/consuming#managing-groups': 'reset offsets, reprocess, replay, rewind, delete a group',
   'using/consuming#performance': 'consume in batches, eachBatch',
   'using/queues': 'background jobs, work queue, task queue',
   'using/queues#adding-jobs':
     'enqueue, delay a job, run later or at a specific time, send a reminder in hours or days, bulk add',
-  'using/queues#duplicates-and-debouncing': 'deduplicate, unique job, idempotency key, throttle',
+  'using/queues#duplicates-and-debouncing':
+    'deduplicate, unique job, idempotency key, throttle, send the same email twice',
   'using/queues#priorities': 'urgent jobs first',
   'using/queues#running-workers':
     'job timeout, long-running, stalled, visibility timeout, lock, runs twice, worker crashes, parallel, CPU-heavy',
   'using/queues#failures': 'retry with exponential backoff, max attempts, failed jobs, dead letter queue, do not retry',
-  'using/queues#rate-limits': 'throttle jobs per second, API 429, global concurrency',
+  'using/queues#rate-limits':
+    'throttle jobs per second, API 429, global concurrency, limit jobs that run at the same time',
   'using/queues#schedules': 'cron, repeatable, recurring, interval, time zone',
   'using/queues#following-a-job':
     'job status by ID, progress, return value, wait until finished, cancel or remove a job',

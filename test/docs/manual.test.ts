@@ -122,6 +122,8 @@ const questions = {
   'rotate API keys': 'using/authentication#rotating-a-password',
   'go from one server to three': 'operating/runbooks#grow-a-single-node-into-a-cluster',
   "only let a user subscribe to their own clinic's updates": 'using/browsers',
+  'avoid sending the same email twice': 'using/queues#duplicates-and-debouncing',
+  'limit how many jobs run at the same time': 'using/queues#rate-limits using/queues#running-workers',
   kuberntes: 'operating/containers',
   promet: 'operating/monitoring',
 };

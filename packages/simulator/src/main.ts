@@ -13,6 +13,9 @@
  * - `--workers N` uses N threads, `--seconds T` starts no seed after that time, and `--keep-going` continues after a failure.
  * - `-o json` prints one JSON value instead of text.
  *
+ * For long runs, transparent huge pages, mimalloc and `node --single-threaded-gc --heap-growing-percent=150` reduce the time
+ * per seed.
+ *
  * The exit code names the first failure: 10 crash, 11 safety, 12 liveness, 13 a seed that exercised nothing. It is 2 for
  * invalid arguments.
  */
