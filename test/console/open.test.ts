@@ -224,6 +224,8 @@ describe('the console of an open cluster', needsChromium, () => {
     await tab.submit('Save', '1073741824 (1.0 GiB)');
     await tab.audit();
     await tab.submit('Delete topic', /permanently deletes shops and its 2 records/);
+    await client.producer().send('shops', 'late', { key: 'late' });
+    await tab.sees('and its 3 records');
     await tab.fill({ 'Type the name to confirm': 'shop' });
     await tab.submit('Delete topic', 'Type shops to confirm.');
     await tab.fill({ 'Type the name to confirm': 'shops' });
@@ -258,9 +260,10 @@ describe('the console of an open cluster', needsChromium, () => {
     await tab.sees('Caught up');
     await tab.sees('Subscribes to orders');
     await tab.audit();
+    await tab.submit('Delete', 'Stop its consumers first');
     await consumer.close();
     await running;
-    await tab.click('Delete');
+    await tab.page.getByText('Stop its consumers first').waitFor({ state: 'detached' });
     await tab.submit('Delete group', 'No consumer groups yet');
   });
 

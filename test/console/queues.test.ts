@@ -123,6 +123,8 @@ describe("the console's queues", needsChromium, () => {
     await tab.submit('Discard', 'Discarded 50 jobs.');
     await tab.seesRows('Jobs', columns(0, 1), ['0:1 Delayed', '0:51 Waiting']);
     await tab.submit('Delete', 'and its 2 jobs');
+    await fleet.client.queue('emails', { value: codec.json() }).add({ to: 'late' });
+    await tab.sees('and its 3 jobs');
     await tab.fill({ 'Type the name to confirm': 'emails' });
     await tab.submit('Delete queue', 'No queues yet');
   });
@@ -281,7 +283,9 @@ describe("the console's queues", needsChromium, () => {
     await tab.submit('Drain', 'the 2 waiting jobs');
     await tab.field('Also remove the 1 delayed job').check();
     await tab.fill({ 'Type the name to confirm': 'mail' });
-    await tab.submit('Drain queue', 'Removed 3 jobs.');
+    await mail.addMany([jobTo('gus')]);
+    await tab.sees('the 3 waiting jobs');
+    await tab.submit('Drain queue', 'Removed 4 jobs.');
     await tab.sees('No delayed jobs');
   });
 

@@ -40,8 +40,8 @@ export function GroupScreen({ groupId }: { groupId: string }) {
     );
     return { ...description, partitions, lag, samples: samples.current };
   });
-  const [dialog, open] = useDialog();
   const { value } = group;
+  const [dialog, open] = useDialog(value);
   const summary = value && (
     <>
       <GroupState state={value.group.state} />
@@ -54,13 +54,19 @@ export function GroupScreen({ groupId }: { groupId: string }) {
       <Button
         icon="trash"
         needs={['DELETE', 'group', groupId]}
-        onClick={() => open((onClose) => <DeleteGroupDialog groupId={groupId} {...value} onClose={onClose} />)}
+        onClick={() =>
+          open((onClose, latest = value) => <DeleteGroupDialog groupId={groupId} {...latest} onClose={onClose} />)
+        }
       >
         Delete
       </Button>
       <Button
         needs={['READ', 'group', groupId]}
-        onClick={() => open((onClose) => <ResetDialog groupId={groupId} {...value} onClose={onClose} />)}
+        onClick={() =>
+          open((onClose, { members } = value) => (
+            <ResetDialog groupId={groupId} partitions={value.partitions} members={members} onClose={onClose} />
+          ))
+        }
       >
         Reset offsets
       </Button>

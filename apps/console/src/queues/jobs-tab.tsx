@@ -24,7 +24,7 @@ interface JobsProps {
 
 export function JobsTab({ queue, state }: JobsProps) {
   const { name, dead, waiting, delayed } = queue;
-  const [dialog, open] = useDialog();
+  const [dialog, open] = useDialog(queue);
   const [selected, setSelected] = useState<AnyJob | undefined>(undefined);
   const opened = useParam('job');
   const position = positionIn(opened);
@@ -37,7 +37,9 @@ export function JobsTab({ queue, state }: JobsProps) {
     if (route.value.params.get('job') === opened) setParams({ job: '' });
   };
   const changeDead = (action: 'retry' | 'discard') => () =>
-    open((onClose) => <ChangeJobsDialog name={name} action={action} jobs={{ dead }} onClose={onClose} />);
+    open((onClose, latest) => (
+      <ChangeJobsDialog name={name} action={action} jobs={{ dead: latest.dead }} onClose={onClose} />
+    ));
   const actions = (
     <>
       {dead > 0 && (state === undefined || state === 'dead') && (
@@ -53,7 +55,7 @@ export function JobsTab({ queue, state }: JobsProps) {
       {waiting + delayed > 0 && (state === undefined || state === 'waiting' || state === 'delayed') && (
         <Button
           needs={['DELETE', 'topic', name]}
-          onClick={() => open((onClose) => <DrainDialog queue={queue} onClose={onClose} />)}
+          onClick={() => open((onClose, latest) => <DrainDialog queue={latest} onClose={onClose} />)}
         >
           Drain
         </Button>

@@ -31,7 +31,6 @@ const tabs = {
 
 export function QueueScreen({ name }: { name: string }) {
   const resource = useResource(name, ({ admin }, signal) => admin.queues.describe(name, { signal }));
-  const [dialog, open] = useDialog();
   const queue = resource.value;
   const summary = queue && (
     <>
@@ -50,6 +49,7 @@ export function QueueScreen({ name }: { name: string }) {
   const contents = queue
     ? `its ${plural(queue.waiting + queue.delayed + queue.running + queue.dead, 'job')}`
     : 'its jobs';
+  const [dialog, open] = useDialog(contents);
   // A queue can be deleted, purged and added to while its coordinator is down.
   const actions = (queue !== undefined || isTransient(resource.error)) && (
     <>
@@ -57,14 +57,14 @@ export function QueueScreen({ name }: { name: string }) {
         icon="trash"
         needs={['DELETE', 'topic', name]}
         onClick={() =>
-          open((onClose) => <DeleteTopicDialog kind="queue" name={name} contents={contents} onClose={onClose} />)
+          open((onClose, latest) => <DeleteTopicDialog kind="queue" name={name} contents={latest} onClose={onClose} />)
         }
       >
         Delete
       </Button>
       <Button
         needs={['DELETE', 'topic', name]}
-        onClick={() => open((onClose) => <PurgeDialog name={name} contents={contents} onClose={onClose} />)}
+        onClick={() => open((onClose, latest) => <PurgeDialog name={name} contents={latest} onClose={onClose} />)}
       >
         Purge
       </Button>

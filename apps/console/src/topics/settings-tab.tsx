@@ -18,15 +18,17 @@ export function SettingsTab({
   description: TopicDescription;
   stats: TopicStats | undefined;
 }) {
-  const [dialog, open] = useDialog();
   const contents =
     stats === undefined ? 'all its records' : `its ${plural(stats.records, 'record')} (${formatSize(stats)})`;
+  const [dialog, open] = useDialog(contents);
   const remove = (
     <Button
       icon="trash"
       needs={['DELETE', 'topic', topic.name]}
       onClick={() =>
-        open((onClose) => <DeleteTopicDialog kind="topic" name={topic.name} contents={contents} onClose={onClose} />)
+        open((onClose, latest) => (
+          <DeleteTopicDialog kind="topic" name={topic.name} contents={latest} onClose={onClose} />
+        ))
       }
     >
       Delete topic

@@ -1,6 +1,6 @@
 /** Modal dialogs. The browser's `<dialog>` traps the focus, closes on Escape and returns the focus to its opener. */
 import type { ComponentChildren } from 'preact';
-import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useId, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { reloadAll } from '../state/resource.ts';
 import { Button, Field, Form, type FormValues } from './form.tsx';
 import { IconButton } from './icon.tsx';
@@ -10,10 +10,16 @@ export interface Closable {
   readonly onClose: () => void;
 }
 
-/** Returns the open dialog, if any, and a function that opens one. */
-export function useDialog(): [ComponentChildren, (render: (onClose: () => void) => ComponentChildren) => void] {
-  const [dialog, setDialog] = useState<ComponentChildren>(null);
-  return [dialog, (render) => setDialog(render(() => setDialog(null)))];
+type Render<Live> = (onClose: () => void, latest: Live) => ComponentChildren;
+
+/**
+ * Returns the open dialog, if any, and a function that opens one. A dialog keeps the values that it was opened with, except
+ * for `live`. Pass the counts that a confirmation states, so that it never understates what will be removed.
+ */
+export function useDialog<Live = void>(live?: Live): [ComponentChildren, (render: Render<Live>) => void] {
+  const [render, setRender] = useState<Render<Live> | undefined>(undefined);
+  const dialog = useMemo(() => render?.(() => setRender(undefined), live as Live), [render, live]);
+  return [dialog, (next) => setRender(() => next)];
 }
 
 interface DialogProps extends Closable {
