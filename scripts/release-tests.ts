@@ -28,7 +28,8 @@ export const excuses: readonly Excuse[] = [
     file: 'test/examples/examples.test.ts',
     name: 'each visitor of the React app has its own feed, table and job, across renewals',
     error: /the subscriptions have outlived two tokens/,
-    reason: "The test counts requests to SubscribeKeys, but a page's feeds now share a call of OpenFeeds.",
+    reason: 'The test counts requests to SubscribeKeys, which a page now calls only while it has a single feed open.',
+    mayPass: true,
   },
   {
     file: 'test/end-users/access.test.ts',
