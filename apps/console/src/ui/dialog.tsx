@@ -14,7 +14,7 @@ type Render<Live> = (onClose: () => void, latest: Live) => ComponentChildren;
 
 /**
  * Returns the open dialog, if any, and a function that opens one. A dialog keeps the values that it was opened with, except
- * for `live`. Pass the counts that a confirmation states, so that it never understates what will be removed.
+ * for `live`. Pass the counts that a confirmation states, so that they refresh with the screen behind it.
  */
 export function useDialog<Live = void>(live?: Live): [ComponentChildren, (render: Render<Live>) => void] {
   const [render, setRender] = useState<Render<Live> | undefined>(undefined);
