@@ -44,6 +44,7 @@ import {
 import { BusySet, type Finding, LimitExceeded, type Subject, Waiters } from '@fleetmq/shared/internal';
 import { authorityOf, type ControllerAddress, joinAddresses } from './addresses.ts';
 import { errorOf } from './errors.ts';
+import { lockImage, unlockImage } from './image-lock.ts';
 
 export interface MetadataWatchOptions {
   /**
@@ -59,6 +60,8 @@ export interface MetadataWatchOptions {
   readonly timers: Timers;
   readonly random: Random;
   readonly logger?: Logger;
+  /** Makes every read of `image` except `version` throw NOT_AVAILABLE until it is loaded (P45). Default false. */
+  readonly locksImage?: boolean;
   /**
    * The watch switches to the next controller after this long without a message. Controllers send one every 2 s.
    * Default 6 s.
@@ -107,6 +110,7 @@ export class MetadataWatch implements AsyncDisposable {
   /** The value of `#asked` when each controller was last tried. */
   #askedAt = new Map<string, number>();
   #asked = 0;
+  #minVersion = 0;
   #heardAtMs: number | undefined;
   #stamp = 0;
   #term = 0;
@@ -124,6 +128,7 @@ export class MetadataWatch implements AsyncDisposable {
     this.#options = options;
     this.#controllers = options.controllers;
     this.#logger = options.logger ?? silentLogger;
+    if (options.locksImage === true) lockImage(this.#image);
   }
 
   /** Callers must only read the image, because the watch alone applies events. It is always the same object. */
@@ -134,6 +139,15 @@ export class MetadataWatch implements AsyncDisposable {
   /** 0 until the first snapshot has arrived. */
   get version(): MetadataVersion {
     return this.#image.version;
+  }
+
+  /** Whether the first metadata has arrived. Only work that must also run before then needs to ask. */
+  get isLoaded(): boolean {
+    return this.version > 0;
+  }
+
+  get #clusterId(): string {
+    return this.isLoaded ? this.#image.cluster.clusterId : '';
   }
 
   /** Identifies the change that produced `version`, or is 0 if no controller has reported it. */
@@ -200,9 +214,10 @@ export class MetadataWatch implements AsyncDisposable {
     if (this.version < version) throw stopping.reason ?? signal.reason;
   }
 
-  /** Starts the watch. It must be called only once. */
-  start(): void {
+  /** Starts the watch. It must be called only once. It loads no metadata that is older than `minVersion`. */
+  start(minVersion = 0): void {
     assert(this.#running === undefined, 'the metadata watch was started twice');
+    this.#minVersion = minVersion;
     this.#running = this.#run();
   }
 
@@ -249,7 +264,7 @@ export class MetadataWatch implements AsyncDisposable {
       silence.abort(new DomainError('TIMEOUT', `no message received for ${silenceMaxMs} ms`));
     const signal = AbortSignal.any([this.#stopping.signal, silence.signal]);
     const features = Object.fromEntries(supportedFeatures);
-    const { clusterId } = this.#image.cluster;
+    const clusterId = this.#clusterId;
     const from = { fromVersion: BigInt(this.version), fromStamp: BigInt(this.#stamp) };
     const request = { version: apiVersion, ...from, watcher, features, clusterId };
     const client = createClient(ControllerBrokerService, transportOf(address));
@@ -331,7 +346,7 @@ export class MetadataWatch implements AsyncDisposable {
       const first = await messages[Symbol.asyncIterator]().next();
       if (first.done === true || first.value.snapshot === undefined) return false;
       const { cluster, brokers } = snapshotFromProto(first.value.snapshot);
-      return cluster.clusterId !== this.#image.cluster.clusterId && brokers.length > 0;
+      return cluster.clusterId !== this.#clusterId && brokers.length > 0;
     } catch (thrown) {
       this.#logger.debug(
         { controller: authorityOf(address), code: errorOf(thrown).code },
@@ -357,7 +372,8 @@ export class MetadataWatch implements AsyncDisposable {
     } else if (version === this.version && stamp !== 0) {
       this.#stamp = stamp;
     }
-    this.#heardAtMs = this.#options.clock.monotonicMs();
+    // A controller that has not loaded its own metadata sends only the addresses of the others.
+    if (version > 0 || message.snapshot !== undefined) this.#heardAtMs = this.#options.clock.monotonicMs();
     this.#strangers.clear();
     if (message.events.length > 0 || message.snapshot !== undefined) this.#setUnsupported(undefined);
     if (term < this.#term) return;
@@ -376,6 +392,10 @@ export class MetadataWatch implements AsyncDisposable {
 
   #receiveSnapshot(part: MetadataSnapshotImage, stamp: number, hasMore: boolean): void {
     const { snapshotItemsMax = 5_000_000 } = this.#options;
+    if (part.version < this.#minVersion) {
+      const text = `the controller is at version ${part.version} and has not reached ${this.#minVersion}`;
+      throw new DomainError('NOT_AVAILABLE', text);
+    }
     this.#parts.push(part);
     let items = 0;
     for (const { brokers, topics, partitions, reassignments, security = [] } of this.#parts) {
@@ -387,7 +407,7 @@ export class MetadataWatch implements AsyncDisposable {
     if (hasMore) return;
     const snapshot = joinSnapshotParts(this.#parts);
     this.#parts = [];
-    const { clusterId } = this.#image.cluster;
+    const clusterId = this.#clusterId;
     if (clusterId !== '' && snapshot.cluster.clusterId !== clusterId) {
       throw new DomainError(
         'WRONG_CLUSTER',
@@ -395,11 +415,13 @@ export class MetadataWatch implements AsyncDisposable {
       );
     }
     // At our own version, it differs only if it is from another history.
-    if (snapshot.version < this.version) return;
-    this.#apply(snapshot.version, stamp, differenceOf(this.#image.snapshot(), snapshot), 'snapshot');
+    if (snapshot.version < this.version || snapshot.version === 0) return;
+    const before = this.isLoaded ? this.#image : new MetadataImage();
+    this.#apply(snapshot.version, stamp, differenceOf(before.snapshot(), snapshot), 'snapshot');
   }
 
   #apply(version: MetadataVersion, stamp: number, events: readonly MetadataEvent[], source: 'log' | 'snapshot'): void {
+    if (!this.isLoaded) unlockImage(this.#image);
     this.#image.apply(version, events);
     this.#stamp = stamp;
     if (events.length > 0) for (const listener of this.#listeners) listener(events, version, source);

@@ -6,7 +6,7 @@
  * Client listeners never read the forwarding headers, and internal listeners never accept a token.
  */
 
-import { type MetadataEvent, securityKey } from '@fleetmq/metadata';
+import { type MetadataEvent, MetadataImage, type SecurityView, securityKey } from '@fleetmq/metadata';
 import type { GateCall, PeerConnection } from '@fleetmq/rpc';
 import {
   type Access,
@@ -73,7 +73,7 @@ export class AccessGate implements Disposable {
   constructor(options: AccessGateOptions) {
     this.options = options;
     this.authorizer = new Authorizer(options.metadata);
-    this.quotas = new Quotas(() => options.metadata().security, options.clock);
+    this.quotas = new Quotas(() => quotaSourceOf(options.metadata()), options.clock);
     this.audit = new AuditLog(options.logger, options.timers);
   }
 
@@ -252,6 +252,13 @@ export class AccessGate implements Disposable {
     this.#forwardedSubjects.set(text, subject);
     return subject;
   }
+}
+
+const noQuotas = new MetadataImage().security;
+
+/** The calls that need no metadata, such as those that show why it has not arrived, are served without quotas until it has. */
+function quotaSourceOf(metadata: SecurityMetadata): SecurityView {
+  return metadata.version === 0 ? noQuotas : metadata.security;
 }
 
 /** Adds DESCRIBE on the topics of the caller's key grants to its scope. */

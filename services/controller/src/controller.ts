@@ -330,25 +330,28 @@ function addRaftMetrics(metrics: MetricsRegistry, node: ControllerNode): void {
   metrics.observed({ name: 'fleetmq_metadata_watchers', help: 'Open metadata watches.' }, () => feed.watchers);
 }
 
-/** These metrics reflect this controller's metadata. The leader's is the newest, and an isolated node's is stale. */
-function addClusterMetrics(metrics: MetricsRegistry, { stateMachine }: ControllerNode): void {
+/**
+ * These metrics reflect this controller's metadata, and have no values until it is loaded. The leader's is the newest, and
+ * an isolated node's is stale.
+ */
+function addClusterMetrics(metrics: MetricsRegistry, { loaded }: ControllerNode): void {
   let known: (PartitionHealth & { readonly version: number }) | undefined;
   /** Scans the partitions only once per metadata version, because there may be hundreds of thousands. */
   const health = (): PartitionHealth => {
-    const { view } = stateMachine;
+    const view = loaded.image;
     if (known?.version !== view.version) known = { ...partitionHealth(view), version: view.version };
     return known;
   };
-  metrics.observed(
-    { name: 'fleetmq_cluster_offline_partitions', help: 'Partitions without a leader.' },
-    () => health().offline,
+  metrics.observed({ name: 'fleetmq_cluster_offline_partitions', help: 'Partitions without a leader.' }, () =>
+    loaded.isLoaded ? health().offline : [],
   );
   metrics.observed(
     { name: 'fleetmq_cluster_under_replicated_partitions', help: 'Partitions with at least one replica out of sync.' },
-    () => health().underReplicated,
+    () => (loaded.isLoaded ? health().underReplicated : []),
   );
   metrics.observed({ name: 'fleetmq_cluster_brokers', help: 'Registered brokers by state.', labels: ['state'] }, () => {
-    const states = stateMachine.view.brokers().map(({ state }) => state);
+    if (!loaded.isLoaded) return [];
+    const states = loaded.image.brokers().map(({ state }) => state);
     return (['active', 'draining', 'fenced'] as const).map((state) => ({
       labels: [state],
       value: states.filter((each) => each === state).length,

@@ -7,5 +7,4 @@ test('a message must match the broker and cluster IDs, and a starting broker doe
   assert.doesNotThrow(() => requireAddressee(message, 'ours', 2));
   assert.throws(() => requireAddressee(message, 'ours', 3), { code: 'WRONG_TARGET' });
   assert.throws(() => requireAddressee(message, 'theirs', 2), { code: 'WRONG_CLUSTER' });
-  assert.throws(() => requireAddressee(message, '', 2), { code: 'NOT_AVAILABLE' });
 });

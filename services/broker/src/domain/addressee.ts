@@ -4,16 +4,12 @@
  */
 import { DomainError } from '@fleetmq/shared';
 
-/**
- * Throws WRONG_CLUSTER or WRONG_TARGET. Throws NOT_AVAILABLE while `clusterId` is empty, which it is until the first
- * metadata arrives.
- */
+/** Throws WRONG_CLUSTER or WRONG_TARGET. */
 export function requireAddressee(
   message: { readonly clusterId: string; readonly targetId: number },
   clusterId: string,
   localId: number,
 ): void {
-  if (clusterId === '') throw new DomainError('NOT_AVAILABLE', 'this broker has no metadata yet');
   if (message.clusterId !== clusterId) {
     throw new DomainError(
       'WRONG_CLUSTER',

@@ -28,7 +28,7 @@ const purposes: Readonly<Partial<Record<TransactionPurpose, 'open' | 'write' | '
 };
 
 /**
- * A gateway serves Kafka clients only at this level, so a broker that has not seen it is starting or lagging. The error
+ * A gateway serves Kafka clients only at this level, so a broker that has not seen it is lagging. The error
  * must be retriable, because clients treat UNSUPPORTED_VERSION as fatal.
  */
 function assertLevel(

@@ -88,9 +88,9 @@ function internalRoutes(context: RpcContext): readonly ServiceRoutes[] {
 }
 
 /** Gateways call these periodically. On the lane, one in the same process needs no socket for that. */
-function gatewayRoutes({ conditions, clock, backup }: BrokerNode): ServiceRoutes[] {
+function gatewayRoutes({ conditions, clock, backup, watch }: BrokerNode): ServiceRoutes[] {
   // An idle backup would not notice that its store is gone.
-  const refresh = (): Promise<void> => backup.refresh();
+  const refresh = async (): Promise<void> => (watch.isLoaded ? backup.refresh() : undefined);
   return [nodeConditionRoutes({ conditions, clock, refresh }), gatewayDirectoryRoutes(clock)].map(onLane);
 }
 

@@ -141,7 +141,10 @@ export function observeBroker(metrics: MetricsRegistry, parts: ObservedParts): v
   gauge('epoch', 'Broker epoch of the current registration.', () => link.brokerEpoch);
   gauge('fenced', '1 while this broker is fenced, otherwise 0.', () => (link.state === 'active' ? 0 : 1));
   gauge('demoted', '1 while this broker is demoted for being slow, otherwise 0.', () =>
-    Number(parts.watch.image.brokers().some(({ brokerEpoch, slow }) => brokerEpoch === link.brokerEpoch && slow)),
+    Number(
+      parts.watch.isLoaded &&
+        parts.watch.image.brokers().some(({ brokerEpoch, slow }) => brokerEpoch === link.brokerEpoch && slow),
+    ),
   );
   gauge('deletion_paused', '1 while retention and compaction are paused, otherwise 0.', () =>
     Number(parts.deletionGuard.problem !== undefined),

@@ -258,7 +258,8 @@ async function saveCheckpoint(
   core: Core,
   storageLost: AbortSignal,
 ): Promise<void> {
-  if (storageLost.aborted) return;
+  // A broker that stops before it has metadata knows no partitions, and would overwrite their watermarks with none.
+  if (storageLost.aborted || !watch.isLoaded) return;
   await file.save();
   await guard.checkpoint(watch.version);
   await core.partitions.unassigned.refresh();
@@ -272,7 +273,7 @@ function linkControllers(config: BrokerConfig, ports: BrokerNodePorts, opened: A
   const controllers = parseControllers(config.controllers);
   const transportOf = (address: ControllerAddress) => transportAt(`http://${authorityOf(address)}`);
   const shared = { controllers, transportOf, clock, timers, random, logger };
-  const watch = opened.use(new MetadataWatch({ ...shared, watcher: `broker-${config.node.id}` }));
+  const watch = opened.use(new MetadataWatch({ ...shared, watcher: `broker-${config.node.id}`, locksImage: true }));
   const known = () => watch.controllers;
   const calls = new ControllerCalls({ ...shared, known, leaderId: () => watch.leaderId });
   const latest = new LatestMetadata({ watch, calls, clock, timers, logger });
@@ -376,7 +377,7 @@ async function joinCluster(
   await guard.changeMeta(() => folder.bindCluster(clusterId));
   await deletionGuard.onRegistered(core.link.brokerEpoch);
   listener?.onRegistered();
-  watch.start();
+  watch.start(core.link.registeredVersion);
   core.link.start();
   await core.link.untilCaughtUp(signal);
   listener?.onCaughtUp();

@@ -17,7 +17,7 @@ export function controllerRoutes(
   config: ControllerConfig,
   stopping: AbortSignal,
 ): readonly ServiceRoutes[] {
-  const image = () => node.stateMachine.image;
+  const image = () => node.loaded.image;
   const routes = [
     raftRoutes(node),
     clusterRoutes({

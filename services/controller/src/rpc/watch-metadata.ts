@@ -35,8 +35,8 @@ export async function* watchMetadata(
   const watcher = request.watcher.slice(0, 64);
   using _counted = gateways.add({ watcher, features: known });
   for await (const message of feed.watch({ fromVersion, fromStamp, watcher }, signal)) {
-    // Check before every message, because a feature level can be raised during the watch.
-    const why = unsupportedFeature(image().cluster.features, known);
+    // Check before every message, because a feature level can be raised during the watch. Version 0 has no metadata.
+    const why = message.version === 0 ? undefined : unsupportedFeature(image().cluster.features, known);
     if (why !== undefined) throw new DomainError('UNSUPPORTED_VERSION', `the watcher is too old: ${why}`);
     yield encodeWatchMessage(message);
   }

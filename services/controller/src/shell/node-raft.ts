@@ -9,6 +9,7 @@ import type { Membership } from '../domain/membership.ts';
 import type { PeerAddress } from '../domain/peers.ts';
 import { decodeMembership } from '../wire/membership.ts';
 import { encodeImage } from '../wire/snapshot.ts';
+import { LoadedMetadata } from './metadata/loaded-metadata.ts';
 import type { StateMachine } from './metadata/state-machine.ts';
 import { createAsk, createMembership } from './node-members.ts';
 import type { NodePorts, Start } from './node-ports.ts';
@@ -96,10 +97,11 @@ export async function createRaft(start: Start, storage: DiskRaftStorage, stateMa
     hasFirstVoters,
     clusterId: () => clusterName.known,
   });
+  const transportTo = ports.transportTo ?? ((id: number) => transportAt(addressOf(addresses, id)));
   const peers = createPeers(start, {
     identity,
     driver,
-    transportTo: ports.transportTo ?? ((id) => transportAt(addressOf(addresses, id))),
+    transportTo,
     onHeard: (id) => quorum.heard(id),
     onRemoved: (by) => quorumMembers.memberStatus.removed(`reported by controller ${by}`),
   });
@@ -116,7 +118,8 @@ export async function createRaft(start: Start, storage: DiskRaftStorage, stateMa
 
   opened.defer(whenAborted(guard.lost, () => void withdraw(driver, quorum, forgetLeader)));
 
-  const { proposals, reserve } = createProposals(start, stateMachine, { driver, leadership, quorum });
+  const loaded = opened.use(new LoadedMetadata({ stateMachine, leadership, transportTo, clock, timers }));
+  const { proposals, reserve } = createProposals(start, loaded, { driver, leadership, quorum });
   const reads = new LinearReads({ driver, leadership, appliedIndex, timers, timeoutMs: 5_000 });
   opened.defer(() => reads.close());
   const clusterName = createClusterName(start, { stateMachine, proposals, leadership, onFatal });
@@ -126,12 +129,12 @@ export async function createRaft(start: Start, storage: DiskRaftStorage, stateMa
     quorum,
     reads,
     clusterName,
-    featuresInUse: () => stateMachine.view.cluster.features,
+    featuresInUse: () => loaded.image.cluster.features,
     forgetLeader,
     ask,
   });
   const consensus = { driver, leadership, inbox, snapshots, proposals, reserve, reads };
-  return { ...consensus, ...quorumMembers, identity, quorum, addresses, ask, clusterName };
+  return { ...consensus, ...quorumMembers, identity, quorum, addresses, ask, loaded, clusterName };
 }
 
 /**
@@ -245,7 +248,7 @@ function driverOptions({ config, ports }: Start) {
 
 function createProposals(
   { config, folder, ports, conditions, guard, opened }: Start,
-  stateMachine: StateMachine,
+  loaded: LoadedMetadata,
   {
     driver,
     leadership,
@@ -262,7 +265,7 @@ function createProposals(
   const proposals = new Proposals({
     driver,
     leadership,
-    featuresInUse: () => stateMachine.view.cluster.features,
+    featuresInUse: () => loaded.image.cluster.features,
     clock,
     timers,
     pendingMax: config.limits.proposals,

@@ -41,7 +41,7 @@ export function createServices(start: Start, stateMachine: StateMachine, raft: R
   const { leadership, proposals, reads, addresses, quorum, ask } = raft;
   const { clock, timers, random, logger } = ports;
   const { limits } = config;
-  const view = (): MetadataImage => stateMachine.image;
+  const view = (): MetadataImage => raft.loaded.image;
   const feed = createFeed(start, stateMachine, raft);
   const appliedIndex = (): LogIndex => stateMachine.appliedIndex;
   const leader = new LeaderView({ image: view, leadership, reads });
@@ -120,6 +120,7 @@ function createFeed({ config, ports }: Start, stateMachine: StateMachine, raft: 
   return new MetadataFeed({
     view: () => stateMachine.image,
     pages: () => stateMachine.pages,
+    loaded: raft.loaded,
     leadership,
     confirm: (signal) => reads.read(signal),
     controllers: () => addresses.addresses(),

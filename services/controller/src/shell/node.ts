@@ -4,6 +4,7 @@
  * in startup order, and shutdown runs in reverse.
  */
 
+import type { MetadataImage } from '@fleetmq/metadata';
 import { memberIds } from '@fleetmq/raft';
 import { AccessGate } from '@fleetmq/security/gate';
 import { type Clock, DomainError } from '@fleetmq/shared';
@@ -78,8 +79,9 @@ export async function createNode(
   });
   clusterName.check();
   raft.memberStatus.check();
-  const gate = opened.use(new AccessGate({ ...ports, mode: config.security.mode, metadata: () => stateMachine.image }));
-  watchController(conditions, { ...raft, ...services, config, clock: ports.clock, image: () => stateMachine.image });
+  const image = (): MetadataImage => raft.loaded.image;
+  const gate = opened.use(new AccessGate({ ...ports, mode: config.security.mode, metadata: image }));
+  watchController(conditions, { ...raft, ...services, config, clock: ports.clock, image });
   opened.use(conditions.sample(ports.timers));
   const parts = opened.move();
   return {

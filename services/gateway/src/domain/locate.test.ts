@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { type BrokerImage, type MetadataEvent, MetadataImage, queuesLevel } from '@fleetmq/metadata';
+import { type BrokerImage, type MetadataEvent, MetadataImage } from '@fleetmq/metadata';
 import type { MetadataVersion, TopicId } from '@fleetmq/shared';
-import { brokersInService, locate, requireKnownLevel } from './locate.ts';
+import { brokersInService, locate } from './locate.ts';
 
 const topicId = 'a'.repeat(32) as TopicId;
 
@@ -76,11 +76,4 @@ describe('the destination of a call', () => {
       [1],
     );
   });
-});
-
-test('a gateway without metadata does not claim that the cluster lacks a feature', () => {
-  const image = new MetadataImage();
-  assert.throws(() => requireKnownLevel(image, queuesLevel), { code: 'NOT_AVAILABLE', retriable: true });
-  image.apply(1 as MetadataVersion, [broker(1)]);
-  assert.throws(() => requireKnownLevel(image, queuesLevel), { code: 'UNSUPPORTED_VERSION' });
 });

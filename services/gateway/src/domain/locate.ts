@@ -1,5 +1,5 @@
 /** Looks up where to send a partition's calls: its leader's internal listener, according to the metadata. */
-import { type BrokerState, endpointOf, type MetadataImage, requireLevel, urlOfEndpoint } from '@fleetmq/metadata';
+import { type BrokerState, endpointOf, type MetadataImage, urlOfEndpoint } from '@fleetmq/metadata';
 import { DomainError, isReplaced, isTopicName, type TopicPartitionName, topicReplaced } from '@fleetmq/shared';
 
 /** A broker and the address at which the gateway calls it. */
@@ -28,8 +28,10 @@ export function locate(
   { topic: name, partition: number }: TopicPartitionName,
   knownId = '',
 ): Location {
+  // The image would throw, but a batch or a stream needs a result for each partition.
+  if (image.version === 0) return { kind: 'missing', error: nothingKnown() };
   const topic = image.topicByName(name);
-  if (topic === undefined) return { kind: 'missing', error: image.version === 0 ? nothingKnown() : missingTopic(name) };
+  if (topic === undefined) return { kind: 'missing', error: missingTopic(name) };
   if (isReplaced(knownId, topic.topicId)) return { kind: 'missing', error: topicReplaced(name) };
   const partition = image.partition(topic.topicId, number);
   if (partition === undefined) {
@@ -46,6 +48,7 @@ export function deniedLocation(error: DomainError | undefined): Location | undef
 }
 
 export function isKnown(image: MetadataImage, { topic, partition }: TopicPartitionName): boolean {
+  if (image.version === 0) return false;
   const topicId = image.topicByName(topic)?.topicId;
   return topicId !== undefined && image.partition(topicId, partition) !== undefined;
 }
@@ -76,12 +79,6 @@ export function brokersInService(image: MetadataImage): Leader[] {
       .filter((leader) => leader !== undefined);
   const active = inState('active');
   return active.length > 0 ? active : inState('draining');
-}
-
-/** Throws UNSUPPORTED_VERSION if the cluster is below this level, and NOT_AVAILABLE while its level is unknown. */
-export function requireKnownLevel(image: MetadataImage, level: Parameters<typeof requireLevel>[1]): void {
-  if (image.version === 0) throw nothingKnown();
-  requireLevel(image.cluster.features, level);
 }
 
 function nothingKnown(): DomainError {

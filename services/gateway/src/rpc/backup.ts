@@ -2,11 +2,11 @@
 import { type DescMessage, type DescMethodUnary, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import type { HandlerContext } from '@connectrpc/connect';
 import { BackupService } from '@fleetmq/gen/client/backup';
-import { backupCoordinatorOf, backupLevel, hasLevel } from '@fleetmq/metadata';
+import { backupCoordinatorOf, backupLevel, hasLevel, requireLevel } from '@fleetmq/metadata';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { callerHeaders, rightsOf } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
-import { type Leader, leaderOf, requireKnownLevel } from '../domain/locate.ts';
+import { type Leader, leaderOf } from '../domain/locate.ts';
 import { askBrokers, callBroker } from '../shell/routing/broker-calls.ts';
 import type { Upstreams } from '../shell/routing/upstreams.ts';
 
@@ -15,7 +15,7 @@ const noBrokerText = 'no broker is in service';
 export function backupRoutes(upstreams: Upstreams): ServiceRoutes {
   const { method } = BackupService;
   const choose = (): Leader | undefined => {
-    requireKnownLevel(upstreams.image, backupLevel);
+    requireLevel(upstreams.image.cluster.features, backupLevel);
     return leaderOf(upstreams.image, backupCoordinatorOf(upstreams.image.brokers())?.brokerId ?? 0);
   };
   const forward =
@@ -39,7 +39,7 @@ export function backupRoutes(upstreams: Upstreams): ServiceRoutes {
       const isSupported = hasLevel(image.cluster.features, backupLevel);
       const { responses } = await askBrokers(upstreams, method.getBackupStatus, request, call).catch(
         (error: unknown) => {
-          if (isSupported || image.version === 0) throw error;
+          if (isSupported) throw error;
           return { responses: [] };
         },
       );

@@ -2,9 +2,9 @@
 import { type DescMessage, type DescMethodUnary, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import type { HandlerContext } from '@connectrpc/connect';
 import { type AppendImportRequest, ImportService } from '@fleetmq/gen/client/import';
+import { requireLevel } from '@fleetmq/metadata';
 import { importLevel } from '@fleetmq/metadata/internal';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
-import { requireKnownLevel } from '../domain/locate.ts';
 import type { GatewayNode } from '../shell/node.ts';
 import { type CallContext, callPartitionLeader } from '../shell/routing/broker-calls.ts';
 import { callCoordinator } from '../shell/routing/coordinator-calls.ts';
@@ -19,7 +19,7 @@ export function importRoutes({ upstreams, watch, ports }: GatewayNode): ServiceR
     context: CallContext,
   ) => {
     await watch.waitForVersion(Number(ref?.metadataVersion ?? 0), context.signal);
-    requireKnownLevel(upstreams.image, importLevel);
+    requireLevel(upstreams.image.cluster.features, importLevel);
     if (topicPartition === undefined) return await callCoordinator(upstreams, method, request, context, ports.random);
     const location = upstreams.locate(topicPartition);
     if (location.kind === 'missing') throw location.error;

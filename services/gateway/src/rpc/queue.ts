@@ -2,11 +2,10 @@
 
 import type { DescMethod } from '@bufbuild/protobuf';
 import { QueueService } from '@fleetmq/gen/client/queue';
-import { applicationsLevel, queuesLevel } from '@fleetmq/metadata';
+import { applicationsLevel, queuesLevel, requireLevel } from '@fleetmq/metadata';
 import { type RawContext, readRequestField, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { endUserOf } from '@fleetmq/security/gate/internal';
 import { readBool, type WireReader } from '@fleetmq/shared';
-import { requireKnownLevel } from '../domain/locate.ts';
 import { heldAnswer } from '../shell/answers.ts';
 import type { GatewayNode } from '../shell/node.ts';
 import { callCoordinator, callerOf } from '../shell/routing/coordinator-calls.ts';
@@ -28,10 +27,10 @@ export function queueRoutes({
   const byKey: DescMethod[] = [method.getJob, method.awaitJobs, method.discardJobs];
   const drops = watchWorkers({ upstreams, random });
   const forward =
-    (call: DescMethod, level: Parameters<typeof requireKnownLevel>[1] = queuesLevel) =>
+    (call: DescMethod, level: Parameters<typeof requireLevel>[1] = queuesLevel) =>
     (request: Uint8Array, context: RawContext) => {
       // Brokers of an earlier release do not have this service.
-      requireKnownLevel(upstreams.image, level);
+      requireLevel(upstreams.image.cluster.features, level);
       if (call === method.pollJobs) drops.note(context, ...callerOf(call, request), sendsHeartbeats(request));
       const endUser = byKey.includes(call) && endUserOf(context);
       if (endUser)

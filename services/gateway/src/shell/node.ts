@@ -181,7 +181,7 @@ function linkControllers(
   const controllers = parseControllers(config.controllers);
   const transportOf = (address: ControllerAddress) => transportAt(`http://${authorityOf(address)}`);
   const toControllers = { controllers, transportOf, clock, timers, random, logger };
-  const watch = new MetadataWatch({ ...toControllers, watcher: 'gateway', onOtherCluster });
+  const watch = new MetadataWatch({ ...toControllers, watcher: 'gateway', locksImage: true, onOtherCluster });
   const calls = new ControllerCalls({
     ...toControllers,
     known: () => watch.controllers,

@@ -5,7 +5,7 @@
 
 import { type Client, codec } from '@fleetmq/client';
 import type { MemoryDisk } from '@fleetmq/log/testing';
-import type { PartitionImage } from '@fleetmq/metadata';
+import type { MetadataImage, PartitionImage } from '@fleetmq/metadata';
 import { silentLogger } from '@fleetmq/shared';
 import { SimCluster } from '../../controllers/cluster.ts';
 import { Reference } from '../../controllers/reference.ts';
@@ -71,16 +71,21 @@ export class Site implements Disposable {
   }
 
   get clusterId(): string {
-    return this.#gateway.watch?.image.cluster.clusterId ?? '';
+    return this.#image?.cluster.clusterId ?? '';
   }
 
   get metadataVersion(): number {
     return this.#gateway.watch?.version ?? 0;
   }
 
+  get #image(): MetadataImage | undefined {
+    const { watch } = this.#gateway;
+    return watch?.isLoaded ? watch.image : undefined;
+  }
+
   /** The main topic's only partition. */
   get partition(): PartitionImage | undefined {
-    const image = this.#gateway.watch?.image;
+    const image = this.#image;
     const topic = image?.topicByName(topicName);
     return topic && image?.partitions(topic.topicId)[0];
   }

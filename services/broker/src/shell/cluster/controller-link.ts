@@ -126,6 +126,11 @@ export class ControllerLink implements AsyncDisposable {
     return this.#brokerEpoch;
   }
 
+  /** The metadata version that includes the registration, or 0 until the broker has registered. */
+  get registeredVersion(): number {
+    return this.#registeredVersion;
+  }
+
   /** Whether the metadata has reached the version of the registration. */
   get isCaughtUp(): boolean {
     return this.#brokerEpoch !== 0 && this.#options.watch.version >= this.#registeredVersion;
@@ -230,7 +235,9 @@ export class ControllerLink implements AsyncDisposable {
     const { localId, calls, watch, failures, logEnds, moves, logger } = this.#options;
     const freeBytes = this.#options.freeBytesIfFull?.();
     const unassigned = this.#options.unassigned?.();
-    const speed = this.#options.meter?.read(this.#heartbeatMs);
+    // Only the metadata says who the peers are.
+    const speed = this.isCaughtUp ? this.#options.meter?.read(this.#heartbeatMs) : undefined;
+    const lostPeers = this.isCaughtUp ? this.#options.peers?.lost() : undefined;
     const unassignedLogs = this.#unassigned.part(unassigned?.list() ?? []);
     try {
       const answer = await calls.unary(
@@ -247,7 +254,7 @@ export class ControllerLink implements AsyncDisposable {
           partitionsMax: this.#options.partitionsMax ?? 0,
           wantShutDown: this.#wantsShutDown,
           ...(speed && { speed }),
-          lostPeers: this.#options.peers?.lost() ?? [],
+          lostPeers: lostPeers ?? [],
           ...(freeBytes === undefined ? {} : { fullDiskFreeBytes: BigInt(freeBytes) }),
           failedPartitions: this.#failures.part(failures()),
           moreFailedPartitions: this.#failures.hasMore,

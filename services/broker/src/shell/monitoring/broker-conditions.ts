@@ -49,7 +49,6 @@ const openMaxMs = 60_000;
 
 export function watchBroker(conditions: Conditions, parts: BrokerParts): void {
   const sources = [
-    storageFindings,
     peerFindings,
     clockFindings,
     capacityFindings,
@@ -58,7 +57,9 @@ export function watchBroker(conditions: Conditions, parts: BrokerParts): void {
     importFindings,
     tieringFindings,
   ];
-  for (const source of sources) conditions.watch(() => source(parts));
+  // A full disk is worth reporting even before the metadata has arrived.
+  conditions.watch(() => storageFindings(parts));
+  for (const source of sources) conditions.watch(() => (parts.watch.isLoaded ? source(parts) : []));
   conditions.watch(() => parts.watch.findings(conditions.node));
   conditions.watch(() => parts.queues.runners().flatMap((runner) => [...queueFindings(runner, parts.config)]));
 }

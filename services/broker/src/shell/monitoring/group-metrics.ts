@@ -89,6 +89,7 @@ function lastActiveMs({ members, head, offsets }: Group): number {
 
 /** Loads the partitions that nobody has used since a failover. One that fails to load does not hide the others. */
 async function loadHosts({ groups, watch }: GroupMetricsParts): Promise<GroupHost[]> {
+  if (!watch.isLoaded) return [];
   const length = watch.image.topicByName(groupsTopic)?.partitionCount ?? 0;
   const hosts = Array.from({ length }, (_, partition) =>
     groups.hostAt(partition, 'internal').catch((error: unknown) => {

@@ -7,7 +7,7 @@
  *
  * Invariants: a watcher sees every change exactly once and in order. Its version never decreases: a node that lags the
  * watcher waits to catch up, and fails the watch if it does not. A node that knows no leader may be partitioned, so it
- * sends nothing and eventually ends the watch.
+ * sends nothing and eventually ends the watch. Nor does a node send metadata before it has loaded it (P45).
  *
  * Controllers that were restored from a backup reuse versions, and even terms, for other changes. Each version therefore
  * has a stamp, the timestamp of its log entry, and a watcher with another stamp gets no events. A Raft snapshot stores no
@@ -24,11 +24,14 @@ import type { MetadataView } from '../../domain/view.ts';
 import { memberToProto } from '../../wire/membership.ts';
 import { eventsField, type WatchMessage } from '../../wire/watch.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
+import type { LoadedMetadata } from './loaded-metadata.ts';
 
 export interface MetadataFeedOptions {
   readonly view: () => MetadataView;
   /** The encoded pages of the same image as `view`. */
   readonly pages: () => SnapshotPages;
+  /** By default, `view` is loaded from the start. */
+  readonly loaded?: Pick<LoadedMetadata, 'isLoaded' | 'onLoaded'>;
   readonly leadership: LeadershipState;
   /** Resolves once a quorum has confirmed that the leader's `view` is current. */
   readonly confirm: (signal: AbortSignal) => Promise<unknown>;
@@ -97,6 +100,7 @@ export class MetadataFeed {
     this.#options = options;
     this.#floor = options.view().version;
     options.leadership.addListener(() => this.#waiters.check());
+    options.loaded?.onLoaded(() => this.#waiters.check());
   }
 
   get watchers(): number {
@@ -157,10 +161,11 @@ export class MetadataFeed {
     logger.debug({ ...request }, 'metadata watch started');
     try {
       let cursor = request.fromVersion;
+      if (this.#options.loaded?.isLoaded === false) yield* this.#untilLoaded(cursor, signal);
       if (cursor > 0) {
         await this.#catchUp(request, signal);
         // A response from an isolated node would make stale metadata look fresh. A watcher that has no metadata skips
-        // this check and takes whatever is available.
+        // this check so that a gateway can start while the quorum is lost.
         await this.#requireLeader(signal);
       }
       if (this.isDivergent(cursor, request.fromStamp)) throw differentHistory(request.watcher, cursor);
@@ -177,6 +182,17 @@ export class MetadataFeed {
     } finally {
       this.#watchers--;
     }
+  }
+
+  async *#untilLoaded(cursor: number, signal: AbortSignal): AsyncGenerator<WatchMessage> {
+    const { loaded, isMember, patienceMs } = this.#options;
+    await this.#waitFor(() => loaded?.isLoaded || !isMember(), patienceMs, signal);
+    signal.throwIfAborted();
+    if (loaded?.isLoaded) return;
+    // A new watcher may know no other controller, so it gets their addresses.
+    if (cursor === 0) yield this.#message(0 as MetadataVersion, []);
+    const state = isMember() ? 'has not caught up with the quorum since it started' : 'is not a member of the quorum';
+    throw new DomainError('NOT_AVAILABLE', `this controller ${state}: try another one`);
   }
 
   async *#follow(from: number, signal: AbortSignal): AsyncGenerator<WatchMessage> {

@@ -40,6 +40,8 @@ export function nodesOf(watch: MetadataWatch): Node[] {
     const subject = `controller ${address.controllerId ?? authorityOf(address)}` as const;
     if (!nodes.has(subject)) nodes.set(subject, { role: 'controller', subject, url: `http://${authorityOf(address)}` });
   }
+  // The controllers' conditions may explain why the metadata has not arrived.
+  if (!watch.isLoaded) return [...nodes.values()];
   for (const { brokerId, state } of watch.image.brokers()) {
     const [subject, url] = [`broker ${brokerId}` as const, leaderOf(watch.image, brokerId)?.url];
     if (state !== 'fenced' && url !== undefined) nodes.set(subject, { role: 'broker', subject, url });

@@ -89,7 +89,6 @@ export class KafkaServer {
       });
     });
     try {
-      if (node.watch.image.version === 0) return;
       requireLevel(node.watch.image.cluster.features, kafkaLevel);
       await connection.run();
     } catch (error) {

@@ -3,13 +3,12 @@
  * with the cursor's request ID, so the coordinator gives a retry the jobs of a lost response.
  */
 import { type Job, type PollJobsResponse, QueueService } from '@fleetmq/gen/client/queue';
-import { isQueue, queuesLevel } from '@fleetmq/metadata';
+import { isQueue, queuesLevel, requireLevel } from '@fleetmq/metadata';
 import { jobUpdatesLevel } from '@fleetmq/metadata/internal';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import { isThrottled } from '@fleetmq/security/gate';
 import { DomainError, jobResultBytesMax, type Random, randomId, toOffset, whenAborted } from '@fleetmq/shared';
-import { requireKnownLevel } from '../../domain/locate.ts';
 import { invalid } from '../../domain/messages/publish.ts';
 import {
   extended,
@@ -74,7 +73,7 @@ export class WorkCall {
     const reports = reportsOf(given?.jobs ?? [], listed, extend);
     // The coordinator would ignore it.
     if (reports.some((report) => 'holdsQueue' in report && report.holdsQueue))
-      requireKnownLevel(this.#deps.upstreams.image, { ...jobUpdatesLevel, what: 'hold_queue' });
+      requireLevel(this.#deps.upstreams.image.cluster.features, { ...jobUpdatesLevel, what: 'hold_queue' });
     if (given !== undefined && (await this.#isDeleted(given))) return await this.#startOver(given);
     const topicId = await this.#findQueue();
     const cursor = given ?? newWorkCursor({ queue, topicId, workerId: randomId(this.#deps.random) });
@@ -126,7 +125,7 @@ export class WorkCall {
     const topic = await findTopic(upstreams, this.#params.queue);
     if (!isQueue(topic))
       throw invalid(`${topic.name} is a topic: read it with Pull, or create a queue with "fleetmq queue create"`);
-    requireKnownLevel(upstreams.image, queuesLevel);
+    requireLevel(upstreams.image.cluster.features, queuesLevel);
     return topic.topicId;
   }
 

@@ -1,11 +1,12 @@
 /** Forwards Produce, ProduceBatch and Append to the leaders. Record bytes pass through unchanged. */
 
 import { ProducerService } from '@fleetmq/gen/client/producer';
+import { requireLevel } from '@fleetmq/metadata';
 import { unchangedKeysLevel } from '@fleetmq/metadata/internal';
 import type { RawContext } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
-import { type Leader, requireKnownLevel } from '../../domain/locate.ts';
+import type { Leader } from '../../domain/locate.ts';
 import type { ProduceHead } from '../../domain/produce-pipeline.ts';
 import {
   type CallLayout,
@@ -48,7 +49,7 @@ export function produceOne(
 
 /** Forwards one AppendRequest. Failures are returned in the AppendResponse. */
 export function append(upstreams: Upstreams, head: AppendHead, context: CallContext): Promise<Uint8Array> {
-  if (head.unchanged !== undefined) requireKnownLevel(upstreams.image, unchangedKeysLevel);
+  if (head.unchanged !== undefined) requireLevel(upstreams.image.cluster.features, unchangedKeysLevel);
   const headers = forwardedHeaders(context);
   const send: SendOne = (leader, options) =>
     upstreams.transportTo(leader).rawUnary(ProducerService.method.append, head.request, { ...options, headers });

@@ -1,7 +1,6 @@
 /** Delivers topic, leader and broker events to subscriptions. It tracks the metadata only while there are any. */
 
 import type { MetadataWatch } from '@fleetmq/metadata/link';
-import { DomainError } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
 import { type ClusterChange, ClusterChanges } from '../../domain/query/cluster-changes.ts';
 
@@ -24,9 +23,6 @@ export class MetadataChanges {
    */
   subscribe(isWanted: (change: ClusterChange) => boolean, signal: AbortSignal): AsyncGenerator<ClusterChange> {
     signal.throwIfAborted();
-    if (this.#watch.image.version === 0) {
-      throw new DomainError('NOT_AVAILABLE', 'this gateway has just started and has no metadata yet: try again');
-    }
     const queue: ClusterChange[] = [];
     let wake: (() => void) | undefined;
     const stop = this.#listen((change) => {
