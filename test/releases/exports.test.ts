@@ -1,20 +1,16 @@
-/** A released entry point loses no name, and gains one only on purpose, because that name is then frozen too. */
+/**
+ * A released entry point loses no name. Only the client, the test kit and NestJS may gain one, and only on purpose, because that
+ * name is then frozen too. The code that is generated from the contract is not checked here, but by `buf breaking`.
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { exportedNames, releases } from './testing/release.ts';
 
 /** The names for users that the next release adds, by entry point. Freezing that release empties this table. */
-const additions = {
-  '@fleetmq/broker/sim': ['JobReader', 'Repairs'],
-  '@fleetmq/client/outbox': ['Outbox'],
-  '@fleetmq/coordinator/sim': ['EvictedIds', 'Paging'],
-  '@fleetmq/gateway/sim': ['KeySubscription', 'MemberTable', 'SubjectRows'],
-  '@fleetmq/log/sim': ['Erasures'],
-  '@fleetmq/schema': ['avroHint'],
-  '@fleetmq/security/scram': ['fetchParameters'],
-  '@fleetmq/nestjs': ['FleetMQModule', 'InjectQueue', 'Processor', 'Workers', 'queueToken'],
-};
+const additions = {};
+
+const mayGainNames = (entry) => /^@fleetmq\/(client|testkit|nestjs)(\/|$)/.test(entry);
 
 const current = await exportedNames(join(import.meta.dirname, '../..'));
 const frozen = releases();
@@ -32,10 +28,21 @@ for (const { version, exports } of frozen) {
   });
 }
 
-test("a new name is meant for users, or else belongs in its package's /internal entry point", () => {
-  const added = Object.entries(current).map(([entry, names]) => [
-    entry,
-    names.filter((name) => !name.includes('.') && !frozen.some(({ exports }) => exports[entry]?.includes(name))),
-  ]);
-  assert.deepEqual(Object.fromEntries(added.filter(([, names]) => names.length > 0)), additions);
+/** Returns the names that no release has, by entry point. A new entry point is listed even if it has none. */
+function newNamesIn(entries) {
+  const added = {};
+  for (const entry of entries) {
+    const released = frozen.filter(({ exports }) => entry in exports).map(({ exports }) => exports[entry]);
+    const names = current[entry].filter((name) => !name.includes('.') && !released.some((old) => old.includes(name)));
+    if (names.length > 0 || released.length === 0) added[entry] = names;
+  }
+  return added;
+}
+
+test('a new name of the client, the test kit or NestJS is listed as meant for users', () => {
+  assert.deepEqual(newNamesIn(Object.keys(current).filter(mayGainNames)), additions);
+});
+
+test('any other package exports new names only from its /internal entry point', () => {
+  assert.deepEqual(newNamesIn(Object.keys(current).filter((entry) => !mayGainNames(entry))), {});
 });

@@ -17,6 +17,9 @@ for (const { version, restored } of releases().filter((release) => 'restored' in
     const { client } = fleet;
     const { admin } = client;
 
+    const [{ clientHost }] = (await admin.groups.describe(pulling.group)).members;
+    assert.equal(clientHost, version === '0.5.0' ? '' : '127.0.0.1');
+
     await waitFor('a restore point', () => admin.backup.sync(), { retryErrors: true });
     assert.equal((await admin.backup.progress(restored.restoreId)).state, 'done');
     assert.deepEqual((await admin.backup.list()).find(({ isOwn }) => isOwn).origin, restored.origin);

@@ -69,13 +69,14 @@ export const protobuf = { fields: 'int32 n = 1;', record: Uint8Array.of(8, 7) };
 export const journaled = ['first in the journal', 'second in the journal'];
 
 /** Since 0.4.0, a second cluster has a store, and the data whose meaning depends on the time. */
-export const storeSettings = (directory) => ({
+export const storeSettings = (directory, broker = {}) => ({
   broker: {
     ...settings.broker,
     'backup.url': pathToFileURL(join(directory, 'store')).href,
     'backup.interval-ms': '200ms',
     'backup.chunk-bytes': '8 KiB',
     'broker.retention-check-ms': '100ms',
+    ...broker,
   },
 });
 export const tieredValues = Array.from({ length: 40 }, (_, index) => `event ${index}`.padEnd(1000, '.'));
@@ -100,3 +101,39 @@ export const tasks = [
 
 /** The queue `thinned` has finished this many jobs after a dead one, and compaction has removed most of them. */
 export const finishedJobs = 400;
+
+export const dayMs = 86_400_000;
+
+/** Since 0.6.0, a fourth cluster has the queues of `metadata.version` 21, with more jobs than it keeps in memory. */
+export const parkedSettings = { 'queues.memory-bytes': '8 MiB' };
+
+/** The queue `parked` has this many dead, completed, delayed and waiting jobs, in that order. Each has its value as its ID. */
+export const parkedCounts = { dead: 1_200, completed: 1_000, delayed: 3_000, waiting: 300 };
+export const parkedValues = (state) => Array.from({ length: parkedCounts[state] }, (_, index) => `${state}-${index}`);
+export const parkedQueueSettings = { keepDeadCount: 5_000, deduplicationMs: 7 * dayMs };
+
+/** The dead jobs' errors make the queue's state too large to be stored in a restore's plan. */
+export const failureOf = (value) => ({ message: value.padEnd(900, '.'), stack: value.padEnd(3_000, '.') });
+
+/** The job `page` of the queue `debounced` has replaced another with these options. */
+export const debounced = { jobId: 'page', ifPending: 'replace', delayMs: 10 * dayMs, maxWaitMs: dayMs };
+
+/** Since 0.6.0, a fifth cluster is secured, and has rooms and imports. The topic `chat` is large enough for a key index on disk. */
+export const chat = Array.from({ length: 300 }, (_, index) => ({
+  key: `room-${index % 3}`,
+  value: `message ${index}`.padEnd(1_000, '.'),
+}));
+
+/** In `chat`, this record and all of `room-2` have markers, but are still on the disk. The topic `erased` has applied its marker. */
+export const erasedMessage = { key: 'room-0', offset: 3 };
+
+/** The passwords of `user`, of which the previous one is kept for a day. */
+export const passwords = { former: 'the first password', previous: 'the second password', current: user.password };
+
+/** The topic `imported` is open, and `importing` is still closed. Both have these records, with gaps around them. */
+export const importedRecords = [1_000, 1_007].map((offset) => ({
+  offset,
+  value: `imported ${offset}`,
+  timestampMs: Date.UTC(2025, 0, 1) + offset,
+}));
+export const importedEnd = 1_010;

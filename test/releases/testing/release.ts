@@ -5,7 +5,10 @@ import { gunzipSync } from 'node:zlib';
 
 const directory = dirname(import.meta.dirname);
 
-/** Each has `version`, `exports` (names by entry point), `files` (see `pack`), `withStore` since 0.4.0 and `restored` since 0.5.0. */
+/**
+ * Each has `version`, `exports` (names by entry point) and `files` (see `pack`). Further clusters are `withStore` since 0.4.0,
+ * `restored` since 0.5.0, and `parked` and `secured` since 0.6.0.
+ */
 export function releases() {
   return globSync('*.json.gz', { cwd: directory })
     .sort()

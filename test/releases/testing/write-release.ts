@@ -29,13 +29,16 @@ import {
   user,
 } from './contents.ts';
 import { exportedNames, pack } from './release.ts';
+import { writeParked } from './write-parked.ts';
 import { writeRestored } from './write-restored.ts';
+import { writeSecured } from './write-secured.ts';
 import { writeWithStore } from './write-with-store.ts';
 
 const checkout = resolve(process.argv[2]);
 const version = process.argv[3] ?? JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8')).version;
 const { startFleet } = await import(join(checkout, 'packages/testkit/src/index.ts'));
-const { codec, connect, NonRetriableError } = await import(join(checkout, 'packages/client/src/node.ts'));
+const library = await import(join(checkout, 'packages/client/src/node.ts'));
+const { codec, connect, NonRetriableError } = library;
 
 const folder = mkdtempSync(join(tmpdir(), 'fleetmq-release-'));
 const start = (broker) =>
@@ -128,9 +131,11 @@ const holders = paths.filter((path) => Buffer.from(files[path], 'base64').includ
 assert.deepEqual(holders.map(extname), ['.journal']);
 const withStore = await writeWithStore(startFleet);
 const restored = await writeRestored(startFleet);
+const parked = await writeParked(startFleet, library);
+const secured = await writeSecured(startFleet);
 const exports = await exportedNames(checkout);
 const target = new URL(`../${version}.json.gz`, import.meta.url);
-writeFileSync(target, gzipSync(JSON.stringify({ exports, files, withStore, restored })));
+writeFileSync(target, gzipSync(JSON.stringify({ exports, files, withStore, restored, parked, secured })));
 rmSync(folder, { recursive: true });
 console.log(`wrote ${paths.length} files of release ${version} to ${target.pathname}`);
 process.exit(0);

@@ -1,0 +1,99 @@
+/** A release's queues of `metadata.version` 21 open intact, at their own level and after an upgrade and a restart. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { codec } from '@fleetmq/client/node';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { storeDirectory } from '../backup/cluster.ts';
+import { age } from './testing/age.ts';
+import {
+  dayMs,
+  debounced,
+  failureOf,
+  parkedCounts,
+  parkedQueueSettings,
+  parkedSettings,
+  parkedValues,
+} from './testing/contents.ts';
+import { releases } from './testing/release.ts';
+import { startFrozen } from './testing/start-frozen.ts';
+
+/** Returns the values of the next jobs, in the order of their starts. */
+async function run(client, name, count, concurrency = 1) {
+  const values = [];
+  await using _ = client
+    .queue(name, { value: codec.string })
+    .work(({ value }) => void values.push(value), { concurrency });
+  await waitFor(`${count} jobs of ${name}`, () => values.length >= count);
+  return values;
+}
+
+async function assertParked(client, name, { lastDueMs }) {
+  const { queues } = client.admin;
+  const { dead, delayed, waiting } = parkedCounts;
+  assert.partialDeepStrictEqual(await queues.describe(name), { dead, delayed, waiting, settings: parkedQueueSettings });
+  const list = (state, fieldsOf) => Array.fromAsync(queues.jobs(name, { state }), fieldsOf);
+  assert.deepEqual(
+    await list('dead', ({ id, error, stack }) => [id, error, stack]),
+    parkedValues('dead').map((id) => [id, `NonRetriableError: ${failureOf(id).message}`, failureOf(id).stack]),
+  );
+  assert.deepEqual(
+    await list('delayed', ({ id, dueAtMs }) => [id, dueAtMs]),
+    parkedValues('delayed').map((id, index) => [id, lastDueMs - 1_000 * index]),
+  );
+
+  // A job whose ID was forgotten would run before the last one.
+  const ids = [...Object.keys(parkedCounts).flatMap(parkedValues), 'new'];
+  await client.queue(name).addMany(ids.map((jobId) => ({ value: jobId, jobId, key: 'busy' })));
+  assert.deepEqual(await run(client, name, waiting + 1, 10), [...parkedValues('waiting'), 'new']);
+}
+
+for (const { version, parked } of releases().filter((release) => 'parked' in release)) {
+  for (const isUpgraded of [false, true]) {
+    test(`the queues of release ${version}, ${isUpgraded ? 'upgraded' : 'at their level'}`, async (t) => {
+      using directory = storeDirectory();
+      await using fleet = await startFrozen(t, parked, directory.path, { broker: parkedSettings });
+      const { client } = fleet;
+      const { queues, features, backup } = client.admin;
+      assert.ok((await features.list())[0].level >= 21);
+      if (isUpgraded) {
+        await features.update();
+        for (const name of ['parked', 'held', 'debounced', 'overdue']) await queues.describe(name);
+        await fleet.broker(1).stop();
+        await fleet.broker(1).start();
+      }
+
+      await t.test('parked jobs keep their states, and every ID is remembered', () =>
+        assertParked(client, 'parked', parked),
+      );
+
+      await t.test('a stored plan restores them from the backup', async () => {
+        await backup.restore(parked.restoreId);
+        await assertParked(client, 'copy', parked);
+      });
+
+      await t.test('due times before the append still order their jobs', async () => {
+        assert.deepEqual(await run(client, 'overdue', 3), ['2020', '2021', '2022']);
+      });
+
+      await t.test('a maximum wait still counts from the first job, and a replaced job stays dead', async () => {
+        const queue = client.queue('debounced');
+        assert.equal((await queue.job(await queue.add('third', debounced))).dueAtMs, parked.firstAddedMs + dayMs);
+        assert.equal((await queues.retry('debounced', 'dead')).count, 0);
+        assert.partialDeepStrictEqual(await queues.describe('debounced'), { dead: 1, delayed: 1 });
+      });
+
+      await t.test('a hold continues', async () => {
+        const [{ dueAtMs }] = await Array.fromAsync(queues.jobs('held', { state: 'delayed' }));
+        assert.partialDeepStrictEqual(await queues.describe('held'), { heldUntilMs: dueAtMs, waiting: 1 });
+      });
+
+      await t.test('after a year of maintenance, the jobs run with their own or their saved values', async () => {
+        await age(fleet, 365);
+        assert.deepEqual((await run(client, 'held', 2)).sort(), ['held up', 'saved']);
+        assert.deepEqual(await run(client, 'parked', parkedCounts.delayed, 500), parkedValues('delayed').reverse());
+        await queues.retry('parked', 'dead');
+        assert.deepEqual(await run(client, 'parked', parkedCounts.dead, 500), parkedValues('dead'));
+      });
+    });
+  }
+}

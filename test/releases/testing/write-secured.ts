@@ -1,0 +1,121 @@
+/** Writes the fifth cluster of a release fixture, which `secured.test.ts` reads. */
+import assert from 'node:assert/strict';
+import { globSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { create, toBinary } from '@bufbuild/protobuf';
+import { timestampFromMs } from '@bufbuild/protobuf/wkt';
+import { RecordBatchSchema } from '@fleetmq/gen/common/types';
+import { tableChecksum } from '@fleetmq/shared';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { DigestBuilder } from '../../../packages/record/src/digest.ts';
+import { storeDirectory, valuesOf } from '../../backup/cluster.ts';
+import {
+  chat,
+  dayMs,
+  erasedMessage,
+  importedEnd,
+  importedRecords,
+  passwords,
+  storeSettings,
+  user,
+} from './contents.ts';
+import { callImport } from './import-calls.ts';
+import { pack } from './release.ts';
+
+const keep = { 'retention.ms': '-1' };
+const topics = {
+  chat: { config: { ...keep, erasable: true } },
+  erased: { config: { ...keep, erasable: true, 'max.compaction.lag.ms': 200 } },
+  members: { config: { 'cleanup.policy': 'compact' } },
+};
+
+export async function writeSecured(startFleet) {
+  using directory = storeDirectory();
+  const folder = join(directory.path, 'data');
+  const settings = storeSettings(directory.path, { 'broker.compaction-check-ms': 100 });
+  const fleet = await startFleet({ controllers: 1, brokers: 1, secure: true, storage: { folder }, topics, settings });
+  const { client } = fleet;
+  const { admin } = client;
+  await writeRooms(client, folder);
+  const tokens = await writeTokens(client);
+
+  await admin.users.set(user.name, passwords.former);
+  await admin.users.set(user.name, passwords.previous, { keepPreviousMs: dayMs });
+  await admin.users.set(user.name, passwords.current, { keepPreviousMs: dayMs });
+
+  await callImport(admin, 'finishImport', { ref: await startImport(admin, 'imported'), topics: ['imported'] });
+  const { importId } = await startImport(admin, 'importing');
+  await admin.backup.sync();
+  assert.equal((await valuesOf(client, 'chat')).length, chat.length, 'the markers have not been applied');
+  await fleet[Symbol.asyncDispose]();
+
+  // Certificates expire, and the test kit issues new ones.
+  for (const path of globSync(join(folder, 'security/*.{crt,key}'))) rmSync(path);
+  return { files: pack(directory.path), writtenAtMs: Date.now(), tokens, importId };
+}
+
+async function writeRooms(client, folder) {
+  await using producer = client.producer({ compression: 'none' });
+  await producer.send(chat.map((message) => ({ topic: 'chat', ...message })));
+  await client.admin.erase('chat', erasedMessage);
+  await client.admin.erase('chat', { key: 'room-2' });
+  await client.history({ topic: 'chat', onlyKeys: ['room-0'] });
+
+  await producer.send(['first', 'secret', 'last'].map((value) => ({ topic: 'erased', key: 'room', value })));
+  await client.admin.erase('erased', { key: 'room', offset: 1 });
+  await waitFor('the erasure', async () => !(await valuesOf(client, 'erased')).includes('secret'));
+  for (const pattern of ['**/keys/*.keys', '**/erasure'])
+    await waitFor(pattern, () => globSync(pattern, { cwd: folder }).length > 0);
+}
+
+async function writeTokens(client) {
+  await client.producer().send('members', 'member', { key: 'ann/room-0' });
+  const scope = [{ operation: 'READ', resourceType: 'key', resourceName: 'chat', keysFrom: 'members' }];
+  const newToken = async () => (await client.createToken({ subject: 'ann', scope, lifetimeMs: dayMs })).token;
+  const revoked = await newToken();
+  await client.revokeTokens({ subject: 'ann' });
+  return { revoked, valid: await newToken() };
+}
+
+/** Fills a closed topic, and gives the group of the same name an offset in it. */
+async function startImport(admin, topic) {
+  const importId = `import-${Date.now()}-0123abcd`;
+  const { metadataVersion } = await callImport(admin, 'createImportTopic', {
+    ref: { importId },
+    name: topic,
+    sourceId: 'abc',
+    partitionCount: 1,
+    replicationFactor: 1,
+    config: keep,
+  });
+  const ref = { importId, metadataVersion };
+  await callImport(admin, 'appendImport', {
+    ref,
+    topicPartition: { topic, partition: 0 },
+    toOffset: BigInt(importedEnd),
+    batches: importedRecords.map(batchOf),
+    digest: digestOf(importedRecords),
+  });
+  const offsets = [{ topic, partition: 0, offset: BigInt(importedRecords[1].offset) }];
+  await callImport(admin, 'importOffsets', { ref, groupId: topic, offsets });
+  return ref;
+}
+
+function batchOf({ offset, value, timestampMs }) {
+  const batch = create(RecordBatchSchema, {
+    records: [{ value: Buffer.from(value), timestamp: timestampFromMs(timestampMs) }],
+  });
+  return { baseOffset: BigInt(offset), endOffset: BigInt(offset + 1), records: toBinary(RecordBatchSchema, batch) };
+}
+
+function digestOf(records) {
+  const builder = new DigestBuilder(tableChecksum);
+  for (const { offset, value, timestampMs } of records) {
+    const bytes = Buffer.from(value);
+    builder.beginRecord(offset, timestampMs);
+    builder.addField(bytes, 0, -1);
+    builder.addField(bytes, 0, bytes.length);
+    builder.endRecord();
+  }
+  return { recordCount: BigInt(records.length), checksum: builder.digest.checksum };
+}
