@@ -97,7 +97,7 @@ export class Client implements AsyncDisposable {
   readonly #childDeps: ProducerDeps;
   readonly #timeoutMs: number;
   readonly #ownTimeoutMs: number | undefined;
-  readonly #connection = new Connection();
+  readonly #connection: Connection;
   readonly #reported: ReportedState;
   readonly #children = new Children();
   readonly #disconnecting = new AbortController();
@@ -114,6 +114,7 @@ export class Client implements AsyncDisposable {
     this.#timeoutMs = timeoutMs;
     this.#ownTimeoutMs = checked.timeoutMs;
     this.#deps = deps;
+    this.#connection = new Connection(deps.entrance.urls);
     const timers = hasTimers(clock) ? clock : ambientPorts.timers;
     const tracing = checked.tracing?.hooks;
     const platform = { ...ambientPorts, clock, timers, tracing, ...deps.ports };

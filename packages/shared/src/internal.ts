@@ -12,6 +12,7 @@ export * from './conditions/shortages.ts';
 export * from './conditions/supervised-task.ts';
 export * from './count-of.ts';
 export * from './end-users.ts';
+export * from './foreign-error.ts';
 export * from './job-options.ts';
 export * from './latin1.ts';
 export * from './leased-slabs.ts';

@@ -1,6 +1,11 @@
-/** Derives the state of a client's connection from the outcomes of its calls. It sends nothing itself. */
+/**
+ * Derives the state of a client's connection from the outcomes of its calls, and turns a proxy's responses into outages as
+ * `foreign-responses.ts` decides. It sends nothing itself.
+ */
 import { connectionFaultOf } from '@fleetmq/shared';
+import { ForeignError } from '@fleetmq/shared/internal';
 import { toClientError } from './errors.ts';
+import { ForeignResponses } from './foreign-responses.ts';
 import type { Interceptor } from './interceptor.ts';
 
 export type ConnectionState = 'connecting' | 'connected' | 'reconnecting' | 'closed';
@@ -10,7 +15,13 @@ export class Connection {
   /** The servers whose last call got a response. One is enough. */
   readonly #reached = new Set<string>();
   readonly #listeners = new Set<(state: ConnectionState) => void>();
+  readonly #foreign: ForeignResponses;
   #lacksToken = false;
+
+  /** `addresses` are those that the application has given. */
+  constructor(addresses: readonly string[]) {
+    this.#foreign = new ForeignResponses(addresses);
+  }
 
   get state(): ConnectionState {
     return this.#state;
@@ -44,11 +55,13 @@ export class Connection {
     let responses = 0;
     const hear = <Response>(response: Response): Response => {
       responses++;
+      this.#foreign.noteClusterReached();
       this.#reached.add(address);
       if (!this.#lacksToken) this.#set('connected');
       return response;
     };
-    const fail = (thrown: unknown, signal: AbortSignal | undefined, responsesBefore: number): never => {
+    const fail = (cause: unknown, signal: AbortSignal | undefined, responsesBefore: number): never => {
+      const thrown = this.#foreign.interpret(address, cause);
       const { code, retriable, outcomeUnknown } = toClientError(thrown);
       // A watchdog aborts a silent stream with NOT_AVAILABLE.
       const isLost = signal?.aborted
@@ -57,7 +70,8 @@ export class Connection {
       const isOnlySlow = code === 'TIMEOUT' && responses > responsesBefore;
       if (isLost && !isOnlySlow && this.#reached.delete(address) && this.#reached.size === 0) this.lose();
       // A server that is starting or overloaded refuses calls as retriable, which does not end an outage.
-      if (!(isLost || retriable || signal?.aborted || code === 'INVALID_REQUEST')) hear(undefined);
+      const isRefusal = !(isLost || retriable || signal?.aborted || code === 'INVALID_REQUEST');
+      if (isRefusal && !(thrown instanceof ForeignError)) hear(undefined);
       throw thrown;
     };
     async function* stream(messages: AsyncIterable<Uint8Array>, signal: AbortSignal): AsyncGenerator<Uint8Array> {
@@ -76,7 +90,13 @@ export class Connection {
       bidi: (next) => (request) => {
         const opened = next(request);
         return {
-          send: (message) => opened.send(message),
+          send: (message) => {
+            try {
+              opened.send(message);
+            } catch (thrown) {
+              throw this.#foreign.interpret(address, thrown);
+            }
+          },
           end: () => opened.end(),
           responses: stream(opened.responses, request.call.signal),
           isExpiring: () => opened.isExpiring?.() ?? false,

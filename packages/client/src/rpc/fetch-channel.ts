@@ -5,7 +5,10 @@
 import { type DescMethodServerStreaming, type DescMethodUnary, fromBinary } from '@bufbuild/protobuf';
 import { Code, ConnectError } from '@connectrpc/connect';
 import { createDeadlineSignal, createLinkedAbortController, createMethodUrl } from '@connectrpc/connect/protocol';
+import { codeFromHttpStatus, errorFromJson } from '@connectrpc/connect/protocol-connect';
+import { ErrorResponseSchema } from '@fleetmq/gen/common/errors';
 import { concatBytes, DomainError } from '@fleetmq/shared';
+import { ForeignError } from '@fleetmq/shared/internal';
 import {
   type Channel,
   encodeRequest,
@@ -28,8 +31,9 @@ export function createFetchChannel(address: string, protocol: WebProtocol, fetch
     const deadline = createDeadlineSignal(timeoutMs);
     const ending = createLinkedAbortController(call.signal, deadline.signal);
     const { signal } = ending;
+    let response: Response | undefined;
     try {
-      const response = await fetch(createMethodUrl(address, method), {
+      response = await fetch(createMethodUrl(address, method), {
         method: 'POST',
         // Cloudflare Workers do not accept 'error'.
         redirect: 'manual',
@@ -41,12 +45,15 @@ export function createFetchChannel(address: string, protocol: WebProtocol, fetch
         const text = `${address} responded with a redirect, which the client never follows: use the gateway's final URL`;
         throw new DomainError('NOT_AVAILABLE', text, { outcomeUnknown: true });
       }
+      if (!response.ok) await checkRefusal(response);
       for await (const message of protocol.read(kind, call.onData ? watched(response, call.onData) : response)) {
         yield message;
         if (signal.aborted) throw signal.reason;
       }
     } catch (thrown) {
-      throw toClientError(signal.aborted ? ConnectError.from(signal.reason, Code.Canceled) : ConnectError.from(thrown));
+      if (signal.aborted) throw toClientError(ConnectError.from(signal.reason, Code.Canceled));
+      const error = ConnectError.from(thrown);
+      throw response === undefined ? toClientError(error) : errorOfResponse(error);
     } finally {
       deadline.cleanup();
       ending.abort();
@@ -78,8 +85,29 @@ export function createFetchChannel(address: string, protocol: WebProtocol, fetch
   };
 }
 
+/**
+ * Throws the refusals that the protocols would not recognize. A gateway refuses an unknown path or host with a JSON error even if
+ * the call is a stream, and only that body distinguishes its 404 from a proxy's.
+ */
+async function checkRefusal(response: Response): Promise<void> {
+  const { status, headers } = response;
+  if (status === 413) throw new DomainError('REQUEST_TOO_LARGE', 'the server returned HTTP 413');
+  if (!headers.get('content-type')?.startsWith('application/json')) return;
+  const bare = new ConnectError(`HTTP ${status}`, codeFromHttpStatus(status));
+  const body = await response.json().catch(() => null);
+  throw errorFromJson(body, headers, bare);
+}
+
+/** Converts the failure of a call whose response has begun. A lost connection is already an outage. */
+function errorOfResponse(cause: ConnectError): DomainError {
+  const error = toClientError(cause);
+  const { code, message, outcomeUnknown } = error;
+  if (code === 'NOT_AVAILABLE' || cause.findDetails(ErrorResponseSchema).length > 0) return error;
+  return new ForeignError(code, message, { outcomeUnknown, cause });
+}
+
 function malformed(reason: unknown): DomainError {
-  return toClientError(ConnectError.from(reason, Code.Internal));
+  return errorOfResponse(ConnectError.from(reason, Code.Internal));
 }
 
 /** Returns the response, and calls `onData` for each chunk of its body. */

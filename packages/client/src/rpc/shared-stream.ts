@@ -216,8 +216,9 @@ export class SharedStream {
       error = toClientError(thrown);
     }
     ticks?.cancel();
+    const isUnserved = !alone && error !== undefined && (await path.noteRefusal(error, token));
     if (this.#attempt !== attempt) return;
-    if (!alone && error !== undefined && path.noteRefusal(error)) {
+    if (isUnserved) {
       // An empty message is a valid response without news, so each caller repeats its call, now on its own.
       for (const feed of this.#feeds) feed.push(new Uint8Array());
       for (const feed of this.#feeds) this.#end(feed);

@@ -4,10 +4,16 @@
  *
  * Silence proves nothing, because the feed may be idle or the network slow. So a stream that does not begin with a small piece
  * causes a probe: a call whose only message comes well before its end. If the two arrive together, something held the first back.
+ *
+ * A proxy's 403 or 404 proves nothing either, because it may have lost its gateway. It blocks OpenFeeds only if it keeps refusing
+ * that call while the gateway responds to another.
  */
+import { createLinkedAbortController } from '@connectrpc/connect/protocol';
 import { FeedService } from '@fleetmq/gen/client/feeds';
+import { MetadataService } from '@fleetmq/gen/client/metadata';
 import type { DomainError, Timer } from '@fleetmq/shared';
-import { type Channel, encodeRequest } from './channel.ts';
+import { ForeignError } from '@fleetmq/shared/internal';
+import { type Channel, encodeRequest, type ServerStreamCall, type UnaryCall } from './channel.ts';
 import { toClientError } from './errors.ts';
 import type { ClientPorts } from './ports.ts';
 
@@ -18,16 +24,17 @@ const smallBytes = 512;
 const probeMs = 1500;
 const probeTimeoutMs = 15_000;
 /** A device can move to another network, so a later stream checks again. */
-const trustMs = { streaming: 30_000, buffered: 120_000 };
+const trustMs = { streaming: 30_000, buffered: 120_000, blocked: 120_000 };
 
 export class StreamPath {
   readonly address: string;
   isBuffered = false;
-  /** False for a gateway of release 0.5.0 or earlier, or behind a proxy that allows only the paths of such a gateway. */
-  servesFeeds = true;
   readonly #channel: Channel;
   readonly #ports: Pick<ClientPorts, 'clock' | 'timers'>;
   readonly #onChange: () => void;
+  readonly #closing = new AbortController();
+  #unservedUntilMs = Number.NEGATIVE_INFINITY;
+  #blockCheck: Promise<void> | undefined;
   #trustedUntilMs = Number.NEGATIVE_INFINITY;
   #latest: { readonly token: string | undefined; readonly signal: AbortSignal; firstBytes?: number } | undefined;
   #timer: Timer | undefined;
@@ -39,6 +46,11 @@ export class StreamPath {
     this.#channel = channel;
     this.#ports = ports;
     this.#onChange = onChange;
+  }
+
+  /** False for a gateway of release 0.5.0 or earlier, or behind a proxy that blocks OpenFeeds. */
+  get servesFeeds(): boolean {
+    return this.#ports.clock.monotonicMs() >= this.#unservedUntilMs;
   }
 
   /** Notes a new stream, which ends when `signal` aborts. Returns a function to call with the size of each piece of it. */
@@ -53,16 +65,59 @@ export class StreamPath {
     };
   }
 
-  /** Takes the error of an OpenFeeds call, and returns whether it means that the call is not served. */
-  noteRefusal({ code }: DomainError): boolean {
-    // The call itself needs no permission, so a denial comes from a proxy.
-    if (code === 'UNIMPLEMENTED' || code === 'UNAUTHORIZED') this.servesFeeds = false;
+  /** Takes the error of an OpenFeeds call, and resolves with whether the call is not served. Never rejects. */
+  async noteRefusal(error: DomainError, token: string | undefined): Promise<boolean> {
+    if (mayBeBlock(error)) {
+      this.#blockCheck ??= this.#checkBlock(token);
+      await this.#blockCheck;
+    } else if (error.code === 'UNIMPLEMENTED') {
+      this.#unservedUntilMs = Number.POSITIVE_INFINITY;
+    }
     return !this.servesFeeds;
   }
 
   close(): void {
     this.#timer?.cancel();
     this.#probing?.abort();
+    this.#closing.abort();
+  }
+
+  /**
+   * The gateway must respond both before and after the refusals, or an outage may just have ended or begun. Two refusals in a row
+   * rule out a load balancer that alternates between a working proxy and a broken one.
+   */
+  async #checkBlock(token: string | undefined): Promise<void> {
+    const { clock, timers } = this.#ports;
+    const checking = createLinkedAbortController(this.#closing.signal);
+    const timeout = timers.after(probeTimeoutMs, () => checking.abort());
+    const call = { token, signal: checking.signal, timeoutMs: probeTimeoutMs };
+    const isBlocked =
+      (await this.#reachesGateway(call)) &&
+      (await this.#refusesFeeds(call)) &&
+      (await this.#refusesFeeds(call)) &&
+      (await this.#reachesGateway(call));
+    if (isBlocked) this.#unservedUntilMs = clock.monotonicMs() + trustMs.blocked;
+    timeout.cancel();
+    checking.abort();
+    this.#blockCheck = undefined;
+  }
+
+  /** Makes the call that `connect` makes, which a proxy has to allow. */
+  #reachesGateway(call: UnaryCall): Promise<boolean> {
+    return this.#channel.unary(MetadataService.method.getClusterMetadata, {}, call).then(
+      () => true,
+      () => false,
+    );
+  }
+
+  async #refusesFeeds(call: ServerStreamCall): Promise<boolean> {
+    const request = encodeRequest(openFeeds.input, { maxWaitMs: 1 });
+    try {
+      for await (const _ of this.#channel.rawServerStream(openFeeds, request, call)) break;
+      return false;
+    } catch (thrown) {
+      return mayBeBlock(thrown);
+    }
   }
 
   async #check(): Promise<void> {
@@ -93,11 +148,15 @@ export class StreamPath {
       }
       return clock.monotonicMs() - firstAtMs < probeMs / 3;
     } catch (thrown) {
-      this.noteRefusal(toClientError(thrown));
+      await this.noteRefusal(toClientError(thrown), token);
       return undefined;
     } finally {
       timeout.cancel();
       this.#probing = undefined;
     }
   }
+}
+
+function mayBeBlock(error: unknown): boolean {
+  return error instanceof ForeignError && (error.code === 'UNIMPLEMENTED' || error.code === 'UNAUTHORIZED');
 }

@@ -22,7 +22,7 @@ export const webProtocols: Readonly<Record<'connect' | 'grpc-web', WebProtocol>>
     body: (kind, message) => (kind === 'unary' ? message : encodeEnvelope(0, message)),
     async *read(kind, response) {
       const { unaryError } = connect.validateResponse(kind, true, response.status, response.headers);
-      if (unaryError !== undefined) throw connect.errorFromJson(await response.json(), response.headers, unaryError);
+      if (unaryError !== undefined) throw unaryError;
       if (kind === 'unary') return yield new Uint8Array(await response.arrayBuffer());
       yield* readEnvelopes(response, connect.endStreamFlag, (status) => {
         const { error } = connect.endStreamFromJson(status);

@@ -20,6 +20,7 @@ import {
   WireWriter,
   wireBytes,
 } from '@fleetmq/shared';
+import { ForeignError } from '@fleetmq/shared/internal';
 import { toErrorResponse } from '../call/errors.ts';
 
 const typeUrl = `type.googleapis.com/${ErrorResponseSchema.typeName}`;
@@ -68,7 +69,7 @@ export function errorOfTrailers(headers: IncomingHttpHeaders): DomainError | und
   const text = headers['grpc-message'];
   const message =
     typeof text === 'string' && text !== '' ? decodeStatusMessage(text) : `the server returned status ${status}`;
-  return new DomainError(errorNameOfStatus(code, message), message);
+  return new ForeignError(errorNameOfStatus(code, message), message);
 }
 
 function findErrorResponse(header: string | string[] | undefined): ErrorResponse | undefined {
@@ -127,7 +128,7 @@ export function errorOfHttpStatus(status: number): DomainError {
   }
   if (status === 431) return headersTooLarge('the server returned HTTP 431');
   const code = errorNameOfStatus(statusOfHttp.get(status) ?? 2);
-  return new DomainError(code, `the server returned HTTP ${status}, not gRPC`, { outcomeUnknown: status >= 500 });
+  return new ForeignError(code, `the server returned HTTP ${status}, not gRPC`, { outcomeUnknown: status >= 500 });
 }
 
 export function headersTooLarge(detail: string): DomainError {

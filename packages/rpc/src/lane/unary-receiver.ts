@@ -1,5 +1,6 @@
 /** Receives the response of a unary call: exactly one message, then status OK. Anything else is a protocol error. */
-import { type BufferPool, DomainError } from '@fleetmq/shared';
+import type { BufferPool, DomainError } from '@fleetmq/shared';
+import { ForeignError } from '@fleetmq/shared/internal';
 import type { Receiver } from './client-call.ts';
 import { FrameReader } from './frames.ts';
 import { letGoOfChunk } from './received-memory.ts';
@@ -39,5 +40,5 @@ export class UnaryReceiver implements Receiver {
 
 /** UNIMPLEMENTED is gRPC's status for a wrong number of response messages (statuscodes.md). */
 function badAnswer(text: string): DomainError {
-  return new DomainError('UNIMPLEMENTED', text, { outcomeUnknown: true });
+  return new ForeignError('UNIMPLEMENTED', text, { outcomeUnknown: true });
 }

@@ -6,6 +6,7 @@
  * certificate or a load balancer as unary calls do.
  */
 import { DomainError, isDomainError, whenAborted } from '@fleetmq/shared';
+import { ForeignError } from '@fleetmq/shared/internal';
 import type { RawBidiCall } from '../lane/client-call.ts';
 import { cancellation, timeout } from '../lane/client-errors.ts';
 import { messageLength, type RawMessage } from '../lane/frames.ts';
@@ -104,8 +105,8 @@ export class CallStreamClient {
         waiters.delete(decoded.id);
       }
     } catch (cause) {
-      // A server that is only restarting will soon serve the stream.
-      isRefused = !isDomainError(cause) || !cause.retriable;
+      // A server that is only restarting will soon serve the stream, whatever its proxy returns meanwhile.
+      isRefused = !isDomainError(cause) || !(cause.retriable || cause instanceof ForeignError);
       const isCancelled = isDomainError(cause) && cause.code === 'CANCELLED';
       const options = { outcomeUnknown: true, cause };
       result = isCancelled ? cause : new DomainError('NOT_AVAILABLE', (cause as Error).message, options);

@@ -1,0 +1,201 @@
+/** Whatever a proxy returns in place of its gateway is an outage, for every transport and feature. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import * as http2 from 'node:http2';
+import { after, describe, test } from 'node:test';
+import { setDefaultCACertificates } from 'node:tls';
+import { codec, connect } from '@fleetmq/client/node';
+import { connect as connectWeb } from '@fleetmq/client/web';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { startFleet } from '@fleetmq/testkit';
+
+const fleet = await startFleet({ secure: true, controllers: 1, brokers: 1 });
+after(() => fleet[Symbol.asyncDispose]());
+setDefaultCACertificates([fleet.security.ca]);
+const { admin } = fleet.client;
+const auth = { username: fleet.security.user, password: fleet.security.password };
+const certificate = await fleet.security.issue({ node: { role: 'gateway' }, hosts: ['127.0.0.1'] });
+const value = codec.string;
+
+const page = (status, type, body) => ({ status, headers: { 'content-type': type }, body });
+const grpc = (status) => ({ status: 200, headers: { 'content-type': 'application/grpc', 'grpc-status': status } });
+const notFound = { status: 404 };
+const responses = [
+  ...[204, 400, 401, 403, 404, 405, 421, 429, 500, 501].map((status) => ({ status })),
+  { status: 302, headers: { location: '/login' } },
+  page(404, 'text/plain', '404 page not found\n'),
+  page(200, 'text/html', '<h1>Back soon</h1>'),
+  page(404, 'application/json', '{"code":"unimplemented","message":"no route"}'),
+  page(403, 'application/json', 'not JSON'),
+  ...['0', '1', '7', '12', '13', '16'].map(grpc),
+];
+const transports = {
+  node: connect,
+  connect: connectWeb,
+  'grpc-web': (options) => connectWeb({ ...options, protocol: 'grpc-web' }),
+};
+
+/** Forwards every call for whose method `respond` returns nothing. */
+async function startProxy() {
+  const gateway = http2.connect(fleet.url);
+  const sockets = new Set();
+  const server = http2.createSecureServer({ ...certificate, allowHTTP1: true }, (request, response) => {
+    const method = request.url.split('/').at(-1);
+    const own = proxy.respond(method);
+    if (own !== undefined) {
+      proxy.refused.push(method);
+      request.resume();
+      response.writeHead(own.status, own.headers).end(own.body);
+      return;
+    }
+    const { connection: _, host: __, ...headers } = request.headers;
+    const call = gateway.request({ ...headers, ':method': 'POST', ':path': request.url });
+    proxy.open.set(call, method);
+    call.on('response', ({ ':status': status, ...rest }) => {
+      call.pipe(response.writeHead(status, Object.fromEntries(Object.entries(rest))));
+    });
+    call.on('trailers', (trailers) => response.addTrailers(trailers));
+    request.pipe(call.on('error', () => response.destroy()));
+    response.on('close', () => {
+      proxy.open.delete(call);
+      call.destroy();
+    });
+  });
+  server.on('connection', (socket) => sockets.add(socket));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const proxy = {
+    url: `https://127.0.0.1:${server.address().port}`,
+    respond: (_method) => undefined,
+    refused: [],
+    open: new Map(),
+    streams: () => [...proxy.open.values()].filter((method) => /Subscribe|OpenFeeds/.test(method)).join(),
+    cut() {
+      for (const socket of sockets) socket.destroy();
+    },
+    [Symbol.dispose]() {
+      server.close();
+      proxy.cut();
+      gateway.destroy();
+    },
+  };
+  return proxy;
+}
+
+/** Returns a function that waits until the feed has yielded exactly the given values. */
+function follow(records) {
+  const values = [];
+  let failure: unknown;
+  Array.fromAsync(records, (record) => values.push(record.value)).catch((error) => {
+    failure = error;
+  });
+  return async (expected) => {
+    await waitFor('the records', () => failure !== undefined || values.length >= expected.length);
+    assert.ifError(failure);
+    assert.deepEqual(values, expected);
+  };
+}
+
+for (const [name, open] of Object.entries(transports)) {
+  describe(name, { concurrency: true }, () => {
+    test('every foreign response is retried, and shows in the connection state', async () => {
+      using proxy = await startProxy();
+      await using client = await open({ url: proxy.url, auth });
+      for (const response of responses) {
+        const states = [];
+        const stopListening = client.on('connection', (state) => states.push(state));
+        const pending = [response];
+        proxy.respond = () => pending.pop();
+        await client.ping();
+        assert.deepEqual(states, ['reconnecting', 'connected'], JSON.stringify(response));
+        stopListening();
+      }
+    });
+
+    test('every feature outlasts an outage, and the feeds share a stream afterwards', async () => {
+      const [topic, ledger, rows, jobs] = ['events', 'ledger', 'rows', 'jobs'].map((kind) => `${name}-${kind}`);
+      for (const each of [topic, ledger]) await admin.createTopic(each, { partitions: 1 });
+      await admin.createTopic(rows, { partitions: 1, config: { 'cleanup.policy': 'compact' } });
+      await admin.queues.create(jobs, { partitions: 1, keepResultsMs: 600_000 });
+      using proxy = await startProxy();
+      await using client = await open({ url: proxy.url, auth, timeoutMs: 120_000 });
+      const feeds = [{}, { onlyKeys: ['k'] }, { group: name }].map((options) =>
+        follow(client.consumer({ topic, from: 'earliest', value, ...options })),
+      );
+      const producer = client.producer();
+      const transactional = client.transactionalProducer({ transactionalId: name });
+      const table = await client.table(rows, { value: codec.json() });
+      const queue = client.queue(jobs, { value });
+      queue.work((job) => job.value);
+      const sent = [];
+      for (const response of [undefined, notFound, { status: 401 }, page(200, 'text/html', '<p>'), grpc('12')]) {
+        // Each method is refused once, so the later steps of an operation meet the outage too.
+        proxy.refused = [];
+        proxy.respond = (method) => (proxy.refused.includes(method) ? undefined : response);
+        proxy.cut();
+        const text = `round ${sent.length}`;
+        sent.push(text);
+        const [result] = await Promise.all([
+          queue.add(text).then((job) => queue.result(job)),
+          producer.send(topic, text, { key: 'k' }),
+          transactional.transaction((transaction) => transaction.send(ledger, text)),
+          table.update('rounds', (count = 0) => count + 1),
+          client.history({ topic, onlyKeys: ['k'] }),
+          client.renewToken(),
+        ]);
+        assert.equal(result, text);
+        assert.equal(table.get('rounds'), sent.length);
+        for (const assertGets of feeds) await assertGets(sent);
+      }
+      if (name !== 'node') await waitFor('one stream', () => proxy.streams() === 'OpenFeeds');
+    });
+
+    test('a wrong URL fails with the first response, also on a later call', async () => {
+      using proxy = await startProxy();
+      proxy.respond = () => notFound;
+      await using client = await open({ url: proxy.url, ping: false });
+      for (const _ of [1, 2]) await assert.rejects(client.ping(), { code: 'UNIMPLEMENTED', retriable: false });
+      assert.deepEqual([proxy.refused.length, client.connectionState], [2, 'connecting']);
+    });
+
+    test('a new client fails over from an address without a route', async () => {
+      using proxy = await startProxy();
+      proxy.respond = () => notFound;
+      await using client = await open({ url: [proxy.url, fleet.url], auth });
+      assert.notDeepEqual(proxy.refused, []);
+      assert.equal(client.connectionState, 'connected');
+    });
+
+    test('a call that keeps being refused has an unknown outcome', async () => {
+      using proxy = await startProxy();
+      await using client = await open({ url: proxy.url, auth });
+      proxy.respond = () => notFound;
+      await assert.rejects(client.admin.createTopic('refused', { timeoutMs: 1000 }), { retriable: true, outcomeUnknown: true });
+    });
+
+    test('413 is not an outage', async () => {
+      using proxy = await startProxy();
+      await using client = await open({ url: proxy.url, auth });
+      for (const response of [{ status: 413 }, page(413, 'text/html', '<p>'), page(413, 'application/json', '{}')]) {
+        proxy.respond = () => response;
+        await assert.rejects(client.ping(), { code: 'REQUEST_TOO_LARGE' });
+      }
+    });
+
+    for (const status of name === 'node' ? [] : [403, 404]) {
+      test(`feeds have streams of their own if the proxy blocks only OpenFeeds, with ${status}`, async () => {
+        const topic = `${name}-${status}`;
+        await admin.createTopic(topic, { partitions: 1 });
+        using proxy = await startProxy();
+        proxy.respond = (method) => (method === 'OpenFeeds' ? { status } : undefined);
+        await using client = await open({ url: proxy.url, auth });
+        const states = [];
+        client.on('connection', (state) => states.push(state));
+        const feeds = [1, 2].map(() => follow(client.consumer({ topic, from: 'earliest', value })));
+        await client.producer().send(topic, 'hello');
+        for (const assertGets of feeds) await assertGets(['hello']);
+        await waitFor('two streams', () => proxy.streams() === 'Subscribe,Subscribe');
+        assert.deepEqual(states, []);
+      });
+    }
+  });
+}
