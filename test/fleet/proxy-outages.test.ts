@@ -95,7 +95,7 @@ function follow(records) {
   };
 }
 
-for (const [name, open] of Object.entries(transports)) {
+function describeTransport(name, open) {
   describe(name, { concurrency: true }, () => {
     test('every foreign response is retried, and shows in the connection state', async () => {
       using proxy = await startProxy();
@@ -103,8 +103,7 @@ for (const [name, open] of Object.entries(transports)) {
       for (const response of responses) {
         const states = [];
         const stopListening = client.on('connection', (state) => states.push(state));
-        const pending = [response];
-        proxy.respond = () => pending.pop();
+        proxy.respond = () => (states.length === 0 ? response : undefined);
         await client.ping();
         assert.deepEqual(states, ['reconnecting', 'connected'], JSON.stringify(response));
         stopListening();
@@ -169,7 +168,10 @@ for (const [name, open] of Object.entries(transports)) {
       using proxy = await startProxy();
       await using client = await open({ url: proxy.url, auth });
       proxy.respond = () => notFound;
-      await assert.rejects(client.admin.createTopic('refused', { timeoutMs: 1000 }), { retriable: true, outcomeUnknown: true });
+      await assert.rejects(client.admin.createTopic('refused', { timeoutMs: 1000 }), {
+        retriable: true,
+        outcomeUnknown: true,
+      });
     });
 
     test('413 is not an outage', async () => {
@@ -199,3 +201,7 @@ for (const [name, open] of Object.entries(transports)) {
     }
   });
 }
+
+describe('behind a proxy', { concurrency: true }, () => {
+  for (const [name, open] of Object.entries(transports)) describeTransport(name, open);
+});

@@ -191,5 +191,4 @@ export type { Table, TableEvents } from './table/table.ts';
 export type { Updater } from './table/write-plan.ts';
 export type { TransactionalOptions, TransactionOptions } from './transaction/options.ts';
 export { type Transaction, TransactionalProducer } from './transaction/transactional.ts';
-export { headerBytes, headerText } from './values/headers.ts';
-export { codec, type Plain, type Serde } from './values/serde.ts';
+export { codec, headerBytes, headerText, type Plain, type Serde } from './values/serde.ts';

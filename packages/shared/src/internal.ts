@@ -14,7 +14,6 @@ export * from './count-of.ts';
 export * from './end-users.ts';
 export * from './foreign-error.ts';
 export * from './job-options.ts';
-export * from './latin1.ts';
 export * from './leased-slabs.ts';
 export * from './limit-log.ts';
 export * from './map-concurrently.ts';

@@ -3,7 +3,7 @@
 import type { WireReader } from './bytes.ts';
 import { DomainError } from './errors.ts';
 import { readBytes, readMessage, readUint53, visitFields } from './fields.ts';
-import { toLatin1 } from './latin1.ts';
+import { toLatin1 } from './portable.ts';
 
 export interface UnchangedKeys {
   readonly offset: number;

@@ -17,8 +17,8 @@ import { isErasureMarker } from '@fleetmq/record/internal';
 import type { DomainError, Offset } from '@fleetmq/shared';
 import { subjectHeader } from '@fleetmq/shared/internal';
 import { original } from '../producer/forwarding.ts';
-import { headerText } from '../values/headers.ts';
 import type { Serde } from '../values/serde.ts';
+import { headerText } from '../values/serde.ts';
 import type { PartitionProgress } from './progress.ts';
 
 export interface Serdes<Key, Value> {

@@ -8,7 +8,7 @@ import { deferred } from '@fleetmq/shared/internal';
 import { toClientError } from '../rpc/errors.ts';
 import { lateMs, type Metadata } from '../rpc/metadata.ts';
 import type { PartitionRef } from '../rpc/offsets.ts';
-import { withSignal } from '../rpc/with-signal.ts';
+import { withSignal } from '../rpc/signals.ts';
 
 export interface StartSteps<Target, Found> {
   readonly signal: AbortSignal;

@@ -12,7 +12,7 @@ import { durationMs, isOutcomeUnknown, toClientError, toDuration, withOutcome } 
 import type { TopicView } from '../rpc/metadata.ts';
 import { withRetries } from '../rpc/retry.ts';
 import { sharedAbortController } from '../rpc/signals.ts';
-import { headerText } from '../values/headers.ts';
+import { headerText } from '../values/serde.ts';
 import { ProducerBatch } from './batch.ts';
 import type { DeliveryReports } from './delivery-reports.ts';
 import type { ProducerDeps } from './deps.ts';

@@ -6,8 +6,8 @@ import { subjectHeader } from '@fleetmq/shared/internal';
 import type { JobDescription, JobPosition, JobState } from '../admin/queue-types.ts';
 import { finishedStates, jobOf } from '../admin/queue-wire.ts';
 import type { Serdes } from '../consumer/record.ts';
-import { headerText } from '../values/headers.ts';
 import type { Serde } from '../values/serde.ts';
+import { headerText } from '../values/serde.ts';
 import { JobError } from './job.ts';
 
 /** A job's receipt or its `jobId`. The user that creates an end user's tokens finds its jobs by `{ subject, jobId }`. */

@@ -7,7 +7,7 @@ import type { CallBounds } from '../options/call-bounds.ts';
 import type { Channel, UnaryCall } from './channel.ts';
 import { toClientError } from './errors.ts';
 import { lateMs, type Metadata } from './metadata.ts';
-import { withSignal } from './with-signal.ts';
+import { withSignal } from './signals.ts';
 
 type Run<Result> = (channel: Channel, call: UnaryCall) => Promise<Result>;
 

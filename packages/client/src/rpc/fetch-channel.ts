@@ -86,23 +86,23 @@ export function createFetchChannel(address: string, protocol: WebProtocol, fetch
 }
 
 /**
- * Throws the refusals that the protocols would not recognize. A gateway refuses an unknown path or host with a JSON error even if
+ * Throws the error in a JSON body. A gateway refuses an unknown path or host with a JSON error even if
  * the call is a stream, and only that body distinguishes its 404 from a proxy's.
  */
 async function checkRefusal(response: Response): Promise<void> {
   const { status, headers } = response;
-  if (status === 413) throw new DomainError('REQUEST_TOO_LARGE', 'the server returned HTTP 413');
-  if (!headers.get('content-type')?.startsWith('application/json')) return;
+  // A 413 means the same whatever its body says.
+  if (status === 413 || !headers.get('content-type')?.startsWith('application/json')) return;
   const bare = new ConnectError(`HTTP ${status}`, codeFromHttpStatus(status));
   const body = await response.json().catch(() => null);
   throw errorFromJson(body, headers, bare);
 }
 
-/** Converts the failure of a call whose response has begun. A lost connection is already an outage. */
+/** Converts the failure of a call whose response has begun. */
 function errorOfResponse(cause: ConnectError): DomainError {
   const error = toClientError(cause);
   const { code, message, outcomeUnknown } = error;
-  if (code === 'NOT_AVAILABLE' || cause.findDetails(ErrorResponseSchema).length > 0) return error;
+  if (cause.findDetails(ErrorResponseSchema).length > 0) return error;
   return new ForeignError(code, message, { outcomeUnknown, cause });
 }
 

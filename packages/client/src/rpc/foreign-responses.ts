@@ -32,7 +32,7 @@ export class ForeignResponses {
     if (thrown.code === 'REQUEST_TOO_LARGE' || thrown.code === 'TIMEOUT') return thrown;
     this.#remaining.delete(address);
     if (!this.#hasReachedCluster && this.#remaining.size === 0) return thrown;
-    const text = `the response from ${address} is not a gateway's (${thrown.message}): the gateway is down, or a proxy blocks the call`;
+    const text = `no response from the gateway at ${address} (${thrown.message}): it is down, or a proxy blocks the call`;
     return new DomainError('NOT_AVAILABLE', text, { outcomeUnknown: true, cause: thrown });
   }
 }

@@ -18,7 +18,7 @@ import { checkBody, errorOfResult } from './errors.ts';
 import { Gateways } from './gateways.ts';
 import type { ClientPorts } from './ports.ts';
 import { sleep, withDeadline, withRetries } from './retry.ts';
-import { withSignal } from './with-signal.ts';
+import { withSignal } from './signals.ts';
 
 /** How the cluster is reached. */
 export type Entrance =

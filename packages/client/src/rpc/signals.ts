@@ -1,8 +1,11 @@
 /**
+ * Creates and combines AbortSignals.
+ *
  * Node 20 and 22 print a MaxListenersExceededWarning when an AbortSignal has more than ten listeners. A consumer's
  * signals have one for each call in flight, retry and running handler, and many consumers may share the application's
  * signal.
  */
+import { whenAborted } from '@fleetmq/shared';
 
 interface NodeGlobals {
   readonly process?: {
@@ -57,5 +60,26 @@ export class LazyAbortController {
     this.#isAborted = true;
     this.#reason = reason;
     this.#controller?.abort(reason);
+  }
+}
+
+/**
+ * Runs `work` with a signal that aborts as soon as one of `sources` does, and at the latest when `work` has settled.
+ * `AbortSignal.any` would leak memory on a long-lived source in Node 20.
+ */
+export async function withSignal<Result>(
+  sources: readonly (AbortSignal | undefined)[],
+  work: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const controller = sharedAbortController();
+  const unlinks = sources.map((source) => {
+    if (source?.aborted) controller.abort(source.reason);
+    return source && whenAborted(source, () => controller.abort(source.reason));
+  });
+  try {
+    return await work(controller.signal);
+  } finally {
+    for (const unlink of unlinks) unlink?.();
+    controller.abort('finished');
   }
 }

@@ -8,7 +8,6 @@
  * A proxy's 403 or 404 proves nothing either, because it may have lost its gateway. It blocks OpenFeeds only if it keeps refusing
  * that call while the gateway responds to another.
  */
-import { createLinkedAbortController } from '@connectrpc/connect/protocol';
 import { FeedService } from '@fleetmq/gen/client/feeds';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import type { DomainError, Timer } from '@fleetmq/shared';
@@ -87,18 +86,13 @@ export class StreamPath {
    * rule out a load balancer that alternates between a working proxy and a broken one.
    */
   async #checkBlock(token: string | undefined): Promise<void> {
-    const { clock, timers } = this.#ports;
-    const checking = createLinkedAbortController(this.#closing.signal);
-    const timeout = timers.after(probeTimeoutMs, () => checking.abort());
-    const call = { token, signal: checking.signal, timeoutMs: probeTimeoutMs };
+    const call = { token, signal: this.#closing.signal, timeoutMs: probeTimeoutMs };
     const isBlocked =
       (await this.#reachesGateway(call)) &&
       (await this.#refusesFeeds(call)) &&
       (await this.#refusesFeeds(call)) &&
       (await this.#reachesGateway(call));
-    if (isBlocked) this.#unservedUntilMs = clock.monotonicMs() + trustMs.blocked;
-    timeout.cancel();
-    checking.abort();
+    if (isBlocked) this.#unservedUntilMs = this.#ports.clock.monotonicMs() + trustMs.blocked;
     this.#blockCheck = undefined;
   }
 
@@ -110,6 +104,7 @@ export class StreamPath {
     );
   }
 
+  /** The fetch channel applies the call's timeout to a stream too. */
   async #refusesFeeds(call: ServerStreamCall): Promise<boolean> {
     const request = encodeRequest(openFeeds.input, { maxWaitMs: 1 });
     try {

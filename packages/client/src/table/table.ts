@@ -8,7 +8,7 @@ import { is, show } from '../options/check-options.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
-import { withSignal } from '../rpc/with-signal.ts';
+import { withSignal } from '../rpc/signals.ts';
 import type { Entries, TableChange } from './entries.ts';
 import { Follower } from './follower.ts';
 import { checkWriteOptions, type TableSettings } from './options.ts';

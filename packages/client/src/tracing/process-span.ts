@@ -14,7 +14,7 @@ import {
   trace,
 } from '@opentelemetry/api';
 import type { TracedRecord } from '../rpc/tracing-hooks.ts';
-import { headerText } from '../values/headers.ts';
+import { headerText } from '../values/serde.ts';
 import { markFailed, messagingAttributes, positionAttributes } from './spans.ts';
 
 const consumerKind = { kind: SpanKind.CONSUMER };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { headerBytes, headerText } from './headers.ts';
+import { headerBytes, headerText } from './serde.ts';
 
 test('a header is read by its exact name, and the last of a repeated name wins', () => {
   const pairs = [

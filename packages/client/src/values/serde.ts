@@ -1,8 +1,10 @@
 /**
- * Converts keys and values to bytes and back. `null` never reaches a codec: a null value is a tombstone, and a null key
+ * Converts keys and values to bytes and back, and reads headers. `null` never reaches a codec: a null value is a tombstone, and a null key
  * is no key. The built-in codecs refuse a value that they could not store as given.
  */
+
 import { type DescMessage, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
+import type { RecordHeader } from '@fleetmq/record';
 import { DomainError } from '@fleetmq/shared';
 import { isWellFormed } from '@fleetmq/shared/internal';
 import { show } from '../options/check-options.ts';
@@ -138,3 +140,25 @@ export const plainSerde: Serde<Plain> = {
   },
   decode: (value) => value,
 };
+
+/**
+ * Returns the value of the last header with this name, or undefined if there is none. Names are case-sensitive.
+ * Kafka: `lastHeader`.
+ */
+export function headerBytes(
+  record: { readonly headers: readonly RecordHeader[] },
+  name: string,
+): Uint8Array | undefined {
+  return record.headers.findLast(({ key }) => key === name)?.value;
+}
+
+/**
+ * Like `headerBytes`, but decodes the value as UTF-8, as `codec.string` does. Invalid bytes become U+FFFD.
+ *
+ * @example
+ * for await (const record of consumer) console.log(headerText(record, 'dead-letter.error'));
+ */
+export function headerText(record: { readonly headers: readonly RecordHeader[] }, name: string): string | undefined {
+  const bytes = headerBytes(record, name);
+  return bytes && codec.string.decode(bytes);
+}

@@ -14,7 +14,7 @@ import { Producer } from '../../producer/producer.ts';
 import { sizeOfHeaders } from '../../producer/record.ts';
 import { toHeaders } from '../../producer/record-fields.ts';
 import { toClientError } from '../../rpc/errors.ts';
-import { headerText } from '../../values/headers.ts';
+import { headerText } from '../../values/serde.ts';
 import { describeThrown } from '../../values/thrown.ts';
 import type { ConsumedRecord } from '../record.ts';
 
