@@ -1,20 +1,22 @@
 /** Whatever a proxy returns in place of its gateway is an outage, for every transport and feature. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import * as http2 from 'node:http2';
 import { after, describe, test } from 'node:test';
 import { setDefaultCACertificates } from 'node:tls';
 import { codec, connect } from '@fleetmq/client/node';
 import { connect as connectWeb } from '@fleetmq/client/web';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
+import { startProxy } from './testing/refusing-proxy.ts';
 
 const fleet = await startFleet({ secure: true, controllers: 1, brokers: 1 });
 after(() => fleet[Symbol.asyncDispose]());
 setDefaultCACertificates([fleet.security.ca]);
 const { admin } = fleet.client;
-const auth = { username: fleet.security.user, password: fleet.security.password };
-const certificate = await fleet.security.issue({ node: { role: 'gateway' }, hosts: ['127.0.0.1'] });
+const login = { username: fleet.security.user, password: fleet.security.password };
+/** Most tests share a token, because each login with a password takes much CPU time. */
+const issuer = await connect({ url: fleet.url, ping: false });
+const auth = { token: (await issuer.login(login)).token };
+await issuer.close();
 const value = codec.string;
 
 const page = (status, type, body) => ({ status, headers: { 'content-type': type }, body });
@@ -35,52 +37,6 @@ const transports = {
   'grpc-web': (options) => connectWeb({ ...options, protocol: 'grpc-web' }),
 };
 
-/** Forwards every call for whose method `respond` returns nothing. */
-async function startProxy() {
-  const gateway = http2.connect(fleet.url);
-  const sockets = new Set();
-  const server = http2.createSecureServer({ ...certificate, allowHTTP1: true }, (request, response) => {
-    const method = request.url.split('/').at(-1);
-    const own = proxy.respond(method);
-    if (own !== undefined) {
-      proxy.refused.push(method);
-      request.resume();
-      response.writeHead(own.status, own.headers).end(own.body);
-      return;
-    }
-    const { connection: _, host: __, ...headers } = request.headers;
-    const call = gateway.request({ ...headers, ':method': 'POST', ':path': request.url });
-    proxy.open.set(call, method);
-    call.on('response', ({ ':status': status, ...rest }) => {
-      call.pipe(response.writeHead(status, Object.fromEntries(Object.entries(rest))));
-    });
-    call.on('trailers', (trailers) => response.addTrailers(trailers));
-    request.pipe(call.on('error', () => response.destroy()));
-    response.on('close', () => {
-      proxy.open.delete(call);
-      call.destroy();
-    });
-  });
-  server.on('connection', (socket) => sockets.add(socket));
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const proxy = {
-    url: `https://127.0.0.1:${server.address().port}`,
-    respond: (_method) => undefined,
-    refused: [],
-    open: new Map(),
-    streams: () => [...proxy.open.values()].filter((method) => /Subscribe|OpenFeeds/.test(method)).join(),
-    cut() {
-      for (const socket of sockets) socket.destroy();
-    },
-    [Symbol.dispose]() {
-      server.close();
-      proxy.cut();
-      gateway.destroy();
-    },
-  };
-  return proxy;
-}
-
 /** Returns a function that waits until the feed has yielded exactly the given values. */
 function follow(records) {
   const values = [];
@@ -98,7 +54,7 @@ function follow(records) {
 function describeTransport(name, open) {
   describe(name, { concurrency: true }, () => {
     test('every foreign response is retried, and shows in the connection state', async () => {
-      using proxy = await startProxy();
+      using proxy = await startProxy(fleet);
       await using client = await open({ url: proxy.url, auth });
       for (const response of responses) {
         const states = [];
@@ -115,8 +71,8 @@ function describeTransport(name, open) {
       for (const each of [topic, ledger]) await admin.createTopic(each, { partitions: 1 });
       await admin.createTopic(rows, { partitions: 1, config: { 'cleanup.policy': 'compact' } });
       await admin.queues.create(jobs, { partitions: 1, keepResultsMs: 600_000 });
-      using proxy = await startProxy();
-      await using client = await open({ url: proxy.url, auth, timeoutMs: 120_000 });
+      using proxy = await startProxy(fleet);
+      await using client = await open({ url: proxy.url, auth: login, timeoutMs: 120_000 });
       const feeds = [{}, { onlyKeys: ['k'] }, { group: name }].map((options) =>
         follow(client.consumer({ topic, from: 'earliest', value, ...options })),
       );
@@ -149,7 +105,7 @@ function describeTransport(name, open) {
     });
 
     test('a wrong URL fails with the first response, also on a later call', async () => {
-      using proxy = await startProxy();
+      using proxy = await startProxy(fleet);
       proxy.respond = () => notFound;
       await using client = await open({ url: proxy.url, ping: false });
       for (const _ of [1, 2]) await assert.rejects(client.ping(), { code: 'UNIMPLEMENTED', retriable: false });
@@ -157,7 +113,7 @@ function describeTransport(name, open) {
     });
 
     test('a new client fails over from an address without a route', async () => {
-      using proxy = await startProxy();
+      using proxy = await startProxy(fleet);
       proxy.respond = () => notFound;
       await using client = await open({ url: [proxy.url, fleet.url], auth });
       assert.notDeepEqual(proxy.refused, []);
@@ -165,7 +121,7 @@ function describeTransport(name, open) {
     });
 
     test('a call that keeps being refused has an unknown outcome', async () => {
-      using proxy = await startProxy();
+      using proxy = await startProxy(fleet);
       await using client = await open({ url: proxy.url, auth });
       proxy.respond = () => notFound;
       await assert.rejects(client.admin.createTopic('refused', { timeoutMs: 1000 }), {
@@ -175,7 +131,7 @@ function describeTransport(name, open) {
     });
 
     test('413 is not an outage', async () => {
-      using proxy = await startProxy();
+      using proxy = await startProxy(fleet);
       await using client = await open({ url: proxy.url, auth });
       for (const response of [{ status: 413 }, page(413, 'text/html', '<p>'), page(413, 'application/json', '{}')]) {
         proxy.respond = () => response;
@@ -187,7 +143,7 @@ function describeTransport(name, open) {
       test(`feeds have streams of their own if the proxy blocks only OpenFeeds, with ${status}`, async () => {
         const topic = `${name}-${status}`;
         await admin.createTopic(topic, { partitions: 1 });
-        using proxy = await startProxy();
+        using proxy = await startProxy(fleet);
         proxy.respond = (method) => (method === 'OpenFeeds' ? { status } : undefined);
         await using client = await open({ url: proxy.url, auth });
         const states = [];
