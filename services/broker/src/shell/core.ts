@@ -53,7 +53,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
   const [image, localId] = [watch.image, config.node.id];
   const budgets = createBudgets(options);
   const life = new AbortController();
-  const moves = (): MoveProgress[] => moveProgress({ image, partitions, replicator });
+  const moves = (): MoveProgress[] => (watch.isLoaded ? moveProgress({ image, partitions, replicator }) : []);
   const isDeletionPaused = (): boolean => options.deletionGuard.problem !== undefined;
   const headroomBytes = config.limits['disk-headroom-bytes'];
   const pressure = new DiskPressure({ ...options, localId, headroomBytes, partitions: () => partitions });

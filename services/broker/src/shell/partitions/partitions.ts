@@ -110,6 +110,7 @@ export class Partitions {
 
   /** Looks up a replica by topic name. Returns undefined if the partition is not on this broker. */
   byName(topic: string, partition: number): Replica | undefined {
+    if (this.#replicas.size === 0) return undefined;
     const found = this.#options.image.topicByName(topic);
     return found === undefined ? undefined : this.find(found.topicId, partition);
   }
