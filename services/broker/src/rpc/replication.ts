@@ -51,6 +51,7 @@ export function replicationRoutes(context: RpcContext): ServiceRoutes {
       getLeaderEpoch(request) {
         const replica = partitions.find(request.topicId, request.partition);
         if (replica === undefined) {
+          partitions.assertStarted();
           const text = `partition ${request.partition} of topic ${request.topicId} is not on this broker`;
           throw new DomainError('PARTITION_NOT_FOUND', text);
         }

@@ -82,7 +82,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     hasStore: options.backupStore !== undefined,
     listener: replicaListener(() => core),
   });
-  const serving = servingChecks(options, link, life.signal, () => backup.assertWritable());
+  const serving = servingChecks(options, { link, partitions }, life.signal, () => backup.assertWritable());
   const removableEnd: RemovableEnd = (replica) => tiering.removableEnd(replica);
   const dependencies = { ...identity, partitions, removableEnd, isDeletionPaused };
   const handlers = createHandlers(options, {
@@ -393,17 +393,14 @@ function followerAddress(image: MetadataImage, brokerId: number) {
 
 function servingChecks(
   { config, guard }: CoreOptions,
-  link: ControllerLink,
+  { link, partitions }: Pick<Core, 'link' | 'partitions'>,
   stopping: AbortSignal,
   assertBackedUp: () => void,
 ): ServingChecks {
   const localId = config.node.id;
   const assertServing = (): void => {
     if (stopping.aborted) throw new DomainError('SHUTTING_DOWN', `broker ${localId} is stopping`);
-    if (link.isCaughtUp) return;
-    throw new DomainError('NOT_AVAILABLE', `broker ${localId} has not caught up with the metadata yet`, {
-      retryAfterMs: 100,
-    });
+    partitions.assertStarted();
   };
   const assertWritable = (): void => {
     assertServing();

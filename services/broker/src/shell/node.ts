@@ -258,8 +258,8 @@ async function saveCheckpoint(
   core: Core,
   storageLost: AbortSignal,
 ): Promise<void> {
-  // A broker that stops before it has metadata knows no partitions, and would overwrite their watermarks with none.
-  if (storageLost.aborted || !watch.isLoaded) return;
+  // A broker that stops before it has its replicas would overwrite their watermarks with none.
+  if (storageLost.aborted || !core.partitions.isStarted) return;
   await file.save();
   await guard.checkpoint(watch.version);
   await core.partitions.unassigned.refresh();

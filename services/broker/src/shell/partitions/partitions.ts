@@ -108,6 +108,18 @@ export class Partitions {
     return this.#replicas.get(topicId)?.get(partition);
   }
 
+  /** Whether the first metadata has been applied. Until then, a missing replica may still be one of this broker's. */
+  get isStarted(): boolean {
+    return this.#configuredCluster !== undefined;
+  }
+
+  /** Throws NOT_AVAILABLE until `isStarted`. */
+  assertStarted(): void {
+    if (this.isStarted) return;
+    const text = `broker ${this.#options.localId} has not caught up with the metadata yet`;
+    throw new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 100 });
+  }
+
   /** Looks up a replica by topic name. Returns undefined if the partition is not on this broker. */
   byName(topic: string, partition: number): Replica | undefined {
     if (this.#replicas.size === 0) return undefined;

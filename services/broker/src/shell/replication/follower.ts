@@ -102,9 +102,8 @@ export class ReplicationReceiver {
   }
 
   #assertSender(message: ReplicateMessage): void {
-    const { localId, clusterId, knownEpochOf, brokerEpoch } = this.#options;
+    const { localId, clusterId, knownEpochOf } = this.#options;
     requireAddressee(message, clusterId(), localId);
-    if (brokerEpoch() === 0) throw new DomainError('NOT_AVAILABLE', 'this broker is not registered yet');
     const known = knownEpochOf(message.leaderId);
     if (message.leaderBrokerEpoch < known) {
       const text = `broker ${message.leaderId} has epoch ${known}, not ${message.leaderBrokerEpoch}`;
@@ -115,6 +114,7 @@ export class ReplicationReceiver {
   #replicaOf(message: ReplicateMessage): Replica {
     const replica = this.#options.partitions.find(message.topicId, message.partition);
     if (replica === undefined) {
+      this.#options.partitions.assertStarted();
       const text = `this broker does not know partition ${message.partition} of topic ${message.topicId}, or not yet`;
       throw new DomainError('PARTITION_NOT_FOUND', text, { retriable: true });
     }
