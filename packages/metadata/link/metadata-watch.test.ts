@@ -23,7 +23,11 @@ const topic: readonly MetadataEvent[] = [
   { kind: 'partition-changed', partition: somePartition(topicId, 1, 1) },
 ];
 
-function watching(controllers: readonly FakeController[], options: Partial<MetadataWatchOptions> = {}): MetadataWatch {
+function watching(
+  controllers: readonly FakeController[],
+  options: Partial<MetadataWatchOptions> = {},
+  minVersion = 0,
+): MetadataWatch {
   const watch = new MetadataWatch({
     controllers: controllers.map((_, index) => ({ controllerId: index + 1, host: 'controller', port: index + 1 })),
     transportOf: ({ port }) => (controllers[port - 1] as FakeController).transport,
@@ -32,7 +36,7 @@ function watching(controllers: readonly FakeController[], options: Partial<Metad
     ...ports,
     ...options,
   });
-  watch.start();
+  watch.start(minVersion);
   return watch;
 }
 
@@ -49,6 +53,25 @@ describe('metadata watch', () => {
     assert.deepEqual(watch.image.snapshot(), controller.image.snapshot());
     assert.equal(watch.leaderId, 1);
     assert.ok(watch.ageMs() < 5_000);
+  });
+
+  test('P45: a locked image refuses every read until it has the minimum version', async () => {
+    const controller = new FakeController();
+    controller.append(3, cluster('c'), broker(1));
+    await using watch = watching([controller], { locksImage: true }, 4);
+    const { image } = watch;
+    await waitFor('a second attempt', () => controller.requests.length > 1);
+    assert.equal(image.version, 0);
+    const reads = [() => image.cluster, () => image.security, () => image.topicByName('orders'), () => image.brokers()];
+    for (const read of reads) assert.throws(read, { code: 'NOT_AVAILABLE', retriable: true });
+    controller.append(4, ...topic);
+    await watch.waitForVersion(4, soon());
+    assert.deepEqual(image.snapshot(), controller.image.snapshot());
+  });
+
+  test('an image that is not locked is empty until it is loaded', async () => {
+    await using watch = watching([new FakeController()]);
+    assert.deepEqual(watch.image.topics(), []);
   });
 
   test('fails over to discovered controllers, and keeps the configured ones as a fallback', async () => {
