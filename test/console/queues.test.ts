@@ -245,7 +245,7 @@ describe("the console's queues", needsChromium, () => {
   });
 
   test('tells similar jobs apart, links to one, lists completed jobs, shows a hold and drains', async () => {
-    await fleet.client.admin.queues.create('mail', { keepResultsMs: 3_600_000, keepDeadCount: 9 });
+    await fleet.client.admin.queues.create('mail', { keepResultsMs: 3_600_000, keepDeadCount: 9, order: 'added' });
     const mail = fleet.client.queue('mail', { value: codec.json() });
     const jobTo = (to) => ({
       value: { type: 'transactional-email', template: 'receipt', to },
@@ -263,6 +263,7 @@ describe("the console's queues", needsChromium, () => {
       await tab.sees('A postponed job holds this queue');
     }
     await tab.sees('at most 9 dead jobs kept');
+    await tab.sees('jobs start in the order of adding');
     await tab.seesRows('Jobs', columns(0, 6, 7), ['ann …"to":"ann"} No ann here', 'bob …"to":"bob"} No bob here']);
     await tab.click('Job bob');
     const link = await tab.copy('the link to this job');

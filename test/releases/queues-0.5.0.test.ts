@@ -30,6 +30,8 @@ test('newer queue features are refused by name, and the older ones still work', 
   const queue = client.queue('q');
   await assert.rejects(queues.create('other', { keepDeadCount: 5 }), unsupported);
   await assert.rejects(queues.configure('q', { keepDeadCount: 5 }), unsupported);
+  await assert.rejects(queues.create('other', { order: 'added' }), /order needs release 0\.7\.0/);
+  await assert.rejects(queues.configure('q', { order: 'added' }), /order needs release 0\.7\.0/);
   await assert.rejects(queues.drain('q'), unsupported);
   await assert.rejects(queues.jobs('q', { state: 'completed' }).next(), unsupported);
   await assert.rejects(queue.add('x', { jobId: 'a', ifPending: 'replace', maxWaitMs: 5 }), unsupported);

@@ -18,7 +18,7 @@ interface Feature {
 
 export const features = {
   'metadata.version': {
-    level: 21,
+    level: 22,
     brings: [
       'replicas move to other brokers, settings of the cluster change by compare-and-set, controllers are replaced in one step',
       'replicas that left the ISR with all committed records may lead (KIP-966), brokers stay drained, moves are throttled',
@@ -40,6 +40,7 @@ export const features = {
       'tiered storage',
       'Pull in groups, tokens for end users, ACLs for certificate subjects and more operations, the setting retention.granularity, millions of producers per partition, restores that open tiered topics early, and jobs with priorities and other options',
       'tokens whose keys come from a table, revoking the tokens of a subject, erasing records, queues that keep parked jobs on disk and let workers update jobs, keeping a previous password, extend in Pull, imports from Kafka, and cheaper idle groups',
+      'the setting queue.order, and intended_time in Publish',
     ],
   },
 } as const satisfies Record<string, Feature>;
@@ -155,6 +156,12 @@ export const idleMembersLevel = { name: 'metadata.version', level: 21 } as const
 
 /** The level at which every broker applies erasure markers. An older one would keep the records, and compact the markers away. */
 export const erasureLevel = { name: 'metadata.version', level: 21 } as const;
+
+/**
+ * The level of `queue.order`, which an older broker would ignore, and of Publish's `intended_time`. An older gateway would build
+ * another batch for a retry of that request, which the leader would refuse.
+ */
+export const jobOrderLevel = { name: 'metadata.version', level: 22 } as const;
 
 /** The highest supported level of each feature, sorted by name. A node advertises these to the controllers. */
 export const supportedFeatures: FeatureLevels = new Map(

@@ -7,6 +7,7 @@ export {
   formerPasswordsLevel,
   idleMembersLevel,
   jobOptionsLevel,
+  jobOrderLevel,
   jobUpdatesLevel,
   kafkaAclsLevel,
   manyProducersLevel,

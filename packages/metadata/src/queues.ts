@@ -11,11 +11,12 @@ export interface QueueConfig {
   readonly rateLimit: { readonly max: number; readonly perMs: number } | undefined;
   readonly keepResultsMs: number;
   readonly isPaused: boolean;
-  /** These four are absent unless they are in use. */
+  /** These five are absent unless they are in use. */
   readonly keepDeadMs?: number;
   readonly keepDeadCount?: number;
   readonly priorityLevels?: number;
   readonly runningLimit?: number;
+  readonly order?: 'added';
 }
 
 /** The `config` values must already have been validated. */
@@ -39,5 +40,6 @@ export function effectiveQueueConfig({ config }: Pick<TopicImage, 'config'>): Qu
     ...(keepDeadCount >= 0 && { keepDeadCount }),
     ...(priorityLevels > 1 && { priorityLevels }),
     ...(runningLimit > 0 && { runningLimit }),
+    ...(text('queue.order') === 'added' && { order: 'added' }),
   };
 }

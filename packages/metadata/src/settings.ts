@@ -24,6 +24,7 @@ import {
   erasureLevel,
   hasLevel,
   jobOptionsLevel,
+  jobOrderLevel,
   jobUpdatesLevel,
   kafkaParityLevel,
   queuesLevel,
@@ -321,6 +322,14 @@ export const topicSettings = {
     defaultValue: '0',
     level: jobOptionsLevel.level,
     description: 'How many jobs all workers together may run at once. 0 means no limit.',
+  },
+  'queue.order': {
+    kind: 'choice',
+    choices: ['due', 'added'],
+    defaultValue: 'due',
+    level: jobOrderLevel.level,
+    description:
+      'Whether due jobs start by their due times, or in the order of adding. Jobs that were already read keep their turns.',
   },
   'queue.paused': {
     kind: 'choice',

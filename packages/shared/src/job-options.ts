@@ -19,6 +19,12 @@ export const jobMaxWaitHeader = 'fleetmq-job-max-wait-ms';
  */
 export const jobDueTimePrefix = '@';
 
+/**
+ * Like `jobDueTimePrefix`, for the time that a sender meant by a clock that is not trusted. The delay in the second header decides when
+ * the job is due, and this time only keeps it from passing the earlier jobs of its key that were meant for the same time.
+ */
+export const jobIntendedTimePrefix = '~';
+
 /** The limit on a value that a worker gives its job. */
 export const updatedValueBytesMax = 524_288;
 

@@ -218,6 +218,8 @@ test('jobs are retried by ID, listed when completed, held and drained', async ()
   await assertFails(['jobs', 'pages', '--state', 'completed'], 2, /keeps no results/);
   assert.match(await queue('config', 'pages', '--keep-results', '1h'), /keep-dead-count +5\n/);
   assert.equal((await json('config', 'pages', '--keep-dead-count', 'unlimited')).keepDeadCount, undefined);
+  assert.match(await queue('config', 'pages', '--order', 'added'), /order +added\n/);
+  assert.match(await queue('config', 'pages', '--order', 'due'), /order +due\n/);
   const add = (value, id, ...flags) => queue('add', 'pages', value, '--id', id, '--if-pending', 'replace', ...flags);
   for (const [value, id] of ['ok a', 'ok b', 'bad c', 'bad d', 'hold e', 'ok f'].map((job) => job.split(' ')))
     await add(value, id);

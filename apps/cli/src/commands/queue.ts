@@ -49,6 +49,7 @@ interface SettingOptions extends CommonOptions {
   readonly keepResults?: number;
   readonly keepDead?: number | false;
   readonly keepDeadCount?: number | false;
+  readonly order?: 'due' | 'added';
   readonly priorityLevels?: number;
   readonly runningLimit?: number | false;
   readonly config?: readonly Pair[];
@@ -68,6 +69,7 @@ function settingsIn(options: SettingOptions): ConfigureQueueOptions {
     keepDeadCount: options.keepDeadCount,
     priorityLevels: options.priorityLevels,
     runningLimit: options.runningLimit,
+    order: options.order,
     config: options.config && Object.fromEntries(options.config),
   };
   return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined));
@@ -145,6 +147,7 @@ function settingsTable({ settings }: QueueDescription): Block {
     ['priority-levels', String(settings.priorityLevels ?? 1)],
     ['running-limit', String(settings.runningLimit ?? 'none')],
     ['keep-dead-count', String(settings.keepDeadCount ?? 'unlimited')],
+    ['order', settings.order ?? 'due'],
   ];
   return table(rows, [
     { title: 'SETTING', value: ([name]) => name },

@@ -216,5 +216,11 @@ function withSettings(command: Command, { showDefaults }: { readonly showDefault
       help('how many jobs all workers together may run at once, or none', 'none'),
       checked(parseRunningLimit),
     )
+    .addOption(
+      new Option('--order <order>', help('start due jobs by due time, or as they were added', 'due')).choices([
+        'due',
+        'added',
+      ]),
+    )
     .option('-c, --config <name=value>', 'another topic setting (repeatable)', repeatable(collectSetting));
 }

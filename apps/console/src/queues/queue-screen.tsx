@@ -40,6 +40,7 @@ export function QueueScreen({ name }: { name: string }) {
       {queue.settings.rateLimit && ` · at most ${formatRateLimit(queue.settings.rateLimit)}`}
       {queue.settings.runningLimit && ` · at most ${formatCount(queue.settings.runningLimit)} running`}
       {queue.settings.priorityLevels && ` · ${plural(queue.settings.priorityLevels, 'priority level')}`}
+      {queue.settings.order === 'added' && ' · jobs start in the order of adding'}
       {queue.settings.keepResultsMs && ` · results kept for ${formatDuration(queue.settings.keepResultsMs)}`}
       {queue.settings.keepDeadMs !== undefined && ` · dead jobs kept for ${formatDuration(queue.settings.keepDeadMs)}`}
       {queue.settings.keepDeadCount !== undefined &&

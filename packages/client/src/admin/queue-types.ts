@@ -38,6 +38,11 @@ interface QueueFeatures {
   readonly priorityLevels?: number | undefined;
   /** How many jobs all workers together may run at once. `false` removes the limit. */
   readonly runningLimit?: number | false | undefined;
+  /**
+   * Whether due jobs start by their due times, which is the default, or in the order of adding. After a change, the jobs that the
+   * queue has already read keep their turns.
+   */
+  readonly order?: 'due' | 'added' | undefined;
 }
 
 export interface CreateQueueOptions extends QueueSettings, QueueFeatures, CreateTopicOptions {}
@@ -94,6 +99,7 @@ export interface QueueDescription {
     readonly keepDeadCount?: number;
     readonly priorityLevels?: number;
     readonly runningLimit?: number;
+    readonly order?: 'added';
   };
 }
 

@@ -75,6 +75,7 @@ export function queueOf(name: string, response: DescribeQueueResponse): QueueDes
       ...(response.deadMax !== undefined && { keepDeadCount: response.deadMax }),
       ...(response.priorityLevels > 0 && { priorityLevels: response.priorityLevels }),
       ...(response.runningMax > 0 && { runningLimit: response.runningMax }),
+      ...(response.startsInOrderAdded && { order: 'added' }),
     },
   };
 }
@@ -106,8 +107,10 @@ export function completedJobOf(job: Job): CompletedJob {
   return { ...jobOf(job), state: 'completed', finishedAtMs: wholeMs(job.dueTime) ?? 0, result: job.result };
 }
 
-export function needsRelease(what: string, cause?: unknown): DomainError {
-  return new DomainError('UNSUPPORTED_VERSION', `${what} needs release 0.6.0 or later: upgrade the cluster`, { cause });
+export function needsRelease(what: string, cause?: unknown, release = '0.6.0'): DomainError {
+  return new DomainError('UNSUPPORTED_VERSION', `${what} needs release ${release} or later: upgrade the cluster`, {
+    cause,
+  });
 }
 
 /** A worker with generated stubs may report plain text. */

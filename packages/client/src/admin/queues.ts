@@ -55,10 +55,16 @@ interface TopicCalls {
   deleteRecords(requests: readonly (PartitionRef & { beforeOffset: number })[], bounds: CallBounds): Promise<unknown>;
 }
 
-const deadCountSetting = 'queue.dead.max';
+/** The settings that an older cluster may not know, each with a valid value. */
+const newerSettings = [
+  { setting: 'queue.dead.max', valid: '0', option: 'keepDeadCount', release: '0.6.0' },
+  { setting: 'queue.order', valid: 'due', option: 'order', release: '0.7.0' },
+];
 
 /** Each topic setting, with the option that stands for it and its value. */
-function settingsOf(options: ConfigureQueueOptions): [name: string, option: string, value: number | undefined][] {
+function settingsOf(
+  options: ConfigureQueueOptions,
+): [name: string, option: string, value: number | string | undefined][] {
   const { rateLimit, keepDeadMs, keepDeadCount, runningLimit } = options;
   return [
     ['queue.attempts', 'attempts', options.attempts],
@@ -68,9 +74,10 @@ function settingsOf(options: ConfigureQueueOptions): [name: string, option: stri
     ['queue.deduplication.ms', 'deduplicationMs', options.deduplicationMs],
     ['queue.results.ms', 'keepResultsMs', options.keepResultsMs],
     ['queue.dead.ms', 'keepDeadMs', keepDeadMs === false ? -1 : keepDeadMs],
-    [deadCountSetting, 'keepDeadCount', keepDeadCount === false ? -1 : keepDeadCount],
+    ['queue.dead.max', 'keepDeadCount', keepDeadCount === false ? -1 : keepDeadCount],
     ['queue.priority.levels', 'priorityLevels', options.priorityLevels],
     ['queue.running.max', 'runningLimit', runningLimit === false ? 0 : runningLimit],
+    ['queue.order', 'order', options.order],
     ['queue.rate.max', 'rateLimit', rateLimit === false ? 0 : rateLimit?.max],
     ['queue.rate.ms', 'rateLimit', rateLimit === false ? undefined : rateLimit?.perMs],
   ];
@@ -90,6 +97,7 @@ const settingRules = {
   keepDeadMs: keepRule,
   keepDeadCount: keepRule,
   priorityLevels: wholeRule,
+  order: is.oneOf('due', 'added'),
   runningLimit: is.rule(`${wholeRule.expected}, or false`, (value) => value === false || wholeRule.accepts(value)),
   rateLimit: is.rule('{ max, perMs } with whole numbers above 0, or false', (value) => {
     const { max, perMs } = value as RateLimit;
@@ -97,7 +105,7 @@ const settingRules = {
   }),
   config: objectRule,
 };
-const added = ['rateLimit', 'keepResultsMs', 'keepDeadMs', 'keepDeadCount', 'priorityLevels', 'runningLimit'];
+const added = ['rateLimit', 'keepResultsMs', 'keepDeadMs', 'keepDeadCount', 'priorityLevels', 'runningLimit', 'order'];
 const warnings = {
   limiter: 'use rateLimit',
   defaultJobOptions: 'use attempts, backoffMs, deduplicationMs, keepDeadMs and keepResultsMs',
@@ -164,7 +172,7 @@ export class Queues {
     try {
       topic = await this.#topics.createTopic(name, { ...topicOptions, config, ifNotExists: false });
     } catch (error) {
-      if (hasCode(error, 'INVALID_CONFIG') && deadCountSetting in config) await this.#checkDeadCount(name, bounds);
+      if (hasCode(error, 'INVALID_CONFIG')) await this.#checkNewerSettings(name, config, bounds);
       if (!hasCode(error, 'TOPIC_ALREADY_EXISTS') || options.ifNotExists !== true) throw error;
       ({ topic } = await this.#topicOf(name, bounds, 'TOPIC_ALREADY_EXISTS'));
     }
@@ -186,8 +194,10 @@ export class Queues {
     }
     const bounds = this.#calls.bounds(options);
     const { config } = await this.#topicOf(name, bounds);
-    const isUnknown = deadCountSetting in set && !config.some((entry) => entry.name === deadCountSetting);
-    if (isUnknown) throw needsRelease('keepDeadCount');
+    const unknown = newerSettings.find(
+      ({ setting }) => setting in set && !config.some((entry) => entry.name === setting),
+    );
+    if (unknown !== undefined) throw needsRelease(unknown.option, undefined, unknown.release);
     await this.#topics.alterTopicConfig(name, { set }, bounds);
   }
 
@@ -381,8 +391,8 @@ export class Queues {
   }
 
   /**
-   * Makes dead jobs wait again with all their attempts, and makes delayed jobs due now. Other jobs are skipped, and so
-   * is a dead job that a newer one has replaced.
+   * Makes dead jobs wait again with all their attempts, and makes delayed jobs due now, ahead of the backlog of their priority but
+   * not of their own key's earlier jobs. Other jobs are skipped, and so is a dead job that a newer one has replaced.
    *
    * @example
    * const { count } = await client.admin.queues.retry('emails', 'dead');
@@ -434,11 +444,13 @@ export class Queues {
   }
 
   /** An older cluster refuses a setting that it does not know in the same way as an invalid value. */
-  async #checkDeadCount(name: string, bounds: CallBounds): Promise<void> {
-    const config = { 'cleanup.policy': 'queue', [deadCountSetting]: '0' };
-    await this.#topics.createTopic(name, { ...bounds, config, validateOnly: true }).catch((error: unknown) => {
-      if (hasCode(error, 'INVALID_CONFIG')) throw needsRelease('keepDeadCount');
-    });
+  async #checkNewerSettings(name: string, given: object, bounds: CallBounds): Promise<void> {
+    for (const { setting, valid, option, release } of newerSettings.filter((each) => each.setting in given)) {
+      const config = { 'cleanup.policy': 'queue', [setting]: valid };
+      await this.#topics.createTopic(name, { ...bounds, config, validateOnly: true }).catch((error: unknown) => {
+        if (hasCode(error, 'INVALID_CONFIG')) throw needsRelease(option, undefined, release);
+      });
+    }
   }
 
   #warnOfUnlisted(name: string, count: number): void {

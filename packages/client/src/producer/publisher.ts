@@ -4,15 +4,17 @@
  * stored whole or not at all.
  */
 import type { MessageInitShape } from '@bufbuild/protobuf';
+import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { type MessageSchema, MessageService, type Receipt } from '@fleetmq/gen/fleetmq/v1/fleetmq';
+import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, isDomainError, jobDelayHeader, jobIdHeader } from '@fleetmq/shared';
-import { toLatin1 } from '@fleetmq/shared/internal';
+import { jobDueTimePrefix, toLatin1 } from '@fleetmq/shared/internal';
 import type { UnaryCall } from '../rpc/channel.ts';
 import { durationMs, isOutcomeUnknown, toClientError, toDuration, withOutcome } from '../rpc/errors.ts';
 import type { TopicView } from '../rpc/metadata.ts';
 import { withRetries } from '../rpc/retry.ts';
 import { sharedAbortController } from '../rpc/signals.ts';
-import { headerText } from '../values/serde.ts';
+import { codec, headerText } from '../values/serde.ts';
 import { ProducerBatch } from './batch.ts';
 import type { DeliveryReports } from './delivery-reports.ts';
 import type { ProducerDeps } from './deps.ts';
@@ -155,8 +157,9 @@ function errorOfEach(entries: readonly Entry[], cause: DomainError): DomainError
   return new DomainError('NOT_AVAILABLE', text, { retriable: false, outcomeUnknown: true, cause });
 }
 
-function messageOf({ key, value, headers = [], isJob }: Accepted): MessageInitShape<typeof MessageSchema> {
+function messageOf({ key, value, headers = [], isJob, timestampMs }: Accepted): MessageInitShape<typeof MessageSchema> {
   const own = isJob ? headers.filter(({ key: name }) => name !== jobIdHeader && name !== jobDelayHeader) : headers;
+  const intendedMs = isJob ? intendedMsOf(headers, timestampMs) : undefined;
   return {
     rawKey: key,
     ...(value === undefined ? { tombstone: true } : { data: value }),
@@ -165,5 +168,14 @@ function messageOf({ key, value, headers = [], isJob }: Accepted): MessageInitSh
       jobId: headerText({ headers }, jobIdHeader) ?? '',
       delay: toDuration(Number(headerText({ headers }, jobDelayHeader) ?? 0)),
     }),
+    ...(intendedMs !== undefined && { intendedTime: timestampFromMs(intendedMs) }),
   };
+}
+
+/** Returns the time that a job was meant for by this device's clock, or undefined if it has neither a due time nor a delay. */
+function intendedMsOf(headers: readonly RecordHeader[], createdMs: number): number | undefined {
+  const header = headers.find(({ key }) => key === jobDelayHeader);
+  if (header === undefined) return undefined;
+  const text = codec.string.decode(header.value);
+  return text.startsWith(jobDueTimePrefix) ? Number(text.slice(1)) : createdMs + Number(text);
 }

@@ -89,6 +89,7 @@ const queueSettings: CheckSettings = {
     keepDeadCount: queueSetting,
     priorityLevels: queueSetting,
     runningLimit: queueSetting,
+    order: queueSetting,
   },
   // It may be meant for work().
   shared: ['signal'],

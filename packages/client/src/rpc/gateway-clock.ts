@@ -3,7 +3,7 @@
  * delete an old one early. It learns the gateway's time from topic metadata. A clock that has always been right keeps its
  * timestamps exactly.
  *
- * A job's `at` probably comes from the same wrong clock, as in `Date.now() + ms`, so such a device sends only the delay.
+ * A job's `at` probably comes from the same wrong clock, as in `Date.now() + ms`, so the job of such a device is due after the delay.
  */
 import type { RecordHeader } from '@fleetmq/record';
 import { type Clock, DomainError } from '@fleetmq/shared';

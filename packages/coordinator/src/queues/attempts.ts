@@ -6,6 +6,7 @@ import { assert, jobErrorLengthMax, occurrenceOf } from '@fleetmq/shared';
 import { backoffMsOf } from './delays.ts';
 import type { JobIndex } from './job-index.ts';
 import { keptShare } from './memory.ts';
+import { forgetTurn } from './order.ts';
 import type { Results } from './results.ts';
 import type { Tally } from './tally.ts';
 import type { UpdatedValues } from './updated-values.ts';
@@ -139,6 +140,7 @@ export class Attempts {
       return;
     }
     this.#endLease(job);
+    forgetTurn(job);
     job.state = 'acknowledged';
     job.dueMs = occurrenceOf(job.id) === undefined ? wallMs : wallMs + occurrenceMemoryMs - settings.deduplicationMs;
     job.error = '';
@@ -163,6 +165,7 @@ export class Attempts {
     if (outcome !== 'postponed') this.#parts.tally.failed++;
     this.#parts.onEvent(outcome === 'postponed' ? outcome : 'failed', job);
     this.#endLease(job);
+    forgetTurn(job);
     job.error = error.slice(0, jobErrorLengthMax).toWellFormed();
     // `wallMs` is rounded down.
     job.dueMs = delayMs === 0 ? wallMs : wallMs + delayMs + 1;
@@ -184,6 +187,7 @@ export class Attempts {
     const { workerId } = job.lease;
     this.#parts.onEvent('expired', job);
     this.#endLease(job);
+    forgetTurn(job);
     job.error = `the lease expired: worker ${workerId} crashed, lost its connection or blocked its event loop`;
     if (isSuspect(job) && attemptsOf(job) >= (job.attemptsMax ?? settings.attempts)) this.#archive(job, wallMs);
     job.expirations++;

@@ -14,12 +14,14 @@ import {
   isEarlierSuspect,
   isReadyEarlier,
   isTimed,
+  lastBarrierOf,
   type Order,
+  passesWhenDue,
   returnsEarlier,
   startsEarlier,
 } from './order.ts';
 import { jobStates, pageOffsets } from './record-codec.ts';
-import { createJob, isDebounced, isSuspect, isTombstone, type Job, type JobState } from './values.ts';
+import { type Barrier, createJob, isDebounced, isSuspect, isTombstone, type Job, type JobState } from './values.ts';
 
 export interface PageSummary {
   /** A character for each job, which is smaller than an array: its offset in the page, plus `pageOffsets` times its state's index. */
@@ -47,10 +49,12 @@ export interface EvictedPage {
 export function evictedPageOf(jobs: readonly Job[], wallMs: number): EvictedPage | undefined {
   if (jobs.some(isActive)) return undefined;
   const firsts = new Map<string, Job>();
+  const barriers = new Map<string, Barrier | undefined>();
   for (const job of jobs) {
     const [group, precedes] = groupOf(job, wallMs);
     const first = firsts.get(group);
     if (first === undefined || precedes(job, first)) firsts.set(group, job);
+    if (precedes === isReadyEarlier) barriers.set(group, lastBarrierOf(job, barriers.get(group)));
   }
   if (!isWorthEvicting(bytesOfJobs(jobs), firsts.size)) return undefined;
   const kept = new Set(firsts.values());
@@ -58,7 +62,9 @@ export function evictedPageOf(jobs: readonly Job[], wallMs: number): EvictedPage
   const hashes = jobs.filter(({ id }) => id !== '').map(({ id }) => hashOfId(id));
   const codes = jobs.map(({ offset, state }) => (offset % pageOffsets) + pageOffsets * jobStates.indexOf(state));
   return {
-    standIns: Array.from(firsts, ([group, job]) => standInOf(job, group === 'delayed' ? 'delayed' : 'others')),
+    standIns: Array.from(firsts, ([group, job]) =>
+      standInOf(job, group.startsWith('delayed') ? 'delayed' : 'others', barriers.get(group)),
+    ),
     summary: {
       states: String.fromCharCode(...codes),
       hidden: countJobs(hidden, wallMs),
@@ -104,14 +110,14 @@ function groupOf(job: Job, wallMs: number): [name: string, order: Order] {
   if (job.state !== 'available') return [job.state, isDueEarlier];
   // A started job holds its key, so no other job can stand for it.
   if (job.key !== 0 && job.attempt > 0) return [`front ${job.offset}`, isDueEarlier];
-  if (job.dueMs > wallMs) return ['delayed', isDueEarlier];
+  if (job.dueMs > wallMs) return [passesWhenDue(job) ? 'delayed, passing' : 'delayed', isDueEarlier];
   if (job.key !== 0) return [`${job.key} ${isTimed(job)}`, isReadyEarlier];
   if (isSuspect(job)) return ['suspect', isEarlierSuspect];
   if (job.attempt > 0) return ['returning', returnsEarlier];
   return [isTimed(job) ? 'timed' : 'untimed', startsEarlier];
 }
 
-function standInOf(job: Job, standsFor: 'delayed' | 'others'): Job {
+function standInOf(job: Job, standsFor: 'delayed' | 'others', last: Barrier | undefined): Job {
   const { partition, offset, key, addedMs, dueMs, priority, firstAddedMs } = job;
   // The order depends on whether there is an error.
   const error = job.error === '' ? '' : 'evicted';
@@ -122,5 +128,10 @@ function standInOf(job: Job, standsFor: 'delayed' | 'others'): Job {
   standIn.standsFor = standsFor;
   if (priority !== undefined) standIn.priority = priority;
   if (firstAddedMs !== undefined) standIn.firstAddedMs = firstAddedMs;
+  if (job.barrier !== undefined) standIn.barrier = job.barrier;
+  if (job.isPromoted) standIn.isPromoted = true;
+  if (job.keepsOffset) standIn.keepsOffset = true;
+  // A barrier can be a whole job, which must not stay in memory.
+  if (last !== undefined && last !== job) standIn.lastBarrier = { addedMs: last.addedMs, offset: last.offset };
   return standIn;
 }

@@ -23,18 +23,23 @@ export const updatedValueBytes = 192;
 export const keptResultBytes = 400;
 /** Without load, each result has its own block. */
 export const resultBlockBytes = 200;
+/** An entry of `SameTimes` with a bucket of its own. */
+const sameTimeBytes = 256;
 /** A stored page is at most this many times smaller than its jobs in memory. */
 const pageExpansion = 40;
 /** From this `memoryBytes` upward, `keptShare` is 1. */
 const ampleBytes = 368 * 2 ** 20;
 
-export function bytesOfJob({ id, error, stack = '', keyText, priority, attemptsMax, backoff, ifPending }: Job): number {
+export function bytesOfJob(job: Job): number {
+  const { id, error, stack = '', keyText, priority, attemptsMax, backoff, ifPending } = job;
+  const orderBytes = job.intent || job.barrier ? 2 * optionBytes : job.keepsOffset ? optionBytes : 0;
   const keyBytes = keyText === undefined ? 0 : idBytes + keyText.length;
   const optionsBytes = (priority || attemptsMax || ifPending ? optionBytes : 0) + (backoff ? 2 * optionBytes : 0);
   return (
     jobBytes +
     keyBytes +
     optionsBytes +
+    orderBytes +
     (id === '' ? 0 : idBytes + idCharacterBytes * id.length) +
     error.length +
     stack.length
@@ -74,6 +79,11 @@ export function rememberedBytesMax({ memoryBytes = Number.POSITIVE_INFINITY }: Q
 /** A queue that reads its whole backlog leaves the other half to delayed jobs and IDs. */
 export function backlogBytesMax({ memoryBytes = Number.POSITIVE_INFINITY }: QueueLimits): number {
   return Math.floor(memoryBytes / 2);
+}
+
+/** How many entries each of the two generations of `SameTimes` has. Above the minimum, both take up to a 32nd of the memory. */
+export function sameTimesMax({ memoryBytes = Number.POSITIVE_INFINITY }: QueueLimits): number {
+  return Math.min(25_000, Math.max(1_000, memoryBytes / 64 / sameTimeBytes));
 }
 
 /** From metadata.version 21, this is the only limit of results. */

@@ -10,17 +10,21 @@ import {
   jobBackoffHeader,
   jobDueTimePrefix,
   jobIfPendingHeader,
+  jobIntendedTimePrefix,
   jobMaxWaitHeader,
   jobPriorityHeader,
   longJobDelayMaxMs,
   scopedIdHeader,
 } from '@fleetmq/shared/internal';
-import type { JobOptions, NewJob } from './values.ts';
+import type { Intent, JobOptions, NewJob } from './values.ts';
 
 export interface JobRecord {
   readonly offset: number;
   readonly key: Uint8Array | undefined;
   readonly headers: readonly { readonly key: string; readonly value: Uint8Array }[];
+  /** Whether `timestampMs` is from the producer's clock. */
+  readonly hasTimestamp?: boolean;
+  readonly timestampMs?: number;
 }
 
 export interface JobRules {
@@ -29,25 +33,33 @@ export interface JobRules {
   /** Whether it is at metadata.version 21. */
   readonly hasJobUpdates?: boolean;
   readonly priorityLevels?: number | undefined;
+  /** The setting `queue.order`, unless it is the default. */
+  readonly order?: 'added' | undefined;
+}
+
+/** What a record's delay headers say. */
+interface Timing {
+  delayMs: number | undefined;
+  atMs: number | undefined;
+  intent: Intent | undefined;
 }
 
 type Header = JobRecord['headers'][number];
 
 /** A producer checks a due time against its own clock, which may be ahead. */
 const clockSkewMs = 86_400_000;
+/** The end of the year 9999. A later intent could not be stored, and is ignored. */
+const intentMaxMs = 253_402_300_800_000;
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 export function jobOfRecord(partition: number, record: JobRecord, addedMs: number, rules: JobRules = {}): NewJob {
   const { offset, key, headers } = record;
   let [id, error] = ['', ''];
-  let delayMs: number | undefined;
-  let atMs: number | undefined;
+  const timing: Timing = { delayMs: undefined, atMs: undefined, intent: undefined };
   const options: JobOptions = {};
   for (const header of headers) {
     if (header.key === jobDelayHeader) {
-      const text = textOf(header.value, 20);
-      if (rules.hasJobUpdates && text.startsWith(jobDueTimePrefix)) atMs = numberOf(text.slice(1));
-      else delayMs = numberOf(text);
+      readTiming(textOf(header.value, 20), timing, rules);
     } else if (header.key === jobIdHeader) {
       id = textOf(header.value, jobIdBytesMax);
       if (id === '') error = `invalid header ${jobIdHeader}: expected 1 to ${jobIdBytesMax} bytes of UTF-8`;
@@ -64,6 +76,7 @@ export function jobOfRecord(partition: number, record: JobRecord, addedMs: numbe
   }
   const scoped = id === '' ? undefined : headers.find((header) => header.key === scopedIdHeader);
   if (scoped !== undefined) id = textOf(scoped.value, jobIdBytesMax) || id;
+  const { delayMs, atMs } = timing;
   const [maxMs, days] = rules.hasJobOptions ? [longJobDelayMaxMs, 366] : [jobDelayMaxMs, 30];
   if (atMs !== undefined && atMs > addedMs + maxMs + clockSkewMs)
     error = `invalid header ${jobDelayHeader}: expected ${jobDueTimePrefix} and milliseconds since 1970, up to ${days} days ahead`;
@@ -73,7 +86,28 @@ export function jobOfRecord(partition: number, record: JobRecord, addedMs: numbe
   if (options.ifPending && error !== '') id = '';
   const dueMs = error !== '' ? addedMs : dueMsOf(addedMs, delayMs, atMs);
   const job = { partition, offset, key: key === undefined ? 0 : hashKey(key), id, addedMs, dueMs, error };
-  return headers.length === 0 || error !== '' ? job : Object.assign(job, options);
+  if (headers.length === 0 || error !== '') return job;
+  const intent = key === undefined ? undefined : intentOf(record, addedMs, timing);
+  const isImplied = intent?.source === 'exact' && intent.timeMs === dueMs;
+  if (intent !== undefined && !isImplied && intent.timeMs < intentMaxMs) options.intent = intent;
+  if (rules.order === 'added' && dueMs !== 0) options.keepsOffset = true;
+  return Object.assign(job, options);
+}
+
+/** A time that does not set the due time counts as an invalid delay, until a further header gives one. */
+function readTiming(text: string, timing: Timing, { hasJobUpdates }: JobRules): void {
+  const isDueTime = text.startsWith(jobDueTimePrefix);
+  if (isDueTime || text.startsWith(jobIntendedTimePrefix))
+    timing.intent = { timeMs: numberOf(text.slice(1)), source: isDueTime ? 'exact' : 'sender' };
+  if (isDueTime && hasJobUpdates) timing.atMs = timing.intent?.timeMs;
+  else timing.delayMs = numberOf(text);
+}
+
+/** A producer takes its record's timestamp just after it has computed the delay, so their sum has none of the network's jitter. */
+function intentOf(record: JobRecord, addedMs: number, { delayMs, intent }: Timing): Intent | undefined {
+  if (intent !== undefined || !delayMs) return intent;
+  const sentMs = record.hasTimestamp ? record.timestampMs : undefined;
+  return { timeMs: (sentMs ?? addedMs) + delayMs, source: sentMs === undefined ? 'append' : 'sender' };
 }
 
 /** Returns 0 for a job that has neither a delay nor a due time. A due time can be before the append. */

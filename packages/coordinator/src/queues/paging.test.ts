@@ -1,48 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { Harness, offsetsOf } from '../testing/queue-harness.ts';
+import { Evicting } from '../testing/evicting-harness.ts';
+import { offsetsOf } from '../testing/queue-harness.ts';
 import { firstUnfinishedOffset, jobsFrom, overviewOf, unfinishedOffsets } from './overview.ts';
 import { encodeQueueRecord } from './record-codec.ts';
-
-const level21 = { hasJobOptions: true, hasJobUpdates: true };
-
-/** Does what the broker's pager does, with every page that can be evicted. */
-class Evicting extends Harness {
-  loadCount = 0;
-
-  constructor(settings = {}, limits = {}) {
-    super({ ...level21, ...settings }, { loadedBytes: 0, ...limits });
-  }
-
-  evict() {
-    this.store();
-    this.queue.paging.evict(new Set());
-  }
-
-  load(slot) {
-    this.loadCount++;
-    super.load(slot);
-  }
-
-  loadWhile(standIns) {
-    this.queue.advance(this.moment);
-    for (let [job] = standIns(); job !== undefined; [job] = standIns()) {
-      this.load(this.queue.table.slotOf(job));
-      this.queue.advance(this.moment);
-    }
-  }
-
-  pass(ms) {
-    this.timeMs += ms;
-    this.loadWhile(() => this.queue.dueStandIns());
-  }
-
-  lease(...args) {
-    this.loadWhile(() => this.queue.nextJobs().filter(({ standsFor }) => standsFor));
-    return super.lease(...args);
-  }
-}
 
 test('in any history, a queue that evicts its pages does exactly what one does that keeps them', () => {
   const kinds = ['add', 'add', 'add', 'run', 'run', 'report', 'pass', 'retry', 'discard', 'drop', 'failOver'];

@@ -306,7 +306,8 @@ test('in any history, exactly the jobs that a reference model allows are leased,
   });
   const snapshot = ({ queue }) =>
     [...queue.table.from({ partition: 0, offset: 0 })].map(({ heap, heapIndex, lease, ...job }) => {
-      return { stack: '', postponements: 0, ...job, workerId: lease?.workerId, requestId: lease?.requestId };
+      const absent = { stack: '', postponements: 0, isPromoted: false, intent: undefined };
+      return { ...absent, ...job, workerId: lease?.workerId, requestId: lease?.requestId };
     });
   const property = fc.property(fc.array(step, { minLength: 50, maxLength: 300 }), (steps) => {
     const here = new Harness();
@@ -330,7 +331,7 @@ test('in any history, exactly the jobs that a reference model allows are leased,
         const isDue = (job) => job.state === 'available' && job.dueMs <= here.timeMs;
         const frontOf = (key) => {
           const own = jobs.filter((job) => job.key === key && statusOf(here.queue, job) !== 'dead');
-          const readyMs = ({ error, dueMs, addedMs }) => (error === '' && dueMs) || addedMs;
+          const readyMs = ({ error, isPromoted, dueMs, addedMs }) => (error === '' && !isPromoted && dueMs) || addedMs;
           return own.find(({ attempt }) => attempt > 0) ?? own.filter(isDue).sort((a, b) => readyMs(a) - readyMs(b))[0];
         };
         const allowed = jobs.filter((job) => isDue(job) && (job.key === 0 || frontOf(job.key) === job));

@@ -15,11 +15,12 @@ import { Capacity } from './capacity.ts';
 import { limitWait } from './delays.ts';
 import { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
-import { isOlder, rankOf } from './order.ts';
+import { isBackdated, isOlder, placeBehind, rankOf } from './order.ts';
 import { Paging } from './paging.ts';
 import { RateWindow } from './rate-window.ts';
 import { dropJobs, expireJobs } from './removal.ts';
 import { Results } from './results.ts';
+import { SameTimes } from './same-times.ts';
 import type { Schedule } from './schedule.ts';
 import { Tally } from './tally.ts';
 import { Timetable } from './timetable.ts';
@@ -65,6 +66,7 @@ export class Queue {
   readonly #limits: QueueLimits;
   readonly #onEvent: OnEvent;
   readonly #attempts: Attempts;
+  readonly #sameTimes: SameTimes;
   /** From the last `advance`. */
   #moment: QueueMoment;
   /** The stand-ins at which the last `advance` stopped removing expired jobs. */
@@ -87,6 +89,7 @@ export class Queue {
     this.paging = new Paging(table, this.index, this.#limits);
     this.capacity = new Capacity(table, this.index, this.values, this.#limits, () => this.#moment);
     this.tally = new Tally(table, moment.nowMs);
+    this.#sameTimes = new SameTimes(table, this.#limits);
     this.#attempts = new Attempts({
       index: this.index,
       results: this.results,
@@ -143,12 +146,14 @@ export class Queue {
 
   /** Adds a job that was read at or after the cursor. Returns undefined if it is cancelled or a duplicate. */
   add(fields: NewJob, wallMs: () => number = () => this.#moment.wallMs): Job | undefined {
+    const job = createJob(fields);
+    this.#sameTimes.align(job);
+    if (job.key !== 0 && isBackdated(job)) this.#requireOverduePages();
     this.table.requirePage(fields);
     const known = this.index.withId(fields.id);
     const occurrence = fields.id === '' ? undefined : occurrenceOf(fields.id);
     // A leader whose clock is ahead must not make the schedule skip occurrences.
     if (occurrence !== undefined) this.timetable.onAdded(occurrence, Math.min(fields.addedMs, wallMs()));
-    const job = createJob(fields);
     const tombstone = this.index.tombstones.size === 0 ? undefined : this.table.get(fields);
     if (tombstone?.addedMs === fields.addedMs || this.cancelledIds.covers(fields)) {
       this.results.keep(job, 'cancelled', this.#moment);
@@ -169,9 +174,18 @@ export class Queue {
       this.#onEvent('duplicate', job);
       return undefined;
     }
+    const barrier = isBackdated(job) ? this.schedule.barrierOf(job.key) : undefined;
+    if (barrier !== undefined) placeBehind(job, barrier);
+    this.#sameTimes.remember(job);
     this.index.add(job);
     if (job.state === 'archived') this.#onEvent('dead', job);
     return job;
+  }
+
+  /** Throws a PageFault while an overdue page may hide the barrier of a key. */
+  #requireOverduePages(): void {
+    const overdue = this.schedule.overdue.first;
+    if (overdue !== undefined && this.capacity.loadsOverdue) this.table.requirePage(overdue);
   }
 
   /** Returns the job for which this one would be dropped as a duplicate. */
@@ -219,6 +233,7 @@ export class Queue {
     this.#moment = moment;
     for (const job of [...this.index.holders]) this.#discardIfReplaced(job);
     this.results.advance(moment);
+    this.#sameTimes.expire(this.schedule);
     const { evictedIdCount, standIns } = expireJobs(
       this.index,
       this.#limits,
@@ -318,13 +333,14 @@ export class Queue {
     return Math.min(this.capacity.freeSlots, this.rate.allowance(moment));
   }
 
-  /** Gives a dead job all its attempts again, or makes a delayed job due. Returns false for any other, or a replaced one. */
+  /** Gives a dead job all its attempts again, or promotes a delayed job. Returns false for any other, or a replaced one. */
   retry(position: JobPosition, { wallMs }: QueueMoment): boolean {
     const job = this.table.get(position);
     if (job === undefined || (job.state !== 'archived' && job.heap !== this.schedule.delayed)) return false;
     if (job.isReplaced) return false;
     this.index.remove(job);
     if (job.state === 'archived') [job.attempt, job.expirations, job.postponements, job.stack] = [0, 0, 0, ''];
+    else job.isPromoted = true;
     job.state = 'available';
     job.dueMs = wallMs;
     this.index.update(job);

@@ -3,7 +3,7 @@
  *
  *     key      2 topic ID   3 slot
  *     cursors  1 the next offset to read of each partition, packed
- *     page     1 partition   2 page number   3 base time   4 text, repeated   5 jobs
+ *     page     1 partition   2 page number   3 base time   4 text, repeated   5 jobs   6 their order (order-codec.ts)
  *
  * A page is rewritten whenever one of its jobs changes, so field 5 is a compact run of varints. Each job has its offset
  * within the page, a word with its state (2 bits) and the flags below, and its append time as a signed difference from
@@ -25,7 +25,9 @@ import {
   writeText,
 } from '@fleetmq/shared';
 import type { StoredRecord } from '../record-codec.ts';
+import { encodeOrder, readOrder } from './order-codec.ts';
 import { createJob, type Job, type JobState, type QueueRecord } from './values.ts';
+import { unzigzag, zigzag } from './zigzag.ts';
 
 /** The number of consecutive offsets that share a record. */
 export const pageOffsets = 128;
@@ -141,7 +143,10 @@ export function encodePage({ partition, number, jobs }: Page): Uint8Array {
     if (job.firstAddedMs) run.varint(zigzag(addedMs - job.firstAddedMs));
     if (lease !== undefined) run.varint(indexOf(lease.workerId)).varint(lease.requestId);
   }
-  return page.bytesField(5, run.finish()).finish();
+  page.bytesField(5, run.finish());
+  const order = encodeOrder(jobs);
+  if (order !== undefined) page.bytesField(6, order);
+  return page.finish();
 }
 
 function flagsOf({ key, keyText, dueMs, attempt, id, error, stack = '', postponements = 0, isCancelled }: Job): number {
@@ -183,6 +188,7 @@ function optionFlagsOf({
 export function decodePage(value: Uint8Array): Page {
   let [partition, number, baseMs] = [0, 0, 0];
   let run = new WireReader(value, 0, 0);
+  let order = new WireReader(value, 0, 0);
   const texts: string[] = [];
   visitFields(new WireReader(value), (field, reader) => {
     if (field === 1) partition = readUint53(reader, 'partition');
@@ -190,9 +196,11 @@ export function decodePage(value: Uint8Array): Page {
     else if (field === 3) baseMs = readUint53(reader, 'base_time');
     else if (field === 4) texts.push(readText(reader, 'text', textMax));
     else if (field === 5) run = readMessage(reader, 'jobs');
+    else if (field === 6) order = readMessage(reader, 'order');
   });
   const jobs: Job[] = [];
   while (!run.done) jobs.push(readJob(run, { partition, baseOffset: number * pageOffsets, baseMs, texts }));
+  readOrder(order, jobs);
   return { partition, number, jobs };
 }
 
@@ -244,6 +252,3 @@ function readOptions(run: WireReader, word: number, job: Job): void {
 function refuse(why: string): never {
   throw new DomainError('INVALID_REQUEST', `the stored state of a queue ${why}`);
 }
-
-const zigzag = (value: number): number => (value < 0 ? -2 * value - 1 : 2 * value);
-const unzigzag = (value: number): number => (value % 2 === 1 ? -(value + 1) / 2 : value / 2);

@@ -13,23 +13,32 @@ import {
   isReadyEarlier,
   isTimed,
   Line,
+  lastBarrierOf,
+  passesWhenDue,
   rankOf,
   readyMsOf,
   returnsEarlier,
   startsEarlier,
 } from './order.ts';
-import { isSuspect, type Job, type Lease } from './values.ts';
+import { type Barrier, isSuspect, type Job, type Lease } from './values.ts';
 
 interface KeyLine {
   front: Job;
   /** The key's other due jobs. */
   blocked: Line | undefined;
+  /** The last barrier of any job that has joined the line. */
+  barrier: Barrier | undefined;
 }
+
+/** The earliest turn that a job behind an overdue stand-in can have. */
+const hiddenFromMs = (standIn: Job): number => (passesWhenDue(standIn) ? 0 : standIn.dueMs);
 
 export class Schedule {
   readonly delayed: Heap<Job> = new Heap<Job>(isDueEarlier);
   /** The due stand-ins of delayed jobs. Their pages must be loaded to learn which other jobs are due. */
-  readonly overdue: Heap<Job> = new Heap<Job>(isDueEarlier);
+  readonly overdue: Heap<Job> = new Heap<Job>((left, right) =>
+    passesWhenDue(left) === passesWhenDue(right) ? isDueEarlier(left, right) : passesWhenDue(left),
+  );
   readonly running: Heap<Job> = new Heap<Job>(
     (left, right) => (left.lease as Lease).expiresAtMs < (right.lease as Lease).expiresAtMs,
   );
@@ -76,14 +85,14 @@ export class Schedule {
   nextFreshOf(partition: number): Job | undefined {
     const line = this.runnable[partition];
     let job = line?.first;
-    if (job !== undefined && isTimed(job)) {
+    if (job !== undefined && isTimed(job) && !job.isPromoted) {
       const untimed = line?.untimed.first;
       // The unread jobs were also added after this one, which is all that a new coordinator knows of them.
       const unreadFromMs = Math.max(this.unreadFromMs[partition] ?? job.dueMs, untimed?.addedMs ?? 0);
       if (job.dueMs > unreadFromMs) job = untimed;
     }
     const overdue = this.awaitsOverdue ? this.overdue.first : undefined;
-    return job === undefined || (overdue !== undefined && readyMsOf(job) >= overdue.dueMs) ? undefined : job;
+    return job === undefined || (overdue !== undefined && readyMsOf(job) >= hiddenFromMs(overdue)) ? undefined : job;
   }
 
   /** Call this before a runnable job is removed in order to start. */
@@ -123,6 +132,10 @@ export class Schedule {
     else this.#promote(line, next);
   }
 
+  barrierOf(key: number): Barrier | undefined {
+    return this.#keys.get(key)?.barrier;
+  }
+
   /** Whether `job` comes before the front job of its key. */
   takesOver(job: Job, front: Job): boolean {
     return front.attempt === 0 && (job.attempt > 0 || isReadyEarlier(job, front));
@@ -131,10 +144,11 @@ export class Schedule {
   #join(job: Job): void {
     const line = this.#keys.get(job.key);
     if (line === undefined) {
-      this.#keys.set(job.key, { front: job, blocked: undefined });
+      this.#keys.set(job.key, { front: job, blocked: undefined, barrier: lastBarrierOf(job, undefined) });
       this.#place(job);
       return;
     }
+    line.barrier = lastBarrierOf(job, line.barrier);
     this.#block(line, job);
     const { front } = line;
     if (!this.takesOver(job, front)) return;

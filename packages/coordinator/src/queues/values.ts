@@ -19,6 +19,24 @@ export interface Lease extends Lessee {
   progress?: string;
 }
 
+/**
+ * How an intent is known: from a due time, from a delay and the sender's own clock, or from a delay and the append time. Their indexes
+ * are stored.
+ */
+export const intentSources = ['exact', 'sender', 'append'] as const;
+
+/** The time for which a job's sender meant it. See same-times.ts. */
+export interface Intent {
+  readonly timeMs: number;
+  readonly source: (typeof intentSources)[number];
+}
+
+/** A job without a due time, which the later jobs of its key must not pass. See order.ts. */
+export interface Barrier {
+  readonly addedMs: number;
+  readonly offset: number;
+}
+
 /** What a job's headers ask for. Each is absent by default. */
 export interface JobOptions {
   /** From 1, which runs first. Absent for the queue's lowest. */
@@ -29,6 +47,10 @@ export interface JobOptions {
   ifPending?: 'keep' | 'replace';
   /** Limits how long replacements put the job off. It is applied when the job is read, and not kept. */
   maxWaitMs?: number;
+  /** Only a job with a key has one, and only if it differs from an exact `dueMs`. */
+  intent?: Intent | undefined;
+  /** The queue had `queue.order=added` when the job was read, so its due time does not decide its turn. */
+  keepsOffset?: boolean;
 }
 
 /**
@@ -67,6 +89,12 @@ export interface Job extends JobPosition, JobOptions, HeapItem<Job> {
   holdsQueue?: boolean;
   /** For a job with a maximum wait: when the first of the jobs that it has replaced was added. */
   firstAddedMs?: number;
+  /** For a job whose due time had passed when it was added: the job of its key that it follows nevertheless. */
+  barrier?: Barrier | undefined;
+  /** `retry` has ended the job's delay or backoff. */
+  isPromoted?: boolean;
+  /** For a stand-in: the last barrier among the jobs that it stands for. */
+  lastBarrier?: Barrier;
   /** Present on the stand-ins of an evicted page (evicted-page.ts), which are never changed or shown. */
   standsFor?: 'delayed' | 'others';
   /** Present exactly while the job is acquired. */
@@ -102,6 +130,8 @@ export function createJob(fields: NewJob): Job {
   if (fields.attemptsMax !== undefined) job.attemptsMax = fields.attemptsMax;
   if (fields.backoff !== undefined) job.backoff = fields.backoff;
   if (fields.ifPending !== undefined) job.ifPending = fields.ifPending;
+  if (fields.intent !== undefined) job.intent = fields.intent;
+  if (fields.keepsOffset) job.keepsOffset = true;
   return job;
 }
 

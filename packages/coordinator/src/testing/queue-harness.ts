@@ -71,13 +71,19 @@ export class Harness {
     this.queue.advance(this.moment);
   }
 
-  add({ key, delay, id, partition = 0, ...options } = {}) {
+  /** `time` is a delay header that precedes `delay`, and `sentMs` is the record's own timestamp. */
+  add({ key, time, delay, sentMs, id, partition = 0, ...options } = {}) {
     const offset = this.queue.table.cursor(partition);
-    const headers = Object.entries({ [jobDelayHeader]: delay, [jobIdHeader]: id })
+    const headers = [
+      [jobDelayHeader, time],
+      [jobDelayHeader, delay],
+      [jobIdHeader, id],
+    ]
       .concat(Object.entries(options).map(([name, value]) => [`fleetmq-job-${name}`, String(value)]))
       .filter(([, value]) => value !== undefined)
       .map(([name, value]) => ({ key: name, value: bytes(value) }));
-    const fields = jobOfRecord(partition, { offset, key: key && bytes(key), headers }, this.timeMs, this.settings);
+    const record = { offset, key: key && bytes(key), headers, hasTimestamp: sentMs !== undefined, timestampMs: sentMs };
+    const fields = jobOfRecord(partition, record, this.timeMs, this.settings);
     const job = this.withPages(() => this.queue.add(fields));
     this.queue.table.setCursor(partition, offset + 1);
     return job;

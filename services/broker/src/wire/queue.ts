@@ -219,6 +219,7 @@ export function descriptionToProto(description: QueueDescription): DescribeQueue
     rateLimited: description.isRateLimited,
     ...(settings.keepDeadMs !== undefined && { keepDead: durationToProto(settings.keepDeadMs) }),
     ...(settings.keepDeadCount !== undefined && { deadMax: settings.keepDeadCount }),
+    startsInOrderAdded: settings.order === 'added',
     ...(description.heldUntilMs !== undefined && { heldUntil: timestampFromMs(description.heldUntilMs) }),
     priorityLevels: settings.priorityLevels ?? 0,
     runningMax: settings.runningLimit ?? 0,

@@ -219,6 +219,7 @@ export class QueueRunner implements Disposable {
           hasJobOptions: this.#options.hasJobOptions(),
           hasJobUpdates: this.#options.hasJobUpdates(),
           priorityLevels: this.#settings.priorityLevels,
+          order: this.#settings.order,
         }),
         queue: this.queue,
         pager: this.pager,

@@ -12,7 +12,7 @@ import {
   jobIdHeader,
   partitionOfKey,
 } from '@fleetmq/shared';
-import { jobPartitionKeyOf } from '@fleetmq/shared/internal';
+import { jobIntendedTimePrefix, jobPartitionKeyOf } from '@fleetmq/shared/internal';
 
 export interface NewMessage {
   readonly key: Uint8Array | undefined;
@@ -21,6 +21,8 @@ export interface NewMessage {
   readonly headers: readonly RecordHeader[];
   readonly jobId: string;
   readonly delayMs: number;
+  /** The time that the delay was computed for, by the sender's clock. */
+  readonly intendedMs?: number;
 }
 
 export interface Publication {
@@ -34,6 +36,8 @@ export interface PublishTarget extends Pick<TopicConfig, 'compacts' | 'isQueue' 
   readonly partitionCount: number;
   /** The limit on a job's delay. Default: 30 days. */
   readonly delayMaxMs?: number;
+  /** Whether the cluster is at metadata.version 22. */
+  readonly keepsIntendedTimes?: boolean;
   /** Chooses the partition for messages without a key, if the request has no idempotency key. */
   readonly anyPartition: () => number;
 }
@@ -110,7 +114,7 @@ type SizedRecord = Pick<NewMessage, 'key' | 'value' | 'headers'> & { readonly si
 
 function recordOf(
   message: NewMessage,
-  { compacts, isQueue, maxMessageBytes, delayMaxMs = jobDelayMaxMs }: PublishTarget,
+  { compacts, isQueue, maxMessageBytes, delayMaxMs = jobDelayMaxMs, keepsIntendedTimes = false }: PublishTarget,
   capacity: number,
 ): SizedRecord {
   const { key, value } = message;
@@ -118,7 +122,7 @@ function recordOf(
   if (key === undefined && compacts) throw invalid('the topic is compacted, so each message needs a key');
   if (!isQueue && (message.jobId !== '' || message.delayMs > 0))
     throw invalid('job_id and delay need a queue, and this topic is not one');
-  const headers = isQueue ? jobHeadersOf(message, delayMaxMs) : message.headers;
+  const headers = isQueue ? jobHeadersOf(message, delayMaxMs, keepsIntendedTimes) : message.headers;
   const { headersMax } = defaultBatchLimits;
   if (headers.length > headersMax) throw invalid(`it has ${headers.length} headers; the limit is ${headersMax}`);
   let size = entryOverhead + (key?.length ?? 0) + (value?.length ?? 0);
@@ -129,13 +133,19 @@ function recordOf(
   throw new DomainError('RECORD_TOO_LARGE', text);
 }
 
-function jobHeadersOf({ value, headers, jobId, delayMs }: NewMessage, delayMaxMs: number): RecordHeader[] {
+function jobHeadersOf(
+  { value, headers, jobId, delayMs, intendedMs }: NewMessage,
+  delayMaxMs: number,
+  keepsIntendedTimes: boolean,
+): RecordHeader[] {
   if (value === undefined) throw invalid('a job cannot be a tombstone');
   if (delayMs > delayMaxMs) throw invalid(`delay is ${delayMs} ms; the limit is ${delayMaxMs}`);
   const reserved = headers.find(({ key }) => key === jobDelayHeader || key === jobIdHeader);
   if (reserved !== undefined) throw invalid(`the header ${reserved.key} is reserved: use delay or job_id`);
   const all = [...headers];
-  if (delayMs > 0) all.push({ key: jobDelayHeader, value: utf8.encode(String(delayMs)) });
+  const hasIntent = keepsIntendedTimes && intendedMs !== undefined;
+  if (hasIntent) all.push({ key: jobDelayHeader, value: utf8.encode(jobIntendedTimePrefix + intendedMs) });
+  if (delayMs > 0 || hasIntent) all.push({ key: jobDelayHeader, value: utf8.encode(String(delayMs)) });
   if (jobId !== '') all.push({ key: jobIdHeader, value: utf8.encode(jobId) });
   return all;
 }

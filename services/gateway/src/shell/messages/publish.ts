@@ -6,7 +6,7 @@
 import { fromBinary } from '@bufbuild/protobuf';
 import { ProduceBatchResponseSchema, type ProducePartitionResponse } from '@fleetmq/gen/client/producer';
 import { effectiveTopicConfig, hasLevel, newestSchema, type TopicImage } from '@fleetmq/metadata';
-import { jobOptionsLevel } from '@fleetmq/metadata/internal';
+import { jobOptionsLevel, jobOrderLevel } from '@fleetmq/metadata/internal';
 import { findFaults, type SchemaChecker } from '@fleetmq/schema/jobs';
 import type { Rights } from '@fleetmq/security';
 import { rightsOf } from '@fleetmq/security/gate';
@@ -41,6 +41,7 @@ export async function publish(
   const batches = planBatches(publication, {
     ...config,
     ...delays,
+    keepsIntendedTimes: hasLevel(upstreams.image.cluster.features, jobOrderLevel),
     partitionCount: topic.partitionCount,
     anyPartition,
   });

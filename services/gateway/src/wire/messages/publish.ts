@@ -14,6 +14,7 @@ import {
   readBytes,
   readFields,
   readMessage,
+  readTimestampMs,
   text,
   WireReader,
   WireWriter,
@@ -64,6 +65,7 @@ interface MessageFields {
   rawHeaders: RecordHeader[];
   jobId: string;
   delayMs: number;
+  intendedMs: number;
 }
 
 /** An entry of a map has the same fields as a RawHeader. */
@@ -87,13 +89,12 @@ const messageFields: FieldTable<MessageFields> = {
     Math.ceil(durationFromProto(decodeRequest(DurationSchema, readBytes(reader, name)), name) ?? 0),
   ),
   9: (reader, { rawHeaders }) => rawHeaders.push(readHeader(reader)),
+  10: property('intendedMs', 'intended_time', readTimestampMs),
 };
 
 function readNewMessage(reader: WireReader): NewMessage {
-  const { key, rawKey, text, data, tombstone, headers, rawHeaders, jobId, delayMs } = readFields<MessageFields>(
-    reader,
-    messageFields,
-    {
+  const { key, rawKey, text, data, tombstone, headers, rawHeaders, jobId, delayMs, intendedMs } =
+    readFields<MessageFields>(reader, messageFields, {
       key: empty,
       rawKey: undefined,
       text: empty,
@@ -103,8 +104,8 @@ function readNewMessage(reader: WireReader): NewMessage {
       rawHeaders: [],
       jobId: '',
       delayMs: 0,
-    },
-  );
+      intendedMs: 0,
+    });
   if (key.length > 0 && rawKey?.length) throw invalid('set only one of key and raw_key');
   if (Number(text.length > 0) + Number(data.length > 0) + Number(tombstone) > 1)
     throw invalid('set only one of text, data and tombstone');
@@ -116,6 +117,7 @@ function readNewMessage(reader: WireReader): NewMessage {
     headers: headers.length === 0 ? rawHeaders : rawHeaders.concat(headers.sort((a, b) => compareText(a.key, b.key))),
     jobId,
     delayMs,
+    ...(intendedMs > 0 && { intendedMs }),
   };
 }
 

@@ -1,0 +1,58 @@
+/**
+ * Field 6 of a stored page: what order.ts and same-times.ts know of some of its jobs. It needs no feature level. Releases up to
+ * 0.6.0 skip the field and drop it when they rewrite the page, and the jobs then have the order of their due times.
+ *
+ * It is a run of varints. Each entry has the job's index in the page, and a word with the flags below and, in its lowest two bits,
+ * 1 plus the index of the intent's source, or 0. The intent's time, and the barrier's time and offset, follow as signed differences
+ * from the job's due time, append time and offset.
+ */
+import { DomainError, type WireReader, WireWriter } from '@fleetmq/shared';
+import { intentSources, type Job } from './values.ts';
+import { unzigzag, zigzag } from './zigzag.ts';
+
+const flag = { barrier: 4, promoted: 8, keepsOffset: 16 } as const;
+
+/** Returns undefined if no job has an entry. */
+export function encodeOrder(jobs: readonly Job[]): Uint8Array | undefined {
+  let run: WireWriter | undefined;
+  for (let index = 0; index < jobs.length; index++) {
+    const job = jobs[index] as Job;
+    const word = wordOf(job);
+    if (word === 0) continue;
+    const { intent, barrier } = job;
+    run ??= WireWriter.transient(32 + 4 * jobs.length);
+    run.varint(index).varint(word);
+    if (intent !== undefined) run.varint(zigzag(job.dueMs - intent.timeMs));
+    if (barrier === undefined) continue;
+    run.varint(zigzag(job.addedMs - barrier.addedMs));
+    run.varint(zigzag(job.offset - barrier.offset));
+  }
+  return run?.finish();
+}
+
+function wordOf({ intent, barrier, isPromoted, keepsOffset }: Job): number {
+  return (
+    (intent === undefined ? 0 : 1 + intentSources.indexOf(intent.source)) |
+    (barrier === undefined ? 0 : flag.barrier) |
+    (isPromoted ? flag.promoted : 0) |
+    (keepsOffset ? flag.keepsOffset : 0)
+  );
+}
+
+/** Adds the entries to the page's jobs. Throws INVALID_REQUEST if they are malformed. */
+export function readOrder(run: WireReader, jobs: readonly Job[]): void {
+  while (!run.done) {
+    const job = jobs[run.varint()];
+    if (job === undefined)
+      throw new DomainError('INVALID_REQUEST', 'the stored state of a queue refers to a missing job');
+    const word = run.varint();
+    const source = intentSources[(word & 3) - 1];
+    if (source !== undefined) job.intent = { timeMs: job.dueMs - unzigzag(run.varint()), source };
+    if (word & flag.barrier) {
+      const addedMs = job.addedMs - unzigzag(run.varint());
+      job.barrier = { addedMs, offset: job.offset - unzigzag(run.varint()) };
+    }
+    if (word & flag.promoted) job.isPromoted = true;
+    if (word & flag.keepsOffset) job.keepsOffset = true;
+  }
+}

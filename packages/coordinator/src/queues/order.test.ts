@@ -1,0 +1,271 @@
+/** The order of a key's jobs against a model, jobs that were meant for the same time, and promotion. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { Evicting } from '../testing/evicting-harness.ts';
+import { offsetsOf } from '../testing/queue-harness.ts';
+import { isReadyEarlier } from './order.ts';
+import { pageOffsets } from './record-codec.ts';
+
+const promote = (here, offset) => here.withPages(() => here.queue.retry({ partition: 0, offset }, here.moment));
+
+function run(here, count = Number.POSITIVE_INFINITY) {
+  const offsets = [];
+  here.pass(0);
+  while (offsets.length < count) {
+    const [receipt] = here.lease(1);
+    if (receipt === undefined) break;
+    offsets.push(receipt.offset);
+    here.report(receipt, 'completed');
+    here.evict();
+  }
+  return offsets;
+}
+
+/** Adds enough reminders for the current page to be evicted, and continues in the next. */
+function park(here) {
+  const { table } = here.queue;
+  for (let count = 0; count < 20; count++) here.add({ delay: '1000000000' });
+  table.setCursor(0, pageOffsets * Math.ceil(table.cursor(0) / pageOffsets));
+  here.evict();
+}
+
+function failOver(here) {
+  here.store();
+  here.failOver();
+}
+
+/** The manual's table of turns. A turn is a list of numbers, and lists are compared from the left. */
+class Model {
+  jobs = [];
+
+  add({ offset, key, addedMs, atMs }, order) {
+    const barrier = this.jobs.findLast((job) => job.key === key && job.atMs === undefined);
+    let turn = [atMs, offset];
+    if (atMs === undefined || order === 'added') turn = [addedMs, offset];
+    else if (atMs < addedMs && atMs <= barrier?.addedMs) turn = [barrier.addedMs, barrier.offset + 0.5, atMs, offset];
+    this.jobs.push({ offset, key, addedMs, atMs, turn });
+  }
+
+  promote(job, nowMs) {
+    job.atMs = nowMs;
+    job.turn = [job.addedMs, job.offset];
+  }
+
+  dueOf(key, nowMs) {
+    const due = this.jobs.filter((job) => job.key === key && !job.hasRun && (job.atMs ?? 0) <= nowMs);
+    return due.sort((left, right) => left.turn.map((part, at) => part - right.turn[at]).find(Boolean));
+  }
+
+  /** A key that has no due job has no barrier either. */
+  finish(job, nowMs) {
+    job.hasRun = true;
+    if (this.dueOf(job.key, nowMs).length > 0) return;
+    this.jobs = this.jobs.filter(({ key, hasRun }) => key !== job.key || !hasRun);
+  }
+}
+
+test("in any history, a key's due jobs have one total order, and start in it", () => {
+  const kinds = ['plain', 'delay', 'at', 'at', 'at', 'pass', 'promote', 'park', 'failOver', 'run'];
+  const step = fc.record({
+    kind: fc.constantFrom(...kinds),
+    key: fc.constantFrom('a', 'a', 'b'),
+    seconds: fc.integer({ min: -6, max: 6 }),
+    priority: fc.integer({ min: 1, max: 3 }),
+  });
+  const steps = fc.array(step, { maxLength: 80, size: 'max' });
+  let loadCount = 0;
+  const property = fc.property(steps, fc.constantFrom(undefined, undefined, 'added'), (history, order) => {
+    const here = new Evicting({ priorityLevels: 3, order });
+    const model = new Model();
+    const runAndCompare = (count) => {
+      const offsets = run(here, count);
+      for (const offset of offsets) {
+        const job = model.jobs.find((each) => each.offset === offset);
+        assert.equal(offset, model.dueOf(job.key, here.timeMs)[0]?.offset);
+        model.finish(job, here.timeMs);
+      }
+    };
+    for (const { kind, key, seconds, priority } of history) {
+      const nowMs = here.timeMs;
+      const count = 1 + Math.abs(seconds);
+      const add = (delay, atMs) => {
+        const { offset } = here.add({ key, priority, delay, sentMs: nowMs });
+        model.add({ offset, key, addedMs: nowMs, atMs }, order);
+      };
+      if (kind === 'plain') add(undefined, undefined);
+      // A delay is rounded up by a millisecond.
+      else if (kind === 'delay') add(`${1_000 * count - 1}`, nowMs + 1_000 * count);
+      else if (kind === 'at') add(`@${nowMs + 1_000 * seconds}`, nowMs + 1_000 * seconds);
+      else if (kind === 'pass') here.pass(1_000 * priority);
+      else if (kind === 'park') park(here);
+      else if (kind === 'failOver') failOver(here);
+      else if (kind === 'run') runAndCompare(priority);
+      else {
+        const delayed = model.jobs.filter(({ atMs }) => atMs > nowMs);
+        const job = delayed[count % delayed.length];
+        if (job === undefined) continue;
+        assert.ok(promote(here, job.offset));
+        model.promote(job, nowMs);
+      }
+    }
+    here.pass(10_000);
+    const line = model
+      .dueOf('a', here.timeMs)
+      .map(({ offset }) => here.withPages(() => here.queue.table.get({ partition: 0, offset })));
+    for (const [i, left] of line.entries())
+      for (const [j, right] of line.entries()) assert.equal(isReadyEarlier(left, right), i < j);
+    here.evict();
+    runAndCompare(Number.POSITIVE_INFINITY);
+    assert.deepEqual(model.jobs, []);
+    loadCount += here.loadCount;
+  });
+  fc.assert(property, { numRuns: 400 });
+  assert.ok(loadCount > 1_000, `only ${loadCount} pages were loaded`);
+});
+
+/** What each kind of sender makes of a time. It stamps its record `lagMs` after it has computed the delay. */
+const senders = {
+  client: (atMs, nowMs) => ({ time: `@${atMs}`, delay: `${Math.max(0, atMs - nowMs)}` }),
+  endUser: (atMs, nowMs) => ({ time: `~${atMs}`, delay: `${Math.max(0, atMs - nowMs)}` }),
+  olderClient: (atMs, nowMs, lagMs = 0) => ({ delay: `${atMs - nowMs}`, sentMs: nowMs + lagMs }),
+  publish: (atMs, nowMs) => ({ delay: `${atMs - nowMs}` }),
+};
+
+test('jobs for the same time start in the order of adding, and other times by time, whoever sends them', () => {
+  const step = fc.record({
+    sender: fc.constantFrom(...Object.keys(senders)),
+    second: fc.nat(2),
+    latencyMs: fc.integer({ min: 1, max: 250 }),
+    event: fc.constantFrom(undefined, undefined, park, failOver),
+  });
+  const steps = fc.array(step, { maxLength: 30, size: 'max' });
+  const property = fc.property(steps, fc.boolean(), fc.constantFrom(20, 3_000), (history, hasJobUpdates, pollMs) => {
+    const here = new Evicting({ hasJobUpdates });
+    const firstMs = here.timeMs + 60_000;
+    const added = history.map(({ sender, second, latencyMs, event }) => {
+      const fields = senders[sender](firstMs + 1_000 * second, here.timeMs, latencyMs % 41);
+      here.pass(latencyMs);
+      const { offset } = here.add({ key: 'k', ...fields });
+      event?.(here);
+      return { offset, second };
+    });
+    here.pass(firstMs - 1 - here.timeMs);
+    assert.deepEqual(run(here), []);
+    const ran = [];
+    while (here.timeMs < firstMs + 2_251) {
+      here.pass(pollMs);
+      ran.push(...run(here));
+    }
+    assert.deepEqual(ran, offsetsOf(added.sort((left, right) => left.second - right.second)));
+  });
+  fc.assert(property, { numRuns: 200 });
+});
+
+test('a job waits for a slow predecessor even if their time has passed meanwhile', () => {
+  for (const sender of [senders.client, senders.endUser]) {
+    const here = new Evicting();
+    const atMs = here.timeMs + 1_000;
+    const slow = senders.endUser(atMs, here.timeMs);
+    here.pass(1_500);
+    here.add({ key: 'k', ...slow });
+    here.add({ key: 'k', ...sender(atMs, here.timeMs) });
+    assert.deepEqual(run(here), []);
+    here.pass(1_001);
+    here.add({ key: 'k', ...sender(atMs, here.timeMs) });
+    here.pass(60_000);
+    here.add({ key: 'k', ...sender(atMs, here.timeMs) });
+    assert.deepEqual(run(here), [0, 1, 2, 3]);
+  }
+});
+
+test('times that differ by more than their tolerance start by time, also after a failover', () => {
+  for (const [sender, gapMs] of Object.entries({ client: 1, endUser: 41, olderClient: 41, publish: 251 })) {
+    const here = new Evicting();
+    const atMs = here.timeMs + 5_000;
+    for (let count = 0; count < 3; count++) {
+      here.add({ key: 'k', ...senders[sender](atMs - count * gapMs, here.timeMs) });
+      failOver(here);
+      here.pass(1);
+    }
+    here.pass(10_000);
+    assert.deepEqual(run(here), [2, 1, 0], sender);
+  }
+});
+
+test('an intended time makes no job earlier, affects no other key, and puts a job off by at most 10 s', () => {
+  const here = new Evicting();
+  const waitOf = (key, delay, time = '~1') => here.add({ key, time, delay }).dueMs - here.timeMs - 1;
+  assert.deepEqual([waitOf('ann', '20000'), waitOf('bob', '15000')], [20_000, 15_000]);
+  assert.deepEqual([waitOf('ann', '10000'), waitOf('ann', '9999')], [20_000, 9_999]);
+  for (const time of ['~', '~soon', `~${'9'.repeat(19)}`]) assert.equal(waitOf('cat', '5', time), 5);
+  assert.match(here.add({ key: 'cat', time: '~1' }).error, /^invalid header fleetmq-delay-ms/);
+  failOver(here);
+});
+
+test('only the newest times are remembered', () => {
+  for (const [count, waitMs] of [
+    [999, 5_001],
+    [2_000, 4_001],
+  ]) {
+    const here = new Evicting({}, { memoryBytes: 2 ** 20 });
+    here.add({ key: 'k', time: '~1', delay: '5000' });
+    for (let other = 0; other < count; other++) here.add({ key: `${other}`, delay: '5000' });
+    assert.equal(here.add({ key: 'k', time: '~1', delay: '4000' }).dueMs, here.timeMs + waitMs);
+  }
+});
+
+test('a promoted job passes the read and the unread backlog of its priority, also after a failover', () => {
+  for (const order of [undefined, 'added']) {
+    const here = new Evicting({ priorityLevels: 2, order });
+    here.add();
+    here.add({ delay: '@1' });
+    park(here);
+    const { offset } = here.add({ delay: '60000' });
+    park(here);
+    const urgent = here.add({ priority: 1 });
+    here.unreadFromMs = [here.timeMs];
+    here.pass(1_000);
+    promote(here, offset);
+    failOver(here);
+    assert.deepEqual(here.queue.nextJobs(), [], 'nothing starts before its page is loaded');
+    assert.deepEqual(run(here), [urgent.offset, offset, 0, 1]);
+  }
+});
+
+test('a job that is promoted in its backoff passes the other retries, but only once', () => {
+  const here = new Evicting({ attempts: 9 });
+  for (const retryAfterMs of [10, 60_000]) {
+    here.add();
+    here.report(here.lease(1)[0], 'failed', { error: 'no', retryAfterMs });
+  }
+  here.pass(1_000);
+  promote(here, 1);
+  const [receipt] = here.lease(1);
+  assert.equal(receipt.offset, 1);
+  here.report(receipt, 'failed', { error: 'no', retryAfterMs: 0 });
+  assert.deepEqual(run(here), [0, 1]);
+});
+
+test('in the order of adding, no job starts while an earlier one may be due on disk', () => {
+  const here = new Evicting({ order: 'added' });
+  here.add({ key: 'k', delay: '5000' });
+  park(here);
+  const { offset } = here.add({ key: 'k' });
+  here.timeMs += 6_000;
+  here.queue.advance(here.moment);
+  assert.deepEqual(here.queue.nextJobs(), []);
+  assert.deepEqual(run(here), [0, offset]);
+});
+
+test('jobs keep their turns when the order is changed', () => {
+  const here = new Evicting();
+  for (const order of [undefined, 'added']) {
+    here.settings.order = order;
+    for (const delay of ['2000', '1000']) here.add({ key: 'k', delay });
+  }
+  here.settings.order = undefined;
+  failOver(here);
+  here.pass(5_000);
+  assert.deepEqual(run(here), [2, 3, 1, 0]);
+});

@@ -1,0 +1,138 @@
+/**
+ * Keeps the jobs of a key that were meant for the same time in the order of adding. Many senders express a time as the delay that
+ * is left, which counts from the append, so a slow request makes its job due later than the next one. Such a next job is made due
+ * together with its predecessor, and their offsets then decide.
+ *
+ * It must never make a job due earlier, so no sender can pass another job by what it claims to have meant. Comparing due times
+ * with a tolerance instead would not be transitive, and would not stop a job from starting just before its predecessor is due.
+ */
+import type { JobTable } from './job-table.ts';
+import { sameTimesMax } from './memory.ts';
+import type { Schedule } from './schedule.ts';
+import { jobsOf, type TablePage } from './table-page.ts';
+import type { Intent, Job, QueueLimits } from './values.ts';
+
+/** By source: how much earlier than its `timeMs` an intent's real time may be. */
+const slackMs = { exact: 0, sender: 40, append: 250 } as const;
+/** No job is put off by more than this. */
+const shiftMaxMs = 10_000;
+/** A new coordinator recalls the jobs of this many of the newest pages. */
+const recalledPagesMax = 200;
+
+interface Entry extends Intent {
+  addedMs: number;
+  dueMs: number;
+}
+
+export class SameTimes {
+  readonly #table: JobTable;
+  readonly #entriesMax: number;
+  /** By key and bucket. When the current generation is full, it replaces the previous one. */
+  #current = new Map<string, Entry[]>();
+  #previous = new Map<string, Entry[]>();
+  #currentCount = 0;
+  #lastDueMs = 0;
+  /** The stored pages that have yet to be recalled, newest first. Undefined until the first job needs them. */
+  #unrecalled: TablePage[] | undefined;
+
+  constructor(table: JobTable, limits: QueueLimits) {
+    this.#table = table;
+    this.#entriesMax = sameTimesMax(limits);
+  }
+
+  /** Puts off a new job until the earlier ones of its key and its time are due. Throws a PageFault. */
+  align(job: Job): void {
+    const intent = intentOf(job);
+    if (intent === undefined) return;
+    this.#recall();
+    if (this.#currentCount === 0) return;
+    const ownMs = job.dueMs || job.addedMs;
+    let dueMs = ownMs;
+    for (const entry of this.#entriesNear(job.key, intent)) {
+      const isLater = entry.dueMs > dueMs && entry.dueMs <= ownMs + shiftMaxMs;
+      if (isLater && mayBeSameTime(entry, intent, entry.addedMs === job.addedMs)) dueMs = entry.dueMs;
+    }
+    if (dueMs === ownMs) return;
+    job.dueMs = dueMs;
+    job.intent = intent;
+  }
+
+  /** Call this for each job that is admitted. */
+  remember(job: Job): void {
+    const { key, addedMs, dueMs } = job;
+    const intent = dueMs > addedMs ? intentOf(job) : undefined;
+    if (intent === undefined) return;
+    if (this.#currentCount >= this.#entriesMax) this.#startGeneration(this.#current);
+    this.#lastDueMs = Math.max(this.#lastDueMs, dueMs);
+    const { timeMs, source } = intent;
+    const name = bucketOf(key, timeMs);
+    const bucket = this.#current.get(name) ?? [];
+    const same = bucket.find((entry) => entry.timeMs === timeMs && entry.source === source);
+    if (same !== undefined) {
+      same.addedMs = addedMs;
+      same.dueMs = dueMs;
+      return;
+    }
+    this.#current.set(name, bucket.concat({ timeMs, source, addedMs, dueMs }));
+    this.#currentCount++;
+  }
+
+  /** Frees the entries once all of their jobs have started. */
+  expire(schedule: Schedule): void {
+    if (this.#currentCount === 0 || schedule.wallMs < this.#lastDueMs) return;
+    const waitingCount = schedule.runnableCount + schedule.blockedCount + schedule.overdue.size;
+    if (waitingCount === 0) this.#startGeneration(new Map());
+  }
+
+  #startGeneration(previous: Map<string, Entry[]>): void {
+    this.#previous = previous;
+    this.#current = new Map();
+    this.#currentCount = 0;
+  }
+
+  #entriesNear(key: number, { timeMs }: Intent): Entry[] {
+    let entries: Entry[] = [];
+    for (const step of [-slackMs.append, 0, slackMs.append]) {
+      const name = bucketOf(key, timeMs + step);
+      entries = entries.concat(this.#previous.get(name) ?? [], this.#current.get(name) ?? []);
+    }
+    return entries;
+  }
+
+  /** After a PageFault, it continues with the same page. */
+  #recall(): void {
+    this.#unrecalled ??= newestTimedPages(this.#table);
+    for (let page = this.#unrecalled.at(-1); page !== undefined; page = this.#unrecalled.at(-1)) {
+      for (const job of jobsOf(page)) this.remember(job);
+      this.#unrecalled.pop();
+    }
+  }
+}
+
+/** Returns undefined unless the job has a key, and is waiting for its first attempt at a time that its sender chose. */
+function intentOf({ key, state, attempt, error, isPromoted, intent, dueMs }: Job): Intent | undefined {
+  if (key === 0 || state !== 'available' || attempt > 0 || error !== '' || isPromoted) return undefined;
+  return intent ?? (dueMs === 0 ? undefined : { timeMs: dueMs, source: 'exact' });
+}
+
+/** Jobs that were appended together have spent the same time in the network. */
+function mayBeSameTime(left: Intent, right: Intent, isSameAppend: boolean): boolean {
+  const { source } = left.timeMs > right.timeMs ? left : right;
+  const toleranceMs = source === 'append' && isSameAppend ? slackMs.sender : slackMs[source];
+  return Math.abs(left.timeMs - right.timeMs) <= toleranceMs;
+}
+
+/** Times that may be the same are in one bucket, or in adjacent ones. */
+function bucketOf(key: number, timeMs: number): string {
+  return `${key} ${Math.floor(timeMs / slackMs.append)}`;
+}
+
+function newestTimedPages(table: JobTable): TablePage[] {
+  const found: { readonly page: TablePage; readonly addedMs: number }[] = [];
+  for (const page of table.pages()) {
+    const timed = page.jobs.find(({ state, dueMs }) => state === 'available' && dueMs !== 0);
+    if (timed !== undefined) found.push({ page, addedMs: timed.addedMs });
+  }
+  found.sort((left, right) => right.addedMs - left.addedMs || right.page.number - left.page.number);
+  return found.slice(0, recalledPagesMax).map(({ page }) => page);
+}
