@@ -1,10 +1,14 @@
-/** The Python and Go workers finish a backlog behind two gateways, through kills. FLEETMQ_TEST_JOBS sets its size. */
+/**
+ * The Python and Go workers finish a backlog behind two gateways, through kills. FLEETMQ_TEST_JOBS sets its size. Every language's
+ * worker also outlasts a proxy that has lost its route.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { codec } from '@fleetmq/client';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { startTestFleet } from '@fleetmq/testkit';
+import { startFleet, startTestFleet } from '@fleetmq/testkit';
 import { startBalancer } from '../conformance/balancer.ts';
+import { startProxy } from '../fleet/testing/refusing-proxy.ts';
 import { languages, loginOf, longWait, startProgram } from './testing/programs.ts';
 import { startSecondGateway } from './testing/second-gateway.ts';
 
@@ -76,3 +80,33 @@ test('no job is lost when workers, a gateway and the coordinator die', { skip: P
   assert.ok(repeats <= jobsPerCall * (victims.length + lossCount), `${repeats} jobs ran twice`);
   t.diagnostic(`${added} jobs, ${repeats} repeats, runs by worker: ${workers.map((each) => each.lines.length)}`);
 });
+
+const notFound = { status: 404, headers: { 'content-type': 'text/plain' }, body: '404 page not found\n' };
+const maintenance = { status: 200, headers: { 'content-type': 'text/html' }, body: '<h1>Back soon</h1>' };
+const forbidden = { status: 403, headers: { 'content-type': 'application/json' }, body: '{"message":"Forbidden"}' };
+
+for (const [name, { skip, worker }] of Object.entries(languages)) {
+  test(`${name}: only a wrong URL and the gateway's own errors end a worker`, { skip }, async () => {
+    await using fleet = await startFleet({ secure: true, controllers: 1, brokers: 1 });
+    const { queues } = fleet.client.admin;
+    await queues.create('emails', { partitions: 1 });
+    const emails = fleet.client.queue('emails', { value: codec.string });
+    using proxy = await startProxy(fleet);
+    const login = { ...loginOf(fleet), FLEETMQ_URL: proxy.url };
+    proxy.respond = () => notFound;
+    using misdirected = startProgram(worker(), login);
+    assert.notEqual(await misdirected.exitCode, 0);
+    assert.deepEqual(proxy.refused, ['Work']);
+
+    const pending = [undefined, notFound, maintenance, forbidden];
+    proxy.respond = () => pending.shift();
+    await emails.add('before');
+    using program = startProgram(worker(), login);
+    await program.until('the end of the outage', () => pending.length === 0);
+    await emails.add('after');
+    await program.until('the second job', () => program.lines.includes('sent to after'));
+
+    await queues.delete('emails');
+    assert.notEqual(await program.exitCode, 0);
+  });
+}

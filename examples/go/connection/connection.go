@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -33,13 +34,23 @@ func Open(stopping context.Context) (*grpc.ClientConn, error) {
 	address := strings.TrimPrefix(os.Getenv("FLEETMQ_URL"), "https://")
 	// Without pings, every retry would use the same connection after it has gone silent.
 	pings := grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 5 * time.Second})
-	return grpc.NewClient(address, grpc.WithTransportCredentials(tls), pings, grpc.WithUnaryInterceptor(retrier{stopping}.call))
+	retries := &retrier{stopping: stopping}
+	return grpc.NewClient(address, grpc.WithTransportCredentials(tls), pings, grpc.WithUnaryInterceptor(retries.call))
 }
 
 // retrier replaces gRPC's own retry policy, which stops at 5 attempts. A failover can outlast those.
-type retrier struct{ stopping context.Context }
+type retrier struct {
+	stopping  context.Context
+	hasWorked atomic.Bool
+}
 
-func (r retrier) call(ctx context.Context, method string, request, response any,
+// A status without details is a proxy's, such as Traefik's 404 during a restart. At first, it may mean a wrong URL.
+func (r *retrier) isRetriable(err error) bool {
+	hasDetails := len(status.Convert(err).Details()) > 0
+	return slices.Contains(retriable, status.Code(err)) || (r.hasWorked.Load() && !hasDetails)
+}
+
+func (r *retrier) call(ctx context.Context, method string, request, response any,
 	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
 	login := base64.StdEncoding.EncodeToString([]byte(os.Getenv("FLEETMQ_USER") + ":" + os.Getenv("FLEETMQ_PASSWORD")))
 	ctx = metadata.AppendToOutgoingContext(ctx, "authorization", "Basic "+login)
@@ -47,7 +58,11 @@ func (r retrier) call(ctx context.Context, method string, request, response any,
 		attempt, cancel := context.WithTimeout(ctx, 20*time.Second)
 		err := invoke(attempt, method, request, response, conn, options...)
 		cancel()
-		if !slices.Contains(retriable, status.Code(err)) || ctx.Err() != nil || proto.Size(request.(proto.Message)) > requestBytesMax {
+		if err == nil {
+			r.hasWorked.Store(true)
+			return nil
+		}
+		if !r.isRetriable(err) || ctx.Err() != nil || proto.Size(request.(proto.Message)) > requestBytesMax {
 			return err
 		}
 		mayGiveUp := strings.HasSuffix(method, "/Publish") || r.stopping.Err() != nil

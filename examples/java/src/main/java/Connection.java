@@ -23,6 +23,7 @@ class Connection {
   private static final int REQUEST_BYTES_MAX = 4 << 20;
   private final ManagedChannel channel;
   private final MessageServiceBlockingStub stub;
+  private volatile boolean hasWorked;
 
   Connection() throws IOException {
     var tls = TlsChannelCredentials.newBuilder().trustManager(new File(System.getenv("FLEETMQ_TLS_CA"))).build();
@@ -39,15 +40,23 @@ class Connection {
     stub = MessageServiceGrpc.newBlockingStub(channel).withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
+  /** A status without details is a proxy's, such as Traefik's 404 during a restart. At first, it may mean a wrong URL. */
+  private boolean isRetriable(StatusRuntimeException error) {
+    var hasDetails = error.getTrailers() != null && error.getTrailers().keys().contains("grpc-status-details-bin");
+    return RETRIABLE.contains(error.getStatus().getCode()) || (hasWorked && !hasDetails);
+  }
+
   /** Retries for 90 s, and then until mayGiveUp. gRPC's own policy stops at 5 attempts, which a failover can outlast. */
   <Q extends MessageLite, R> R call(BiFunction<MessageServiceBlockingStub, Q, R> method, Q request, BooleanSupplier mayGiveUp)
       throws InterruptedException {
     var deadline = Instant.now().plusSeconds(90);
     while (true) {
       try {
-        return method.apply(stub.withDeadlineAfter(20, TimeUnit.SECONDS), request);
+        var response = method.apply(stub.withDeadlineAfter(20, TimeUnit.SECONDS), request);
+        hasWorked = true;
+        return response;
       } catch (StatusRuntimeException error) {
-        if (!RETRIABLE.contains(error.getStatus().getCode()) || request.getSerializedSize() > REQUEST_BYTES_MAX) throw error;
+        if (!isRetriable(error) || request.getSerializedSize() > REQUEST_BYTES_MAX) throw error;
         if (Instant.now().isAfter(deadline) && mayGiveUp.getAsBoolean()) throw error;
         System.err.println("retrying: " + error.getMessage());
         channel.resetConnectBackoff(); // It would grow to 2 minutes.
