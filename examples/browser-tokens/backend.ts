@@ -28,6 +28,7 @@ async function call(request: IncomingMessage, response: ServerResponse): Promise
   if (!(Number(request.headers['content-length']) <= 4096)) throw new Refusal(413, 'The request is too large.');
   const form = new URLSearchParams(await text(request));
   const field = (name: string): string => form.get(name) ?? '';
+  const integer = (name: string): number => Number.parseInt(field(name), 10);
   if (request.url === '/login') {
     const session = await logIn(field('user'), field('password'));
     const secure = request.headers['x-forwarded-proto'] === 'https' ? '; Secure' : '';
@@ -44,7 +45,7 @@ async function call(request: IncomingMessage, response: ServerResponse): Promise
   if (request.url === '/invite') return invite(user, field('room'), field('user'));
   if (request.url === '/remove') return remove(user, field('room'), field('user'));
   if (request.url === '/online') return markOnline(user, field('room'));
-  if (request.url === '/delete') return deleteMessage(user, field('room'), Number(field('offset')));
+  if (request.url === '/delete') return deleteMessage(user, field('room'), integer('partition'), integer('offset'));
   throw new Refusal(404, 'Not found.');
 }
 

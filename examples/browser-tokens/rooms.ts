@@ -51,17 +51,19 @@ export async function markOnline(user: string, room: string): Promise<void> {
   await producer.send('chat.online', true, { key: `${room}/${user}` });
 }
 
-export async function deleteMessage(user: string, room: string, offset: number): Promise<void> {
+/** An offset alone would be ambiguous, because a room spans several partitions once the topic has been given more. */
+export async function deleteMessage(user: string, room: string, partition: number, offset: number): Promise<void> {
   await requireMember(user, room);
+  if (!Number.isSafeInteger(partition) || partition < 0) throw new Refusal(400, 'The partition is invalid.');
   if (!Number.isSafeInteger(offset) || offset < 0) throw new Refusal(400, 'The offset is invalid.');
   // The signal ends the wait for an offset that does not exist.
   const bounds = { from: { last: 1 }, until: offset + 1, signal: AbortSignal.timeout(10_000) };
-  const lookup = client.consumer({ topic: 'chat.messages', onlyKeys: [room], ...bounds });
+  const lookup = client.consumer({ assignment: [{ topic: 'chat.messages', partition }], onlyKeys: [room], ...bounds });
   for await (const record of lookup) {
     if (record.offset !== offset) continue;
     // The gateway has recorded the subject, so a page cannot have forged it.
     if (record.subject !== user) throw new Refusal(403, 'You can delete only your own messages.');
-    await client.admin.erase('chat.messages', { key: room, partition: record.partition, offset });
+    await client.admin.erase('chat.messages', { key: room, partition, offset });
   }
 }
 

@@ -172,8 +172,10 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
       await shows(host, '[role=log] b', [hostName, hostName, guestName]);
       await clickBeside(host, 'hello', 'Delete');
       await showsMessages(guest, ['<img src=x>', 'hi']);
-      const [{ offset }] = (await fleet.client.history({ topic: 'chat.messages', onlyKeys: [plans] })).records;
-      assert.equal(await post(guest, '/delete', { room: plans, offset }), 403);
+      const [{ partition, offset }] = (await fleet.client.history({ topic: 'chat.messages', onlyKeys: [plans] }))
+        .records;
+      assert.equal(await post(guest, '/delete', { room: plans, partition, offset }), 403);
+      assert.equal(await post(host, '/delete', { room: plans, offset }), 400);
 
       // A logout on another device revokes this page's token too, and the page continues with a new one.
       const body = new URLSearchParams({ user: hostName, password: `${hostName}'s password` });

@@ -30,7 +30,7 @@ export function Room({ room, name, onSeen }: Props): ReactNode {
       <div className="history" role="log">
         <ul>
           {messages.map((message) => (
-            <Line key={message.offset} message={message} />
+            <Line key={`${message.partition}/${message.offset}`} message={message} />
           ))}
         </ul>
         {loadOlder && (
@@ -44,8 +44,10 @@ export function Room({ room, name, onSeen }: Props): ReactNode {
   );
 }
 
-function Line({ message: { key, offset, subject, timestampMs, value } }: { readonly message: Message }): ReactNode {
-  const erase = () => post('/delete', { room: key!, offset: String(offset) }).catch(showError);
+function Line({ message }: { readonly message: Message }): ReactNode {
+  const { key, partition, offset, subject, timestampMs, value } = message;
+  const erase = () =>
+    post('/delete', { room: key!, partition: String(partition), offset: String(offset) }).catch(showError);
   return (
     <li>
       <header>

@@ -97,9 +97,24 @@ test('the browser guide works as written', needsChromium, async (t) => {
   await chat.until('shown.length >= 2');
   assert.deepEqual(await chat.value('shown'), [120, 121]);
   const erase = guide.take('admin.erase');
-  for (const { offset } of [theirs, mine]) await guide.runJs(erase, { offset });
+  for (const { partition, offset } of [theirs, mine]) await guide.runJs(erase, { partition, offset });
   await chat.until('hidden.length');
   assert.partialDeepStrictEqual(await chat.value('hidden[0]'), { fromOffset: mine.offset, toOffset: mine.offset + 1 });
+
+  // After partitions were added, two messages of a room can have the same offset.
+  const added = (await backend.admin.listOffsets('messages', 'latest')).length;
+  await backend.admin.addPartitions('messages', added + 2);
+  const byAnn = { key: 'moved', headers: { 'fleetmq-subject': 'ann' } };
+  await producer.send('messages', 'old', { ...byAnn, partition: added });
+  await producer.send('messages', 'new', { ...byAnn, partition: added + 1 });
+  await guide.runJs(erase, { room: 'moved', partition: added, offset: 0 });
+  const remaining = async () =>
+    (await backend.history({ topic: 'messages', onlyKeys: ['moved'], value: codec.json() })).records;
+  await waitFor('the erasure', async () => (await remaining()).length < 2);
+  assert.deepEqual(
+    (await remaining()).map(({ value }) => value),
+    ['new'],
+  );
 
   await producer.send('todos', { title: 'private' }, { key: 'bob/1' });
   await page.run(guide.take("page.table('todos'"));
