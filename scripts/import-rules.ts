@@ -78,7 +78,9 @@ const shell = [
 const productRules: Readonly<Record<string, readonly Ban[]>> = {
   'packages/shared/src/**': [ban('@fleetmq/** **/runtime/**', 'Everything else depends on this code.'), noProtobuf],
   'packages/shared/runtime/**': [only('shared gen/**')],
-  'packages/rpc/src/**': [only('shared shared/connect-errors shared/node shared/runtime/identity gen/**')],
+  'packages/rpc/src/**': [
+    only('shared shared/connect-errors shared/node shared/runtime/identity shared/runtime/internal gen/**'),
+  ],
   'packages/record/src/** !packages/record/src/codecs/**': [
     only('shared'),
     noProtobuf,

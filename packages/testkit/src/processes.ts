@@ -15,6 +15,7 @@ import {
   fleetSize,
   startFleetProcesses,
 } from '@fleetmq/shared/runtime/fleet';
+import { diskSpaceOf } from '@fleetmq/shared/runtime/internal';
 import { connectAdministrator, type FleetSecurity, fleetSecurityOf, type Secured } from './security.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 import { waitForActiveBrokers } from './waiting.ts';
@@ -130,6 +131,6 @@ export function mainOf(role: FleetRole): string {
 function memoryFolder(): string {
   const folder = '/dev/shm';
   if (!fs.existsSync(folder)) return os.tmpdir();
-  const { bavail, bsize } = fs.statfsSync(folder);
-  return bavail * bsize >= memoryFolderBytesMin ? folder : os.tmpdir();
+  const { freeBytes } = diskSpaceOf(fs.statfsSync(folder));
+  return freeBytes >= memoryFolderBytesMin ? folder : os.tmpdir();
 }

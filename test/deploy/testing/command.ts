@@ -9,9 +9,9 @@ import { startupCaches } from './startup-caches.ts';
 const bin = join(root, 'apps/cli/bin/fleetmq.mjs');
 
 /** Disposing of the result kills the process. `ready` resolves with its first line of JSON, and rejects if it exits first. */
-export function fleetmq(args: readonly string[], variables: NodeJS.ProcessEnv = {}) {
+export function fleetmq(args: readonly string[], variables: NodeJS.ProcessEnv = {}, cwd?: string) {
   const env = { ...startupCaches, ...variables };
-  const child = spawn(process.execPath, [bin, ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = spawn(process.execPath, [bin, ...args], { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] });
   const lines: string[] = [];
   const output = createInterface({ input: child.stdout }).on('line', (line) => lines.push(line));
   let stderr = '';

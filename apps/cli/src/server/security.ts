@@ -2,8 +2,8 @@
  * Decides the security mode of the single-node server, and manages its certificates. Each of its three services needs a
  * certificate for its own role, so the server issues them from a CA in its data directory.
  */
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, realpathSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import {
   localSecurityDirectory,
   loopbackHosts,
@@ -38,15 +38,19 @@ export async function securityOf(
     ...advertised.map(String),
   ].filter((host) => host !== '0.0.0.0' && host !== '::');
   warnOfNewCredentials(data.folder, logger);
-  const issue = () => prepareLocalCertificates(data.folder, { controllers: 1, brokers: 1 }, hosts);
-  const { caFile, filesOf } = await issue().catch((error: unknown) => {
+  const issue = (folder: string) => prepareLocalCertificates(folder, { controllers: 1, brokers: 1 }, hosts);
+  const { caFile, filesOf } = await issue(data.folder).catch((error: unknown) => {
     if (!isDomainError(error) || error.code !== 'INVALID_REQUEST') throw error;
     throw new DomainError('INVALID_CONFIG', `security.tls.hosts: ${error.message}`, { cause: error });
   });
+  // The links and the working directory that lead to the data may be removed before a renewal.
+  const realFolder = realpathSync(data.folder);
+  const realCaFile = join(localSecurityDirectory(realFolder), basename(caFile));
   const renew = async (): Promise<void> => {
     // Without this, a new CA would lock every client out of the running server.
-    if (!existsSync(caFile)) throw new DomainError('INVALID_CONFIG', `${caFile} is missing: put the CA's files back`);
-    await issue();
+    if (!existsSync(realCaFile))
+      throw new DomainError('INVALID_CONFIG', `${realCaFile} is missing: put the CA's files back`);
+    await issue(realFolder);
   };
   opened.adopt(keepRenewing(renew, logger), clearInterval);
   const passwordFile = security.bootstrap['password-file'] ?? (await prepareLocalPassword(data.folder));

@@ -5,7 +5,7 @@
  * The gateway starts last and stops first, so its readiness is the whole server's.
  */
 
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import * as path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
@@ -47,11 +47,13 @@ export const serverService: ServiceDefinition<typeof serverSchema, Server> = {
 /** The services start again whenever a successor gives up, so that a failed deployment does not end in an outage. */
 async function startServer(config: ServerConfig, context: ServiceContext): Promise<Server> {
   const first = await startServices(config, context);
+  // The links that lead to the data may be removed before a restart.
+  const data = { ...config.data, folder: realpathSync(config.data.folder) };
   let running: Promise<Server | undefined> = Promise.resolve(first);
   const restart = async (server: Server): Promise<Server> => {
     context.logger.warn({}, 'the newer server has failed to start, so this one takes over again');
     await server[Symbol.asyncDispose]();
-    const next = await startServices(config, context);
+    const next = await startServices({ ...config, data }, context);
     // The new start has backed up whatever the last upload had not.
     process.exitCode = undefined;
     return watch(next);

@@ -10,6 +10,7 @@ import { createSecureContext, type TlsOptions } from 'node:tls';
 import { DomainError, type Logger } from '@fleetmq/shared';
 import type { TlsFiles } from '@fleetmq/shared/node';
 import { asTrustAnchors, parseCertificates } from '@fleetmq/shared/runtime/identity';
+import { LinkedPath } from '@fleetmq/shared/runtime/internal';
 import { reasonOf } from '../lane/client-socket.ts';
 
 /** A node's certificate, key and CA in PEM format. */
@@ -106,6 +107,14 @@ async function readPem(path: string): Promise<string> {
   }
 }
 
+/** Returns a function that finds the files even after a link in their paths was removed. It never rejects. */
+function locatorOf({ certFile, keyFile, caFile }: TlsFiles): () => Promise<TlsFiles> {
+  const cert = new LinkedPath(certFile);
+  const key = new LinkedPath(keyFile);
+  const ca = caFile === undefined ? undefined : new LinkedPath(caFile);
+  return async () => ({ certFile: await cert.locate(), keyFile: await key.locate(), caFile: await ca?.locate() });
+}
+
 export interface WatchTlsOptions {
   /** How often the files are read. Default 10 s. */
   readonly pollMs?: number;
@@ -134,9 +143,11 @@ export function watchTlsFiles(
   let lastProblem: string | undefined;
   let failure: Error | undefined;
   let isStopped = false;
+  const locate = locatorOf(files);
+  void locate();
   const poll = async (): Promise<void> => {
     try {
-      const next = await readTlsFiles(files);
+      const next = await readTlsFiles(await locate());
       if (!isStopped && (next.cert !== current?.cert || next.key !== current.key || next.ca !== current.ca)) {
         checkMaterial(next, files);
         await onChange(next);

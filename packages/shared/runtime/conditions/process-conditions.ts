@@ -16,6 +16,7 @@ import {
   usageFindings,
   warningShare,
 } from '@fleetmq/shared/internal';
+import { LinkedPath } from '../disk/linked-path.ts';
 import { fileUsage, heapUsage, mapUsage, memoryUsage, readSystemFile, taskUsage } from '../host/host-usage.ts';
 import { noteShortage, recentShortages, watchConnections } from '../host/shortage-log.ts';
 import { nodeClock, nodeTimers } from '../node-clock.ts';
@@ -63,7 +64,10 @@ export function observeProcess(conditions: Conditions, { metrics, logger, dataPa
     });
     task.start({ timers: nodeTimers, delayMs }).tick();
   };
-  if (dataPath !== undefined) measure('disk usage', checkMs, () => readDisk(conditions, dataPath));
+  if (dataPath !== undefined) {
+    const directory = new LinkedPath(dataPath);
+    measure('disk usage', checkMs, async () => readDisk(conditions, await directory.locate()));
+  }
   measure('open files', checkMs, () => ({ usage: fileUsage(readSystemFile) }));
   measure('processes', checkMs, () => ({ usage: taskUsage(readSystemFile) }));
   measure('memory', checkMs, () => ({ usage: [...heapUsage(), ...memoryUsage(readSystemFile)] }));

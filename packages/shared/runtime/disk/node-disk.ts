@@ -21,6 +21,7 @@ import {
 } from '@fleetmq/shared';
 import { diskError, errnoOf, isOutOfFiles } from './disk-errors.ts';
 import { checkedFolder, checkedPath } from './disk-path.ts';
+import { diskSpaceOf } from './disk-space.ts';
 import { NodeFile, statusOf } from './node-file.ts';
 import { renameWhenClosed } from './rename.ts';
 
@@ -205,8 +206,7 @@ class NodeDisk implements Disk {
 
   async freeBytes(): Promise<number> {
     try {
-      const { bavail, bsize } = await fs.statfs(this.#root);
-      return bavail * bsize;
+      return diskSpaceOf(await fs.statfs(this.#root)).freeBytes;
     } catch (error) {
       throw diskError('measure', '', error);
     }
@@ -215,13 +215,22 @@ class NodeDisk implements Disk {
   async stat(path: string): Promise<FileStatus | undefined> {
     const absolute = this.#absolute(checkedFolder(path));
     try {
-      const isLinked = path === '' && this.#givenRoot !== this.#root;
-      if (isLinked && (await fs.realpath(this.#givenRoot)) !== this.#root) return undefined;
+      if (path === '' && (await this.#isReplaced())) return undefined;
       return statusOf(await fs.lstat(absolute, { bigint: true }));
     } catch (error) {
       if (nothingThere.has(errnoOf(error) ?? '')) return undefined;
       throw diskError('stat', path, error);
     }
+  }
+
+  /**
+   * Whether the configured path now leads to another directory, which the next start would take for this one. A path that leads
+   * nowhere has only lost a link, as when an old release is pruned.
+   */
+  async #isReplaced(): Promise<boolean> {
+    if (this.#givenRoot === this.#root) return false;
+    const target = await fs.realpath(this.#givenRoot).catch(() => undefined);
+    return target !== undefined && target !== this.#root;
   }
 
   /**

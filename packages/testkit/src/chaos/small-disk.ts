@@ -1,6 +1,7 @@
 /** A small private disk (tmpfs) for a data directory, so that it can be filled. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { diskSpaceOf } from '@fleetmq/shared/runtime/internal';
 import { run } from './command.ts';
 import type { Slot } from './slot.ts';
 
@@ -18,8 +19,7 @@ export function fillDisk(target: string, leaveBytes: number): void {
   const chunk = Buffer.alloc(64 * 1024, 1);
   try {
     for (;;) {
-      const { bavail, bsize } = fs.statfsSync(target);
-      const freeBytes = bavail * bsize - leaveBytes;
+      const freeBytes = diskSpaceOf(fs.statfsSync(target)).freeBytes - leaveBytes;
       if (freeBytes <= 0) return;
       fs.writeSync(file, chunk, 0, Math.min(chunk.length, freeBytes));
     }

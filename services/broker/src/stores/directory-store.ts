@@ -15,6 +15,7 @@ import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { errnoOf } from '@fleetmq/shared/node';
+import { LinkedPath } from '@fleetmq/shared/runtime/internal';
 import { renameWhenClosed } from '@fleetmq/shared/runtime/rename';
 import {
   type Budget,
@@ -48,8 +49,9 @@ const retryDelaysMs = [20, 200, 1_000];
 const fileCodes = ['EACCES', 'EPERM', 'EIO', 'ESTALE', 'EBUSY', 'ELOOP', 'EISDIR', 'EBADMSG'];
 
 export class DirectoryStore implements ObjectStore, AsyncDisposable {
-  readonly #root: string;
-  readonly #temporaries: string;
+  readonly #location: LinkedPath;
+  /** Where the latest call has found the directory. */
+  #root: string;
   readonly #calls: StoreCalls;
   /** The names of the top-level directories that have been seen or written. */
   readonly #seen = new Set<string>();
@@ -57,7 +59,7 @@ export class DirectoryStore implements ObjectStore, AsyncDisposable {
 
   constructor(root: string, timeoutMs = 60_000) {
     this.#root = root;
-    this.#temporaries = join(root, '.tmp');
+    this.#location = new LinkedPath(root);
     const threads = Number(process.env['UV_THREADPOOL_SIZE']) || 4;
     // Both budgets together leave half of the threads to the logs.
     const slots = Math.max(1, Math.min(4, Math.floor(threads / 4)));
@@ -176,6 +178,10 @@ export class DirectoryStore implements ObjectStore, AsyncDisposable {
     this.#calls.close();
   }
 
+  get #temporaries(): string {
+    return join(this.#root, '.tmp');
+  }
+
   #pathOf(key: string): string {
     return join(this.#root, checkedKey(key));
   }
@@ -188,6 +194,8 @@ export class DirectoryStore implements ObjectStore, AsyncDisposable {
   ): Promise<Result> {
     const explained = async (abandoned: AbortSignal): Promise<Result> => {
       try {
+        this.#root = await this.#location.locate();
+        abandoned.throwIfAborted();
         return await work(abandoned);
       } catch (error) {
         throw error instanceof ObjectFailure ? error : new Error(explain(error as Error));

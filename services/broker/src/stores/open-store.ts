@@ -4,6 +4,7 @@ import { hostname } from 'node:os';
 import { dirname, isAbsolute, relative, resolve, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { DomainError } from '@fleetmq/shared';
+import { LinkedPath } from '@fleetmq/shared/runtime/internal';
 import type { BrokerConfig } from '../config.ts';
 import type { BackupPorts } from '../shell/backup/backup.ts';
 import type { ObjectStore } from '../shell/store/object-store.ts';
@@ -48,11 +49,12 @@ function watchDevice(url: string | undefined, dataFolder: string): (() => boolea
       () => (dirname(path) === path ? Number.NaN : deviceOf(dirname(path))),
     );
   const directory = directoryOf('', namesOf(new URL(url).pathname), dataFolder);
+  const paths = [directory, dataFolder].map((path) => new LinkedPath(path));
   let [isShared, isLooking] = [false, false];
   const look = (): boolean => {
     if (isLooking) return isShared;
     isLooking = true;
-    void Promise.all([directory, resolve(dataFolder)].map(deviceOf)).then(([store, data]) => {
+    void Promise.all(paths.map((path) => path.locate().then(deviceOf))).then(([store, data]) => {
       [isShared, isLooking] = [store === data, false];
     });
     return isShared;

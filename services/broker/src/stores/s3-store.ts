@@ -2,8 +2,8 @@
  * Stores objects in an S3 bucket. The AWS SDK is slow to load and hashes every upload, so it runs on a worker thread,
  * which starts with the first call. If the thread dies, its calls fail and the next call starts a new one.
  */
-import { Worker } from 'node:worker_threads';
-import { notingShortage } from '@fleetmq/shared/runtime/internal';
+import type { Worker } from 'node:worker_threads';
+import { startThread } from '@fleetmq/shared/runtime/internal';
 import {
   type Budget,
   type ByteRange,
@@ -162,7 +162,7 @@ export class S3Store implements ObjectStore, AsyncDisposable {
 
   #start(): Worker {
     const url = new URL('./s3-thread.ts', import.meta.url);
-    const worker = notingShortage(() => new Worker(url, { workerData: this.#options }));
+    const worker = startThread(url, { workerData: this.#options });
     worker.on('message', (response: S3Response) => this.#inFlight.get(response.id)?.(response));
     const onEnd = (reason: unknown): void => {
       if (this.#worker !== worker) return;

@@ -7,11 +7,11 @@
  * the next job starts a new one.
  */
 
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import { type CompressedRecords, type InflationLimits, UnreadableFrameError } from '@fleetmq/record';
 import { CountedLease, DomainError, type ErrorName, type Lease, type Logger, Semaphore } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
-import { notingShortage } from '@fleetmq/shared/runtime/internal';
+import { startThread } from '@fleetmq/shared/runtime/internal';
 
 export type InflationJob =
   | ({ readonly kind: 'verify' } & CompressedRecords)
@@ -152,7 +152,7 @@ class InflationThread {
 
   #start(): Worker {
     const url = new URL('./inflation-thread.ts', import.meta.url);
-    const worker = notingShortage(() => new Worker(url, { resourceLimits, workerData: this.#options }));
+    const worker = startThread(url, { resourceLimits, workerData: this.#options });
     worker.unref();
     worker.on('message', (result: InflationResult) => {
       // A late result of a dead worker must not settle a job of its successor.
