@@ -85,6 +85,12 @@ const notFound = { status: 404, headers: { 'content-type': 'text/plain' }, body:
 const maintenance = { status: 200, headers: { 'content-type': 'text/html' }, body: '<h1>Back soon</h1>' };
 const forbidden = { status: 403, headers: { 'content-type': 'application/json' }, body: '{"message":"Forbidden"}' };
 
+async function assertFails(program) {
+  const describe = () => `the program's exit:\n${program.log}`;
+  await waitFor(describe, () => program.child.exitCode !== null);
+  assert.notEqual(program.child.exitCode, 0);
+}
+
 for (const [name, { skip, worker }] of Object.entries(languages)) {
   test(`${name}: only a wrong URL and the gateway's own errors end a worker`, { skip }, async () => {
     await using fleet = await startFleet({ secure: true, controllers: 1, brokers: 1 });
@@ -95,7 +101,7 @@ for (const [name, { skip, worker }] of Object.entries(languages)) {
     const login = { ...loginOf(fleet), FLEETMQ_URL: proxy.url };
     proxy.respond = () => notFound;
     using misdirected = startProgram(worker(), login);
-    assert.notEqual(await misdirected.exitCode, 0);
+    await assertFails(misdirected);
     assert.deepEqual(proxy.refused, ['Work']);
 
     const pending = [undefined, notFound, maintenance, forbidden];
@@ -107,6 +113,6 @@ for (const [name, { skip, worker }] of Object.entries(languages)) {
     await program.until('the second job', () => program.lines.includes('sent to after'));
 
     await queues.delete('emails');
-    assert.notEqual(await program.exitCode, 0);
+    await assertFails(program);
   });
 }

@@ -103,7 +103,7 @@ test('the browser guide works as written', needsChromium, async (t) => {
 
   // After partitions were added, two messages of a room can have the same offset.
   const added = (await backend.admin.listOffsets('messages', 'latest')).length;
-  await backend.admin.addPartitions('messages', added + 2);
+  await guide.run(`fleetmq topic grow messages ${added + 2}`);
   const byAnn = { key: 'moved', headers: { 'fleetmq-subject': 'ann' } };
   await producer.send('messages', 'old', { ...byAnn, partition: added });
   await producer.send('messages', 'new', { ...byAnn, partition: added + 1 });

@@ -20,7 +20,10 @@ export async function startProxy(fleet) {
     const call = gateway.request({ ...headers, ':method': 'POST', ':path': request.url });
     proxy.open.set(call, method);
     call.on('response', ({ ':status': status, ...rest }) => {
-      call.pipe(response.writeHead(status, Object.fromEntries(Object.entries(rest))));
+      const fields = Object.fromEntries(Object.entries(rest));
+      // Node does not end a response with its headers, so gRPC clients look for the status in its trailers.
+      if ('grpc-status' in fields) response.addTrailers(fields);
+      call.pipe(response.writeHead(status, fields));
     });
     call.on('trailers', (trailers) => response.addTrailers(trailers));
     request.pipe(call.on('error', () => response.destroy()));
