@@ -1,4 +1,4 @@
-/** Downloads and builds what test files need. This happens once per run and before any file's time limit starts. */
+/** Downloads and builds what test files need. This happens once per run, and before the time limit of a file that needs it starts. */
 import { join } from 'node:path';
 import { type RunResult, tryRun } from './programs.ts';
 import { root } from './tools.ts';
@@ -27,8 +27,14 @@ export const preparations: readonly Preparation[] = [
   },
   {
     name: 'npm archives',
-    neededBy: /^test\/install\/(archives|client|global|managers|nestjs(-versions)?|readme|release|vendored)\./,
+    neededBy:
+      /^test\/(install\/(archives|client|global|managers|nestjs(-versions)?|readme|release|vendored)|shop\/(cluster|server))\./,
     program: 'test/install/testing/prepare.ts',
+  },
+  {
+    name: 'installs of the shop',
+    neededBy: /^test\/shop\/(cluster|server)\./,
+    program: 'test/shop/prepare.ts',
   },
   {
     name: 'package managers and an early Node 24',
@@ -42,6 +48,12 @@ export const preparations: readonly Preparation[] = [
   },
 ];
 
-export function prepare({ program }: Preparation, cwd: string = root): Promise<RunResult> {
-  return tryRun(process.execPath, [join(cwd, program)], { cwd, timeoutMs: 3_600_000 });
+export const preparationTimeoutMs = 3_600_000;
+
+export function prepare(
+  { program }: Preparation,
+  cwd: string = root,
+  timeoutMs: number = preparationTimeoutMs,
+): Promise<RunResult> {
+  return tryRun(process.execPath, [join(cwd, program)], { cwd, timeoutMs });
 }

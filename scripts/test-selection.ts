@@ -26,6 +26,7 @@ export const extendedTests: readonly string[] = [
   'test/examples/outbox',
   'test/fleet/disk-full',
   'test/metrics/prometheus',
+  'test/shop/server',
   // Long fault and load tests.
   'packages/log/src/{crash,crash-cut,damage,compaction/compaction{,-crash},journal/journal,keys/cost}',
   'packages/simulator',
@@ -33,6 +34,7 @@ export const extendedTests: readonly string[] = [
   'test/backup/takeover',
   'test/deploy/{server,windows}',
   'test/fleet/{drain,exactly-once,last-copy,membership,rebalance,unclean-election}',
+  'test/lifecycle',
   'test/liveness/killed',
   // Exhaustive tests that start many programs or a browser.
   'apps/cli/src/{program,commands/{admin,bench,rebalance}}',
@@ -67,8 +69,8 @@ export const extendedTests: readonly string[] = [
 ];
 
 /**
- * The tests that only `.ci/run full` and `npm run test:all` run. This list outranks the one above. Every feature must keep an
- * end-to-end test that is not listed here.
+ * The tests of which `.ci/run` runs only some, in the order of test-priority.ts. This list outranks the one above. Every feature must
+ * keep an end-to-end test that is not listed here.
  */
 export const preReleaseTests: readonly string[] = [
   // Older releases, and the ways to install that the README does not show.
@@ -85,6 +87,7 @@ export const preReleaseTests: readonly string[] = [
   'test/kafka/{isolation,large-requests}',
   'test/{liveness,queues}/faults',
   'test/schemas/restarts',
+  'test/shop/cluster',
   'test/streaming/{client,load-kill,oracle,query-processes}',
   'test/tiering/{capacity,clones,costs,faults,kafka,readers,restore,status,upkeep}',
   // These run whole seeds to test the simulator itself, and CI runs seeds of every scenario anyway.

@@ -1,6 +1,6 @@
 /**
  * `npm run soak -- [--minutes N] [--only STAGE,...]` looks for new bugs with fresh seeds: the simulator, the property
- * tests, chaos runs and power cuts share N minutes. A stage that this machine cannot run is skipped with the reason. Every
+ * tests, chaos runs, power cuts and the shop share N minutes. A stage that this machine cannot run is skipped with the reason. Every
  * other stage runs at least once, so a very short soak overruns its time.
  *
  * A failure is printed with a replay command, and its logs are kept. The exit code is 1 if a stage failed or none could

@@ -4,6 +4,7 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { missingRequirement as missingChaosRequirement, missingFleetRequirement } from '@fleetmq/testkit/chaos';
 import { missingRequirement as missingPowerRequirement } from '@fleetmq/testkit/power';
+import { tryRun } from '../programs.ts';
 import { findTestFiles } from '../test-selection.ts';
 import { root } from '../tools.ts';
 import type { Command } from './command.ts';
@@ -31,6 +32,9 @@ const clusterOverheadMs = 15_000;
 const powerRoundMs = 8_000;
 /** A chaos run fails if it injects no fault, and the fleet scenario spends part of its time on starting the cluster. */
 const chaosMsMin = 30_000;
+/** The shop first builds and installs the archives, and then needs time for an event after its upgrade. */
+const shopBuildMs = 60_000;
+const shopMsMin = 180_000;
 
 export const stages: readonly Stage[] = [
   simulation('controllers', 2),
@@ -60,7 +64,27 @@ export const stages: readonly Stage[] = [
     },
     count: ({ args }) => Number(args[1]),
   },
+  shop('server', []),
+  shop('cluster', ['--cluster']),
 ];
+
+function shop(name: string, flags: readonly string[]): Stage {
+  return {
+    name: `shop-${name}`,
+    weight: 4,
+    unit: 'events',
+    whyNot: async () => {
+      const { failure, stderr } = await tryRun(process.execPath, [join(root, 'test/shop/main.ts'), '--check']);
+      return failure && stderr.trim();
+    },
+    runMsMin: shopMsMin,
+    command: (seed, timeMs) => {
+      const minutes = (Math.max(shopMsMin, Math.min(timeMs, runMsMax) - shopBuildMs) / 60_000).toFixed(1);
+      return { script: 'shop', args: [...flags, '--minutes', minutes, '--seed', String(seed)], writesArtifacts: true };
+    },
+    count: (_, output) => Number(/^The shop has passed (\d+) events/m.exec(output)?.[1] ?? 0),
+  };
+}
 
 function simulation(scenario: string, weight: number): Stage {
   const workers = String(availableParallelism());

@@ -76,6 +76,8 @@ describe('the deployment guide', { skip: needsLinux.skip || lacksSystemd }, () =
     // proxy.test.ts runs these two.
     guide.take('proxy_pass');
     guide.take('grpc_pass');
+    // The shop runs behind this.
+    guide.take('/etc/traefik');
     const additions = guide.take('RequiresMountsFor');
     guide.end();
     await guide.run(`cp "${root}"/deploy/systemd/*.service .`);

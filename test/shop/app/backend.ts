@@ -1,0 +1,99 @@
+/**
+ * The shop's process. It opens every feature, serves the page and its tokens, and plays the customers, who submit units at a
+ * steady rate. It reports each unit's progress to its parent, and leaves every other error unhandled.
+ */
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { connect } from '@fleetmq/client/node';
+import { build } from 'esbuild';
+import { launchChromium } from '../../browser/testing/chromium.ts';
+import { features } from './features.ts';
+import { isOutage } from './outage.ts';
+
+/** Customers stop arriving while this many wait for one feature. */
+const waitingMax = 50;
+/** Short, so that tokens expire during the events. */
+const tokenLifetimeMs = 60_000;
+
+const { url, kafka, passwordFile, firstUnit, unitsPerSecond } = JSON.parse(process.argv[2]);
+const ca = readFileSync(process.env['NODE_EXTRA_CA_CERTS'], 'utf8');
+const auth = { username: 'shop', password: () => readFileSync(passwordFile, 'utf8').trimEnd() };
+const client = await connect({ url, tls: { ca }, auth, strict: true });
+const scopes = new Map();
+const [origin, browser] = await Promise.all([servePages(), launchChromium()]);
+// Tabs start much faster than separate contexts.
+const tabs = await browser.newContext({ ignoreHTTPSErrors: true });
+
+const opened = await Promise.all(features.map(openFeature));
+for (const { submit, report } of opened) playCustomers(submit, report);
+
+async function openFeature({ name, open }) {
+  const report = (step, unit) => void process.send({ feature: name, step, unit });
+  const deliver = (unit) => report('delivered', unit);
+  const submit = await open({ client, login: { url, kafka, ca, ...auth }, visit, deliver });
+  return { submit, report };
+}
+
+function playCustomers(submit, report) {
+  let nextUnit = firstUnit;
+  let waiting = 0;
+  setInterval(async () => {
+    if (waiting === waitingMax) return;
+    const unit = nextUnit++;
+    waiting++;
+    report('submitted', unit);
+    try {
+      await submit(unit);
+      report('acknowledged', unit);
+    } catch (error) {
+      if (!isOutage(error)) throw error;
+      process.stderr.write(`a request failed: ${error.message}\n`);
+      report('failed', unit);
+    }
+    waiting--;
+  }, 1_000 / unitsPerSecond);
+}
+
+async function visit(user, scope, callbacks = {}) {
+  scopes.set(user, scope);
+  const page = await tabs.newPage();
+  page.on('pageerror', (cause) => void Promise.reject(new Error(`the page of ${user} has failed`, { cause })));
+  for (const [name, callback] of Object.entries(callbacks)) await page.exposeFunction(name, callback);
+  page.setDefaultTimeout(0);
+  await page.goto(`${origin}/?${new URLSearchParams({ user, url })}`);
+  await page.waitForFunction(() => globalThis.shop);
+  return page;
+}
+
+async function servePages(): Promise<string> {
+  const { outputFiles } = await build({
+    entryPoints: [join(import.meta.dirname, 'page.ts')],
+    // An alias is resolved in the working directory, which has the installed client.
+    alias: { '@fleetmq/client': '@fleetmq/client' },
+    bundle: true,
+    format: 'esm',
+    write: false,
+  });
+  const files = {
+    '/': ['text/html', '<!doctype html><title>Shop</title><script type="module" src="/page.js"></script>'],
+    '/page.js': ['text/javascript', outputFiles[0].text],
+  };
+  const server = createServer((request, response) => {
+    const { pathname, searchParams } = new URL(request.url, 'http://localhost');
+    if (pathname === '/token') return sendToken(searchParams.get('user'), response);
+    const [type, content] = files[pathname] ?? files['/'];
+    response.writeHead(200, { 'content-type': type }).end(content);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return `http://localhost:${server.address().port}`;
+}
+
+/** As in any web framework, an error fails only this request. */
+function sendToken(subject, response) {
+  client.createToken({ subject, scope: scopes.get(subject), lifetimeMs: tokenLifetimeMs }).then(
+    ({ token }) => response.end(token),
+    (error) => response.destroy(error),
+  );
+}

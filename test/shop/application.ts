@@ -1,0 +1,96 @@
+/** Sets up and runs the shop's backend, keeps the ledgers of its features, and checks them against the cluster. */
+import { join, resolve } from 'node:path';
+import type { Client } from '@fleetmq/client/node';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { features, firstPartitions } from './app/features.ts';
+import { projectOf } from './installs.ts';
+import { Ledger, type Step } from './ledger.ts';
+import { Daemon } from './site/daemon.ts';
+import { replaceFile } from './site/replace-file.ts';
+import { kafkaPort, proxyHost } from './site/settings.ts';
+import type { Site } from './site/site.ts';
+
+const topics = Object.assign({}, ...features.map((feature) => feature.topics));
+const queues = Object.assign({}, ...features.map((feature) => feature.queues));
+export const topicNames = Object.keys({ ...topics, ...queues });
+export const passwordFile = 'shop.password';
+
+export async function setUpShop(site: Site): Promise<void> {
+  await using client = await site.connect();
+  const partitions = firstPartitions;
+  for (const [name, config] of Object.entries(topics)) await client.admin.createTopic(name, { partitions, config });
+  for (const [name, settings] of Object.entries(queues)) {
+    await client.admin.queues.create(name, { partitions, ...settings });
+  }
+  replaceFile(passwordFile, await site.fleetmq('user create shop --generate-password'));
+  await site.fleetmq('acl grant shop --operation all --topic * --group * --transactional-id * --resource token:shop');
+}
+
+export class Application {
+  readonly #ledgers = new Map(features.map((feature) => [feature.name, new Ledger(feature)]));
+  readonly #unitsPerSecond: number;
+  #backend: Daemon | undefined;
+
+  constructor(unitsPerSecond: number) {
+    this.#unitsPerSecond = unitsPerSecond;
+  }
+
+  start(): void {
+    const settings = {
+      url: `https://${proxyHost}`,
+      kafka: `${proxyHost}:${kafkaPort}`,
+      passwordFile: resolve(passwordFile),
+      firstUnit: Math.max(...this.#ledgers.values().map(({ nextUnit }) => nextUnit)),
+      unitsPerSecond: this.#unitsPerSecond,
+    };
+    const [hook, program] = ['installed-client.ts', 'backend.ts'].map((name) => join(import.meta.dirname, 'app', name));
+    this.#backend = new Daemon('backend', [process.execPath, '--import', hook, program, JSON.stringify(settings)], {
+      cwd: projectOf('current'),
+      env: { ...process.env, NODE_EXTRA_CA_CERTS: resolve('certs/ca.crt') },
+      hasChannel: true,
+    });
+    this.#backend.child.on('message', ({ feature, step, unit }) => {
+      this.#ledgers.get(feature).record(step, unit, Date.now());
+    });
+  }
+
+  async kill(): Promise<void> {
+    await this.#backend.stop('SIGKILL');
+  }
+
+  restoreTo(backupTimeMs: number): void {
+    for (const ledger of this.#ledgers.values()) ledger.restoreTo(backupTimeMs);
+  }
+
+  count(step: Step): number {
+    return this.#ledgers.values().reduce((sum, { counts }) => sum + counts[step], 0);
+  }
+
+  /** Waits until every feature has delivered all that it has acknowledged, and a new unit. Returns the last to do so. */
+  async catchUp(): Promise<string> {
+    let slowest = '';
+    const catchUp = async ([name, ledger]) => {
+      const end = ledger.nextUnit;
+      const whyBehind = () => ledger.whyBehind(end);
+      await waitFor(whyBehind, () => whyBehind() === undefined, { intervalMs: 100 });
+      slowest = name;
+    };
+    await Promise.all(this.#ledgers.entries().map(catchUp));
+    return slowest;
+  }
+
+  /** Reads everything again. A unit can take a moment to have its effect, as when its job is still running. */
+  async checkStored(client: Client): Promise<void> {
+    const check = async ({ name, readStored }) => {
+      const ledger = this.#ledgers.get(name);
+      const end = ledger.nextUnit;
+      let missing = [];
+      const isComplete = async () => {
+        missing = ledger.missingFrom(await readStored(client, ledger.acknowledgedBefore(end)), end);
+        return missing.length === 0;
+      };
+      await waitFor(() => `${name}: acknowledged but not stored: ${missing}`, isComplete, { intervalMs: 1_000 });
+    };
+    await Promise.all(features.map(check));
+  }
+}

@@ -1,0 +1,66 @@
+/**
+ * `npm run shop` takes one application that uses every feature through a table of events. docs/internals/fault-testing.md has the
+ * flags. The exit code is 1 after a fault, and 2 for invalid arguments or a missing requirement.
+ */
+import { mkdirSync, mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { readArguments } from '@fleetmq/testkit/harness';
+import { preparations, prepare } from '../../scripts/test-preparation.ts';
+import { print, refuse } from '../../scripts/tools.ts';
+import { defaults, launchShop } from './launch.ts';
+import { missingRequirement } from './requirements.ts';
+
+const text = { type: 'string' };
+const flag = { type: 'boolean', default: false };
+const { values: flags } = readArguments('shop', {
+  options: {
+    cluster: flag,
+    events: text,
+    minutes: text,
+    seed: text,
+    rate: text,
+    memory: text,
+    out: text,
+    'no-build': flag,
+    check: flag,
+  },
+});
+const options = {
+  isCluster: flags.cluster,
+  names: flags.events?.split(',') ?? defaults.names,
+  minutes: numberOf('minutes'),
+  seed: numberOf('seed') ?? defaults.seed,
+  unitsPerSecond: numberOf('rate') ?? defaults.unitsPerSecond,
+  memoryMiB: numberOf('memory') ?? defaults.memoryMiB,
+};
+const unknown = options.names.find((name) => !defaults.names.includes(name));
+if (unknown !== undefined) refuse('shop', `unknown event "${unknown}": expected one of ${defaults.names.join(', ')}`);
+if (options.names.lastIndexOf('upgrade') > 0) refuse('shop', 'upgrade can only be the first event');
+const missing = missingRequirement();
+if (missing !== undefined) refuse('shop', missing);
+if (flags.check) process.exit(0);
+
+if (!flags['no-build']) await build();
+const parent = resolve(flags.out ?? tmpdir());
+mkdirSync(parent, { recursive: true });
+const out = mkdtempSync(join(parent, 'fleetmq-shop-'));
+const hasPassed = await launchShop(out, options);
+print(`shop: ${hasPassed ? 'passed' : 'FAILED'}; the logs and report.json are in ${out}`);
+process.exitCode = hasPassed ? 0 : 1;
+
+function numberOf(name: string): number | undefined {
+  if (flags[name] === undefined) return undefined;
+  const value = Number(flags[name]);
+  if (!(value > 0 && Number.isFinite(value)))
+    refuse('shop', `invalid --${name} "${flags[name]}": expected a positive number`);
+  return value;
+}
+
+async function build(): Promise<void> {
+  for (const preparation of preparations.filter(({ neededBy }) => neededBy.test('test/shop/server.test.ts'))) {
+    print(`preparing the ${preparation.name}...`);
+    const { failure, stdout, stderr } = await prepare(preparation);
+    if (failure !== undefined) refuse('shop', `${failure}\n${stdout}${stderr}`);
+  }
+}

@@ -1,0 +1,50 @@
+/** Measures what the servers use during each event, and formats that as the rows of a table. */
+import type { Application } from './application.ts';
+import type { Site } from './site/site.ts';
+
+const columns = [
+  ['event'.padEnd(18), (row) => row.event.padEnd(18)],
+  ['took s', (row) => (row.tookMs / 1_000).toFixed(0)],
+  ['caught up s', (row) => (row.catchUpMs / 1_000).toFixed(1)],
+  ['slowest'.padStart(8), (row) => row.slowest],
+  ['units', (row) => row.units],
+  ['failed', (row) => row.failed],
+  ['peak MiB', (row) => (row.peakBytes / 2 ** 20).toFixed(0)],
+  ['CPU ms/unit', (row) => (row.cpuMs / row.units).toFixed(1)],
+  ['written B/unit', (row) => (row.writtenBytes / row.units).toFixed(0)],
+  ['backup B/unit', (row) => (row.uploadedBytes / row.units).toFixed(0)],
+];
+
+export const heading: string = columns.map(([title]) => title).join('  ');
+
+export function formatRow(row): string {
+  return columns.map(([title, format]) => String(format(row)).padStart(title.length)).join('  ');
+}
+
+/** Returns a function that returns the usage since its previous call. */
+export function createMeter(site: Site, application: Application) {
+  const readCounters = () => ({
+    tookMs: performance.now(),
+    units: application.count('acknowledged'),
+    failed: application.count('failed'),
+    writtenBytes: sum(site.machines.map(({ disk }) => disk.writtenBytes)),
+    uploadedBytes: site.store.uploadedBytes,
+  });
+  let previous = readCounters();
+  return () => {
+    const counters = readCounters();
+    const increases = Object.entries(counters).map(([name, value]) => [name, value - previous[name]]);
+    previous = counters;
+    const usages = site.services.map((service) => service.takeUsage());
+    return {
+      ...Object.fromEntries(increases),
+      cpuMs: sum(usages.map(({ cpuMs }) => cpuMs)),
+      peakBytes: Math.max(...usages.map(({ peakBytes }) => peakBytes)),
+      usedBytes: sum(site.machines.map(({ disk }) => disk.usedBytes)),
+    };
+  };
+}
+
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
+}

@@ -1,0 +1,3 @@
+import { testShop } from './shop-test.ts';
+
+testShop('the shop on one server lives through every event', { isCluster: false });
