@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { type FileResult, formatFailure, runTestFile } from './test-file.ts';
+import { type FileResult, formatFailure, runTestFile, signalGroup } from './test-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'fleetmq-test-file-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
@@ -17,6 +17,14 @@ function run(body: string, timeoutMs = 60_000): Promise<FileResult> {
 }
 
 const counts = ({ passed, failed, skips }: FileResult): readonly number[] => [passed, failed, skips.length];
+
+test('only on macOS does EPERM mean that a process group has ended', (t) => {
+  t.mock.method(process, 'kill', () => {
+    throw Object.assign(new Error('kill EPERM'), { code: 'EPERM' });
+  });
+  signalGroup({ pid: process.pid }, 'SIGCONT', 'darwin');
+  assert.throws(() => signalGroup({ pid: process.pid }, 'SIGCONT', 'linux'), { code: 'EPERM' });
+});
 
 describe('the verdict on a test file', () => {
   test('counts what passed, failed and was skipped; suites do not count', async () => {

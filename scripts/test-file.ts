@@ -141,13 +141,15 @@ function collect(child: ChildProcess): () => string {
   return () => Buffer.concat(chunks).toString();
 }
 
-function signalGroup(child: ChildProcess, signal: NodeJS.Signals): void {
+export function signalGroup(child: ChildProcess, signal: NodeJS.Signals, platform: string = process.platform): void {
   try {
     if (!hasProcessGroups) child.kill(signal);
     else if (child.pid !== undefined) process.kill(-child.pid, signal);
   } catch (error) {
-    // ESRCH: the whole group has ended already, which is what the caller wants.
-    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+    const { code } = error as NodeJS.ErrnoException;
+    // macOS returns EPERM instead of ESRCH if the group has only zombies left.
+    const hasEnded = code === 'ESRCH' || (code === 'EPERM' && platform === 'darwin');
+    if (!hasEnded) throw error;
   }
 }
 

@@ -1,13 +1,25 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { runScheduled } from './test-schedule.ts';
+import { runInOrder, runScheduled } from './test-schedule.ts';
 
 const filesIn = (directory) => Array.from({ length: 6 }, (_, index) => `${directory}/${index}.test.ts`);
 const directories = ['packages/log', 'packages/raft', 'test/chaos', 'test/fleet', 'test/install', 'test/releases'];
 const files = directories.flatMap(filesIn);
 
 test('three files run at a time, and each runs once', async () => {
+  const started = await observe((run) => runScheduled(files, run));
+  assert.deepEqual(started.toSorted(), files);
+});
+
+test('a run with a deadline keeps its order under the same rules, and starts nothing once the time is over', async () => {
+  let startsLeft = 33;
+  const started = await observe((run) => runInOrder(files, run, () => startsLeft-- > 0));
+  assert.deepEqual(started, files.slice(0, 33));
+});
+
+/** Checks which files run together, and returns them in the order in which they started. */
+async function observe(schedule) {
   const running = new Set();
   const snapshots = [];
   const workers = new Set();
@@ -19,11 +31,10 @@ test('three files run at a time, and each runs once', async () => {
     running.delete(file);
     workers.delete(worker);
   };
-  await runScheduled(files, run);
-  const started = snapshots.map((snapshot) => snapshot.at(-1));
-  assert.deepEqual(started.toSorted(), files);
+  await schedule(run);
   assert.equal(running.size, 0);
   assert.equal(Math.max(...snapshots.map(({ length }) => length)), 3);
   for (const snapshot of snapshots) assert.ok(snapshot.filter((file) => /chaos|install/.test(file)).length <= 1);
   for (const snapshot of snapshots) assert.ok(snapshot.length <= 2 || !snapshot.some((file) => /chaos/.test(file)));
-});
+  return snapshots.map((snapshot) => snapshot.at(-1));
+}

@@ -1,31 +1,39 @@
 /**
- * `npm test -- [--unit | --extended | --pre-release | --all] [--strict] [PATH ...]` runs test files, in the order of test-schedule.ts.
+ * `npm test -- [--unit | --extended | --pre-release | --all] [--strict] [--seconds N] [PATH ...]` runs test files, in the order
+ * of test-schedule.ts.
  *
  * - By default, it leaves out the extended and pre-release tests that test-selection.ts lists. `--extended`, `--pre-release` and
  *   `--unit` each select only those tests, and `--all` everything.
  * - PATH selects the files of any tier whose path contains it. Their services then run from the sources instead of
  *   bundles, so stack traces name the right lines.
  * - `--strict` fails on a skipped test unless test-skips.ts lists it. Without it, skipped tests are only reported.
+ * - `--seconds` runs as many files as fit into that time, in the order of test-priority.ts, and lists the others.
  *
  * The last line is `N passed, N failed`. The exit code is 1 if anything failed, and 2 for invalid arguments.
  */
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { bundlePrograms, loaderEnvironment } from './test-bundles.ts';
 import { formatSlowest, recordDurations } from './test-durations.ts';
 import { type FileResult, formatFailure, runTestFile, stopRunningTests } from './test-file.ts';
-import { type Preparation, preparations, prepare } from './test-preparation.ts';
-import { runScheduled, timeoutMsOf } from './test-schedule.ts';
+import { type Preparation, preparations, preparationTimeoutMs, prepare } from './test-preparation.ts';
+import { prioritize, readRecentChanges } from './test-priority.ts';
+import { runInOrder, runScheduled, timeoutMsOf } from './test-schedule.ts';
 import { applyFilters, findTestFiles, isUnitTest, tierOf } from './test-selection.ts';
 import { formatSkip, isExpectedSkip } from './test-skips.ts';
-import { formatSeconds, print, refuse } from './tools.ts';
+import { formatSeconds, print, refuse, root } from './tools.ts';
 
 const { values: flags, positionals: filters } = readArguments();
 const { selected, unmatched } = applyFilters(findTestFiles().filter(isCandidate), filters);
 if (unmatched.length > 0) refuse('test', `no ${flags.unit ? 'unit ' : ''}test file matches ${unmatched.join(', ')}`);
+const deadlineMs = Number(flags.seconds ?? Infinity) * 1_000;
+if (!(deadlineMs >= 0)) refuse('test', `invalid --seconds "${flags.seconds}": expected a number of seconds`);
 
+const prepared = new Map<Preparation, Promise<void>>();
+/** The files that had started, but not ended, at the deadline. */
+const interrupted: string[] = [];
 const totals = { passed: 0, failed: 0 };
 const skips: string[] = [];
 /** The first lines of each failure, repeated at the end of the output. */
@@ -37,23 +45,35 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   });
 }
 
-for (const each of preparations) if (selected.some((file) => each.neededBy.test(file))) await runPreparation(each);
 const finished = await runAll(selected);
 recordDurations(finished);
-print(...formatSlowest(finished), ...skips, ...reminders, `${totals.passed} passed, ${totals.failed} failed`);
+print(
+  ...formatSlowest(finished),
+  ...formatLeftOut(),
+  ...skips,
+  ...reminders,
+  `${totals.passed} passed, ${totals.failed} failed`,
+);
 process.exitCode = totals.failed === 0 ? 0 : 1;
 
 function readArguments() {
   const flag = { type: 'boolean' } as const;
   try {
     return parseArgs({
-      options: { unit: flag, extended: flag, 'pre-release': flag, all: flag, strict: flag },
+      options: {
+        unit: flag,
+        extended: flag,
+        'pre-release': flag,
+        all: flag,
+        strict: flag,
+        seconds: { type: 'string' },
+      },
       allowPositionals: true,
     });
   } catch (error) {
     return refuse(
       'test',
-      `${(error as Error).message}\nusage: npm test -- [--unit | --extended | --pre-release | --all] [--strict] [PATH ...]`,
+      `${(error as Error).message}\nusage: npm test -- [--unit | --extended | --pre-release | --all] [--strict] [--seconds N] [PATH ...]`,
     );
   }
 }
@@ -65,10 +85,27 @@ function isCandidate(file: string): boolean {
   return flags.all === true || filters.length > 0 || tierOf(file) === 'default';
 }
 
+function hasTime(): boolean {
+  return performance.now() < deadlineMs;
+}
+
+/** Ends a second after the deadline at the latest, so that whatever times out for that reason finds the time over. */
+function withinDeadline(timeoutMs: number): number {
+  return Math.ceil(Math.min(timeoutMs, Math.max(0, deadlineMs - performance.now()) + 1_000));
+}
+
+async function prepareFor(files: readonly string[]): Promise<void> {
+  for (const each of preparations.filter(({ neededBy }) => files.some((file) => neededBy.test(file)))) {
+    if (!prepared.has(each) && hasTime()) prepared.set(each, runPreparation(each));
+    await prepared.get(each);
+  }
+}
+
 async function runPreparation(preparation: Preparation): Promise<void> {
   print(`preparing the ${preparation.name}...`);
   const started = performance.now();
-  const { failure, stdout, stderr } = await prepare(preparation);
+  const { failure, stdout, stderr } = await prepare(preparation, root, withinDeadline(preparationTimeoutMs));
+  if (!hasTime()) return;
   printGroup(preparation.name, failure === undefined ? 'prepared' : '1 FAILED', performance.now() - started);
   if (failure === undefined) return;
   totals.failed++;
@@ -82,17 +119,38 @@ async function runAll(files: readonly string[]): Promise<FileResult[]> {
   const cached = loaderEnvironment(scratch.path);
   const groups = Map.groupBy(files, groupOf);
   const results = new Map<string, FileResult[]>();
-  await runScheduled(files, async (file, worker) => {
+  const run = async (file: string, worker: number): Promise<void> => {
+    await prepareFor([file]);
     const group = groupOf(file);
     // Installed packages must work with an unmodified Node.
     const env = { ...(group !== 'test/install' && cached), FLEET_TEST_WORKER: String(worker) };
-    const result = judgeSkips(await runTestFile(file, timeoutMsOf(file), env));
+    const result = judgeSkips(await runTestFile(file, withinDeadline(timeoutMsOf(file)), env));
+    if (!hasTime()) return void interrupted.push(file);
     const soFar = [...(results.get(group) ?? []), result];
     results.set(group, soFar);
     record(result);
-    if (soFar.length === groups.get(group)?.length) showGroup(group, soFar);
-  });
+    if (flags.seconds !== undefined) showGroup(file.padEnd(64), [result]);
+    else if (soFar.length === groups.get(group)?.length) showGroup(group, soFar);
+  };
+  if (flags.seconds === undefined) {
+    await prepareFor(files);
+    await runScheduled(files, run);
+  } else {
+    await runInOrder(prioritize(files, readRecentChanges()), run, hasTime);
+  }
   return [...results.values()].flat();
+}
+
+function formatLeftOut(): string[] {
+  const leftOut = selected.filter((file) => !finished.some((result) => result.file === file));
+  if (leftOut.length === 0) return [];
+  const nameOf = (file: string): string =>
+    basename(file, '.test.ts') + (interrupted.includes(file) ? ' (stopped)' : '');
+  const directories = [...Map.groupBy(leftOut, (file) => dirname(file))];
+  return [
+    `left out  ${leftOut.length} of ${selected.length} files, which did not fit into ${flags.seconds} s:`,
+    ...directories.map(([directory, files]) => `left out  ${directory}: ${files.map(nameOf).join(', ')}`),
+  ];
 }
 
 /** The first two directories of a path, such as `packages/log` or `test/fleet`. */

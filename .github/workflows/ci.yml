@@ -19,7 +19,7 @@ jobs:
   stage:
     name: ${{ matrix.name }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
@@ -27,8 +27,9 @@ jobs:
           - { stage: check, name: static checks }
           - { stage: contract, name: buf breaking }
           - { stage: test, name: tests, conda: true }
-          # The fault tests need network namespaces and loop devices.
-          - { stage: extended, name: extended tests, conda: true, languages: true, docker: --privileged --volume /dev:/dev }
+          # The fault tests need network namespaces and loop devices, and the shop also needs the host's cgroups.
+          - { stage: extended, name: extended tests, conda: true, languages: true, docker: --privileged --cgroupns host --volume /dev:/dev }
+          - { stage: pre-release, name: pre-release tests, conda: true, languages: true, docker: --privileged --cgroupns host --volume /dev:/dev }
           - { stage: release, name: tests of the last release, conda: true, languages: true, docker: --privileged --volume /dev:/dev }
           - { stage: conformance, name: Kafka clients, languages: true }
           - { stage: simulations, name: simulations }
@@ -56,3 +57,18 @@ jobs:
       - if: matrix.languages
         run: apt-get update && apt-get install -y --no-install-recommends python3-pip python3-venv
       - run: .ci/run ${{ inputs.scope }} ${{ matrix.stage }}
+
+  macos:
+    name: the README's commands on macOS
+    runs-on: macos-15
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+          package-manager-cache: false
+      - run: npm run demo
+      - run: npm test

@@ -1,0 +1,73 @@
+/**
+ * Orders tests for a run that has no time for all of them. It alternates between the subjects that recent commits touched, so that
+ * one large subject cannot take all the time, and gives every fourth turn to the other tests, whose order changes with the commit.
+ */
+import { execFileSync } from 'node:child_process';
+import { hash } from 'node:crypto';
+import { root } from './tools.ts';
+
+const recentCommits = 50;
+const touchedPerOther = 3;
+
+/** Each pattern matches the paths of a subject's sources, pages and tests. A path can have several subjects. */
+export const subjects: Readonly<Record<string, RegExp>> = {
+  backup: /backup|restore|\/stores?\//,
+  brokers: /broker\/src\/[^/]+$|replica|shell\/(cluster|partitions)|fleet\/(all-brokers|kill|slow-broker)|chaos\/fleet/,
+  console: /console/,
+  contract: /^proto\/|contract\/|\/wire\//,
+  controllers: /controller|raft|quorum|metadata|rebalance|fleet\/(migrate|moves|partition-limits)/,
+  'data path': /^packages\/(record|rpc)\/|produce|fetch|fleet\/(hostile|isolation|live-load|memory|old-gen|scale)/,
+  disks: /^packages\/log\/|disk|storage-guard|repair|corrupt|lost-files|\/host\b|broker\/src\/faults/,
+  groups: /group|consum|liveness|transaction|recreated-topic/,
+  health: /conditions|health|monitoring|runbooks/,
+  installs: /install(?!.*nestjs)|^scripts\/(package|prepare)|^apps\/cli\/bin\//,
+  kafka: /kafka/,
+  nestjs: /nestjs/,
+  'other languages': /languages|foreign|\/messages\/|examples\/(backlog|curl|go|java|python|workers)/,
+  pages: /browser|end-users|client\/src\/(history|rpc|web)|\/(feeds|keys|membership)\/|examples\/chat/,
+  'queries and loads': /query|\/load|streaming|guides\/data/,
+  queues: /queue|job/,
+  releases: /releases\/|upgrade|feature-level|metadata\/src\/features/,
+  routing: /\/routing\/|rpc\/gateway|gateway-cuts/,
+  schemas: /schema/,
+  security: /secur|auth|certificate|scram/,
+  simulator: /simulator/,
+  'starts and stops': /cli\/src\/(dev|server)|lifecycle|shell\/node|deploy|bad-start|shutdown|restart|shop/,
+  tables: /\/table/,
+  'test kit': /testkit/,
+  tiering: /tier/,
+  tracing: /tracing|telemetry/,
+};
+
+export interface Changes {
+  readonly commit: string;
+  /** A path appears once for each commit that changed it. */
+  readonly paths: readonly string[];
+}
+
+export function readRecentChanges(): Changes {
+  const git = (...args: string[]): string => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim();
+  const paths = git('log', `--max-count=${recentCommits}`, '--name-only', '--format=').split(/\n+/);
+  return { commit: git('rev-parse', 'HEAD'), paths };
+}
+
+export function prioritize(files: readonly string[], { commit, paths }: Changes): string[] {
+  const rankOf = (file: string): string => hash('sha256', commit + file);
+  const rotated = files.toSorted((left, right) => rankOf(left).localeCompare(rankOf(right)));
+  const touched = touchedTests(rotated, paths);
+  const others = rotated.filter((file) => !touched.includes(file));
+  const order: string[] = [];
+  while (order.length < files.length) order.push(...touched.splice(0, touchedPerOther), ...others.splice(0, 1));
+  return order;
+}
+
+/** The tests that were changed come first. Each subject then gets turns in proportion to its changes. */
+function touchedTests(files: readonly string[], paths: readonly string[]): string[] {
+  const turns = Object.values(subjects).flatMap((pattern) => {
+    const changes = paths.filter((path) => pattern.test(path)).length;
+    if (changes === 0) return [];
+    return files.filter((file) => pattern.test(file)).map((file, index) => ({ file, turn: (index + 1) / changes }));
+  });
+  turns.sort((left, right) => left.turn - right.turn);
+  return [...new Set([...files.filter((file) => paths.includes(file)), ...turns.map(({ file }) => file)])];
+}
