@@ -269,3 +269,14 @@ test('jobs keep their turns when the order is changed', () => {
   here.pass(5_000);
   assert.deepEqual(run(here), [2, 3, 1, 0]);
 });
+
+test('a new coordinator finds the barrier of a key in a page that is too old to be recalled', () => {
+  const here = new Evicting();
+  here.add({ key: 'k' });
+  here.add({ key: 'k', delay: '@1000' });
+  assert.deepEqual(run(here, 1), [0]);
+  for (let count = 0; count < 210; count++) park(here);
+  failOver(here);
+  const { offset } = here.add({ key: 'k', delay: '@1000' });
+  assert.deepEqual(run(here), [1, offset]);
+});
