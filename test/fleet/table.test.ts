@@ -320,7 +320,7 @@ test('a key in two partitions is absent from every table until it is deleted and
 });
 
 /** Opens a table whose subscription can be cut, and whose other calls pass through `onCall`. */
-async function openCuttable(topic, onCall = () => undefined) {
+async function openCuttable(topic, onCall = () => undefined, options = {}) {
   let line = new AbortController();
   const cuttable = async (url, init) => {
     if (String(url).endsWith('/Subscribe')) {
@@ -329,7 +329,7 @@ async function openCuttable(topic, onCall = () => undefined) {
     await onCall(String(url).split('/').at(-1));
     return fetch(url, init);
   };
-  const client = await connectWeb({ url: fleet.url, fetch: cuttable });
+  const client = await connectWeb({ url: fleet.url, fetch: cuttable, ...options });
   return {
     table: await client.table(topic, failing),
     cut: () => line.abort(new TypeError('fetch failed')),
@@ -362,6 +362,26 @@ test('an update that never wins fails without an unknown outcome', async () => {
   const failure = await opened.table.update('a', increment, { timeoutMs: 4000 }).catch((error) => error);
   assert.deepEqual([failure.code, failure.outcomeUnknown], ['OFFSET_CONFLICT', false]);
   assert.equal(opened.table.has('a'), false);
+});
+
+test('an update that an outage has delayed does not fail for a conflict with its own table', async () => {
+  const topic = await newTopic();
+  let skippedMs = 0;
+  let onCall = () => undefined;
+  const clock = { wallMs: Date.now, monotonicMs: () => performance.now() + skippedMs };
+  await using opened = await openCuttable(topic, (name) => onCall(name), { clock });
+  await using observer = await direct.table(topic, json);
+  opened.cut();
+  const abandoning = new AbortController();
+  observer.on('change', () => abandoning.abort());
+  await assert.rejects(opened.table.update('a', increment, { signal: abandoning.signal }), { outcomeUnknown: true });
+
+  onCall = (name) => {
+    if (name !== 'Append') return;
+    skippedMs = 540_000;
+    opened.mend();
+  };
+  assert.equal(await opened.table.update('a', increment, { timeoutMs: 600_000 }), 2);
 });
 
 test('a write that is in flight when its table stops fails with the reason', async () => {

@@ -23,7 +23,7 @@ import { type Effect, isUpdate, oldestSeenOffset, planBatch, type Step, type Wri
 interface Pending<Value> extends Write<Value> {
   readonly result: PromiseWithResolvers<Effect<Value>>;
   readonly deadlineMs: number;
-  /** After this time a conflict is final, so that the caller gets a definite error instead of a timeout. */
+  /** After this time a repeated conflict is final, so that the caller gets a definite error instead of a timeout. */
   readonly retriesUntilMs: number;
   queue?: Queue<Value>;
   /** Whether its record is in flight, or was written. */
@@ -217,7 +217,9 @@ export class TableWriter<Key, Value> {
     this.#follower.stopped.throwIfAborted();
     if (error instanceof OffsetConflictError) {
       const text = `other writers kept appending to partition ${queue.partition} of ${this.#settings.topic} until the update timed out; nothing was written`;
-      const late = sent.filter(({ retriesUntilMs }) => clock.monotonicMs() >= retriesUntilMs);
+      // After an outage, the first conflict can be with a batch of this table whose callers have timed out.
+      const hasRival = queue.conflicts > 0;
+      const late = sent.filter(({ retriesUntilMs }) => hasRival && clock.monotonicMs() >= retriesUntilMs);
       for (const write of late) this.#settle({ write, error: new OffsetConflictError(text, error.nextOffset) });
       const pauses = ++queue.conflicts / conflictsPerPause;
       if (Number.isInteger(pauses)) await sleep(backoffMs(pauses, backoff, random), timers, signal);
