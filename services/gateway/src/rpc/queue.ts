@@ -7,6 +7,7 @@ import { type RawContext, readRequestField, type ServiceRoutes, serviceRoutes } 
 import { endUserOf } from '@fleetmq/security/gate/internal';
 import { readBool, type WireReader } from '@fleetmq/shared';
 import { heldAnswer } from '../shell/answers.ts';
+import { type MessageContext, untilDraining } from '../shell/messages/calls.ts';
 import type { GatewayNode } from '../shell/node.ts';
 import { callCoordinator, callerOf } from '../shell/routing/coordinator-calls.ts';
 import { watchWorkers } from '../shell/routing/suspicions.ts';
@@ -35,7 +36,9 @@ export function queueRoutes({
       const endUser = byKey.includes(call) && endUserOf(context);
       if (endUser)
         return heldAnswer(answers, context, bounds, () => endUserJobs.serve(endUser, call, request, context));
-      return heldAnswer(answers, context, bounds, () => callCoordinator(upstreams, call, request, context, random));
+      const send = (inner: MessageContext) => callCoordinator(upstreams, call, request, inner, random);
+      const mayWait = readRequestField(call, request, 'maxWait', () => true);
+      return heldAnswer(answers, context, bounds, () => (mayWait ? untilDraining(context, send) : send(context)));
     };
   return serviceRoutes(
     QueueService,

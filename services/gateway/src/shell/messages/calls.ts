@@ -20,6 +20,25 @@ export function withSignal(context: MessageContext, signal: AbortSignal): Messag
   return { signal, draining, values, deadlineMs, header: (name) => context.header(name) };
 }
 
+/** Runs a long poll that is safe to retry, and fails it when the gateway begins to shut down, which it would otherwise delay. */
+export async function untilDraining<Result>(
+  context: MessageContext,
+  poll: (context: MessageContext) => Promise<Result>,
+): Promise<Result> {
+  const sources = [context.signal, context.draining];
+  for (const source of sources) source.throwIfAborted();
+  const ending = new AbortController();
+  const stops = sources.map((source) => whenAborted(source, () => ending.abort(source.reason)));
+  try {
+    return await poll(withSignal(context, ending.signal));
+  } catch (cause) {
+    if (!context.draining.aborted) throw cause;
+    throw new DomainError('SHUTTING_DOWN', 'the gateway is shutting down', { cause, outcomeUnknown: true });
+  } finally {
+    for (const stop of stops) stop();
+  }
+}
+
 /** Throws unless the topic exists. The caller must have been authorized. */
 export async function findTopic(upstreams: Upstreams, topic: string): Promise<TopicImage> {
   await upstreams.lookFor([{ topic, partition: 0 }]);
