@@ -1,6 +1,6 @@
 /**
  * What the shop lives through, as one row per event. The operator follows the manual. An event ends when its cause is removed, and
- * run.ts then checks the shop. A `sleep` here is how long an event lasts, and never a wait for its effect.
+ * run.ts then checks the shop. A `sleep` here is how long an event lasts.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { waitFor } from '@fleetmq/shared/testing/wait';
@@ -75,9 +75,11 @@ export const events: Record<string, (scene: Scene) => Promise<unknown>> = {
   async 'add-partitions'({ site }) {
     await using client = await site.connect();
     for (const name of topicNames) {
-      const { partitions } = await client.admin.describeTopic(name);
+      const partitions = await client.admin.listOffsets(name, 'latest');
       await client.admin.addPartitions(name, partitions.length + 1);
     }
+    // Producers take this long to use them.
+    await sleep(30_000);
   },
 
   // Every disk is lost. Only here is the shop restarted, as the backup guide requires.

@@ -13,7 +13,7 @@ export const defaults = { isCluster: false, names: Object.keys(events), seed: 1,
 /** Resolves with whether the shop passed. The directory `out` receives the logs and report.json. */
 export async function launchShop(
   out: string,
-  options: Partial<typeof defaults> & { minutes?: number },
+  options: Partial<typeof defaults> & { minutes?: number; outageSeconds?: number },
 ): Promise<boolean> {
   using scratch = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-site-'));
   const group = createRunGroup(basename(scratch.path));

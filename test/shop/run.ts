@@ -13,7 +13,7 @@ import { createMeter, formatRow, heading } from './report.ts';
 import { Site } from './site/site.ts';
 
 assert.equal(process.pid, 1, 'start this with `npm run shop`');
-const { isCluster, names, minutes, seed, unitsPerSecond, memoryMiB, group } = JSON.parse(process.argv[2]);
+const { isCluster, names, minutes, outageSeconds, seed, unitsPerSecond, memoryMiB, group } = JSON.parse(process.argv[2]);
 const random = seededRandom(seed);
 const below = (count: number) => Math.floor(random.next() * count);
 const release = names[0] === 'upgrade' ? 'last' : 'current';
@@ -30,7 +30,7 @@ await check('start');
 for (const name of minutes === undefined ? names : seededOrder()) {
   const machine = site.machines[below(site.machines.length)];
   writeFileSync('events.log', `${new Date().toISOString()} ${name} ${machine.services[0].host}\n`, { flag: 'a' });
-  await events[name]({ site, application, machine, outageMs: 3_000 + below(9_000) });
+  await events[name]({ site, application, machine, outageMs: 1_000 * (outageSeconds ?? 3 + below(10)) });
   await check(name);
 }
 const usedPerUnit = Math.round(rows.at(-1).usedBytes / application.count('acknowledged'));
