@@ -135,12 +135,11 @@ export const features: readonly Feature[] = [
 async function bill(client: Client) {
   const group = { group: 'billing', from: 'earliest', commit: 'manual', unavailableTimeoutMs: Infinity };
   const consumer = client.consumer({ topic: 'orders', ...group });
-  const producer = client.transactionalProducer({ transactionalId: 'billing-1' });
-  for await (const batches of consumer.polls()) {
-    const orders = batches.flatMap((batch) => batch.records);
+  const producer = client.transactionalProducer({ transactionalId: 'billing-1', deliveryTimeoutMs: 3_600_000 });
+  await producer.run(consumer, async (transaction, orders) => {
     const invoices = orders.map(({ key, value }) => ({ topic: 'invoices', key, value }));
-    await producer.transaction((transaction) => transaction.send(invoices), { consumer });
-  }
+    await transaction.send(invoices);
+  });
   assert.fail('the loop over the orders has ended');
 }
 

@@ -3,3 +3,4 @@ export { ProducerService } from '@fleetmq/gen/client/producer';
 export { assertServerTime, IdempotencyKey } from './end-user-writes.ts';
 export { IdentitySource } from './identity.ts';
 export { createPipeline } from './pipeline.ts';
+export { runTransactions } from './transaction-loop.ts';

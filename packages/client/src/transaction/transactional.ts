@@ -8,8 +8,10 @@
 import type { ProducerService } from '@fleetmq/gen/client/producer';
 import { DomainError, isDomainError, randomId } from '@fleetmq/shared';
 import { checkNextOffsets, GroupCalls, type GroupMemberRef, type PartitionOffset } from '../consumer/group/calls.ts';
+import type { GroupConsumer } from '../consumer/group/group-consumer.ts';
 import { historyOfMember } from '../consumer/group/topic-history.ts';
 import type { TransactedPosition, TransactionOutcome } from '../consumer/group/transacted.ts';
+import type { ConsumedRecord } from '../consumer/record.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkCloseBounds } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
@@ -113,6 +115,28 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
       // If no outcome has been reported yet, nothing was committed.
       position?.end('aborted');
     }
+  }
+
+  /**
+   * Processes a group's records exactly once, until the consumer ends. It calls `work` with the records that have arrived, in a
+   * transaction that also commits their offsets. If a rebalance, a timeout or an outage aborts that, it logs a warning and
+   * continues, and the records are delivered again. The consumer needs `commit: 'manual'`.
+   *
+   * @throws Any other error of `transaction` or of the consumer, which is then closed.
+   * @example
+   * await producer.run(consumer, async (transaction, sales) => {
+   *   await transaction.send(sales.map(({ value }) => ({ topic: 'invoices', value })));
+   * });
+   */
+  async run<InputKey, InputValue>(
+    consumer: GroupConsumer<InputKey, InputValue>,
+    work: (
+      transaction: Transaction<Key, Value>,
+      records: readonly ConsumedRecord<InputKey, InputValue>[],
+    ) => Promise<unknown>,
+  ): Promise<void> {
+    const { runTransactions } = await this.#deps.parts.load(producerPart, this.#bounds);
+    await runTransactions(this, consumer, work, this.#deps.ports);
   }
 
   /**
