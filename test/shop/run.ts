@@ -13,7 +13,9 @@ import { createMeter, formatRow, heading } from './report.ts';
 import { Site } from './site/site.ts';
 
 assert.equal(process.pid, 1, 'start this with `npm run shop`');
-const { isCluster, names, minutes, outageSeconds, seed, unitsPerSecond, memoryMiB, group } = JSON.parse(process.argv[2]);
+const { isCluster, names, minutes, outageSeconds, seed, unitsPerSecond, memoryMiB, group } = JSON.parse(
+  process.argv[2],
+);
 const random = seededRandom(seed);
 const below = (count: number) => Math.floor(random.next() * count);
 const release = names[0] === 'upgrade' ? 'last' : 'current';

@@ -166,8 +166,9 @@ test('J18: a record above the high watermark is invisible on every read path, an
   await subscribed.ended;
   assert.deepEqual(subscribed.texts, ['a']);
   fleet.controller.elect(one.topicId, 2, [2, 3]);
-  await fleet.startBroker(2);
+  // The leader would remove a follower that takes over a second to start.
   await fleet.startBroker(3);
+  await fleet.startBroker(2);
   await one.untilLed(2);
   assert.equal((await one.produce(2, 'b')).offset, 1n);
   await fleet.startBroker(1);
