@@ -1,5 +1,8 @@
 /** The `tls` and `auth` options, and the errors that explain a failed connection. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect as connectTcp, createServer } from 'node:net';
+import { pipeline } from 'node:stream';
 import { test } from 'node:test';
 import { inspect } from 'node:util';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
@@ -57,6 +60,29 @@ test('a TLS failure names its cause, and is not retried', async (t) => {
     });
   }
   await (await connect({ url: mutual, tls: { ca: ca.cert, cert: alice.cert, key: alice.key } })).close();
+});
+
+test('a dropped connection is retried at a proxy that serves both schemes on one port', async (t) => {
+  const secured = await listen(t, server);
+  const plain = await listen(t, undefined);
+  const tlsHandshake = 22;
+  let dropsLeft = 0;
+  const proxy = createServer((socket) => {
+    socket.once('data', (first) => {
+      if (dropsLeft-- > 0) return void socket.destroy();
+      const [host, port] = (first[0] === tlsHandshake ? secured : plain).split(':');
+      const upstream = connectTcp(Number(port), host);
+      upstream.write(first);
+      pipeline(socket, upstream, socket, () => undefined);
+    });
+  });
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => proxy.close());
+  for (const tls of [{ ca: ca.cert }, undefined]) {
+    dropsLeft = 1;
+    await using client = await connect({ url: `127.0.0.1:${proxy.address().port}`, tls });
+    assert.equal(client.connectionState, 'connected');
+  }
 });
 
 test('one gateway with a bad certificate does not keep the client from the next', async (t) => {

@@ -65,12 +65,16 @@ export class TlsFailures {
   }
 }
 
-/** A hang-up has many causes, so the client gives up only if the other scheme works. A probe sends no request. */
+/**
+ * A hang-up has many causes, so the client gives up only if the other scheme works and its own then still fails. Traefik, for example,
+ * serves both on one port. A probe sends no request.
+ */
 async function probeOtherScheme({ protocol, hostname, port }: URL): Promise<keyof typeof wrongSchemeTexts | undefined> {
-  if (protocol === 'https:') {
-    return (await speaksPlaintext(hostname, port || '443')) ? 'tls-not-offered' : undefined;
-  }
-  return (await speaksTls(hostname, port || '80')) ? 'tls-required' : undefined;
+  const usesTls = protocol === 'https:';
+  const [speaksOwn, speaksOther] = usesTls ? [speaksTls, speaksPlaintext] : [speaksPlaintext, speaksTls];
+  const target = port || (usesTls ? '443' : '80');
+  if (!(await speaksOther(hostname, target)) || (await speaksOwn(hostname, target))) return undefined;
+  return usesTls ? 'tls-not-offered' : 'tls-required';
 }
 
 /** A certificate that fails verification also shows that the server uses TLS. */
