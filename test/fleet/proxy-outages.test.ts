@@ -112,6 +112,10 @@ function describeTransport(name, open) {
       assert.deepEqual([proxy.refused.length, client.connectionState], [2, 'connecting']);
     });
 
+    test('a wrong path at the gateway itself is not retried', async () => {
+      await assert.rejects(open({ url: `${fleet.url}/wrong`, auth }), { code: 'UNIMPLEMENTED', retriable: false });
+    });
+
     test('a new client fails over from an address without a route', async () => {
       using proxy = await startProxy(fleet);
       proxy.respond = () => notFound;

@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { connect } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { methods } from '../contract/testing/contract.ts';
 import { type HeldCluster, planHeldCluster } from './testing/held-cluster.ts';
@@ -57,6 +58,8 @@ for (const mode of ['open', 'secured'] as const) {
       await cluster.gateway.start();
       assert.deepEqual(await walk.run(['gateway'], { isUnloaded: true }), []);
       assert.match(await metricsOf('gateway'), /^fleetmq_metadata_version 0$/m);
+      if (mode === 'open')
+        await assert.rejects(connect({ url: cluster.urls.gateway, timeoutMs: 9_000 }), /the controllers/);
     });
 
     test('a broker that is stopped before it has metadata keeps its high watermarks', async () => {

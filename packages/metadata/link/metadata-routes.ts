@@ -44,7 +44,7 @@ export function metadataRoutes(options: MetadataRoutesOptions): ServiceImpl<type
   const { image } = watch;
   const enter = async (request: Parameters<typeof checkVersion>[0], context: HandlerContext) => {
     checkVersion(request);
-    await reachVersion(options, 1, context.signal);
+    await reachVersion(options, 1, context);
   };
   const ofNewest = async <Answer>(answer: () => Answer, lacks: (answer: Answer) => boolean): Promise<Answer> => {
     const first = answer();
@@ -57,7 +57,7 @@ export function metadataRoutes(options: MetadataRoutesOptions): ServiceImpl<type
       const minVersion = toSafeInteger<number>(request.minMetadataVersion, 'min_metadata_version');
       await enter(request.version, context);
       const isOurs = request.clusterId === '' || request.clusterId === image.cluster.clusterId;
-      if (isOurs) await reachVersion(options, minVersion, context.signal);
+      if (isOurs) await reachVersion(options, minVersion, context);
       const answer = await ofNewest(
         () => topicMetadataAnswer(image, request, listener, accessOf?.(context)),
         ({ topics }) => topics.some(isMissing),
@@ -102,17 +102,22 @@ function isMissing({ errorCode }: { readonly errorCode: ErrorCode }): boolean {
   return isGone({ code: errorName(errorCode) });
 }
 
-async function reachVersion(options: MetadataRoutesOptions, version: number, signal: AbortSignal): Promise<void> {
+async function reachVersion(options: MetadataRoutesOptions, version: number, context: HandlerContext): Promise<void> {
   const { watch, timers, waitMaxMs = 5_000 } = options;
   const { image } = watch;
   if (version <= image.version) return;
   const late = new AbortController();
-  const timer = timers.after(waitMaxMs, () => {
-    const text = `this server's metadata is at version ${image.version} and has not reached ${version}: try again`;
+  // The caller should get the reason instead of its own timeout.
+  const waitMs = Math.min(waitMaxMs, 0.9 * Math.max(0, context.timeoutMs() ?? Number.POSITIVE_INFINITY));
+  const timer = timers.after(waitMs, () => {
+    const text =
+      image.version === 0
+        ? 'this server has no metadata yet: try again, or check that it can reach a majority of the controllers'
+        : `this server's metadata is at version ${image.version} and has not reached ${version}: try again`;
     late.abort(new DomainError('NOT_AVAILABLE', text));
   });
   try {
-    await watch.waitForVersion(version, AbortSignal.any([signal, late.signal]));
+    await watch.waitForVersion(version, AbortSignal.any([context.signal, late.signal]));
   } finally {
     timer.cancel();
   }

@@ -30,6 +30,13 @@ describe('the node:fs disk', () => {
     assert.deepEqual(await Promise.all(['a/c', 'a/d'].map(modeOf)), [0o600, 0o600]);
   });
 
+  test('names the missing target of a link in the path of its root', onPosix, async () => {
+    const link = newFolder();
+    await symlink('unmounted', link);
+    for (const root of [link, join(link, 'server', 'broker-1')])
+      await assert.rejects(openNodeDisk(root), /a link to unmounted: that directory must exist/);
+  });
+
   test('does not follow a symlink in the last path component', onPosix, async () => {
     const root = newFolder();
     const disk = await openNodeDisk(root);

@@ -68,7 +68,9 @@ export async function openNodeDisk(root: string, options: NodeDiskOptions = {}):
 
 /** A recursive `mkdir` reports ENOENT for a read-only or full file system. A plain one of the same path names the cause. */
 async function throwRealCause(error: NodeJS.ErrnoException): Promise<never> {
-  if (error.code === 'ENOENT' && error.path !== undefined) await fs.mkdir(error.path, FOLDER_MODE);
+  const target = await fs.readlink(error.path ?? '').catch(() => undefined);
+  if (target !== undefined) error.message += `, which is a link to ${target}: that directory must exist`;
+  else if (error.code === 'ENOENT' && error.path !== undefined) await fs.mkdir(error.path, FOLDER_MODE);
   throw error;
 }
 

@@ -6,7 +6,7 @@
  * the RPC protocols get 415 before any handler runs, so a cross-site form cannot make a call.
  */
 import { createServer } from 'node:http';
-import { cors } from '@connectrpc/connect';
+import { Code, cors } from '@connectrpc/connect';
 import fastifyCors from '@fastify/cors';
 import { type ConnectParts, connectHandler, type NodeHandler } from '@fleetmq/rpc';
 import { assert, type Logger } from '@fleetmq/shared';
@@ -53,6 +53,7 @@ export async function createWeb(parts: ConnectParts, options: WebOptions): Promi
     strictPreflight: true,
   });
   addRpcs(app, connectHandler(parts, options.logger));
+  addWrongPaths(app);
   addHealth(app, options.isReady);
   if (options.console !== undefined) addConsole(app, options.console);
   app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
@@ -85,6 +86,18 @@ function addRpcs(app: FastifyInstance, serve: NodeHandler): void {
       return reply.code(400).send({ error: 'the request could not be understood' });
     }
     return reply.hijack();
+  });
+}
+
+/**
+ * Gives a gRPC status to a call whose URL has an extra path, so that a new client fails at once. It has no error detail, because a
+ * connected client must take a proxy that briefly fails to strip its prefix for an outage.
+ */
+function addWrongPaths(app: FastifyInstance): void {
+  const message = 'the gateway serves no calls under this path: remove it from the URL, or have the proxy strip it';
+  app.post('/:service/:method/*', (request, reply) => {
+    if (!request.headers['content-type']?.startsWith('application/grpc')) return reply.callNotFound();
+    return reply.code(404).headers({ 'grpc-status': Code.Unimplemented, 'grpc-message': message }).send();
   });
 }
 
