@@ -8,6 +8,8 @@ import { root } from './tools.ts';
 
 const recentCommits = 50;
 const touchedPerOther = 3;
+/** Each of these takes about a quarter of an hour, so it would use up a short run and still not finish. */
+const longest = /^test\/(install\/managers|shop\/cluster)\./;
 
 /** Each pattern matches the paths of a subject's sources, pages and tests. A path can have several subjects. */
 export const subjects: Readonly<Record<string, RegExp>> = {
@@ -58,7 +60,7 @@ export function prioritize(files: readonly string[], { commit, paths }: Changes)
   const others = rotated.filter((file) => !touched.includes(file));
   const order: string[] = [];
   while (order.length < files.length) order.push(...touched.splice(0, touchedPerOther), ...others.splice(0, 1));
-  return order;
+  return order.sort((left, right) => Number(longest.test(left)) - Number(longest.test(right)));
 }
 
 /** The tests that were changed come first. Each subject then gets turns in proportion to its changes. */
