@@ -18,7 +18,9 @@ const { isCluster, names, minutes, outageSeconds, seed, unitsPerSecond, memoryMi
 );
 const random = seededRandom(seed);
 const below = (count: number) => Math.floor(random.next() * count);
-const release = names[0] === 'upgrade' ? 'last' : 'current';
+/** A cluster's upgrade takes minutes, which would leave every short soak no time for other events. */
+const skipsUpgrade = minutes !== undefined && names.length > 1 && seed % 2 === 0;
+const release = names[0] === 'upgrade' && !skipsUpgrade ? 'last' : 'current';
 const site = new Site({ isCluster, release, group, limitBytes: memoryMiB * 2 ** 20 });
 const application = new Application(unitsPerSecond);
 const measure = createMeter(site, application);
