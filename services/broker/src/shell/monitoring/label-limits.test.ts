@@ -62,7 +62,7 @@ function lagsOf(groups, seriesMax, highWatermarks = async () => [10]) {
     return { coordinator };
   };
   const resumePoints = async (offsets) => offsets.map(({ offset }) => ({ offset, ageMs: (10 - offset) * 2_000 }));
-  const watch = { image: { topicByName: () => ({ partitionCount: 2 }) } };
+  const watch = { isLoaded: true, image: { topicByName: () => ({ partitionCount: 2 }) } };
   const peers = { lagLookups: () => ({ highWatermarks, resumePoints }) };
   observeGroups(registry, { groups: { hostAt }, peers, watch }, seriesMax);
   return registry;

@@ -18,6 +18,7 @@ async function codesOf(own, responses) {
     incarnationId: 'own',
     conditions: { node: 'gateway own', list: () => own },
     watch: {
+      isLoaded: true,
       controllers: [{ controllerId: 1, host: 'controller', port: 1 }],
       foreignError: () => undefined,
       image: { brokers: () => [broker], broker: () => broker },
