@@ -84,6 +84,31 @@ describe('attempts', () => {
   });
 });
 
+test('renewed leases last their whole time again', () => {
+  const here = new Harness();
+  here.add();
+  here.lease();
+  here.timeMs += 22_000;
+  here.queue.renewLeases(here.moment);
+  here.pass(4_999);
+  assert.equal(here.counts.running, 1);
+  here.pass(1);
+  assert.equal(here.counts.running, 0);
+});
+
+test('a queue says when its next dead job, ID or result expires', () => {
+  const here = new Harness({ keepDeadMs: 70_000, deduplicationMs: 80_000, keepResultsMs: 90_000 });
+  for (const outcome of ['rejected', 'completed']) {
+    here.add({ id: outcome });
+    here.report(here.lease()[0], outcome);
+  }
+  for (const ms of [70_000, 10_000, 10_000]) {
+    assert.equal(here.queue.nextExpiryMs(here.moment), here.timeMs + ms);
+    here.pass(ms);
+  }
+  assert.equal(here.queue.nextExpiryMs(here.moment), Infinity);
+});
+
 describe('keys', () => {
   test('a job holds its key during its backoff, but not during its initial delay or when it is dead', () => {
     const here = new Harness({ attempts: 2 });

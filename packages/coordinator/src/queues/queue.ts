@@ -18,7 +18,7 @@ import type { JobTable } from './job-table.ts';
 import { isBackdated, isOlder, placeBehind, rankOf } from './order.ts';
 import { Paging } from './paging.ts';
 import { RateWindow } from './rate-window.ts';
-import { dropJobs, expireJobs } from './removal.ts';
+import { dropJobs, expireJobs, nextExpiryMsOf } from './removal.ts';
 import { Results } from './results.ts';
 import { SameTimes } from './same-times.ts';
 import type { Schedule } from './schedule.ts';
@@ -246,6 +246,16 @@ export class Queue {
     const isLimited = this.capacity.readLimit !== undefined || this.capacity.backlogLimit !== undefined;
     this.schedule.unreadFromMs = isLimited ? [] : (moment.unreadFromMs ?? []);
     this.schedule.awaitsOverdue = this.schedule.overdue.size === 0 || this.capacity.loadsOverdue;
+  }
+
+  /** Returns the wall-clock time at which a dead job, an ID or a result next expires. It may be infinite, or have passed. */
+  nextExpiryMs({ settings }: QueueMoment): number {
+    return Math.min(nextExpiryMsOf(this.index, settings), this.results.nextExpiryMs(settings));
+  }
+
+  /** Gives every running job a fresh lease. Call this after a time in which no worker could reach the coordinator. */
+  renewLeases(moment: QueueMoment): void {
+    for (const jobs of this.index.workers.values()) for (const job of jobs) this.#attempts.extend(job, moment);
   }
 
   /** Ends the leases of a worker that is presumed dead, as if they had run out, and returns their number. */

@@ -5,7 +5,7 @@ import type { JobTable } from './job-table.ts';
 import { rememberedBytesMax } from './memory.ts';
 import { noticeMs } from './results.ts';
 import { jobStatesOf, PageFault } from './table-page.ts';
-import type { Job, QueueLimits, QueueMoment } from './values.ts';
+import type { Job, QueueLimits, QueueMoment, QueueSettings } from './values.ts';
 
 export interface OffsetRange {
   readonly partition: number;
@@ -54,6 +54,15 @@ export function expireJobs(index: JobIndex, limits: QueueLimits, moment: QueueMo
   const countMax = moment.hasJobUpdates ? Number.POSITIVE_INFINITY : limits.rememberedMax;
   const isFull = (): boolean => index.rememberedCount > countMax || index.rememberedBytes > bytesMax;
   return { evictedIdCount: removeWhile(remembered, isFull), standIns };
+}
+
+/** Returns when `expireJobs` next has something to remove because time has passed. */
+export function nextExpiryMsOf(index: JobIndex, settings: QueueSettings): number {
+  const never = Number.POSITIVE_INFINITY;
+  const { keepDeadMs = never, keepDeadCount = never, keepResultsMs, deduplicationMs } = settings;
+  const { dead, remembered } = index.schedule;
+  const deadMs = Math.max(Math.min(keepResultsMs, noticeMs), index.deadCount > keepDeadCount ? 0 : keepDeadMs);
+  return Math.min((dead.first?.dueMs ?? never) + deadMs, (remembered.first?.dueMs ?? never) + deduplicationMs);
 }
 
 /**

@@ -11,7 +11,14 @@ import { Heap, type HeapItem } from './heap.ts';
 import type { JobTable } from './job-table.ts';
 import { keptResultBytes, keptShare, resultBlockBytes, resultsBytesMax } from './memory.ts';
 import { attachmentKind, attachmentWriter } from './record-codec.ts';
-import { attemptsOf, type Job, type JobPosition, type QueueLimits, type QueueMoment } from './values.ts';
+import {
+  attemptsOf,
+  type Job,
+  type JobPosition,
+  type QueueLimits,
+  type QueueMoment,
+  type QueueSettings,
+} from './values.ts';
 
 const kinds = ['returned', 'unreported', 'cancelled', 'duplicate'] as const;
 const hasKey = 4;
@@ -131,6 +138,12 @@ export class Results {
       this.#store(block);
     }
     this.#insert(block, result);
+  }
+
+  nextExpiryMs({ keepResultsMs }: QueueSettings): number {
+    const block = this.#blocks.first;
+    if (block === undefined) return Number.POSITIVE_INFINITY;
+    return (block.results.at(-1)?.finishedMs ?? 0) + Math.max(keepResultsMs, noticeMs);
   }
 
   /** Drops the blocks that have expired or exceed the limits. */
