@@ -17,6 +17,7 @@ export * from './job-options.ts';
 export * from './leased-slabs.ts';
 export * from './limit-log.ts';
 export * from './map-concurrently.ts';
+export * from './memory/memory-budget.ts';
 export * from './portable.ts';
 export * from './server-buffers.ts';
 export * from './shell-word.ts';

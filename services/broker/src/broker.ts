@@ -75,6 +75,8 @@ export interface BrokerPorts {
   readonly localLanes?: ServiceContext['localLanes'];
   /** See `ServiceContext`. */
   readonly dataLoss?: ServiceContext['dataLoss'];
+  /** See `ServiceContext`. */
+  readonly memoryBudget?: ServiceContext['memoryBudget'];
   /** Called once if the broker cannot continue because a newer incarnation has started. Dispose of the broker then. */
   readonly onFatal: (error: unknown) => void;
   /** Called if a controlled shutdown could not back up the last records. */

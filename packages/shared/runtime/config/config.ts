@@ -6,6 +6,7 @@
  */
 import { DomainError } from '@fleetmq/shared';
 import { z } from 'zod';
+import { idleBytes } from '../host/process-budget.ts';
 import { formatMemoryLimit, scaleToMemory } from '../memory-limit.ts';
 import { readFileSource } from './config-file.ts';
 import { type ConfigSchema, listSections, listSettings, type Setting } from './config-schema.ts';
@@ -78,9 +79,6 @@ export function configJsonSchema(schema: ConfigSchema): unknown {
     },
   });
 }
-
-/** What an idle single node takes of a memory limit, including its code. */
-const idleBytes = 96 * 2 ** 20;
 
 /** Lowers the defaults in `config` to fit the limit, and records that in `origins`. */
 function shrinkDefaults(

@@ -70,10 +70,14 @@ export function mapUsage(read: ReadText): Usage[] {
 }
 
 /** V8 aborts when the old generation is full. Its own figure for the limit includes the young one, so a flag takes precedence. */
-export function heapUsage(): Usage[] {
+export function heapLimitBytes(): number {
   const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ');
   const flagged = [...flags.matchAll(/--max[-_]old[-_]space[-_]size[= ](\d+)/g)].at(-1)?.[1];
-  const max = Number(flagged ?? 0) || Math.round(getHeapStatistics().heap_size_limit / mebibyte);
+  return Number(flagged ?? 0) * mebibyte || getHeapStatistics().heap_size_limit;
+}
+
+export function heapUsage(): Usage[] {
+  const max = Math.round(heapLimitBytes() / mebibyte);
   const old = getHeapSpaceStatistics().filter(({ space_name }) => !space_name.startsWith('new_'));
   return [{ shortage: shortages.heap, used: old.reduce((sum, each) => sum + each.space_used_size, 0) / mebibyte, max }];
 }

@@ -13,12 +13,14 @@ import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { setFlagsFromString } from 'node:v8';
 import { DomainError, errorCatalogue, isDomainError } from '@fleetmq/shared';
+import type { MemoryBudget } from '@fleetmq/shared/internal';
 import type { z } from 'zod';
 import { configJsonSchema, formatConfig, type LoadedConfig, loadConfig } from '../config/config.ts';
 import type { ConfigSchema } from '../config/config-schema.ts';
 import { splitFlags } from '../config/config-sources.ts';
 import { errnoOf } from '../disk/disk-errors.ts';
 import { openFilesWatch } from '../disk/open-files.ts';
+import { startProcessBudget } from '../host/process-budget.ts';
 import { memoryLimitBytes, scaleToMemory } from '../memory-limit.ts';
 import { createLogger, describeError, type LeveledLogger, type LogLevel } from './logger.ts';
 import { onStopSignals } from './stop-signals.ts';
@@ -33,6 +35,8 @@ export interface ServiceContext {
   readonly assertWritable?: (() => void) | undefined;
   /** Shared by the services of one process, and aborted when one of them loses its data directory. */
   readonly dataLoss?: AbortController | undefined;
+  /** Shared by the services of one process. Without it, each use of memory has only its own limit. */
+  readonly memoryBudget?: MemoryBudget | undefined;
 }
 
 export interface ServiceDefinition<Schema extends ConfigSchema, Service extends AsyncDisposable = AsyncDisposable> {
@@ -96,7 +100,13 @@ export async function runService<Schema extends ConfigSchema, Service extends As
     );
   }
   try {
-    const service = await definition.start(config, { logger, stopping: ending.stopping, fail: ending.fail });
+    const memoryBudget = startProcessBudget((key) => (loaded.origins.get(key)?.kind ?? 'default') !== 'default');
+    const service = await definition.start(config, {
+      logger,
+      stopping: ending.stopping,
+      fail: ending.fail,
+      memoryBudget,
+    });
     if (service !== undefined) {
       const fields = definition.describe?.(service, config);
       const line = { ready: true, role: definition.name, pid: process.pid, ...fields };

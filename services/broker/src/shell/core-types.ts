@@ -5,7 +5,7 @@ import type { LaneTransport } from '@fleetmq/rpc';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import type { AccessGate } from '@fleetmq/security/gate';
 import type { AnswerMemory, BufferPool, Checksum, Clock, Disk, Logger, Random, Timers } from '@fleetmq/shared';
-import type { Conditions, LimitLog, StorageGuard } from '@fleetmq/shared/internal';
+import type { Conditions, LimitLog, MemoryBudget, StorageGuard } from '@fleetmq/shared/internal';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../config.ts';
 import type { Alarm } from './alarm.ts';
@@ -55,6 +55,7 @@ export interface CoreOptions extends BackupPorts {
   readonly random: Random;
   readonly logger: Logger;
   readonly conditions: Conditions;
+  readonly memoryBudget: MemoryBudget;
   readonly disk: Disk;
   readonly timedDisk: TimedDisk;
   readonly guard: StorageGuard;

@@ -23,6 +23,7 @@ import { type ClientAccess, type ClientAccessDeps, createClientAccess } from '@f
 import type { BrokerEpoch, BufferPool, Checksum, Clock, Disk, Logger, Random, Timers } from '@fleetmq/shared';
 import {
   Conditions,
+  MemoryBudget,
   openServerBuffers,
   StorageGuard,
   SupervisedTask,
@@ -79,6 +80,8 @@ export interface BrokerNodePorts
   readonly listener?: NodeListener | undefined;
   /** See `ServiceContext`. */
   readonly dataLoss?: AbortController | undefined;
+  /** See `ServiceContext`. */
+  readonly memoryBudget?: MemoryBudget | undefined;
   /** Called once if the node cannot continue because a newer incarnation has started. Dispose of the node then. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -143,6 +146,7 @@ export async function createBrokerNode(
     config,
     ...ports,
     ...links,
+    memoryBudget: ports.memoryBudget ?? new MemoryBudget(),
     disk: logDisk,
     timedDisk,
     guard,
