@@ -61,6 +61,10 @@ export class ShiftedClock implements FleetClock {
     return this.#add(pending);
   }
 
+  skippedMs(): number {
+    return this.#aheadMs;
+  }
+
   advance(ms: number): void {
     if (!Number.isSafeInteger(ms) || ms < 0)
       throw new DomainError(

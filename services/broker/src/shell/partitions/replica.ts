@@ -305,8 +305,9 @@ export class Replica {
     if (this.state.role === 'leader') this.#options.listener.onProgress(this);
   }
 
-  /** Called after old records were deleted, so that the followers delete them too. */
+  /** Called after old records were deleted, so that the followers delete them too, and a queue drops their jobs. */
   onLogStartMoved(): void {
+    if (this.config.isQueue) this.#wakeReaders();
     this.#options.listener.onProgress(this);
   }
 

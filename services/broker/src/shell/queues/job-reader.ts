@@ -27,8 +27,9 @@ import {
 import { SupervisedTask } from '@fleetmq/shared/internal';
 import type { LRUCache } from 'lru-cache';
 import { type KeptKeys, keptKeyOf } from '../../domain/job-keys.ts';
+import { ignoreDomainError } from '../store/best-effort.ts';
 import type { Pager } from './pager.ts';
-import type { QueuePeers, ReadResult } from './queue-peers.ts';
+import type { JobsRead, LogExtent, QueuePeers, ReadResult } from './queue-peers.ts';
 
 /** The encoded records of jobs that are about to run. All of a broker's queues share it. */
 export type RecordCache = LRUCache<Job, Uint8Array>;
@@ -57,8 +58,7 @@ export interface JobReaderOptions {
 const [readBytesMin, readBytesMax] = [16_384, 131_072];
 /** How much is read and examined for a job whose neighbors are evicted. A read returns at least one batch. */
 const scattered = { bytes: 4_096, offsets: 128 };
-const readWaitMs = 5_000;
-/** How often the partition's end is looked up while nothing is read. */
+/** How often the end of a growing partition is looked up while nothing is read. */
 const idleMs = 1_000;
 const retryMs = 250;
 /** The record of a job that is due later than this is not cached. */
@@ -90,6 +90,11 @@ export class JobReader {
   #scannedOffset = 0;
   #scanning: Promise<void> | undefined;
   #isPrefetching = false;
+  #isRefreshing = false;
+  /** Whether the task has read everything, and waits for the partition to change. */
+  #isWaiting = false;
+  /** Whether a change of the partition will wake the task, which has read far enough ahead. */
+  #isWatching = false;
   /** The read that all calls of `catchUp` share. */
   #catchingUp: Promise<void> | undefined;
 
@@ -106,7 +111,7 @@ export class JobReader {
 
   /** Why jobs cannot be read. Unlike `problem`, it includes a read that never ends. */
   get stall(): string | undefined {
-    const { stall } = this.#task;
+    const stall = this.#isWaiting ? undefined : this.#task.stall;
     return this.problem ?? (stall && notReadable(this.#options.partition, stall).message);
   }
 
@@ -125,6 +130,14 @@ export class JobReader {
     return this.#options.queue.table.cursor(this.#options.partition);
   }
 
+  get #extent(): LogExtent {
+    return {
+      logStartOffset: this.logStartOffset,
+      lastStableOffset: this.#endOffset,
+      highWatermark: this.highWatermark,
+    };
+  }
+
   get #wantsJobs(): boolean {
     const { queue, partition, partitionCount } = this.#options;
     return queue.wantsJobs(partition, partitionCount());
@@ -141,13 +154,25 @@ export class JobReader {
 
   /** Reads ahead until the signal aborts. */
   start(): void {
-    this.#task.start({ timers: this.#options.timers, delayMs: () => (this.#hasWork ? 0 : idleMs) });
+    const restMs = (): number => (this.#isWatching ? Number.POSITIVE_INFINITY : idleMs);
+    this.#task.start({ timers: this.#options.timers, delayMs: () => (this.#hasWork ? 0 : restMs()) });
     this.wake();
   }
 
   /** Call this when jobs have left the queue. */
   wake(): void {
     if (this.#wantsJobs) this.#task.tick();
+    else if (this.#hasWork) this.#task.wake(idleMs);
+  }
+
+  /** Starts to update `readUpToMs` and `problem`, which stay as they are while the partition does not change. */
+  refresh(): void {
+    if (this.#isRefreshing) return;
+    this.#isRefreshing = true;
+    void this.#guarded(() => this.findEnd()).then(() => {
+      this.#isRefreshing = false;
+      this.#options.onChange();
+    });
   }
 
   /** Resolves when the records that are committed now have been read, or when reading has stopped or failed. */
@@ -159,10 +184,22 @@ export class JobReader {
   async #round(): Promise<void> {
     if (!this.#hasWork) await this.#readToEnd();
     while (this.#hasWork && !this.#task.isStopped) {
-      if (this.#wantsJobs) await this.#readAhead(readWaitMs);
+      if (this.#wantsJobs) await this.#readAhead(this.problem === undefined && this.#cursor >= this.#endOffset);
       else await this.#scan();
       this.#task.progressed();
     }
+    this.#options.onChange();
+    if (!this.#isWatching) void this.#watch();
+  }
+
+  async #watch(): Promise<void> {
+    const { peers, topicId, partition, signal } = this.#options;
+    const read = { topicId, partition, offset: this.#cursor, maxBytes: 0, uncommitted: false };
+    this.#isWatching = true;
+    // The task's own read reports a failure.
+    await peers.readOnChange(read, this.#extent, signal).catch(ignoreDomainError);
+    this.#isWatching = false;
+    this.#task.wake(idleMs);
   }
 
   async #readToEnd(): Promise<void> {
@@ -170,7 +207,7 @@ export class JobReader {
     const endOffset = (): number => Math.min(lastStableOffset, this.#endOffset);
     // Records that arrive twice are skipped, so these reads can overlap with those of the task.
     while (this.#cursor < endOffset() && (this.#wantsJobs || this.#wantsScan(endOffset()))) {
-      if (this.#wantsJobs) this.#catchingUp ??= this.#readAhead(0).finally(() => (this.#catchingUp = undefined));
+      if (this.#wantsJobs) this.#catchingUp ??= this.#readAhead(false).finally(() => (this.#catchingUp = undefined));
       await (this.#catchingUp ?? this.#scan());
       this.#task.progressed();
     }
@@ -192,7 +229,7 @@ export class JobReader {
 
   /** Updates `highWatermark`, and returns the last stable offset. Throws NOT_AVAILABLE. */
   async findEnd(): Promise<number> {
-    return (await this.#read(this.#cursor, 0, 0)).lastStableOffset;
+    return (await this.#read(this.#cursor, 0)).lastStableOffset;
   }
 
   /** Starts to load the record of a job that is next in line, unless a load is in flight. */
@@ -219,7 +256,7 @@ export class JobReader {
     const { queue, cache, partition, pager, logger } = this.#options;
     let found = cache.get(job);
     if (found !== undefined) return found;
-    const { batches } = await this.#read(job.offset, isScattered ? scattered.bytes : readBytesMax, 0);
+    const { batches } = await this.#read(job.offset, isScattered ? scattered.bytes : readBytesMax);
     this.#eachRecord(batches, (record) => {
       if (isScattered && Math.abs(record.offset - job.offset) > scattered.offsets) return;
       const other = queue.table.getLoaded({ partition, offset: record.offset });
@@ -241,9 +278,11 @@ export class JobReader {
   async peek(offset: number, maxBytes: number = readBytesMax, wanted?: ReadonlySet<number>): Promise<Peeked> {
     const { partition, timers, signal } = this.#options;
     await pause(timers, 0, signal);
-    const stable = await this.#read(offset, maxBytes, 0);
+    const stable = await this.#read(offset, maxBytes);
     const isHeldUp = stable.nextOffset <= offset && offset < stable.highWatermark;
-    const { batches, nextOffset, highWatermark } = isHeldUp ? await this.#read(offset, maxBytes, 0, true) : stable;
+    const { batches, nextOffset, highWatermark } = isHeldUp
+      ? await this.#read(offset, maxBytes, { uncommitted: true })
+      : stable;
     if (nextOffset <= offset && offset < highWatermark)
       throw notReadable(partition, `offset ${offset} is not readable yet`);
     const jobs: Peeked['jobs'][number][] = [];
@@ -256,13 +295,13 @@ export class JobReader {
     return { jobs, bytes: batches.length, nextOffset: isEnd ? Number.POSITIVE_INFINITY : nextOffset };
   }
 
-  async #readAhead(waitMs: number): Promise<void> {
+  async #readAhead(waits: boolean): Promise<void> {
     const { queue, cache, partition, partitionCount, pager, timers, signal, onChange } = this.#options;
     const wallMs = (): number => Math.floor(this.#options.clock.wallMs());
     const from = this.#cursor;
     const truncations = this.#truncations;
     const maxBytes = Math.max(readBytesMin, Math.floor(readBytesMax / partitionCount()));
-    const { batches, nextOffset } = await this.#read(from, maxBytes, waitMs);
+    const { batches, nextOffset } = await this.#read(from, maxBytes, { waits });
     const rules = this.#options.rules?.();
     // A whole backlog would displace the records that are about to run.
     const caches =
@@ -298,18 +337,17 @@ export class JobReader {
   }
 
   /** Reads from the leader, and drops the jobs that have turned out to be outside the log. */
-  async #read(offset: number, maxBytes: number, maxWaitMs: number, uncommitted = false): Promise<ReadResult> {
+  async #read(offset: number, maxBytes: number, { waits = false, uncommitted = false } = {}): Promise<ReadResult> {
     const { peers, topicId, partition, queue, signal, clock } = this.#options;
     const sinceMs = clock.wallMs();
     // A peek may ask for an offset that does not exist yet, and the cursor may pass it before the response arrives.
     const knownOffset = Math.min(offset, this.#cursor);
     const knownEnd = this.highWatermark;
-    const found = await peers
-      .read({ topicId, partition, offset, maxBytes, maxWaitMs, uncommitted }, signal)
-      .catch((error) => {
-        // A worker would take the leader's error for the coordinator's, and follow its hint or stop.
-        throw isDomainError(error) ? notReadable(partition, error.message) : error;
-      });
+    const read = { topicId, partition, offset, maxBytes, uncommitted };
+    const found = await (waits ? this.#readOnChange(read) : peers.read(read, signal)).catch((error) => {
+      // A worker would take the leader's error for the coordinator's, and follow its hint or stop.
+      throw isDomainError(error) ? notReadable(partition, error.message) : error;
+    });
     if (signal.aborted) throw signal.reason;
     if (uncommitted) return found;
     const { nextOffset, logStartOffset, lastStableOffset } = found;
@@ -324,6 +362,16 @@ export class JobReader {
     if (logStartOffset > this.logStartOffset) await this.#dropBefore(logStartOffset);
     if (nextOffset < Math.min(knownOffset, this.#cursor)) await this.#dropFrom(nextOffset);
     return found;
+  }
+
+  async #readOnChange(read: JobsRead): Promise<ReadResult> {
+    this.#isWaiting = true;
+    try {
+      return await this.#options.peers.readOnChange(read, this.#extent, this.#options.signal);
+    } finally {
+      this.#isWaiting = false;
+      this.#task.progressed();
+    }
   }
 
   async #dropBefore(logStartOffset: number): Promise<void> {
@@ -371,7 +419,9 @@ export class JobReader {
     } catch (error) {
       if (!isDomainError(error)) throw error;
       const failure = error.code === 'NOT_AVAILABLE' ? error : notReadable(this.#options.partition, error.message);
+      const isNew = this.problem === undefined;
       this.problem = failure.message;
+      if (isNew) this.#options.onChange();
       throw failure;
     }
   }

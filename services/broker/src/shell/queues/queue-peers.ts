@@ -14,6 +14,7 @@ import {
   type Offset,
   type TopicId,
   type TopicPartitionName,
+  whenAborted,
 } from '@fleetmq/shared';
 import { ackLevel } from '../../domain/custom-acks.ts';
 import { releaseAnswers } from '../../wire/fetch.ts';
@@ -43,19 +44,23 @@ interface QueuePartition {
 export interface JobsRead extends QueuePartition {
   readonly offset: number;
   readonly maxBytes: number;
-  readonly maxWaitMs: number;
+  readonly maxWaitMs?: number;
   readonly uncommitted: boolean;
 }
 
-/** See ReadJobsResponse. */
-export interface ReadResult {
-  readonly batches: Uint8Array;
-  readonly nextOffset: number;
+export interface LogExtent {
   readonly logStartOffset: number;
   readonly lastStableOffset: number;
   readonly highWatermark: number;
 }
 
+/** See ReadJobsResponse. */
+export interface ReadResult extends LogExtent {
+  readonly batches: Uint8Array;
+  readonly nextOffset: number;
+}
+
+const readWaitMs = 5_000;
 const callTimeoutMs = 5_000;
 const noCodecs: ReadonlySet<number> = new Set();
 
@@ -76,7 +81,7 @@ export class QueuePeers {
       leaderId,
       QueuePeerService.method.readJobs,
       request,
-      read.maxWaitMs + callTimeoutMs,
+      (read.maxWaitMs ?? 0) + callTimeoutMs,
     );
     return {
       batches: found.batches,
@@ -85,6 +90,29 @@ export class QueuePeers {
       lastStableOffset: Number(found.lastStableOffset),
       highWatermark: Number(found.highWatermark),
     };
+  }
+
+  /** Like `read`, but first waits until the partition differs from `known` or changes its leader. It may return earlier. */
+  async readOnChange(read: JobsRead, known: LogExtent, signal: AbortSignal): Promise<ReadResult> {
+    const { localId, brokers } = this.#options;
+    const leaderId = brokers.leaderOf(read.topicId as TopicId, read.partition);
+    if (leaderId === localId) return await this.readLocalOnChange(read, known, signal);
+    return await this.read({ ...read, maxWaitMs: readWaitMs }, signal);
+  }
+
+  async readLocalOnChange(read: JobsRead, known: LogExtent, signal: AbortSignal): Promise<ReadResult> {
+    const replica = this.#options.partitions.leading(this.#targetOf(read).topic, read.partition, 'internal');
+    const isUnchanged =
+      replica.state.leader?.highWatermark === known.highWatermark &&
+      replica.startOffset <= known.logStartOffset &&
+      replica.openLog().lastStableOffset(known.highWatermark) === known.lastStableOffset;
+    if (isUnchanged && !signal.aborted) {
+      const { promise, resolve } = Promise.withResolvers<void>();
+      const stops = [replica.onReadable(resolve), whenAborted(signal, resolve)];
+      await promise;
+      for (const stop of stops) stop();
+    }
+    return await this.readLocal(read, [signal]);
   }
 
   /** Rejects like `read`. */
@@ -152,7 +180,7 @@ export class QueuePeers {
 
   async readLocal(read: JobsRead, signals: readonly AbortSignal[]): Promise<ReadResult> {
     const { fetcher } = this.#options;
-    const { topicId, offset, maxBytes, maxWaitMs } = read;
+    const { topicId, offset, maxBytes, maxWaitMs = 0 } = read;
     const target = this.#targetOf(read);
     const context = {
       listener: 'internal',

@@ -9,21 +9,18 @@ import {
   attemptsOf,
   type Job,
   type JobEvent,
-  type JobReport,
   jobEvents,
-  type Lessee,
   Queue,
   type QueueCoordinator,
   type QueueLimits,
   type QueueMoment,
   type QueueRecord,
-  Suspicions,
   statusOf,
 } from '@fleetmq/coordinator';
 import { effectiveQueueConfig, type QueueConfig, type TopicImage } from '@fleetmq/metadata';
-import { assert, DomainError, pause, whenAborted } from '@fleetmq/shared';
-import { LimitExceeded, SupervisedTask } from '@fleetmq/shared/internal';
+import { DomainError, pause } from '@fleetmq/shared';
 import type { BoundedWall } from '../../domain/bounded-wall.ts';
+import { WorkerSilence } from '../../domain/worker-silence.ts';
 import type { JobView, Polled } from '../../wire/queue.ts';
 import { Alarm } from '../alarm.ts';
 import type { CoordinatorHost } from '../coordinators/coordinator-host.ts';
@@ -31,9 +28,10 @@ import { BacklogIds } from './backlog-ids.ts';
 import { JobReader, type JobReaderOptions } from './job-reader.ts';
 import { JobWatches } from './job-watches.ts';
 import { changedPagesMax, Pager } from './pager.ts';
+import { QueueMaintenance } from './queue-maintenance.ts';
 import { Scheduler } from './scheduler.ts';
-import { Trimmer } from './trimmer.ts';
 import { withUpdatedValue } from './updated-record.ts';
+import { type Poll, type Poller, WaitingPolls } from './waiting-polls.ts';
 
 export type QueueHost = CoordinatorHost<QueueCoordinator, QueueRecord>;
 
@@ -47,28 +45,9 @@ export interface QueueRunnerOptions
   readonly hasJobUpdates: () => boolean;
 }
 
-export interface Poll extends Lessee {
-  readonly reports: readonly JobReport[];
-  readonly maxJobs: number;
-  readonly maxWaitMs: number;
-  readonly stopsWaiting: boolean;
-}
-
-export interface Poller {
-  /** Either ends the wait. It is called only if the request has to wait. */
-  readonly signals: () => readonly AbortSignal[];
-  /** Checked again before a request that has waited gets jobs, in case an ACL was removed meanwhile. */
-  readonly isAllowed: () => boolean;
-}
-
-interface Waiter {
-  readonly poll: Poll;
-  readonly poller: Poller;
-  readonly end: (jobs: readonly JobView[]) => void;
-}
-
-const waitersMax = 10_000;
-const trimMs = 10_000;
+/** A job that can start within this time gets a timer. A tick comes before anything that is further away. */
+const soonMs = 3_000;
+const attendedMs = 10_000;
 const catchUpMs = 1_000;
 
 export class QueueRunner implements Disposable {
@@ -81,19 +60,16 @@ export class QueueRunner implements Disposable {
   readonly backlogIds: BacklogIds;
   readonly scheduler: Scheduler;
   readonly pager: Pager;
-  readonly #maintenance: SupervisedTask;
-  readonly #trimmer: Trimmer;
+  readonly maintenance: QueueMaintenance;
   readonly #options: QueueRunnerOptions;
   readonly #stopping = new AbortController();
-  /** In order of arrival. */
-  readonly #waiters = new Set<Waiter>();
+  readonly #waiters: WaitingPolls;
   readonly #alarm: Alarm;
-  readonly #suspicions = new Suspicions();
+  readonly #silence: WorkerSilence;
   /** The cancelled jobs that a response has named to their workers. */
   readonly #announced = new WeakSet<Job>();
   #topic: TopicImage;
   #settings: QueueConfig;
-  #trimAtMs: number;
   #polledAtMs = Number.NEGATIVE_INFINITY;
 
   /** Throws INVALID_REQUEST if the stored state cannot be decoded. */
@@ -102,12 +78,13 @@ export class QueueRunner implements Disposable {
     this.#options = options;
     this.#topic = topic;
     this.#settings = effectiveQueueConfig(topic);
-    this.#trimAtMs = options.clock.monotonicMs() + trimMs;
     const table = host.coordinator.open(topic.topicId);
-    this.queue = new Queue(table, options.limits, this.moment(), (event, job) => {
+    this.queue = new Queue(table, options.limits, this.#readMoment(), (event, job) => {
       this.events[event]++;
       this.watches.notify(job);
     });
+    this.#silence = new WorkerSilence(this.queue, options.clock.monotonicMs());
+    this.#waiters = new WaitingPolls(topic.name, options.timers);
     const logger = options.logger.child({ queue: topic.name });
     this.backlogIds = new BacklogIds(this.queue, this.readers, options.limits, logger);
     this.pager = new Pager({
@@ -122,9 +99,7 @@ export class QueueRunner implements Disposable {
       onLoaded: () => this.wake(),
     });
     this.scheduler = new Scheduler(this, { ...options, logger, signal: this.#stopping.signal });
-    this.#trimmer = new Trimmer(this, options.peers);
-    const task = { name: 'queue maintenance', clock: options.clock, logger, signal: this.#stopping.signal };
-    this.#maintenance = new SupervisedTask({ ...task, backoff: { baseMs: 0, maxMs: 0 } }, () => this.#store());
+    this.maintenance = new QueueMaintenance(this, { ...options, logger, signal: this.#stopping.signal });
     this.#alarm = new Alarm({ ...options, onRing: () => this.#dispatch() });
     this.update(topic);
   }
@@ -146,15 +121,19 @@ export class QueueRunner implements Disposable {
       .size;
   }
 
+  get hasWaitingPolls(): boolean {
+    return this.#waiters.size > 0;
+  }
+
   /** Whether no worker has a job, waits for one or has polled lately. */
   get isUnattended(): boolean {
-    return this.workerCount === 0 && this.#options.clock.monotonicMs() - this.#polledAtMs > trimMs;
+    return this.workerCount === 0 && this.#options.clock.monotonicMs() - this.#polledAtMs > attendedMs;
   }
 
   /** Why jobs cannot be read, or changes cannot be stored. */
   get stall(): string | undefined {
     return (
-      this.readers.find(({ stall }) => stall !== undefined)?.stall ?? this.#maintenance.problem ?? this.pager.problem
+      this.readers.find(({ stall }) => stall !== undefined)?.stall ?? this.maintenance.problem ?? this.pager.problem
     );
   }
 
@@ -165,8 +144,7 @@ export class QueueRunner implements Disposable {
 
   /** Notes that a worker's connection was dropped. Its leases expire unless it calls within `graceMs`. */
   suspect(workerId: string, graceMs: number): void {
-    if (this.queue.index.workers.has(workerId))
-      this.#suspicions.suspect(workerId, graceMs, this.#options.clock.monotonicMs());
+    this.#silence.onDropped(workerId, graceMs, this.moment());
   }
 
   /** Waits a little until the jobs that are committed or scheduled for now have been read, so that a caller sees them. */
@@ -184,7 +162,14 @@ export class QueueRunner implements Disposable {
     this.wake();
   }
 
+  /** After an outage of this broker, it renews the leases, so that nothing can expire them with the new time. */
   moment(): QueueMoment & { readonly settings: QueueConfig } {
+    const moment = this.#readMoment();
+    this.#silence.observe(moment, this.#options.clock.skippedMs?.());
+    return moment;
+  }
+
+  #readMoment(): QueueMoment & { readonly settings: QueueConfig } {
     const { clock, wall } = this.#options;
     const readUpToMs = this.readers.reduce(
       (least, reader) => Math.min(least, reader.readUpToMs),
@@ -234,11 +219,12 @@ export class QueueRunner implements Disposable {
 
   #onRead(): void {
     this.wake();
-    if (this.queue.table.changedPageCount >= changedPagesMax) this.#maintenance.tick();
+    if (this.queue.table.changedPageCount >= changedPagesMax) this.maintenance.store();
   }
 
   /** Call this when jobs may have become available. */
   wake(): void {
+    this.maintenance.requestTick();
     this.#alarm.at(this.#dispatch());
   }
 
@@ -248,56 +234,36 @@ export class QueueRunner implements Disposable {
     for (const { poll, end } of this.#waiters) if (workerIds.has(poll.workerId)) end([]);
   }
 
-  #logLimits(): void {
-    const { logger } = this.#options;
-    const { results, evictedIdCount: ids, droppedProgressCount: reports, limitReached: reason } = this.queue;
-    const queue = this.#topic.name;
-    const advice = 'under a memory limit, see queues.memory-bytes';
-    if (results.evictedCount > 0)
-      logger.warn({ queue, results: results.evictedCount, advice }, 'dropped results early, at their limit');
-    if (ids > 0) logger.warn({ queue, ids, advice }, 'forgot job IDs early, at their limit');
-    if (reports > 0) logger.warn({ queue, reports, advice }, "did not keep jobs' progress, at its limit");
-    if (reason !== undefined) logger.warn({ queue, reason }, 'a queue has reached a limit');
-    results.evictedCount = 0;
-    this.queue.evictedIdCount = 0;
-    this.queue.droppedProgressCount = 0;
-  }
-
-  /** Call this about once a second. It stores the changes that no response has needed yet. */
-  async tick(): Promise<void> {
+  /** Call this about once a second, if `maintenance.isTickDue`. */
+  tick(): void {
     this.#expirePresumedDead();
     this.wake();
     this.scheduler.wake();
-    this.queue.sweep();
-    this.queue.tally.sample(this.moment());
-    this.backlogIds.sweep();
-    this.pager.evict();
-    this.#maintenance.tick();
-  }
-
-  async #store(): Promise<void> {
-    const nowMs = this.#options.clock.monotonicMs();
-    if (nowMs >= this.#trimAtMs) {
-      this.#trimAtMs = nowMs + trimMs;
-      this.#logLimits();
-      await this.#trimmer.run();
-    }
-    if (this.queue.table.hasChanges) await this.commit();
+    const moment = this.moment();
+    const isDispatching = this.hasWaitingPolls && this.queue.readyCount(moment) > 0;
+    const isBusy = this.queue.index.workers.size > 0 || isDispatching || this.stall !== undefined;
+    const dueMs = Math.min(this.#nextStartMs(moment), this.scheduler.nextMs);
+    this.maintenance.tick(moment, isBusy ? moment.wallMs : dueMs - soonMs);
   }
 
   /** Resolves when the queue's state, as it is now, is committed. Rejects like `CoordinatorHost.call`. */
   async commit(): Promise<void> {
     if (this.#stopping.signal.aborted) throw this.#stopped();
-    await this.host.call(() => ({ answer: undefined, records: this.queue.table.changes() }));
+    if (this.queue.table.hasChanges) this.maintenance.onChanged();
+    this.#silence.onCommitStarted();
+    try {
+      await this.host.call(() => ({ answer: undefined, records: this.queue.table.changes() }));
+    } finally {
+      this.#silence.onCommitEnded(this.moment());
+    }
     this.pager.evict();
   }
 
   async poll(poll: Poll, poller: Poller): Promise<Polled> {
-    const { workerId, requestId, reports, maxJobs, maxWaitMs, stopsWaiting } = poll;
+    const { workerId, reports, maxJobs, maxWaitMs } = poll;
     const moment = this.moment();
     this.#polledAtMs = moment.nowMs;
-    this.#suspicions.clear(workerId);
-    this.#suspicions.witness(moment.nowMs);
+    this.#silence.onPoll(workerId, moment.nowMs);
     let cancelled = this.#cancelledOf(workerId);
     const refusedReports = reports.flatMap((report, index) =>
       this.queue.report(workerId, report, moment) ? [] : index,
@@ -305,20 +271,21 @@ export class QueueRunner implements Disposable {
     const deadReports = reports.flatMap((report, index) =>
       report.outcome !== 'completed' && this.queue.table.stateOf(report) === 'archived' ? index : [],
     );
-    // A request with reports does not wait, so it has no earlier try to replace.
-    for (const { poll: other, end } of stopsWaiting || reports.length === 0 ? this.#waiters : []) {
-      if (other.workerId === workerId && (stopsWaiting || other.requestId === requestId)) end([]);
-    }
+    this.#waiters.endReplacedBy(poll);
     this.queue.advance(moment);
     let jobs: readonly JobView[] = this.queue.leasedTo(poll, moment).map((job) => this.view(job));
     if (jobs.length === 0) jobs = this.#lease(poll, moment);
     this.#alarm.at(this.#dispatch(maxJobs > 0));
     const hasNews = jobs.length > 0 || cancelled.some((job) => !this.#announced.has(job));
-    if (!hasNews && reports.length === 0 && maxJobs > 0 && maxWaitMs > 0) {
-      jobs = await this.#wait(poll, poller);
+    const waits = !hasNews && reports.length === 0 && maxJobs > 0 && maxWaitMs > 0;
+    if (waits) {
+      jobs = await this.#waiters.wait(poll, poller);
       cancelled = this.#cancelledOf(workerId);
+      this.#polledAtMs = this.#options.clock.monotonicMs();
     }
-    await this.commit();
+    // A fruitless wait reveals nothing, so an idle worker causes no write.
+    if (waits && jobs.length === 0 && cancelled.length === 0) this.#stopping.signal.throwIfAborted();
+    else await this.commit();
     for (const job of cancelled) this.#announced.add(job);
     if (jobs.length > 0 && this.#settings.rateLimit) this.queue.rate.onDelivered(this.#options.wall.latestMs());
     if (jobs.some(({ job, record }) => record === undefined || this.queue.values.get(job)))
@@ -331,8 +298,8 @@ export class QueueRunner implements Disposable {
       deadReports,
       cancelled,
       keepsResults: keepResultsMs > 0,
-      hasLongDelays: moment.hasJobOptions === true,
-      hasJobUpdates: moment.hasJobUpdates === true,
+      hasLongDelays: this.#options.hasJobOptions(),
+      hasJobUpdates: this.#options.hasJobUpdates(),
       allowsPrefetch: !isPaused && !this.queue.isHeld && !rateLimit && !runningLimit,
     };
   }
@@ -385,9 +352,8 @@ export class QueueRunner implements Disposable {
 
   #expirePresumedDead(): void {
     const moment = this.moment();
-    if (this.#waiters.size > 0) this.#suspicions.witness(moment.nowMs);
-    for (const workerId of this.#suspicions.overdue()) {
-      this.#suspicions.clear(workerId);
+    this.#silence.expireExcused(moment);
+    for (const workerId of this.#silence.takeDropped(moment.nowMs, this.hasWaitingPolls)) {
       const jobs = this.expiresEarly ? this.queue.expireWorker(workerId, moment) : 0;
       const reason = 'its connection was dropped, and it stayed silent for groups.disconnect-grace-ms';
       const fields = { queue: this.#topic.name, workerId, jobs, reason };
@@ -407,28 +373,6 @@ export class QueueRunner implements Disposable {
       });
   }
 
-  #wait(poll: Poll, poller: Poller): Promise<readonly JobView[]> {
-    if (this.#waiters.size >= waitersMax) {
-      const text = `${waitersMax} requests are already waiting for jobs of ${this.#topic.name}`;
-      throw new LimitExceeded(text, { retryAfterMs: 1_000, subject: `queue ${this.#topic.name}` });
-    }
-    const signals = poller.signals();
-    if (signals.some(({ aborted }) => aborted)) return Promise.resolve([]);
-    return new Promise((resolve) => {
-      const end = (jobs: readonly JobView[]): void => {
-        const wasWaiting = this.#waiters.delete(waiter);
-        assert(wasWaiting || jobs.length === 0, 'jobs were leased to a poll that has stopped waiting');
-        timer.cancel();
-        for (const stop of stops) stop();
-        resolve(jobs);
-      };
-      const waiter: Waiter = { poll, poller, end };
-      const timer = this.#options.timers.after(poll.maxWaitMs, () => end([]));
-      const stops = signals.map((signal) => whenAborted(signal, () => end([])));
-      this.#waiters.add(waiter);
-    });
-  }
-
   /** Shares jobs among the waiting requests and keeps the readers going. Returns when more jobs can start. */
   #dispatch(isWanted = false): number {
     const { queue } = this;
@@ -443,6 +387,8 @@ export class QueueRunner implements Disposable {
       const isAllowed = poller.isAllowed();
       const jobs = isAllowed ? this.#lease(poll, moment, share) : [];
       if (isAllowed && jobs.length === 0) continue;
+      this.#silence.onLeased(poll.workerId);
+      poller.onLeased?.(moment.nowMs);
       end(jobs);
       next = queue.nextJobs();
     }
@@ -451,10 +397,15 @@ export class QueueRunner implements Disposable {
     for (const job of missing) if (job.standsFor === undefined) this.readers[job.partition]?.prefetch(job);
     this.pager.want(missing.filter(({ standsFor }) => standsFor !== undefined));
     for (const reader of this.readers) reader.wake();
-    const dueMs = queue.schedule.delayed.first?.dueMs ?? Number.POSITIVE_INFINITY;
-    const dueInMs = Math.min(dueMs, queue.rate.reopensAtMs(moment)) - moment.wallMs;
-    // The tick comes before anything that is further away.
-    return dueInMs < trimMs ? moment.nowMs + dueInMs : Number.POSITIVE_INFINITY;
+    if (queue.index.workers.size > 0 || missing.length > 0) this.maintenance.requestTick();
+    const dueInMs = this.#nextStartMs(moment) - moment.wallMs;
+    return dueInMs <= soonMs ? moment.nowMs + dueInMs : Number.POSITIVE_INFINITY;
+  }
+
+  /** Returns the wall-clock time at which a delay or the rate limit next ends. */
+  #nextStartMs(moment: QueueMoment): number {
+    const { schedule, rate } = this.queue;
+    return Math.min(schedule.delayed.first?.dueMs ?? Number.POSITIVE_INFINITY, rate.reopensAtMs(moment));
   }
 
   #stopped(): DomainError {

@@ -30,6 +30,7 @@ import { LRUCache } from 'lru-cache';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { locateTopic } from '../../domain/topics.ts';
 import { Coordinators, type CoordinatorsOptions } from '../coordinators/coordinators.ts';
+import { ignoreDomainError } from '../store/best-effort.ts';
 import type { QueuePeers } from './queue-peers.ts';
 import { type QueueHost, QueueRunner, type QueueRunnerOptions } from './queue-runner.ts';
 
@@ -48,6 +49,8 @@ const cacheBytes = 32 * 1_048_576;
 const entryBytes = 256;
 /** Loading a page reads its whole batch of the state log. */
 const batchBytes = 131_072;
+/** How often a coordinator whose workers only wait confirms that it has not been replaced. */
+const confirmMs = 10_000;
 
 export class Queues implements Disposable {
   readonly coordinators: Coordinators<QueueCoordinator, QueueRecord>;
@@ -58,6 +61,9 @@ export class Queues implements Disposable {
   readonly #runners = new Map<string, QueueRunner>();
   /** The metadata version at which each host's queues were last looked up. */
   readonly #attended = new WeakMap<QueueHost, number>();
+  readonly #confirmedAtMs = new WeakMap<QueueHost, number>();
+  /** The cluster's settings and feature levels, as the runners last saw them. */
+  #cluster: unknown;
 
   constructor(options: QueuesOptions) {
     this.#options = options;
@@ -83,7 +89,7 @@ export class Queues implements Disposable {
         decode: decodeQueueRecord,
         leaseMs: queueLeaderLeaseMs,
         attend: (host) => this.#attend(host),
-        onTick: () => this.#review(),
+        onTick: () => this.#tick(),
       },
       options,
     );
@@ -145,13 +151,35 @@ export class Queues implements Disposable {
 
   /** Stops the runners whose host or topic is gone, and gives the others their current settings. */
   #review(): void {
+    const { cluster } = this.#options.watch.image;
     for (const [topicId, runner] of this.#runners) {
       const topic = this.#options.watch.image.topicById(topicId as TopicId);
       if (topic === undefined || !runner.host.isCurrent) {
         this.#runners.delete(topicId);
         runner[Symbol.dispose]();
-      } else if (topic !== runner.topic) runner.update(topic);
+      } else if (topic !== runner.topic || cluster !== this.#cluster) runner.update(topic);
     }
+    this.#cluster = cluster;
+  }
+
+  #tick(): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    const wallMs = this.#runnerOptions.wall.latestMs();
+    const awaited = new Set<QueueHost>();
+    this.#review();
+    for (const runner of this.#runners.values()) {
+      if (runner.maintenance.isTickDue(nowMs, wallMs)) runner.tick();
+      if (runner.hasWaitingPolls) awaited.add(runner.host);
+    }
+    for (const host of awaited) this.#confirmLeadership(host, nowMs);
+  }
+
+  /** A coordinator that was replaced unnoticed would keep its workers waiting. This write then fails, which ends the host. */
+  #confirmLeadership(host: QueueHost, nowMs: number): void {
+    if (nowMs < (this.#confirmedAtMs.get(host) ?? Number.NEGATIVE_INFINITY) + confirmMs) return;
+    this.#confirmedAtMs.set(host, nowMs);
+    const replicas = this.#options.partitions.byName(queuesTopic, host.partition)?.state.assignment?.replicas;
+    if (replicas?.length !== 1) host.call(() => ({ answer: undefined, records: [] })).catch(ignoreDomainError);
   }
 
   #attend(host: QueueHost): void {
@@ -160,9 +188,6 @@ export class Queues implements Disposable {
       if (!isDomainError(error)) throw error;
       this.#options.logger.warn({ queue, reason: error.message }, 'queue maintenance failed');
     };
-    for (const runner of this.#runners.values()) {
-      if (runner.host === host) void runner.tick();
-    }
     if (this.#attended.get(host) === watch.version) return;
     this.#attended.set(host, watch.version);
     const partitionCount = watch.image.topicByName(queuesTopic)?.partitionCount ?? 1;

@@ -46,11 +46,16 @@ export class Scheduler {
     return id && `the schedule ${JSON.stringify(id)} cannot add its job: ${this.problemOf(id)}`;
   }
 
+  /** The wall-clock time at which a schedule is next due, or Infinity. */
+  get nextMs(): number {
+    return Math.min(...this.#runner.queue.timetable.list().map(({ nextMs }) => nextMs));
+  }
+
   problemOf(id: string): string | undefined {
     return this.#dueInMs(id) <= 0 ? this.#tasks.get(id)?.problem : undefined;
   }
 
-  /** Call this about once a second, and when a schedule has changed. */
+  /** Call this every second from shortly before `nextMs`, and when a schedule has changed. */
   wake(): void {
     const { timetable } = this.#runner.queue;
     if (this.#options.signal.aborted) return;

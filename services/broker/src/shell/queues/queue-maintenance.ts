@@ -1,0 +1,135 @@
+/**
+ * Does a queue's periodic work, and decides when there is any. A queue ticks every second while it runs jobs or changes.
+ * Otherwise it ticks only when something is due or has requested a tick, so an idle queue costs one comparison of times.
+ */
+import type { QueueMoment } from '@fleetmq/coordinator';
+import { SupervisedTask } from '@fleetmq/shared/internal';
+import type { JobReaderOptions } from './job-reader.ts';
+import type { RunningQueue } from './running-queue.ts';
+import { Trimmer } from './trimmer.ts';
+
+type MaintenanceOptions = Pick<JobReaderOptions, 'peers' | 'clock' | 'logger' | 'signal'>;
+
+/** A backup or a replica may hold up trimming, so it is repeated, but less often the longer the queue has not changed. */
+const trimMsMin = 10_000;
+const trimMsMax = 300_000;
+/** The interval and the window of the tally's samples. */
+const sampleMs = 5_000;
+const sampledMs = 60_000;
+/** Ticks continue for this long after a change, so that the sweeps and the tally see it. */
+const settleMs = sampleMs + 1_000;
+/** How often an expiry that waits for the readers is tried. */
+const expiryRetryMs = 5_000;
+const never = Number.POSITIVE_INFINITY;
+
+export class QueueMaintenance {
+  readonly #runner: RunningQueue;
+  readonly #options: MaintenanceOptions;
+  readonly #task: SupervisedTask;
+  readonly #trimmer: Trimmer;
+  #isTickRequested = true;
+  #changedAtMs = Number.NEGATIVE_INFINITY;
+  #sampledAtMs: number;
+  #trimAtMs: number;
+  #quietSinceMs: number;
+  /** Between these wall-clock times, nothing is due. */
+  #idleFromMs = 0;
+  #idleUntilMs = 0;
+
+  constructor(runner: RunningQueue, options: MaintenanceOptions) {
+    const { clock, logger, signal, peers } = options;
+    this.#runner = runner;
+    this.#options = options;
+    this.#trimmer = new Trimmer(runner, peers);
+    this.#sampledAtMs = clock.monotonicMs();
+    this.#quietSinceMs = this.#sampledAtMs;
+    this.#trimAtMs = this.#sampledAtMs + trimMsMin;
+    const task = { name: 'queue maintenance', clock, logger, signal, backoff: { baseMs: 0, maxMs: 0 } };
+    this.#task = new SupervisedTask(task, () => this.#store());
+  }
+
+  get problem(): string | undefined {
+    return this.#task.problem;
+  }
+
+  isTickDue(nowMs: number, wallMs: number): boolean {
+    return this.#isTickRequested || nowMs >= this.#trimAtMs || wallMs >= this.#idleUntilMs || wallMs < this.#idleFromMs;
+  }
+
+  /** Makes the queue tick within a second. */
+  requestTick(): void {
+    if (this.#isTickRequested) return;
+    this.#isTickRequested = true;
+    // The rates need the samples of the ticks that were left out. No job has ended since the last one.
+    const moment = this.#runner.moment();
+    const firstMs = Math.max(this.#sampledAtMs + sampleMs, moment.nowMs - sampledMs);
+    for (let nowMs = firstMs; nowMs <= moment.nowMs; nowMs += sampleMs)
+      this.#runner.queue.tally.sample({ ...moment, nowMs });
+  }
+
+  /** Call this when changes are about to be stored. */
+  onChanged(): void {
+    this.#changedAtMs = this.#options.clock.monotonicMs();
+    this.#quietSinceMs = this.#changedAtMs;
+    this.#trimAtMs = Math.min(this.#trimAtMs, this.#changedAtMs + trimMsMin);
+    this.requestTick();
+  }
+
+  /** Starts to store the changes that no response has needed yet. */
+  store(): void {
+    this.#task.tick();
+  }
+
+  /** `neededAtMs` is the wall-clock time from which the caller itself needs ticks again. */
+  tick(moment: QueueMoment, neededAtMs: number): void {
+    const { queue, backlogIds, pager, readers } = this.#runner;
+    const { nowMs, wallMs } = moment;
+    queue.sweep();
+    queue.tally.sample(moment);
+    this.#sampledAtMs = nowMs;
+    backlogIds.sweep();
+    pager.evict();
+    if (queue.table.hasChanges || nowMs >= this.#trimAtMs || this.problem !== undefined) this.store();
+    const expiryMs = queue.nextExpiryMs(moment);
+    for (const reader of readers) {
+      // An ID expires only once every reader has confirmed that no duplicate of it is unread.
+      const holdsUpExpiry = reader.unreadCount === 0 && reader.readUpToMs < Math.min(expiryMs, wallMs - expiryRetryMs);
+      if ((expiryMs <= wallMs && holdsUpExpiry) || reader.problem !== undefined) reader.refresh();
+    }
+    this.#isTickRequested = queue.table.hasChanges || nowMs < this.#changedAtMs + settleMs;
+    this.#idleFromMs = wallMs;
+    this.#idleUntilMs = Math.min(neededAtMs, expiryMs > wallMs ? expiryMs : wallMs + expiryRetryMs);
+  }
+
+  async #store(): Promise<void> {
+    const { queue, readers } = this.#runner;
+    const nowMs = this.#options.clock.monotonicMs();
+    if (nowMs >= this.#trimAtMs) {
+      const hasRecords = readers.some(
+        ({ logStartOffset }, partition) => logStartOffset < queue.table.cursor(partition),
+      );
+      const delayMs = Math.min(Math.max(trimMsMin, (nowMs - this.#quietSinceMs) / 2), trimMsMax);
+      // This time stays if trimming fails.
+      this.#trimAtMs = nowMs + trimMsMin;
+      this.#logLimits();
+      await this.#trimmer.run();
+      if (this.#changedAtMs < nowMs) this.#trimAtMs = hasRecords ? nowMs + delayMs : never;
+    }
+    if (queue.table.hasChanges) await this.#runner.commit();
+  }
+
+  #logLimits(): void {
+    const { logger } = this.#options;
+    const { queue } = this.#runner;
+    const { results, evictedIdCount: ids, droppedProgressCount: reports, limitReached: reason } = queue;
+    const advice = 'under a memory limit, see queues.memory-bytes';
+    if (results.evictedCount > 0)
+      logger.warn({ results: results.evictedCount, advice }, 'dropped results early, at their limit');
+    if (ids > 0) logger.warn({ ids, advice }, 'forgot job IDs early, at their limit');
+    if (reports > 0) logger.warn({ reports, advice }, "did not keep jobs' progress, at its limit");
+    if (reason !== undefined) logger.warn({ reason }, 'a queue has reached a limit');
+    results.evictedCount = 0;
+    queue.evictedIdCount = 0;
+    queue.droppedProgressCount = 0;
+  }
+}
