@@ -6,6 +6,7 @@ export type { GroupDescription, GroupPage, GroupSummary } from './overview.ts';
 export { assertNativePattern, kafkaPatternLimits, TopicPatterns } from './patterns.ts';
 export { type JobEvent, type JobReport, jobEvents } from './queues/attempts.ts';
 export { QueueCoordinator } from './queues/coordinator.ts';
+export { jobResponseBytes } from './queues/leasing.ts';
 export { jobOfRecord } from './queues/new-job.ts';
 export {
   type Fate,
@@ -17,11 +18,7 @@ export {
   type QueueOverview,
   statusOf,
 } from './queues/overview.ts';
-export {
-  jobResponseBytes,
-  Queue,
-  queueLeaderLeaseMs,
-} from './queues/queue.ts';
+export { Queue, queueLeaderLeaseMs } from './queues/queue.ts';
 export { decodeQueueRecord, encodeQueueRecord } from './queues/record-codec.ts';
 export type { JobSchedule, NewSchedule } from './queues/timetable.ts';
 export {

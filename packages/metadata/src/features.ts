@@ -40,7 +40,7 @@ export const features = {
       'tiered storage',
       'Pull in groups, tokens for end users, ACLs for certificate subjects and more operations, the setting retention.granularity, millions of producers per partition, restores that open tiered topics early, and jobs with priorities and other options',
       'tokens whose keys come from a table, revoking the tokens of a subject, erasing records, queues that keep parked jobs on disk and let workers update jobs, keeping a previous password, extend in Pull, imports from Kafka, and cheaper idle groups',
-      'the setting queue.order, and intended_time in Publish',
+      'the setting queue.order, intended_time in Publish, and queues that store only what has changed and keep results on disk',
     ],
   },
 } as const satisfies Record<string, Feature>;
@@ -162,6 +162,9 @@ export const erasureLevel = { name: 'metadata.version', level: 21 } as const;
  * another batch for a retry of that request, which the leader would refuse.
  */
 export const jobOrderLevel = { name: 'metadata.version', level: 22 } as const;
+
+/** The level from which queues store changes to their pages, and keep more results than fit in memory. */
+export const jobChangesLevel = { name: 'metadata.version', level: 22 } as const;
 
 /** The highest supported level of each feature, sorted by name. A node advertises these to the controllers. */
 export const supportedFeatures: FeatureLevels = new Map(

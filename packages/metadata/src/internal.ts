@@ -6,6 +6,7 @@ export {
   extendLevel,
   formerPasswordsLevel,
   idleMembersLevel,
+  jobChangesLevel,
   jobOptionsLevel,
   jobOrderLevel,
   jobUpdatesLevel,

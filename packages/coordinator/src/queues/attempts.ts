@@ -3,10 +3,12 @@
  * again, and when.
  */
 import { assert, jobErrorLengthMax, occurrenceOf } from '@fleetmq/shared';
-import { backoffMsOf } from './delays.ts';
+import { backoffMsOf, endWait } from './delays.ts';
 import type { JobIndex } from './job-index.ts';
 import { keptShare } from './memory.ts';
 import { forgetTurn } from './order.ts';
+import type { JobChange } from './page-records.ts';
+import { keepOnlyId } from './removed-ids.ts';
 import type { Results } from './results.ts';
 import type { Tally } from './tally.ts';
 import type { UpdatedValues } from './updated-values.ts';
@@ -84,22 +86,26 @@ export class Attempts {
     this.#index.remove(job);
     job.state = 'acquired';
     job.attempt++;
+    job.waitMs = 0;
     job.holdsQueue &&= false;
+    job.expiredLease &&= undefined;
     job.lease = { workerId, requestId, expiresAtMs: moment.nowMs + moment.settings.leaseMs };
-    this.#index.update(job);
+    this.#index.update(job, 'same error');
   }
 
-  /** Returns false if the worker does not hold that lease, or the job is cancelled. */
+  /** Returns false if the worker does not hold that lease, or the job is cancelled. A completion counts until the next lease. */
   report(job: Job, workerId: string, report: JobReport, moment: QueueMoment): boolean {
-    if (job.lease?.workerId !== workerId || job.lease.requestId !== report.leaseRequestId) return false;
+    const lease = report.outcome === 'completed' ? (job.lease ?? job.expiredLease) : job.lease;
+    if (lease?.workerId !== workerId || lease.requestId !== report.leaseRequestId) return false;
     if (job.isCancelled) {
       if (report.outcome !== 'running') this.finish(job, moment);
       return false;
     }
-    if (report.update !== undefined) this.#parts.values.set(job, report.update.value, report.update.requestId);
+    if (report.update !== undefined && job.lease !== undefined)
+      this.#parts.values.set(job, report.update.value, report.update.requestId);
     if (report.outcome === 'running') this.extend(job, moment, report.progress);
     else if (report.outcome === 'completed') this.#complete(job, report, moment);
-    else if (report.outcome === 'released') this.#release(job);
+    else if (report.outcome === 'released') this.#release(job, moment);
     else this.#fail(job, report, moment);
     return true;
   }
@@ -140,19 +146,19 @@ export class Attempts {
       return;
     }
     this.#endLease(job);
-    forgetTurn(job);
-    job.state = 'acknowledged';
-    job.dueMs = occurrenceOf(job.id) === undefined ? wallMs : wallMs + occurrenceMemoryMs - settings.deduplicationMs;
-    job.error = '';
-    job.stack &&= '';
+    keepOnlyId(
+      job,
+      occurrenceOf(job.id) === undefined ? wallMs : wallMs + occurrenceMemoryMs - settings.deduplicationMs,
+    );
     this.#index.update(job);
   }
 
-  #release(job: Job): void {
+  #release(job: Job, { wallMs }: QueueMoment): void {
     this.#parts.onEvent('released', job);
     this.#endLease(job);
     job.attempt--;
-    this.#afterAttempt(job);
+    endWait(job, wallMs);
+    this.#afterAttempt(job, 'same error');
   }
 
   #fail(job: Job, report: JobReport, { wallMs, settings }: QueueMoment): void {
@@ -169,6 +175,7 @@ export class Attempts {
     job.error = error.slice(0, jobErrorLengthMax).toWellFormed();
     // `wallMs` is rounded down.
     job.dueMs = delayMs === 0 ? wallMs : wallMs + delayMs + 1;
+    job.waitMs = delayMs + 1;
     if (outcome === 'postponed') job.postponements = doublings + 1;
     else if (outcome === 'rejected' || failures >= (job.attemptsMax ?? settings.attempts))
       this.#archive(job, wallMs, stack);
@@ -184,18 +191,20 @@ export class Attempts {
     }
     const { wallMs, settings } = moment;
     assert(job.lease !== undefined, 'a lease has ended twice');
-    const { workerId } = job.lease;
+    const { workerId, requestId } = job.lease;
     this.#parts.onEvent('expired', job);
     this.#endLease(job);
     forgetTurn(job);
     job.error = `the lease expired: worker ${workerId} crashed, lost its connection or blocked its event loop`;
+    endWait(job, wallMs);
     if (isSuspect(job) && attemptsOf(job) >= (job.attemptsMax ?? settings.attempts)) this.#archive(job, wallMs);
+    else job.expiredLease = { workerId, requestId };
     job.expirations++;
     this.#afterAttempt(job);
   }
 
-  #afterAttempt(job: Job): void {
-    this.#index.update(job);
+  #afterAttempt(job: Job, change?: JobChange): void {
+    this.#index.update(job, change);
     this.#parts.onUnfinished(job);
   }
 
@@ -204,6 +213,7 @@ export class Attempts {
     this.#parts.onEvent('dead', job);
     job.state = 'archived';
     job.dueMs = wallMs;
+    job.waitMs = 0;
   }
 
   /** Leaves the job out of the indexes, for the caller to finish the change. */

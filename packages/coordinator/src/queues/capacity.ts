@@ -2,6 +2,7 @@
 import type { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
 import { backlogBytesMax } from './memory.ts';
+import type { QueueMemory } from './queue-memory.ts';
 import type { UpdatedValues } from './updated-values.ts';
 import type { JobPosition, QueueLimits, QueueMoment } from './values.ts';
 
@@ -9,15 +10,24 @@ export class Capacity {
   readonly #table: JobTable;
   readonly #index: JobIndex;
   readonly #values: UpdatedValues;
+  readonly #memory: QueueMemory;
   readonly #limits: QueueLimits;
   readonly #moment: () => QueueMoment;
   /** By partition: the queue reads at least up to this offset. */
   readonly #wantedEnds: number[] = [];
 
-  constructor(table: JobTable, index: JobIndex, values: UpdatedValues, limits: QueueLimits, moment: () => QueueMoment) {
+  constructor(
+    table: JobTable,
+    index: JobIndex,
+    values: UpdatedValues,
+    memory: QueueMemory,
+    limits: QueueLimits,
+    moment: () => QueueMoment,
+  ) {
     this.#table = table;
     this.#index = index;
     this.#values = values;
+    this.#memory = memory;
     this.#limits = limits;
     this.#moment = moment;
   }
@@ -50,12 +60,13 @@ export class Capacity {
 
   /** Whether the queue reads past its look-ahead. */
   get readsBacklog(): boolean {
-    return this.needsBacklog && this.usedBytes < this.backlogBytesMax;
+    return this.needsBacklog && this.usedBytes < this.backlogBytesMax && this.#memory.fitsBacklog;
   }
 
   get backlogLimit(): string | undefined {
     if (!this.needsBacklog || this.readsBacklog) return undefined;
-    return 'the backlog fills half of queues.memory-bytes, so newer jobs can pass or replace others only once they are read';
+    const limit = this.#memory.fitsBacklog ? 'half of queues.memory-bytes' : "its share of the broker's memory";
+    return `the backlog fills ${limit}, so newer jobs can pass or replace others only once they are read`;
   }
 
   /** How many more jobs may be running. */
@@ -67,19 +78,33 @@ export class Capacity {
     );
   }
 
-  /** Jobs that cannot start do not fill the look-ahead, because they would hide those that can. */
   isLookAheadFull(partition: number, partitionCount: number): boolean {
-    const { schedule } = this.#index;
     const { runnableMax, blockedMax } = this.#limits;
+    const granted = this.#memory.grant.lookAheadJobs / 2;
+    return this.#hasAhead(partition, Math.min(runnableMax, granted) / partitionCount, Math.min(blockedMax, granted));
+  }
+
+  /** Whether the rest of a read must be left unread. A read may exceed the queue's own limits, but not its grant. */
+  interruptsRead(partition: number, partitionCount: number): boolean {
+    const { lookAheadJobs } = this.#memory.grant;
+    if (this.#memory.isFull) return true;
+    return this.#hasAhead(partition, lookAheadJobs / partitionCount, lookAheadJobs) && !this.readsBacklog;
+  }
+
+  /** Jobs that cannot start do not fill the look-ahead, because they would hide those that can. */
+  #hasAhead(partition: number, runnableCount: number, blockedCount: number): boolean {
+    const { schedule } = this.#index;
     const hasEnough =
-      (schedule.runnable[partition]?.size ?? 0) >= runnableMax / partitionCount || schedule.blockedCount >= blockedMax;
+      (schedule.runnable[partition]?.size ?? 0) >= runnableCount || schedule.blockedCount >= blockedCount;
     return hasEnough && schedule.nextFreshOf(partition) !== undefined;
   }
 
   /** Whether the pages of overdue jobs are loaded. Memory alone must not prevent it, because running them frees memory. */
   get loadsOverdue(): boolean {
     const { schedule } = this.#index;
-    return !this.#isMemoryFull || schedule.runnableCount + schedule.blockedCount < this.#limits.runnableMax;
+    if (!this.#isMemoryFull && !this.#memory.isFull) return true;
+    const jobsMax = Math.min(this.#limits.runnableMax, this.#memory.grant.lookAheadJobs);
+    return schedule.runnableCount + schedule.blockedCount < jobsMax;
   }
 
   get #isMemoryFull(): boolean {
@@ -89,8 +114,13 @@ export class Capacity {
   get readLimit(): string | undefined {
     const reason = this.#isMemoryFull
       ? `the jobs take ${this.#limits.memoryBytes} bytes of memory (see queues.memory-bytes)`
-      : this.#limitWithoutEviction;
+      : (this.#sharedLimit ?? this.#limitWithoutEviction);
     return reason && `${reason}: new jobs are kept but not read until some have run or are discarded`;
+  }
+
+  get #sharedLimit(): string | undefined {
+    if (!this.#memory.isFull) return undefined;
+    return "the jobs take their share of the memory that the broker has for all queues (raise its memory limit, or Node's heap)";
   }
 
   /** A broker of release 0.5.0 loads every job, so these limits hold for as long as one can take over. */

@@ -6,6 +6,7 @@ import { assert } from '@fleetmq/shared';
 import type { Decision } from '../requests.ts';
 import { JobTable } from './job-table.ts';
 import { snapshotOf } from './snapshot.ts';
+import type { PendingRead } from './stored-pages.ts';
 import { StoredSlots } from './stored-slots.ts';
 import type { QueueRecord } from './values.ts';
 
@@ -13,10 +14,18 @@ export class QueueCoordinator {
   /** The queues that are not open. */
   readonly #stored = new Map<string, StoredSlots>();
   readonly #open = new Map<string, JobTable>();
-  readonly #replayedBytesMax: () => number;
+  readonly #replayedBytesMax: (queueCount: number) => number;
+  readonly #evictsResults: boolean;
 
-  /** The pages of a queue that is not open are evicted beyond `replayedBytesMax`, and `apply` then needs each record's offset. */
-  constructor(replayedBytesMax: () => number = () => Number.POSITIVE_INFINITY) {
+  /**
+   * The pages of a queue that is not open are evicted beyond `replayedBytesMax`, which gets the number of such queues. `apply` then
+   * needs each record's offset.
+   */
+  constructor(
+    replayedBytesMax: (queueCount: number) => number = () => Number.POSITIVE_INFINITY,
+    { evictsResults = false }: { readonly evictsResults?: boolean } = {},
+  ) {
+    this.#evictsResults = evictsResults;
     this.#replayedBytesMax = replayedBytesMax;
   }
 
@@ -29,9 +38,14 @@ export class QueueCoordinator {
     }
     const stored = this.#stored.get(topicId) ?? new StoredSlots();
     stored.set(slot, value, logOffset);
-    stored.evictDownTo(this.#replayedBytesMax());
-    if (stored.slots.size === 0) this.#stored.delete(topicId);
-    else this.#stored.set(topicId, stored);
+    this.#stored.set(topicId, stored);
+    stored.evictDownTo(this.#replayedBytesMax(this.#stored.size), this.#evictsResults);
+    if (stored.logOffsets.size === 0) this.#stored.delete(topicId);
+  }
+
+  /** Yields what must be read back before a queue is opened, because `apply` had evicted pages that then changed. */
+  *reads(topicId: string): Generator<PendingRead, void> {
+    yield* this.#stored.get(topicId)?.reads() ?? [];
   }
 
   /** Delays need a finer timer than the host's, so each queue is advanced by its own. */
@@ -55,8 +69,10 @@ export class QueueCoordinator {
   /** See `snapshotOf`. None of the queue's pages may be evicted. */
   snapshot(topicId: string, endOffsets: readonly number[]): Uint8Array[] {
     const values = this.#open.get(topicId)?.values() ?? new Map<number, Uint8Array>();
-    for (const [slot, { value }] of this.#stored.get(topicId)?.slots ?? []) {
-      assert(value instanceof Uint8Array, 'a snapshot needs every page');
+    const stored = this.#stored.get(topicId) ?? new StoredSlots();
+    for (const slot of stored.logOffsets.keys()) {
+      const value = stored.values.get(slot) ?? stored.pages.valueAt(slot);
+      assert(value !== undefined, 'a snapshot needs every page');
       values.set(slot, value);
     }
     return snapshotOf(values, endOffsets);
@@ -69,9 +85,11 @@ export class QueueCoordinator {
 
   /** Removes the state of a queue whose topic has been deleted. Its table must not be used again. */
   forget(topicId: string): Decision<undefined, QueueRecord> {
-    const slots = this.#open.get(topicId)?.slots() ?? [...(this.#stored.get(topicId)?.slots.keys() ?? [])];
+    const slots = this.#open.get(topicId)?.slots() ?? [...(this.#stored.get(topicId)?.logOffsets.keys() ?? [])];
     // If the tombstones cannot be appended, the slots must still be known at the next try.
-    if (this.#open.delete(topicId)) for (const slot of slots) this.apply({ topicId, slot, value: new Uint8Array(0) });
+    const left = new StoredSlots();
+    for (const slot of slots) left.logOffsets.set(slot, 0);
+    if (this.#open.delete(topicId)) this.#stored.set(topicId, left);
     return { answer: undefined, records: slots.map((slot) => ({ topicId, slot, value: undefined })) };
   }
 }

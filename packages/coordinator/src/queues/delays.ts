@@ -8,6 +8,18 @@ export function backoffMsOf({ backoff }: Job, doublings: number, settings: Queue
   return Math.min(backoffMs * 2 ** Math.min(doublings, 32), Math.max(backoffMs, backoffMaxMs));
 }
 
+/** Makes a job due by now, also for a successor whose clock is behind this one. */
+export function endWait(job: Job, wallMs: number): void {
+  if (job.dueMs === 0) return;
+  job.dueMs = Math.min(job.dueMs, wallMs);
+  job.waitMs = 1;
+}
+
+/** When the job's delay or backoff began, by the clock that gave it its due time. It is 0 if the job has neither. */
+export function waitStartOf({ state, dueMs, waitMs }: Job): number {
+  return state === 'available' && waitMs ? dueMs - waitMs : 0;
+}
+
 /**
  * Makes a new job due at most `maxWaitMs` after the first of the unstarted jobs that it stands for was added. That can be
  * before its own append, so that an overdue job keeps its turn however often it is replaced.

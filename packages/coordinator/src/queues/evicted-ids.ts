@@ -1,35 +1,46 @@
-/** Finds the evicted pages that may have a job ID. It keeps only a hash of each ID, so a page may turn out not to have it. */
+/**
+ * Finds the evicted pages that may have a job ID. It keeps only a hash of each ID, so a page may turn out not to have it.
+ *
+ * This is linear hashing (Litwin, 1980), which adds one bucket at a time. An ID therefore costs as little in a small queue as in a large
+ * one, and growing never blocks the event loop.
+ */
 import { assert } from '@fleetmq/shared';
 import { hashOfId } from '@fleetmq/shared/internal';
 
-/** With this many, a lookup among ten million IDs compares 150 numbers. */
-const bucketCount = 2 ** 16;
-const slotsMax = 2 ** 32;
+/** The mean number of entries in a bucket, over which its array's own size is spread. */
+const bucketEntries = 64;
+/** An entry has a hash and a slot in one number, which takes 8 bytes. The hash's lowest bits choose the bucket, and are left out. */
+const bucketsMin = 2 ** 6;
+const slotsMax = 2 ** 27;
 
 export class EvictedIds {
-  /** By the low half of the hash. An entry has the high half and the page's slot in one number, which takes 8 bytes. */
-  readonly #buckets = new Map<number, number[]>();
+  readonly #buckets: (number[] | undefined)[] = [];
+  /** A round splits each of `#roundSize` buckets in two, and has done so with the first `#splitCount`. */
+  #roundSize = bucketsMin;
+  #splitCount = 0;
+  #size = 0;
 
   get isEmpty(): boolean {
-    return this.#buckets.size === 0;
+    return this.#size === 0;
   }
 
   add(slot: number, hashes: Iterable<number> = []): void {
+    assert(slot < slotsMax, 'a queue has too many slots');
     for (const hash of hashes) {
-      const bucket = this.#buckets.get(hash % bucketCount);
-      if (bucket === undefined) this.#buckets.set(hash % bucketCount, [entryOf(hash, slot)]);
-      else bucket.push(entryOf(hash, slot));
+      this.#insert(hash, slot);
+      if (++this.#size > bucketEntries * (this.#roundSize + this.#splitCount)) this.#split();
     }
   }
 
   delete(slot: number, hashes: Iterable<number> = []): void {
     for (const hash of hashes) {
-      const bucket = this.#buckets.get(hash % bucketCount) ?? [];
+      const bucket = this.#buckets[this.#indexOf(hash)] ?? [];
       const index = bucket.indexOf(entryOf(hash, slot));
       assert(index >= 0, 'the ID of an evicted job is not in the index');
       bucket[index] = bucket.at(-1) as number;
       bucket.pop();
-      if (bucket.length === 0) this.#buckets.delete(hash % bucketCount);
+      if (bucket.length === 0) this.#buckets[this.#indexOf(hash)] = undefined;
+      this.#size--;
     }
   }
 
@@ -37,11 +48,37 @@ export class EvictedIds {
     if (this.isEmpty) return [];
     const hash = hashOfId(id);
     const first = entryOf(hash, 0);
-    const bucket = this.#buckets.get(hash % bucketCount) ?? [];
-    return bucket.filter((entry) => entry >= first && entry < first + slotsMax).map((entry) => entry - first);
+    const slots: number[] = [];
+    for (const entry of this.#buckets[this.#indexOf(hash)] ?? []) {
+      if (entry >= first && entry < first + slotsMax) slots.push(entry - first);
+    }
+    return slots;
+  }
+
+  #indexOf(hash: number): number {
+    const index = hash & (this.#roundSize - 1);
+    return index < this.#splitCount ? hash & (2 * this.#roundSize - 1) : index;
+  }
+
+  #insert(hash: number, slot: number): void {
+    const index = this.#indexOf(hash);
+    const bucket = this.#buckets[index];
+    if (bucket === undefined) this.#buckets[index] = [entryOf(hash, slot)];
+    else bucket.push(entryOf(hash, slot));
+  }
+
+  #split(): void {
+    const index = this.#splitCount++;
+    const entries = this.#buckets[index] ?? [];
+    this.#buckets[index] = undefined;
+    for (const entry of entries)
+      this.#insert(Math.floor(entry / slotsMax) * bucketsMin + (index % bucketsMin), entry % slotsMax);
+    if (this.#splitCount < this.#roundSize) return;
+    this.#roundSize *= 2;
+    this.#splitCount = 0;
   }
 }
 
 function entryOf(hash: number, slot: number): number {
-  return Math.floor(hash / bucketCount) * slotsMax + slot;
+  return Math.floor(hash / bucketsMin) * slotsMax + slot;
 }

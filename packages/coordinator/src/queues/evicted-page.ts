@@ -1,12 +1,14 @@
 /**
- * What stays in memory of a page whose jobs are only in the state log. Of the jobs that share one of the schedule's heaps, it keeps
- * the first as a stand-in, without its texts. For example, one stand-in remains of 128 reminders: the one that is due first.
+ * What stays in memory of a page's jobs that are only in the state log. Of those that share one of the schedule's heaps, the first
+ * leaves a stand-in with its turn. For example, 128 reminders leave one stand-in, which has the earliest due time.
  *
- * Invariant: every other job of the page comes after one of its stand-ins. The first job of a heap is therefore in memory, and the
- * schedule's order is exact, as long as the page is loaded before a stand-in starts or is removed.
+ * Invariant: no evicted job comes before its stand-in. The first entry of a heap therefore has the right turn, and the schedule's
+ * order is exact, as long as the page is loaded when a stand-in is next.
  */
 
+import { assert } from '@fleetmq/shared';
 import { hashOfId } from '@fleetmq/shared/internal';
+import { waitStartOf } from './delays.ts';
 import { countJobs, type JobCounts } from './job-counts.ts';
 import { bytesOfJobs, isWorthEvicting } from './memory.ts';
 import {
@@ -17,66 +19,105 @@ import {
   lastBarrierOf,
   type Order,
   passesWhenDue,
+  rankOf,
   returnsEarlier,
   startsEarlier,
 } from './order.ts';
 import { jobStates, pageOffsets } from './record-codec.ts';
-import { type Barrier, createJob, isDebounced, isSuspect, isTombstone, type Job, type JobState } from './values.ts';
+import {
+  type Barrier,
+  type Entry,
+  hasError,
+  isDebounced,
+  isSuspect,
+  isTombstone,
+  type Job,
+  type JobState,
+  type StandIn,
+} from './values.ts';
 
-export interface PageSummary {
+export interface PageSummary extends Totals {
+  readonly standIns: readonly StandIn[];
   /** A character for each job, which is smaller than an array: its offset in the page, plus `pageOffsets` times its state's index. */
   readonly states: string;
-  /** The counts of the jobs other than the stand-ins. */
+  /** The counts of the jobs other than those that have left a stand-in. */
   readonly hidden: JobCounts;
   readonly idHashes: Uint32Array | undefined;
-  /** These three include the stand-ins. */
+  /** The page's later changes concern only the jobs in memory, so a load does not read them. */
+  readonly changeCount: number;
+  /** After a failover, the jobs from this offset on are read again from the queue's log, so loading the page drops them. */
+  validBefore: number | undefined;
+}
+
+/** These cover all evicted jobs. */
+interface Totals {
   readonly deadCount: number;
   readonly rememberedCount: number;
   readonly debouncedCount: number;
-  /** After a failover, the jobs from this offset on are read again from the queue's log, so loading the page drops them. */
-  validBefore?: number;
+  /** For countdowns.ts. */
+  readonly lastWaitStartMs: number;
+  readonly shortestWaitMs: number;
 }
 
-export interface EvictedPage {
-  readonly standIns: Job[];
-  readonly summary: PageSummary;
+/** Entries that share a heap. */
+interface Group {
+  first: Entry;
+  lastBarrier: Barrier | undefined;
 }
+
+const noTotals: Totals = {
+  deadCount: 0,
+  rememberedCount: 0,
+  debouncedCount: 0,
+  lastWaitStartMs: 0,
+  shortestWaitMs: Number.POSITIVE_INFINITY,
+};
 
 /**
- * Returns undefined if one of the jobs must stay in memory, or if too many would remain as stand-ins. A job that is due after
- * `wallMs` counts as delayed.
+ * Returns the summary of these jobs together with those that were evicted `earlier`, or undefined if too many would leave a stand-in. A
+ * job that is due after `wallMs` counts as delayed.
  */
-export function evictedPageOf(jobs: readonly Job[], wallMs: number): EvictedPage | undefined {
-  if (jobs.some(isActive)) return undefined;
-  const firsts = new Map<string, Job>();
-  const barriers = new Map<string, Barrier | undefined>();
-  for (const job of jobs) {
-    const [group, precedes] = groupOf(job, wallMs);
-    const first = firsts.get(group);
-    if (first === undefined || precedes(job, first)) firsts.set(group, job);
-    if (precedes === isReadyEarlier) barriers.set(group, lastBarrierOf(job, barriers.get(group)));
-  }
-  if (!isWorthEvicting(bytesOfJobs(jobs), firsts.size)) return undefined;
-  const kept = new Set(firsts.values());
-  const hidden = jobs.filter((job) => !kept.has(job));
-  const hashes = jobs.filter(({ id }) => id !== '').map(({ id }) => hashOfId(id));
+export function summaryOf(
+  jobs: readonly Job[],
+  wallMs: number,
+  changeCount: number,
+  earlier?: PageSummary,
+): PageSummary | undefined {
+  assert(!jobs.some(isActive), 'an active job cannot be evicted');
+  const entries = [...(earlier?.standIns ?? []), ...jobs];
+  const groups = groupsOf(entries, wallMs);
+  if (!isWorthEvicting(bytesOfJobs(jobs), groups.size - (earlier?.standIns.length ?? 0))) return undefined;
+  const firsts = new Set(Array.from(groups.values(), ({ first }) => first));
+  const hidden = entries.filter((entry) => !firsts.has(entry));
+  const hashes = [...(earlier?.idHashes ?? [])];
+  for (const { id } of jobs) if (id !== '') hashes.push(hashOfId(id));
   const codes = jobs.map(({ offset, state }) => (offset % pageOffsets) + pageOffsets * jobStates.indexOf(state));
   return {
-    standIns: Array.from(firsts, ([group, job]) =>
-      standInOf(job, group.startsWith('delayed') ? 'delayed' : 'others', barriers.get(group)),
+    standIns: Array.from(groups, ([name, group]) =>
+      standInOf(group, name.startsWith('delayed') ? 'delayed' : 'others'),
     ),
-    summary: {
-      states: String.fromCharCode(...codes),
-      hidden: countJobs(hidden, wallMs),
-      idHashes: hashes.length === 0 ? undefined : Uint32Array.from(hashes),
-      deadCount: jobs.filter(({ state }) => state === 'archived').length,
-      rememberedCount: jobs.filter(({ state }) => state === 'acknowledged').length,
-      debouncedCount: jobs.filter(isDebounced).length,
-    },
+    states: (earlier?.states ?? '') + String.fromCharCode(...codes),
+    hidden: countJobs(hidden, wallMs, earlier?.hidden),
+    idHashes: hashes.length === 0 ? undefined : new Uint32Array(hashes),
+    changeCount,
+    validBefore: earlier?.validBefore,
+    ...totalsOf(jobs, earlier),
   };
 }
 
-/** Returns the offset and the state of each job of the page with this number, in order. */
+export function totalsOf(jobs: readonly Job[], others: Totals = noTotals): Totals {
+  let { deadCount, rememberedCount, debouncedCount, lastWaitStartMs, shortestWaitMs } = others;
+  for (const job of jobs) {
+    if (job.state === 'archived') deadCount++;
+    if (job.state === 'acknowledged') rememberedCount++;
+    if (isDebounced(job)) debouncedCount++;
+    if (job.waitMs) shortestWaitMs = Math.min(shortestWaitMs, job.waitMs);
+    lastWaitStartMs = Math.max(lastWaitStartMs, waitStartOf(job));
+  }
+  return { deadCount, rememberedCount, debouncedCount, lastWaitStartMs, shortestWaitMs };
+}
+
+/** Returns the offset and the state of each evicted job of the page with this number. */
 export function statesOf({ states }: PageSummary, number: number): Pick<Job, 'offset' | 'state'>[] {
   const jobs: Pick<Job, 'offset' | 'state'>[] = [];
   for (let index = 0; index < states.length; index++) {
@@ -86,11 +127,12 @@ export function statesOf({ states }: PageSummary, number: number): Pick<Job, 'of
   return jobs;
 }
 
-/** Returns undefined if the page has no such job. */
+/** Returns undefined if no such job is evicted. */
 export function stateIn({ states }: PageSummary, offset: number): JobState | undefined {
+  const wanted = offset % pageOffsets;
   for (let index = 0; index < states.length; index++) {
     const code = states.charCodeAt(index);
-    if (code % pageOffsets === offset % pageOffsets) return stateOfCode(code);
+    if (code % pageOffsets === wanted) return stateOfCode(code);
   }
   return undefined;
 }
@@ -99,39 +141,66 @@ function stateOfCode(code: number): JobState {
   return jobStates[Math.floor(code / pageOffsets)] as JobState;
 }
 
-/** Whether the queue may change the job without being able to wait for its page. */
-function isActive(job: Job): boolean {
+/** Whether the job must stay in memory, because the queue may change it without being able to wait for its page. */
+export function isActive(job: Job): boolean {
   const mustBeDiscarded = job.isReplaced === true && job.state === 'available';
-  return job.lease !== undefined || job.holdsQueue === true || mustBeDiscarded || isTombstone(job);
+  const mayBeReported = job.lease !== undefined || job.expiredLease !== undefined;
+  return mayBeReported || job.holdsQueue === true || mustBeDiscarded || isTombstone(job);
 }
 
-/** Returns a name for the job's heap in the schedule, and that heap's order. */
-function groupOf(job: Job, wallMs: number): [name: string, order: Order] {
+function groupsOf(entries: readonly Entry[], wallMs: number): Map<string, Group> {
+  const groups = new Map<string, Group>();
+  for (const entry of entries) {
+    const [name, precedes] = heapOf(entry, wallMs);
+    const group = groups.get(name) ?? { first: entry, lastBarrier: undefined };
+    groups.set(name, group);
+    if (precedes(entry, group.first)) group.first = entry;
+    if (precedes === isReadyEarlier) group.lastBarrier = lastBarrierOf(entry, group.lastBarrier);
+  }
+  return groups;
+}
+
+/** Returns a name for the entry's heap in the schedule, and that heap's order. */
+function heapOf(job: Entry, wallMs: number): [name: string, order: Order] {
   if (job.state !== 'available') return [job.state, isDueEarlier];
   // A started job holds its key, so no other job can stand for it.
   if (job.key !== 0 && job.attempt > 0) return [`front ${job.offset}`, isDueEarlier];
-  if (job.dueMs > wallMs) return [passesWhenDue(job) ? 'delayed, passing' : 'delayed', isDueEarlier];
+  if (job.dueMs > wallMs || job.standsFor === 'delayed') return [delayedNameOf(job), isDueEarlier];
   if (job.key !== 0) return [`${job.key} ${isTimed(job)}`, isReadyEarlier];
   if (isSuspect(job)) return ['suspect', isEarlierSuspect];
   if (job.attempt > 0) return ['returning', returnsEarlier];
   return [isTimed(job) ? 'timed' : 'untimed', startsEarlier];
 }
 
-function standInOf(job: Job, standsFor: 'delayed' | 'others', last: Barrier | undefined): Job {
-  const { partition, offset, key, addedMs, dueMs, priority, firstAddedMs } = job;
-  // The order depends on whether there is an error.
-  const error = job.error === '' ? '' : 'evicted';
-  const standIn = createJob({ partition, offset, key, id: '', addedMs, dueMs, error });
-  standIn.state = job.state;
-  standIn.attempt = job.attempt;
-  standIn.expirations = job.expirations;
-  standIn.standsFor = standsFor;
-  if (priority !== undefined) standIn.priority = priority;
-  if (firstAddedMs !== undefined) standIn.firstAddedMs = firstAddedMs;
-  if (job.barrier !== undefined) standIn.barrier = job.barrier;
-  if (job.isPromoted) standIn.isPromoted = true;
-  if (job.keepsOffset) standIn.keepsOffset = true;
-  // A barrier can be a whole job, which must not stay in memory.
-  if (last !== undefined && last !== job) standIn.lastBarrier = { addedMs: last.addedMs, offset: last.offset };
-  return standIn;
+/** Once they are due, delayed jobs hold up others by their turns and their priorities. */
+function delayedNameOf(job: Entry): string {
+  const name = passesWhenDue(job) ? 'delayed, passing' : 'delayed';
+  return job.priority === undefined ? name : `${name} ${rankOf(job)}`;
+}
+
+function standInOf({ first, lastBarrier }: Group, standsFor: StandIn['standsFor']): StandIn {
+  const { partition, offset, key, addedMs, state, dueMs, attempt, expirations } = first;
+  const { priority, firstAddedMs, barrier, isPromoted, keepsOffset } = first;
+  const hasOtherBarrier = lastBarrier !== undefined && lastBarrier !== first;
+  return {
+    partition,
+    offset,
+    key,
+    addedMs,
+    state,
+    dueMs,
+    attempt,
+    expirations,
+    standsFor,
+    hasError: hasError(first),
+    heap: undefined,
+    heapIndex: 0,
+    ...(priority !== undefined && { priority }),
+    ...(firstAddedMs !== undefined && { firstAddedMs }),
+    ...(barrier !== undefined && { barrier }),
+    ...(isPromoted && { isPromoted }),
+    ...(keepsOffset && { keepsOffset }),
+    // A barrier can be a whole job, which must not stay in memory.
+    ...(hasOtherBarrier && { lastBarrier: { addedMs: lastBarrier.addedMs, offset: lastBarrier.offset } }),
+  };
 }

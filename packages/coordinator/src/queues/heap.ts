@@ -23,6 +23,11 @@ export class Heap<Item extends HeapItem<Item>> {
     return this.#items[0];
   }
 
+  /** In no particular order. */
+  values(): Item[] {
+    return [...this.#items];
+  }
+
   /** Returns up to `count` of the first items, in order. */
   firsts(count: number): Item[] {
     const items: Item[] = [];

@@ -1,5 +1,5 @@
 /** Counts jobs by the states that users see. Pages keep their counts, so that describing a queue does not visit its jobs. */
-import type { Job } from './values.ts';
+import type { Entry } from './values.ts';
 
 export type JobStatus = 'waiting' | 'delayed' | 'running' | 'dead';
 
@@ -24,18 +24,18 @@ const none: JobCounts = {
 };
 
 /** Returns undefined for a finished job. */
-export function statusAt({ state, dueMs }: Job, wallMs: number): JobStatus | undefined {
+export function statusAt({ state, dueMs }: Entry, wallMs: number): JobStatus | undefined {
   if (state === 'available') return dueMs > wallMs ? 'delayed' : 'waiting';
   return state === 'acquired' ? 'running' : state === 'archived' ? 'dead' : undefined;
 }
 
 /** A job that was added after its due time has waited only since then, or since the first job that it replaced. */
-function waitingMsOf({ dueMs, addedMs, firstAddedMs = addedMs }: Job): number {
+function waitingMsOf({ dueMs, addedMs, firstAddedMs = addedMs }: Entry): number {
   return dueMs === 0 ? addedMs : Math.max(dueMs, firstAddedMs);
 }
 
 /** Returns `others` together with the counts of these jobs. */
-export function countJobs(jobs: readonly Job[], wallMs: number, others: JobCounts = none): JobCounts {
+export function countJobs(jobs: readonly Entry[], wallMs: number, others: JobCounts = none): JobCounts {
   const counts = { ...others };
   for (const job of jobs) {
     const status = statusAt(job, wallMs);

@@ -5,17 +5,18 @@
 import { assert } from '@fleetmq/shared';
 import type { PageSummary } from './evicted-page.ts';
 import type { JobTable } from './job-table.ts';
-import { bytesOfEvictedPage, bytesOfJob, evictedIdBytes } from './memory.ts';
+import { bytesOfJob, bytesOfSummary, evictedIdBytes } from './memory.ts';
 import { isOlder } from './order.ts';
+import type { JobChange } from './page-records.ts';
 import { Schedule } from './schedule.ts';
-import { PageFault, type TablePage } from './table-page.ts';
-import { isDebounced, isTombstone, type Job } from './values.ts';
+import { entriesOf, type TablePage } from './table-page.ts';
+import { type Entry, isDebounced, isStandIn, isTombstone, type Job } from './values.ts';
 
 export class JobIndex {
   readonly schedule: Schedule = new Schedule();
   /** The running jobs by worker ID. */
   readonly workers: Map<string, Set<Job>> = new Map();
-  /** The jobs of loaded pages. `withId` knows the others too. */
+  /** The jobs that are in memory. */
   readonly ids: Map<string, Job> = new Map();
   readonly tombstones: Set<Job> = new Set();
   /** The running jobs that are cancelled. */
@@ -23,6 +24,8 @@ export class JobIndex {
   /** The postponed jobs that hold the queue. One that is due may still be listed. */
   readonly holders: Set<Job> = new Set();
   deadCount = 0;
+  /** The pages that have evicted jobs which are waiting or delayed. */
+  pendingPageCount = 0;
   /** The completed jobs that are kept for their IDs. */
   rememberedCount = 0;
   loadedRememberedCount = 0;
@@ -48,34 +51,28 @@ export class JobIndex {
     for (const page of table.pages()) this.enterPage(page);
   }
 
-  /** Throws a PageFault if an evicted page may have the job. */
+  /** Needs `Needs.id`. */
   withId(id: string): Job | undefined {
     if (id === '') return undefined;
     const job = this.ids.get(id);
-    if (job !== undefined) return job;
-    const slots = this.#table.evictedIds.slotsOf(id);
-    if (slots.length > 0) throw new PageFault(slots);
-    return undefined;
+    assert(job !== undefined || this.#table.evictedIds.slotsOf(id).length === 0, 'an ID was used before it was loaded');
+    return job;
   }
 
-  /** Call this after a page has been evicted or loaded. */
-  enterPage({ jobs, summary }: TablePage): void {
-    if (summary === undefined) {
-      for (const job of jobs) this.#enter(job);
-      return;
-    }
-    for (const standIn of jobs) this.schedule.add(standIn);
-    this.#countEvicted(summary, jobs.length, 1);
+  /** Adds what has come into memory of a page. */
+  enterPage({ jobs, summary }: Pick<TablePage, 'jobs' | 'summary'>): void {
+    for (const job of jobs) this.#enter(job);
+    if (summary === undefined) return;
+    for (const standIn of summary.standIns) this.schedule.add(standIn);
+    this.#countEvicted(summary, 1);
   }
 
-  /** Call this before a page is evicted, loaded or cleared. */
-  removePage({ jobs, summary }: TablePage): void {
-    if (summary === undefined) {
-      for (const job of jobs) this.remove(job);
-      return;
-    }
-    for (const standIn of jobs) this.schedule.remove(standIn);
-    this.#countEvicted(summary, jobs.length, -1);
+  /** Removes what is about to leave memory of a page. */
+  removePage({ jobs, summary }: Pick<TablePage, 'jobs' | 'summary'>): void {
+    for (const job of jobs) this.remove(job);
+    if (summary === undefined) return;
+    for (const standIn of summary.standIns) this.schedule.remove(standIn);
+    this.#countEvicted(summary, -1);
   }
 
   add(job: Job): void {
@@ -83,9 +80,9 @@ export class JobIndex {
     this.#enter(job);
   }
 
-  update(job: Job): void {
+  update(job: Job, change?: JobChange): void {
     this.#enter(job);
-    this.#table.touch(job);
+    this.#table.touch(job, change);
   }
 
   delete(job: Job): void {
@@ -136,12 +133,13 @@ export class JobIndex {
     assert(least >= 0, 'a job was changed while it was in the indexes');
   }
 
-  #countEvicted(summary: PageSummary, standInCount: number, sign: number): void {
-    const bytes = bytesOfEvictedPage(summary.states.length, summary.idHashes?.length ?? 0, standInCount);
+  #countEvicted(summary: PageSummary, sign: number): void {
+    const bytes = bytesOfSummary(summary);
     const isFinished = summary.rememberedCount === summary.states.length;
     const rememberedBytes = isFinished ? bytes : evictedIdBytes * summary.rememberedCount;
     this.rememberedBytes += sign * rememberedBytes;
     this.unfinishedBytes += sign * (bytes - rememberedBytes);
+    if (summary.rememberedCount + summary.deadCount < summary.states.length) this.pendingPageCount += sign;
     this.deadCount += sign * summary.deadCount;
     this.rememberedCount += sign * summary.rememberedCount;
     this.debouncedCount += sign * summary.debouncedCount;
@@ -153,24 +151,26 @@ export class JobIndex {
  * its key before. No worker has received the later job, and it is made to wait for its key again.
  */
 function undoSecondStarts(table: JobTable): void {
-  const started = new Map<number, Job>();
-  table.visit((job) => {
+  const started = new Map<number, Entry>();
+  const visit = (job: Entry): void => {
     if (job.key === 0 || job.attempt === 0 || job.state === 'archived' || job.state === 'acknowledged') return;
     const rival = started.get(job.key);
     const isFirst = rival === undefined || startedBefore(job, rival);
     if (isFirst) started.set(job.key, job);
     const second = isFirst ? rival : job;
-    if (second === undefined || second.isCancelled || second.standsFor !== undefined) return;
+    if (second === undefined || isStandIn(second) || second.isCancelled) return;
     second.state = 'available';
     second.lease = undefined;
     [second.attempt, second.expirations, second.postponements] = [0, 0, 0];
     table.touch(second);
-  });
+  };
+  for (const page of table.pages()) for (const entry of entriesOf(page)) visit(entry);
 }
 
-function startedBefore(job: Job, rival: Job): boolean {
-  if (job.isCancelled !== rival.isCancelled) return job.isCancelled === true;
+function startedBefore(job: Entry, rival: Entry): boolean {
+  const isStopping = (entry: Entry): boolean => !isStandIn(entry) && entry.isCancelled === true;
+  if (isStopping(job) !== isStopping(rival)) return isStopping(job);
   // A stand-in is not running, so it is not the job that has just been started.
-  if (job.standsFor !== rival.standsFor) return job.standsFor !== undefined;
+  if (isStandIn(job) !== isStandIn(rival)) return isStandIn(job);
   return job.attempt === rival.attempt ? isOlder(job, rival) : job.attempt > rival.attempt;
 }

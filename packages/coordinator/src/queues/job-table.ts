@@ -5,82 +5,88 @@
  * A page's record is keyed by a slot that later pages reuse. The number of keys, and so of tombstones, then depends on
  * the backlog and not on how many jobs have ever run.
  *
- * A page may be evicted (paging.ts). A method that needs its jobs then throws a PageFault before it changes anything.
+ * Jobs may be evicted (paging.ts). A method that needs one asserts that its caller has loaded it (needs.ts).
  */
 import { assert, type WireReader } from '@fleetmq/shared';
+import { partNameOf } from './change-codec.ts';
 import type { EvictedIds } from './evicted-ids.ts';
 import { type PageSummary, stateIn } from './evicted-page.ts';
 import { LoadedPages } from './loaded-pages.ts';
 import {
-  cursorsSlot,
-  decodeCursors,
-  decodePage,
-  encodeCursors,
-  encodePage,
-  openAttachment,
-  type Page,
-  pageOffsets,
-} from './record-codec.ts';
+  changeOf,
+  changeOverheadBytes,
+  changesMax,
+  type JobChange,
+  type PendingPage,
+  shouldFold,
+} from './page-records.ts';
+import { cursorsSlot, decodeCursors, encodeCursors, encodePage, openAttachment, pageOf } from './record-codec.ts';
+import type { ResultBlock } from './result-block.ts';
 import type { StoredSlots } from './stored-slots.ts';
-import { jobsOf, type TablePage } from './table-page.ts';
+import { hasUnfinished, jobAt, jobsOf, lowerBound, type TablePage } from './table-page.ts';
 import { isFinished, isTombstone, type Job, type JobPosition, type JobState, type QueueRecord } from './values.ts';
 
 export class JobTable {
+  /** The pages that have no evicted jobs, and those that have some. */
   readonly loaded: LoadedPages = new LoadedPages();
+  readonly partial: LoadedPages = new LoadedPages();
+  /** The pages that must be loaded in order to fold them. */
+  readonly unfolded: Set<TablePage> = new Set();
+  /** Whether the cluster is known to be at metadata.version 22. */
+  storesChanges: boolean;
+  pageCount = 0;
   readonly evictedIds: EvictedIds;
   readonly #topicId: string;
   #cursors: number[] = [];
   /** By partition, and then by page number. */
   readonly #pages: Map<number, TablePage>[] = [];
-  /** The evicted pages by slot. */
+  /** The pages that have evicted jobs, by slot. */
   readonly #evicted = new Map<number, TablePage>();
   /** By slot: the offset of its latest record in the state log. */
   readonly #logOffsets: number[] = [];
   /** The changed pages by slot, in the order of their first change. */
-  readonly #dirty = new Map<number, TablePage>();
+  readonly #dirty = new Map<number, PendingPage>();
+  /** Those that have reserved a slot for a change, by that slot. */
+  readonly #changing = new Map<number, PendingPage>();
+  /** The highest version of any record. */
+  #version: number;
   #areCursorsDirty = false;
   #storedCursors: readonly number[];
   /** The stored attachments that their owners have not taken, by slot. */
   readonly attachments: Map<number, Uint8Array> = new Map();
+  /** Likewise, the blocks of results that the replay has evicted. */
+  readonly evictedResults: ResultBlock[];
   /** The encoders of the changed attachments by slot. Undefined deletes one. */
   readonly #dirtyAttachments = new Map<number, (() => Uint8Array) | undefined>();
   readonly #freeSlots: number[] = [];
   #lastSlot = cursorsSlot;
 
-  constructor(topicId: string, { slots: stored, evictedIds }: StoredSlots) {
-    this.evictedIds = evictedIds;
+  /** Throws INVALID_REQUEST if a record is malformed. */
+  constructor(topicId: string, stored: StoredSlots) {
     this.#topicId = topicId;
-    for (const [slot, { value, logOffset }] of stored) {
+    this.evictedIds = stored.pages.evictedIds;
+    this.evictedResults = [...stored.evictedResults.values()];
+    this.#version = stored.pages.version;
+    this.storesChanges = this.#version > 0;
+    for (const [slot, logOffset] of stored.logOffsets) {
       this.#lastSlot = Math.max(this.#lastSlot, slot);
       this.#logOffsets[slot] = logOffset;
-      if (!(value instanceof Uint8Array)) this.#insertStored(value, slot, value.summary);
-      else if (slot === cursorsSlot) this.#cursors = decodeCursors(value);
-      else if (openAttachment(value) !== undefined) this.attachments.set(slot, value);
-      else this.#insertStored(decodePage(value), slot, undefined);
+    }
+    for (let slot = this.#lastSlot; slot > cursorsSlot; slot--)
+      if (!stored.logOffsets.has(slot)) this.#freeSlots.push(slot);
+    for (const [slot, value] of stored.values) {
+      if (slot === cursorsSlot) this.#cursors = decodeCursors(value);
+      else if (partNameOf(value) === undefined) this.attachments.set(slot, value);
     }
     this.#storedCursors = [...this.#cursors];
-    for (let slot = this.#lastSlot; slot > cursorsSlot; slot--) if (!stored.has(slot)) this.#freeSlots.push(slot);
-    for (const page of this.pages()) this.#forgetUnread(page);
-  }
-
-  /** Two slots have the same page if a repair of the state log has given up the deletion of one. The newer record counts. */
-  #insertStored(stored: Page, slot: number, summary: PageSummary | undefined): void {
-    const rival = this.#pages[stored.partition]?.get(stored.number);
-    if (rival !== undefined && this.logOffsetOf(rival.slot) > this.logOffsetOf(slot)) {
-      this.#deleteObsolete(slot, summary);
-      return;
+    const { pages, obsoleteSlots } = stored.pages.open();
+    for (const slot of obsoleteSlots) this.detach(slot);
+    for (const page of pages) {
+      this.#insert(page);
+      this.#forgetUnread(page);
+      // A restore leaves empty pages.
+      if (page.jobs.length === 0 && page.summary === undefined) this.fold(page);
     }
-    if (rival !== undefined) {
-      this.loaded.delete(rival);
-      this.#deleteObsolete(rival.slot, rival.summary);
-    }
-    this.#insert(stored, slot, summary);
-  }
-
-  #deleteObsolete(slot: number, summary: PageSummary | undefined): void {
-    this.evictedIds.delete(slot, summary?.idHashes);
-    this.#evicted.delete(slot);
-    this.detach(slot);
   }
 
   /** A failover can leave jobs past the cursor. They will be read again, so they must not run before that. */
@@ -88,7 +94,7 @@ export class JobTable {
     const cursor = this.cursor(partition);
     if (number < pageOf(cursor)) return;
     if (summary !== undefined) summary.validBefore = cursor;
-    else for (const job of jobs.filter((each) => each.offset >= cursor && !isTombstone(each))) this.delete(job);
+    for (const job of jobs.filter((each) => each.offset >= cursor && !isTombstone(each))) this.delete(job);
   }
 
   /** The partition's next offset to read. */
@@ -108,23 +114,22 @@ export class JobTable {
     this.#areCursorsDirty = true;
   }
 
-  /** Throws a PageFault. */
+  /** Needs `Needs.job`. */
   get(position: JobPosition): Job | undefined {
-    const page = this.#pageOf(position);
-    if (page === undefined || (page.summary && stateIn(page.summary, position.offset) === undefined)) return undefined;
-    const jobs = jobsOf(page);
-    const job = jobs[lowerBound(jobs, position.offset)];
-    return job?.offset === position.offset ? job : undefined;
+    const job = this.getLoaded(position);
+    assert(job !== undefined || this.evictedState(position) === undefined, 'a job was used before it was loaded');
+    return job;
   }
 
   /** Like `get`, but returns undefined for a job that is evicted. */
   getLoaded(position: JobPosition): Job | undefined {
-    return this.#pageOf(position)?.summary === undefined ? this.get(position) : undefined;
+    const page = this.pageAt(position);
+    return page && jobAt(page, position.offset);
   }
 
   /** Returns the job's state if it is evicted. */
   evictedState(position: JobPosition): JobState | undefined {
-    const summary = this.#pageOf(position)?.summary;
+    const summary = this.pageAt(position)?.summary;
     return summary && stateIn(summary, position.offset);
   }
 
@@ -134,20 +139,22 @@ export class JobTable {
   }
 
   isUnfinished(position: JobPosition): boolean {
-    const job = this.getLoaded(position);
-    return job === undefined ? (this.evictedState(position) ?? 'acknowledged') !== 'acknowledged' : !isFinished(job);
+    const page = this.pageAt(position);
+    const job = page && jobAt(page, position.offset);
+    if (job !== undefined) return !isFinished(job);
+    if (page?.summary === undefined || !hasUnfinished(page)) return false;
+    return (stateIn(page.summary, position.offset) ?? 'acknowledged') !== 'acknowledged';
   }
 
-  /** Throws a PageFault unless a job could be added at this position. */
+  /** Asserts that a job can be added at this position. */
   requirePage(position: JobPosition): void {
-    const page = this.#pageOf(position);
+    const page = this.pageAt(position);
     if (page !== undefined) jobsOf(page);
   }
 
   add(job: Job): void {
-    const { partition, offset } = job;
-    const page =
-      this.#pageOf(job) ?? this.#insert({ partition, number: pageOf(offset), jobs: [] }, this.newSlot(), undefined);
+    const { offset } = job;
+    const page = this.pageAt(job) ?? this.#createPage(job);
     const jobs = jobsOf(page);
     if (offset > (jobs.at(-1)?.offset ?? -1)) jobs.push(job);
     else {
@@ -159,28 +166,39 @@ export class JobTable {
   }
 
   /** Marks a job as changed. */
-  touch(job: Job): void {
-    const page = this.#pageOf(job) as TablePage;
-    assert(page.summary === undefined, 'a job of an evicted page was changed');
+  touch(job: Job, change: JobChange = 'anything'): void {
+    const page = this.pageAt(job) as TablePage;
+    assert(jobAt(page, job.offset) === job, 'a job was changed that is not in its page');
     page.counts = undefined;
-    this.#dirty.set(page.slot, page);
+    const { jobs } = this.#pendingOf(page);
+    if (change === 'anything' || !jobs.has(job.offset)) jobs.set(job.offset, change);
+  }
+
+  /** Has the page stored whole, as soon as it is in memory. */
+  fold(page: TablePage): void {
+    if (page.summary === undefined) this.#pendingOf(page).mustFold = true;
+    else this.unfolded.add(page);
+  }
+
+  #pendingOf(page: TablePage): PendingPage {
+    const pending = this.#dirty.get(page.slot) ?? { page, jobs: new Map(), mustFold: false, changeSlot: undefined };
+    this.#dirty.set(page.slot, pending);
+    return pending;
   }
 
   delete(job: Job): void {
-    const { jobs } = this.#pageOf(job) as TablePage;
-    const index = lowerBound(jobs, job.offset);
-    assert(jobs[index] === job, 'a job was deleted that is not in its page');
+    const { jobs } = this.pageAt(job) as TablePage;
     this.touch(job);
-    jobs.splice(index, 1);
+    jobs.splice(lowerBound(jobs, job.offset), 1);
   }
 
   /** Deletes all jobs of a page, without loading it. */
   clear(page: TablePage): void {
     this.replace(page, [], undefined);
-    this.#dirty.set(page.slot, page);
+    this.fold(page);
   }
 
-  /** Evicts a page, or without a summary loads it. */
+  /** Sets which of a page's jobs are in memory, and the summary of the others. */
   replace(page: TablePage, jobs: Job[], summary: PageSummary | undefined): void {
     assert(summary === undefined || !this.#dirty.has(page.slot), 'a page was evicted before its changes were stored');
     this.evictedIds.delete(page.slot, page.summary?.idHashes);
@@ -189,18 +207,22 @@ export class JobTable {
     page.summary = summary;
     page.counts = undefined;
     this.#register(page);
+    if (this.unfolded.delete(page)) this.fold(page);
   }
 
   #register(page: TablePage): void {
-    if (page.summary !== undefined) {
+    if (page.summary === undefined) {
+      this.#evicted.delete(page.slot);
+      this.partial.delete(page);
+      this.loaded.use(page);
+    } else {
       this.#evicted.set(page.slot, page);
-      return;
+      this.loaded.delete(page);
+      this.partial.use(page);
     }
-    this.#evicted.delete(page.slot);
-    this.loaded.use(page);
   }
 
-  /** Yields the jobs of a partition in order, from this offset on. The table must not change meanwhile. Throws a PageFault. */
+  /** Yields the jobs of a partition in order, from this offset on. The table must not change meanwhile, and none may be evicted. */
   *from({ partition, offset }: JobPosition): Generator<Job, void> {
     for (const page of this.pagesOf(partition, offset)) {
       for (const job of jobsOf(page)) if (job.offset >= offset) yield job;
@@ -210,6 +232,7 @@ export class JobTable {
   /** Returns the pages that overlap a range of offsets, in order. */
   pagesOf(partition: number, startOffset = 0, endOffset: number = Number.POSITIVE_INFINITY): TablePage[] {
     const [first, last] = [pageOf(startOffset), pageOf(endOffset - 1)];
+    if (first === last) return [this.#pages[partition]?.get(first) ?? []].flat();
     const pages = [...(this.#pages[partition]?.values() ?? [])];
     return pages.filter(({ number }) => number >= first && number <= last).sort((a, b) => a.number - b.number);
   }
@@ -219,13 +242,13 @@ export class JobTable {
     for (const pages of this.#pages) yield* pages.values();
   }
 
-  /** Visits every job that is in memory, including stand-ins, in no particular order. */
+  /** Visits every job that is in memory, in no particular order. */
   visit(visitor: (job: Job) => void): void {
     for (const { jobs } of this.pages()) for (const job of jobs) visitor(job);
   }
 
   slotOf(position: JobPosition): number | undefined {
-    return this.#pageOf(position)?.slot;
+    return this.pageAt(position)?.slot;
   }
 
   evictedAt(slot: number): TablePage | undefined {
@@ -283,27 +306,59 @@ export class JobTable {
     const topicId = this.#topicId;
     const records: QueueRecord[] = [];
     for (const [slot, encode] of this.#dirtyAttachments) records.push({ topicId, slot, value: encode?.() });
-    for (const [slot, page] of this.#dirty)
-      records.push({ topicId, slot, value: page.jobs.length === 0 ? undefined : encodePage(page) });
+    for (const pending of this.#dirty.values()) records.push(this.#recordOf(pending));
     if (this.#areCursorsDirty) records.push({ topicId, slot: cursorsSlot, value: encodeCursors(this.#cursors) });
     return records;
+  }
+
+  #recordOf(pending: PendingPage): QueueRecord {
+    const topicId = this.#topicId;
+    const { partition, number, slot, jobs } = pending.page;
+    const version = this.storesChanges ? ++this.#version : 0;
+    if (!this.storesChanges || shouldFold(pending)) {
+      assert(pending.page.summary === undefined, 'a page would be stored without its evicted jobs');
+      return { topicId, slot, value: jobs.length === 0 ? undefined : encodePage({ partition, number, jobs, version }) };
+    }
+    pending.changeSlot ??= this.newSlot();
+    this.#changing.set(pending.changeSlot, pending);
+    return { topicId, slot: pending.changeSlot, value: changeOf(pending, version) };
   }
 
   /** Call this when a record from `changes` is in the log, before anything else changes. */
   onStored({ slot, value }: QueueRecord, logOffset = 0): void {
     this.#logOffsets[slot] = logOffset;
     if (this.#dirtyAttachments.delete(slot) && value === undefined) this.#freeSlots.push(slot);
-    const page = this.#dirty.get(slot);
-    this.#dirty.delete(slot);
-    if (slot === cursorsSlot) [this.#areCursorsDirty, this.#storedCursors] = [false, [...this.#cursors]];
-    if (page === undefined) return;
-    this.loaded.use(page);
-    if (page.jobs.length > 0) return;
-    this.#pages[page.partition]?.delete(page.number);
-    this.#freeSlots.push(slot);
+    if (slot === cursorsSlot) {
+      this.#areCursorsDirty = false;
+      this.#storedCursors = [...this.#cursors];
+    }
+    const pending = this.#dirty.get(slot) ?? this.#changing.get(slot);
+    if (pending === undefined) return;
+    const { page, changeSlot } = pending;
+    this.#dirty.delete(page.slot);
+    if (changeSlot !== undefined) this.#changing.delete(changeSlot);
+    // A page that was only folded is still next to be evicted.
+    if (pending.jobs.size > 0) this.#register(page);
+    if (slot === page.slot) this.#onFolded(pending);
+    else {
+      page.changeSlots.push(slot);
+      page.changeBytes += (value?.length ?? 0) + changeOverheadBytes;
+      if (page.changeSlots.length >= changesMax) this.fold(page);
+    }
   }
 
-  /** Returns the cursors, the pages and the attachments that no owner has taken, by slot. Throws a PageFault. */
+  /** The page's changes are deleted only now, so no failover can lose them without the record that replaces them. */
+  #onFolded({ page, changeSlot }: PendingPage): void {
+    for (const slot of page.changeSlots.splice(0)) this.detach(slot);
+    page.changeBytes = 0;
+    if (changeSlot !== undefined) this.#freeSlots.push(changeSlot);
+    if (page.jobs.length > 0) return;
+    this.#pages[page.partition]?.delete(page.number);
+    this.pageCount--;
+    this.#freeSlots.push(page.slot);
+  }
+
+  /** Returns the cursors, the pages and the attachments that no owner has taken, by slot. No job may be evicted. */
   values(): Map<number, Uint8Array> {
     const values = new Map(this.attachments).set(cursorsSlot, encodeCursors(this.#cursors));
     for (const page of this.pages()) values.set(page.slot, encodePage({ ...page, jobs: jobsOf(page) }));
@@ -316,28 +371,30 @@ export class JobTable {
     return Array.from({ length: this.#lastSlot + 1 }, (_, slot) => slot).filter((slot) => !free.has(slot));
   }
 
-  #pageOf({ partition, offset }: JobPosition): TablePage | undefined {
+  pageAt({ partition, offset }: JobPosition): TablePage | undefined {
     return this.#pages[partition]?.get(pageOf(offset));
   }
 
-  #insert({ partition, number, jobs }: Page, slot: number, summary: PageSummary | undefined): TablePage {
-    const page: TablePage = { partition, number, slot, jobs, summary, counts: undefined };
-    while (this.#pages.length <= partition) this.#pages.push(new Map());
-    this.#pages[partition]?.set(number, page);
-    this.#register(page);
+  #createPage({ partition, offset }: JobPosition): TablePage {
+    const page: TablePage = {
+      partition,
+      number: pageOf(offset),
+      slot: this.newSlot(),
+      jobs: [],
+      summary: undefined,
+      changeSlots: [],
+      changeBytes: 0,
+      counts: undefined,
+    };
+    this.#insert(page);
+    this.fold(page);
     return page;
   }
-}
 
-const pageOf = (offset: number): number => Math.floor(offset / pageOffsets);
-
-/** Returns the index of the first job at or after the offset. */
-function lowerBound(jobs: readonly Job[], offset: number): number {
-  let [low, high] = [0, jobs.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((jobs[middle] as Job).offset < offset) low = middle + 1;
-    else high = middle;
+  #insert(page: TablePage): void {
+    while (this.#pages.length <= page.partition) this.#pages.push(new Map());
+    this.#pages[page.partition]?.set(page.number, page);
+    this.pageCount++;
+    this.#register(page);
   }
-  return low;
 }

@@ -1,4 +1,4 @@
-/** The loaded pages that are worth evicting, in the order of their last use, with their estimated heap. */
+/** Pages whose jobs in memory are worth evicting, in the order of their last use, with their estimated heap. */
 import { assert } from '@fleetmq/shared';
 import { bytesOfJobs, isWorthEvicting } from './memory.ts';
 import type { TablePage } from './table-page.ts';
@@ -7,11 +7,15 @@ export class LoadedPages {
   bytes = 0;
   readonly #sizes = new Map<TablePage, number>();
 
+  get size(): number {
+    return this.#sizes.size;
+  }
+
   /** Call this when a page has been loaded or stored. */
   use(page: TablePage): void {
     this.delete(page);
     const bytes = bytesOfJobs(page.jobs);
-    if (!isWorthEvicting(bytes)) return;
+    if (!isWorthEvicting(bytes, page.summary === undefined ? 1 : 0)) return;
     this.#sizes.set(page, bytes);
     this.bytes += bytes;
   }

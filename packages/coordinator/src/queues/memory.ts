@@ -4,17 +4,22 @@
  *
  * Invariant: only unfinished jobs stop the reading. The IDs of completed ones give way, because they expire only as it advances.
  */
+import type { PageSummary } from './evicted-page.ts';
 import type { Job, QueueLimits } from './values.ts';
 
-/** Measured on Node 24: a delayed job takes 180 bytes, and with a key and an ID 265 plus the ID's length. */
+/** Measured on Node 24: a delayed job takes 188 bytes, and with a key and an ID 273 plus the ID's length. */
 const jobBytes = 192;
 const idBytes = 80;
 /** Properties that are added later are stored outside the object. */
 const optionBytes = 48;
 /** Under load, a broker with long IDs takes more memory than their heap alone. */
 const idCharacterBytes = 1.5;
-/** An evicted page with its summary, but without its stand-ins and IDs. */
-const evictedPageBytes = 512;
+/** A job with a key and a UUID. */
+export const typicalJobBytes = 330;
+/** A page without its jobs and its summary. */
+export const pageBytes = 256;
+/** A page's summary without its stand-ins and IDs. */
+const summaryBytes = 512;
 /** A hash in its page's summary, and an entry of `EvictedIds` with the spare capacity of its array. */
 export const evictedIdBytes = 16;
 /** What stays in memory of a value that a worker has given its job. */
@@ -23,8 +28,11 @@ export const updatedValueBytes = 192;
 export const keptResultBytes = 400;
 /** Without load, each result has its own block. */
 export const resultBlockBytes = 200;
+/** An evicted block with its summary, and what each result adds to that. */
+export const evictedBlockBytes = 640;
+export const evictedResultBytes = 21;
 /** An entry of `SameTimes` with a bucket of its own. */
-const sameTimeBytes = 256;
+export const sameTimeBytes = 256;
 /** A stored page is at most this many times smaller than its jobs in memory. */
 const pageExpansion = 40;
 /** From this `memoryBytes` upward, `keptShare` is 1. */
@@ -52,14 +60,16 @@ export function bytesOfJobs(jobs: readonly Job[]): number {
   return bytes;
 }
 
-export function bytesOfEvictedPage(jobCount: number, idCount: number, standInCount: number): number {
-  const idsBytes = idCount === 0 ? 0 : jobBytes + evictedIdBytes * idCount;
-  return evictedPageBytes + 2 * jobCount + idsBytes + standInCount * (jobBytes + optionBytes);
+export function bytesOfSummary(summary: PageSummary | undefined): number {
+  if (summary === undefined) return 0;
+  const { states, idHashes, standIns } = summary;
+  const idsBytes = idHashes === undefined ? 0 : jobBytes + evictedIdBytes * idHashes.length;
+  return summaryBytes + 2 * states.length + idsBytes + standIns.length * (jobBytes + optionBytes);
 }
 
-/** Whether evicting a page whose jobs take this much would free at least a quarter of it. */
+/** Whether evicting jobs that take this much would free at least a quarter of it. */
 export function isWorthEvicting(bytes: number, standInCount = 1): boolean {
-  return bytesOfEvictedPage(0, 0, standInCount) <= (3 * bytes) / 4;
+  return summaryBytes + standInCount * (jobBytes + optionBytes) <= (3 * bytes) / 4;
 }
 
 export function loadedBytesMax({ loadedBytes, memoryBytes = Number.POSITIVE_INFINITY }: QueueLimits): number {
@@ -86,7 +96,12 @@ export function sameTimesMax({ memoryBytes = Number.POSITIVE_INFINITY }: QueueLi
   return Math.min(25_000, Math.max(1_000, memoryBytes / 64 / sameTimeBytes));
 }
 
-/** From metadata.version 21, this is the only limit of results. */
+/** From metadata.version 22, only the summaries of evicted results are limited. */
+export function evictedResultsBytesMax({ memoryBytes = ampleBytes }: QueueLimits): number {
+  return memoryBytes / 2;
+}
+
+/** The limit of all results at metadata.version 21, where a broker that keeps them in memory can take over. */
 export function resultsBytesMax({ memoryBytes = ampleBytes }: QueueLimits): number {
   return memoryBytes / 4;
 }

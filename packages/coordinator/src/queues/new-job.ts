@@ -32,6 +32,8 @@ export interface JobRules {
   readonly hasJobOptions?: boolean;
   /** Whether it is at metadata.version 21. */
   readonly hasJobUpdates?: boolean;
+  /** Whether it is at metadata.version 22. */
+  readonly hasChangeRecords?: boolean;
   readonly priorityLevels?: number | undefined;
   /** The setting `queue.order`, unless it is the default. */
   readonly order?: 'added' | undefined;
@@ -91,6 +93,7 @@ export function jobOfRecord(partition: number, record: JobRecord, addedMs: numbe
   const isImplied = intent?.source === 'exact' && intent.timeMs === dueMs;
   if (intent !== undefined && !isImplied && intent.timeMs < intentMaxMs) options.intent = intent;
   if (rules.order === 'added' && dueMs !== 0) options.keepsOffset = true;
+  if (rules.hasChangeRecords && atMs === undefined && dueMs !== 0) options.hasDelay = true;
   return Object.assign(job, options);
 }
 

@@ -1,16 +1,16 @@
 /**
- * Field 6 of a stored page: what order.ts and same-times.ts know of some of its jobs. It needs no feature level. Releases up to
+ * Field 6 of a stored page: what order.ts, same-times.ts and countdowns.ts know of some of its jobs. It needs no feature level. Releases up to
  * 0.6.0 skip the field and drop it when they rewrite the page, and the jobs then have the order of their due times.
  *
  * It is a run of varints. Each entry has the job's index in the page, and a word with the flags below and, in its lowest two bits,
  * 1 plus the index of the intent's source, or 0. The intent's time, and the barrier's time and offset, follow as signed differences
- * from the job's due time, append time and offset.
+ * from the job's due time, append time and offset, and then the length of its wait.
  */
 import { DomainError, type WireReader, WireWriter } from '@fleetmq/shared';
 import { intentSources, type Job } from './values.ts';
 import { unzigzag, zigzag } from './zigzag.ts';
 
-const flag = { barrier: 4, promoted: 8, keepsOffset: 16 } as const;
+const flag = { barrier: 4, promoted: 8, keepsOffset: 16, wait: 32 } as const;
 
 /** Returns undefined if no job has an entry. */
 export function encodeOrder(jobs: readonly Job[]): Uint8Array | undefined {
@@ -19,23 +19,26 @@ export function encodeOrder(jobs: readonly Job[]): Uint8Array | undefined {
     const job = jobs[index] as Job;
     const word = wordOf(job);
     if (word === 0) continue;
-    const { intent, barrier } = job;
+    const { intent, barrier, waitMs } = job;
     run ??= WireWriter.transient(32 + 4 * jobs.length);
     run.varint(index).varint(word);
     if (intent !== undefined) run.varint(zigzag(job.dueMs - intent.timeMs));
-    if (barrier === undefined) continue;
-    run.varint(zigzag(job.addedMs - barrier.addedMs));
-    run.varint(zigzag(job.offset - barrier.offset));
+    if (barrier !== undefined) {
+      run.varint(zigzag(job.addedMs - barrier.addedMs));
+      run.varint(zigzag(job.offset - barrier.offset));
+    }
+    if (waitMs) run.varint(waitMs);
   }
   return run?.finish();
 }
 
-function wordOf({ intent, barrier, isPromoted, keepsOffset }: Job): number {
+function wordOf({ intent, barrier, isPromoted, keepsOffset, waitMs }: Job): number {
   return (
     (intent === undefined ? 0 : 1 + intentSources.indexOf(intent.source)) |
     (barrier === undefined ? 0 : flag.barrier) |
     (isPromoted ? flag.promoted : 0) |
-    (keepsOffset ? flag.keepsOffset : 0)
+    (keepsOffset ? flag.keepsOffset : 0) |
+    (waitMs ? flag.wait : 0)
   );
 }
 
@@ -52,6 +55,7 @@ export function readOrder(run: WireReader, jobs: readonly Job[]): void {
       const addedMs = job.addedMs - unzigzag(run.varint());
       job.barrier = { addedMs, offset: job.offset - unzigzag(run.varint()) };
     }
+    if (word & flag.wait) job.waitMs = run.varint();
     if (word & flag.promoted) job.isPromoted = true;
     if (word & flag.keepsOffset) job.keepsOffset = true;
   }

@@ -7,7 +7,7 @@ import { offsetsOf } from '../testing/queue-harness.ts';
 import { isReadyEarlier } from './order.ts';
 import { pageOffsets } from './record-codec.ts';
 
-const promote = (here, offset) => here.withPages(() => here.queue.retry({ partition: 0, offset }, here.moment));
+const promote = (here, offset) => here.having({ partition: 0, offset }).retry({ partition: 0, offset }, here.moment);
 
 function run(here, count = Number.POSITIVE_INFINITY) {
   const offsets = [];
@@ -112,7 +112,7 @@ test("in any history, a key's due jobs have one total order, and start in it", (
     here.pass(10_000);
     const line = model
       .dueOf('a', here.timeMs)
-      .map(({ offset }) => here.withPages(() => here.queue.table.get({ partition: 0, offset })));
+      .map(({ offset }) => here.having({ partition: 0, offset }).table.get({ partition: 0, offset }));
     for (const [i, left] of line.entries())
       for (const [j, right] of line.entries()) assert.equal(isReadyEarlier(left, right), i < j);
     here.evict();

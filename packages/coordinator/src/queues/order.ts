@@ -15,44 +15,45 @@
  */
 import { jobPriorityLevelsMax } from '@fleetmq/shared/internal';
 import { Heap } from './heap.ts';
-import type { Barrier, Job } from './values.ts';
+import { type Barrier, type Entry, hasError, isStandIn, type Job } from './values.ts';
 
-export type Order = (left: Job, right: Job) => boolean;
+export type Order = (left: Entry, right: Entry) => boolean;
 
 /** A key spans partitions only if its producers partition differently, or if partitions were added. */
-export function isOlder(left: Job, right: Job): boolean {
+export function isOlder(left: Entry, right: Entry): boolean {
   return left.partition === right.partition ? left.offset < right.offset : left.addedMs < right.addedMs;
 }
 
-export function isDueEarlier(left: Job, right: Job): boolean {
+export function isDueEarlier(left: Entry, right: Entry): boolean {
   return left.dueMs === right.dueMs ? isOlder(left, right) : left.dueMs < right.dueMs;
 }
 
 /** Whether an unstarted job is ordered by its due time. A dead job that is retried has an error, and returns to its offset. */
-export function isTimed({ dueMs, error, keepsOffset }: Job): boolean {
-  return dueMs !== 0 && error === '' && !keepsOffset;
+export function isTimed(job: Entry): boolean {
+  return job.dueMs !== 0 && !hasError(job) && !job.keepsOffset;
 }
 
 /** The time of the job's turn. */
-export function readyMsOf(job: Job): number {
+export function readyMsOf(job: Entry): number {
   if (!isTimed(job) || job.isPromoted) return job.addedMs;
   return job.barrier?.addedMs ?? job.dueMs;
 }
 
 /** Whether the job's turn can be long before its due time. */
-export function passesWhenDue({ isPromoted, keepsOffset }: Job): boolean {
+export function passesWhenDue({ isPromoted, keepsOffset }: Entry): boolean {
   return isPromoted === true || keepsOffset === true;
 }
 
 /** Whether a new job's due time is before it, or the first job that it has replaced, was added. */
-export function isBackdated(job: Job): boolean {
+export function isBackdated(job: Entry): boolean {
   return isTimed(job) && job.dueMs < startMsOf(job);
 }
 
 /** Returns the later of `known` and the barrier that this job is or follows. */
-export function lastBarrierOf(job: Job, known: Barrier | undefined): Barrier | undefined {
+export function lastBarrierOf(job: Entry, known: Barrier | undefined): Barrier | undefined {
   const isBarrier = job.dueMs === 0 || (job.attempt === 0 && !isTimed(job));
-  const own = job.lastBarrier ?? (isBarrier ? job : job.barrier);
+  const hidden = isStandIn(job) ? job.lastBarrier : undefined;
+  const own = hidden ?? (isBarrier ? job : job.barrier);
   if (own === undefined || known === undefined) return own ?? known;
   return (own.addedMs - known.addedMs || own.offset - known.offset) < 0 ? known : own;
 }
@@ -71,7 +72,7 @@ export function forgetTurn(job: Job): void {
 }
 
 /** When the job could first have started. For one that has replaced others, that is when the first of them could. */
-function startMsOf(job: Job): number {
+function startMsOf(job: Entry): number {
   return Math.max(readyMsOf(job), job.firstAddedMs ?? job.addedMs);
 }
 
@@ -80,20 +81,20 @@ function startMsOf(job: Job): number {
  * their offset order, although a new leader's clock can be behind, and a backdated job does not pass an earlier untimed one that is
  * not its barrier, such as one of another key. `Line` keeps timed and untimed jobs apart, so that neither rule can disorder a heap.
  */
-export function isReadyEarlier(left: Job, right: Job): boolean {
+export function isReadyEarlier(left: Entry, right: Entry): boolean {
   if (!isTimed(left) && !isTimed(right)) return isOlder(left, right);
   const difference = isTimed(left) && isTimed(right) ? compareTimed(left, right) : startMsOf(left) - startMsOf(right);
   return difference === 0 ? isOlder(left, right) : difference < 0;
 }
 
-function compareTimed(left: Job, right: Job): number {
+function compareTimed(left: Entry, right: Entry): number {
   const difference = readyMsOf(left) - readyMsOf(right);
   if (difference !== 0 || left.partition !== right.partition) return difference;
   return (left.barrier ?? left).offset - (right.barrier ?? right).offset || left.dueMs - right.dueMs;
 }
 
 /** A lower rank runs first. */
-export const rankOf = ({ priority }: Job): number => priority ?? jobPriorityLevelsMax;
+export const rankOf = ({ priority }: Entry): number => priority ?? jobPriorityLevelsMax;
 
 function byPriority(order: Order): Order {
   return (left, right) => {
@@ -109,8 +110,8 @@ export const isEarlierSuspect: Order = byPriority(isOlder);
 
 /** Due jobs that have never started. A job leaves through its own `heap`. */
 export class Line {
-  readonly timed: Heap<Job>;
-  readonly untimed: Heap<Job>;
+  readonly timed: Heap<Entry>;
+  readonly untimed: Heap<Entry>;
   readonly #order: Order;
 
   constructor(order: Order) {
@@ -123,18 +124,18 @@ export class Line {
     return this.timed.size + this.untimed.size;
   }
 
-  get first(): Job | undefined {
+  get first(): Entry | undefined {
     const timed = this.timed.first;
     const untimed = this.untimed.first;
     if (timed === undefined || untimed === undefined) return timed ?? untimed;
     return this.#order(timed, untimed) ? timed : untimed;
   }
 
-  has({ heap }: Job): boolean {
+  has({ heap }: Entry): boolean {
     return heap === this.timed || heap === this.untimed;
   }
 
-  push(job: Job): void {
+  push(job: Entry): void {
     (isTimed(job) ? this.timed : this.untimed).push(job);
   }
 }

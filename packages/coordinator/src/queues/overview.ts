@@ -1,8 +1,8 @@
 /** Counts and lists a queue's jobs in the terms that users see. It changes nothing. */
 import { countJobs, type JobStatus, statusAt } from './job-counts.ts';
 import type { Queue } from './queue.ts';
-import type { JobResult } from './results.ts';
-import { countsOf, jobStatesOf, jobsOf, type TablePage } from './table-page.ts';
+import type { JobResult } from './result-codec.ts';
+import { countsOf, hasUnfinished, jobStatesOf, jobsOf, type TablePage } from './table-page.ts';
 import { isFinished, type Job, type JobPosition, type QueueMoment } from './values.ts';
 
 export type { JobStatus };
@@ -26,9 +26,10 @@ export type Fate =
   | { readonly kind: 'completed' | 'cancelled'; readonly at: JobPosition; readonly result: JobResult | undefined }
   | { readonly kind: 'unread' | 'unknown'; readonly at: JobPosition };
 
-/** Throws a PageFault. */
+/** Needs `Needs.fate`. */
 export function fateOf(queue: Queue, at: JobPosition, moment: QueueMoment): Fate {
-  const job = queue.table.get(at);
+  const stored = queue.table.get(at);
+  const job = stored?.backlog === undefined ? stored : undefined;
   if (job !== undefined && !isFinished(job)) return { kind: job.state === 'archived' ? 'dead' : 'unfinished', at: job };
   const result = queue.results.get(at, moment);
   if (job === undefined && result === undefined)
@@ -64,13 +65,13 @@ export function hasStatus({ schedule }: Queue, page: TablePage, statuses: readon
   return statuses.some((status) => counts[status] > 0);
 }
 
-/** Returns the page's jobs that have one of these statuses, in order. Throws a PageFault. */
+/** Returns the page's jobs that have one of these statuses, in order. Needs `Needs.page`. */
 export function jobsWithStatus(queue: Queue, page: TablePage, statuses: readonly JobStatus[]): Job[] {
   if (!hasStatus(queue, page, statuses)) return [];
   return jobsOf(page).filter((job) => statuses.includes(statusOf(queue, job) as JobStatus));
 }
 
-/** Yields the unfinished jobs from `start` on, by partition and offset. Without `status` it yields all of them. Throws a PageFault. */
+/** Yields the unfinished jobs from `start` on, by partition and offset. Without `status` it yields all of them. None may be evicted. */
 export function* jobsFrom(
   queue: Queue,
   start: JobPosition,
@@ -88,6 +89,7 @@ export function* jobsFrom(
 /** Yields the offsets of a partition's unfinished jobs in order, without loading any page. */
 export function* unfinishedOffsets({ table }: Queue, partition: number): Generator<number, void> {
   for (const page of table.pagesOf(partition)) {
+    if (!hasUnfinished(page)) continue;
     for (const { offset, state } of jobStatesOf(page)) {
       // See `PageSummary.validBefore`.
       if (offset >= table.cursor(partition)) return;

@@ -3,21 +3,32 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { Evicting } from '../testing/evicting-harness.ts';
 import { offsetsOf } from '../testing/queue-harness.ts';
-import { firstUnfinishedOffset, jobsFrom, overviewOf, unfinishedOffsets } from './overview.ts';
+import { rankOf } from './order.ts';
+import { firstUnfinishedOffset, overviewOf, unfinishedOffsets } from './overview.ts';
 import { encodeQueueRecord } from './record-codec.ts';
+import { entriesOf } from './table-page.ts';
 
 test('in any history, a queue that evicts its pages does exactly what one does that keeps them', () => {
-  const kinds = ['add', 'add', 'add', 'run', 'run', 'report', 'pass', 'retry', 'discard', 'drop', 'failOver'];
+  const kinds = ['add', 'add', 'add', 'run', 'run', 'report', 'pass', 'retry', 'discard', 'drop', 'look', 'failOver'];
   const step = fc.record({
     kind: fc.constantFrom(...kinds),
     outcome: fc.constantFrom('completed', 'failed', 'failed', 'rejected', 'postponed', 'released'),
     numbers: fc.array(fc.nat(999), { minLength: 40, maxLength: 40 }),
   });
   let loadCount = 0;
-  const property = fc.property(fc.array(step, { minLength: 60, maxLength: 60 }), fc.boolean(), (steps, expires) => {
+  const variant = fc.record({
+    expires: fc.boolean(),
+    upgradeAt: fc.constantFrom(0, 0, 20, 60),
+    loadedBytes: fc.constantFrom(0, 20_000),
+  });
+  const history = fc.array(step, { minLength: 60, maxLength: 60 });
+  const property = fc.property(history, variant, (steps, { expires, upgradeAt, loadedBytes }) => {
     const expiry = expires && { keepDeadCount: 5, deduplicationMs: 2_000 };
-    const settings = { priorityLevels: 3, attempts: 2, ...expiry };
-    const [plain, evicting] = [new Evicting(settings, { loadedBytes: Infinity }), new Evicting(settings)];
+    const settings = { priorityLevels: 3, attempts: 3, keepResultsMs: 3_600_000, ...expiry };
+    const [plain, evicting] = [
+      new Evicting(settings, { loadedBytes: Infinity }),
+      new Evicting(settings, { loadedBytes }),
+    ];
     const held = new Map([plain, evicting].map((here) => [here, []]));
     const apply = (here, { kind, outcome, numbers }) => {
       const [first] = numbers;
@@ -25,20 +36,24 @@ test('in any history, a queue that evicts its pages does exactly what one does t
       const receipts = held.get(here);
       if (kind === 'add') return numbers.map((n) => here.add(optionsOf(n))?.offset);
       if (kind === 'pass') return here.pass(first > 950 ? 5_000 : first);
-      if (kind === 'retry') return here.withPages(() => here.queue.retry(position, here.moment));
-      if (kind === 'discard') return here.withPages(() => here.queue.discard(position));
-      if (kind === 'drop') return void here.withPages(() => here.queue.drop(0, 0, position.offset >> 1));
+      if (kind === 'retry') return here.having(position).retry(position, here.moment);
+      if (kind === 'discard') return here.having(position).discard(position);
+      const range = [0, 0, position.offset >> 1];
+      if (kind === 'drop') return here.loaded((needs) => needs.drop(...range)).drop(...range);
+      if (kind === 'look') return numbers.map((n) => here.fate(n).kind);
       if (kind === 'report') return receipts.splice(0).map((each) => here.report(each, outcome, { error: 'no' }));
       if (kind === 'failOver') return here.failOver();
       return numbers.slice(0, first % 40).map((n) => {
         const [receipt] = here.lease(1);
         if (receipt !== undefined && n % 16 === 0) receipts.push(receipt);
-        else if (receipt !== undefined) here.report(receipt, n % 2 ? outcome : 'completed', { error: 'no' });
+        else if (receipt !== undefined) here.report(receipt, n % 2 ? outcome : 'completed', { error: `no ${n}` });
         here.evict();
         return receipt?.offset;
       });
     };
-    for (const each of steps) {
+    for (const [index, each] of steps.entries()) {
+      // The other queue stays at level 21, and so checks the change records too.
+      evicting.settings.hasChangeRecords = index >= upgradeAt;
       const [expected, actual] = [plain, evicting].map((here) => {
         const answer = apply(here, each);
         here.pass(0);
@@ -50,8 +65,7 @@ test('in any history, a queue that evicts its pages does exactly what one does t
       });
       assert.deepEqual(actual, expected);
     }
-    const listed = (here) => here.withPages(() => [...jobsFrom(here.queue, { partition: 0, offset: 0 }, 1)]);
-    const fields = (here) => listed(here).map(({ offset, id, error, attempt }) => [offset, id, error, attempt]);
+    const fields = (here) => here.allJobs().map(({ offset, id, error, attempt }) => [offset, id, error, attempt]);
     assert.deepEqual(fields(evicting), fields(plain));
     loadCount += evicting.loadCount;
   });
@@ -61,7 +75,7 @@ test('in any history, a queue that evicts its pages does exactly what one does t
 
 /** Every job in memory is in exactly one part of the schedule, and no key has two jobs that may run. */
 function assertIndexed({ table, schedule }) {
-  const jobs = [...table.pages()].flatMap((page) => page.jobs);
+  const jobs = [...table.pages()].flatMap(entriesOf);
   const heaps = [schedule.delayed, schedule.overdue, schedule.running, schedule.dead, schedule.remembered];
   const scheduled = heaps.reduce((sum, { size }) => sum + size, schedule.runnableCount + schedule.blockedCount);
   assert.equal(scheduled, jobs.length);
@@ -124,6 +138,37 @@ test('no new job starts while an evicted page may have one that was due before i
     offsetsOf(here.lease(1_000)),
     Array.from({ length: 128 }, (_, n) => 127 - n),
   );
+});
+
+test('no job passes a higher priority, whatever has yet to be loaded', () => {
+  const job = fc.record({ priority: fc.constantFrom(1, 2, 3), delay: fc.nat(300).map(String), partition: fc.nat(1) });
+  const jobs = fc.array(job, { minLength: 100, maxLength: 100 });
+  const property = fc.property(jobs, fc.boolean(), (added, hasChangeRecords) => {
+    const here = new Evicting({ priorityLevels: 3, hasChangeRecords });
+    const pending = new Map(
+      added.map((options) => here.add(options)).map((each) => [`${each.partition}:${each.offset}`, each]),
+    );
+    for (let round = 0; pending.size > 0; round++) {
+      assert.ok(round < 2_000, 'the jobs do not start');
+      if (round % 4 === 0) here.evict();
+      here.timeMs += 3;
+      here.queue.advance(here.moment);
+      const due = [...pending.values()].filter(({ dueMs }) => dueMs <= here.timeMs);
+      const [started] = here.queue.lease({ workerId: 'w', requestId: round }, 1, here.moment, () => 1);
+      if (started === undefined) {
+        const { needs, schedule } = here.queue;
+        const [slot] = [...schedule.next().flatMap((entry) => needs.job(entry)), ...needs.maintenance()];
+        if (slot !== undefined) here.load(slot);
+        continue;
+      }
+      assert.equal(rankOf(started), Math.min(...due.map(rankOf)));
+      const { partition, offset, attempt } = started;
+      here.report({ partition, offset, workerId: 'w', leaseRequestId: round }, attempt === 1 ? 'failed' : 'completed');
+      if (attempt === 1) pending.set(`${partition}:${offset}`, started);
+      else pending.delete(`${partition}:${offset}`);
+    }
+  });
+  fc.assert(property, { numRuns: 10, endOnFailure: true });
 });
 
 test('an evicted page that was stored without its cursor is read again, and no job runs twice', () => {

@@ -1,19 +1,37 @@
 /**
- * Evicts the pages that were used least recently once the loaded ones exceed their budget, and loads them again.
+ * Evicts the jobs of the pages that were used least recently once those in memory exceed their budget, and loads them again.
  *
- * Invariant: only a page whose current state is in the log is evicted, and an evicted page does not change.
+ * Reminders are due in another order than they were added in, so each is in another page than the one before. If pages were only
+ * evicted whole, every job would cost a load. From metadata.version 22, a page therefore keeps the jobs that will start first, and one
+ * load serves all of those.
+ *
+ * Invariant: only a job whose current state is in the log is evicted, and an evicted job does not change.
  */
 import { assert } from '@fleetmq/shared';
-import { evictedPageOf } from './evicted-page.ts';
+import { foldPage } from './change-codec.ts';
+import { isActive, statesOf, summaryOf } from './evicted-page.ts';
 import type { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
-import { loadedBytesMax } from './memory.ts';
-import { decodePage } from './record-codec.ts';
+import type { LoadedPages } from './loaded-pages.ts';
+import { bytesOfJob, bytesOfJobs, loadedBytesMax } from './memory.ts';
+import { rankOf } from './order.ts';
+import { isSlowToLoad } from './page-records.ts';
+import type { TablePage } from './table-page.ts';
 import type { Job, QueueLimits } from './values.ts';
 
 const aheadPagesMax = 64;
 /** Enough for a page whose jobs have IDs and long errors. */
 const aheadPageBytes = 262_144;
+/** The fraction of the budget that the pages with evicted jobs may take. */
+const partialShare = 3 / 4;
+
+/** One call of `evict`. */
+interface Eviction {
+  readonly pinned: ReadonlySet<number | undefined>;
+  readonly gone: Job[];
+  /** What the pages take that can be evicted as soon as they are folded. */
+  foldingBytes: number;
+}
 
 export class Paging {
   readonly #table: JobTable;
@@ -26,46 +44,107 @@ export class Paging {
     this.#limits = limits;
   }
 
+  /** The estimated heap of the jobs that may be evicted. */
+  get bytes(): number {
+    return this.#table.loaded.bytes + this.#table.partial.bytes;
+  }
+
+  get bytesMax(): number {
+    return loadedBytesMax(this.#limits);
+  }
+
   get isOverBudget(): boolean {
-    const hasManyIds = this.#index.loadedRememberedCount > this.#limits.rememberedMax;
-    return hasManyIds || this.#table.loaded.bytes > loadedBytesMax(this.#limits);
+    return this.#hasManyIds || this.bytes > this.bytesMax;
   }
 
-  /** How many pages may be loaded before their jobs are next in line, without displacing each other. */
+  get #hasManyIds(): boolean {
+    return this.#index.loadedRememberedCount > this.#limits.rememberedMax;
+  }
+
+  /** How many pages may be loaded before their jobs are next in line. */
   get aheadCount(): number {
-    return Math.min(aheadPagesMax, Math.floor(loadedBytesMax(this.#limits) / aheadPageBytes));
+    if (this.#table.storesChanges && this.bytesMax > 0) return aheadPagesMax;
+    return Math.min(aheadPagesMax, Math.floor(this.bytesMax / aheadPageBytes));
   }
 
-  /** Returns the jobs that have left memory. The pages in the `kept` slots stay. */
-  evict(kept: ReadonlySet<number | undefined>): Job[] {
-    const table = this.#table;
-    const gone: Job[] = [];
-    for (const page of table.loaded.pages()) {
-      if (!this.isOverBudget) break;
-      if (kept.has(page.slot)) continue;
-      // A page that cannot be evicted now is considered again when its next change is stored.
-      table.loaded.delete(page);
-      const evicted = table.isPending(page.slot) ? undefined : evictedPageOf(page.jobs, this.#index.schedule.wallMs);
-      if (evicted === undefined) continue;
-      gone.push(...page.jobs);
-      this.#index.removePage(page);
-      table.replace(page, evicted.standIns, evicted.summary);
-      this.#index.enterPage(page);
-    }
-    return gone;
+  /**
+   * Returns the jobs that have left memory. The pages in the `pinned` slots stay. A page that has to be folded first is evicted by a
+   * call after the next commit.
+   */
+  evict(pinned: ReadonlySet<number | undefined>, bytesMax: number = this.bytesMax): Job[] {
+    const { loaded, partial, storesChanges } = this.#table;
+    const eviction: Eviction = { pinned, gone: [], foldingBytes: 0 };
+    const partialMax = partialShare * bytesMax;
+    const keptBytes = storesChanges ? partialMax / (this.#index.pendingPageCount + loaded.size) : 0;
+    const isOver = (): boolean =>
+      this.bytes - eviction.foldingBytes > bytesMax || (this.#hasManyIds && eviction.foldingBytes === 0);
+    this.#evictWhile(loaded, isOver, keptBytes, eviction);
+    this.#evictWhile(partial, () => partial.bytes - eviction.foldingBytes > partialMax, 0, eviction);
+    return eviction.gone;
   }
 
-  /** `value` is the page's record in the state log. Throws INVALID_REQUEST if that is malformed. */
-  load(slot: number, value: Uint8Array): void {
+  /** `value` and `changes` are the page's records in the state log. Throws INVALID_REQUEST if one is malformed. */
+  load(slot: number, value: Uint8Array, changes: readonly Uint8Array[] = []): void {
     const page = this.#table.evictedAt(slot);
     assert(page?.summary !== undefined, 'only an evicted page can be loaded');
-    const { validBefore = Number.POSITIVE_INFINITY, states } = page.summary;
-    const { partition, number, jobs } = decodePage(value);
-    const isSame = partition === page.partition && number === page.number && jobs.length === states.length;
-    assert(isSame, 'a page has changed while it was evicted');
-    this.#index.removePage(page);
-    this.#table.replace(page, jobs, undefined);
-    for (const job of jobs.filter(({ offset }) => offset >= validBefore)) this.#table.delete(job);
-    this.#index.enterPage(page);
+    const { summary } = page;
+    const { validBefore = Number.POSITIVE_INFINITY } = summary;
+    const stored = foldPage(value, changes);
+    const offsets = new Set(statesOf(summary, page.number).map(({ offset }) => offset));
+    const jobs = stored.jobs.filter(({ offset }) => offsets.has(offset));
+    assert(stored.partition === page.partition && jobs.length === offsets.size, 'an evicted job has changed');
+    const all = jobs.concat(page.jobs).sort((left, right) => left.offset - right.offset);
+    this.#index.removePage({ jobs: [], summary });
+    this.#table.replace(page, all, undefined);
+    for (const job of jobs) if (job.offset >= validBefore) this.#table.delete(job);
+    this.#index.enterPage({ jobs: jobs.filter(({ offset }) => offset < validBefore), summary: undefined });
+    if (isSlowToLoad(page)) this.#table.fold(page);
   }
+
+  #evictWhile(pages: LoadedPages, isOver: () => boolean, keptBytes: number, eviction: Eviction): void {
+    const table = this.#table;
+    for (const page of pages.pages()) {
+      if (!isOver()) return;
+      if (eviction.pinned.has(page.slot)) continue;
+      if (isSlowToLoad(page)) {
+        table.fold(page);
+        eviction.foldingBytes += bytesOfJobs(page.jobs);
+      } else if (!table.isPending(page.slot)) {
+        eviction.gone.push(...this.#evictPage(page, keptBytes));
+        // What cannot be evicted now is considered again when the page's next change is stored.
+        pages.delete(page);
+      }
+    }
+  }
+
+  #evictPage(page: TablePage, keptBytes: number): Job[] {
+    const { wallMs } = this.#index.schedule;
+    const next = nextJobsOf(page, keptBytes, wallMs);
+    const stays = (job: Job): boolean => next.has(job) || isActive(job);
+    const kept = page.jobs.filter(stays);
+    if (kept.length > 0 && !this.#table.storesChanges) return [];
+    const gone = page.jobs.filter((job) => !stays(job));
+    const summary = summaryOf(gone, wallMs, page.changeSlots.length, page.summary);
+    if (summary === undefined) return [];
+    this.#index.removePage({ jobs: gone, summary: page.summary });
+    this.#table.replace(page, kept, summary);
+    this.#index.enterPage({ jobs: [], summary });
+    return gone;
+  }
+}
+
+/** Guesses which of the page's jobs will start first, and returns at most half of the page. A wrong guess only costs a load. */
+function nextJobsOf({ jobs }: TablePage, bytesMax: number, wallMs: number): Set<Job> {
+  const rankIfDue = (job: Job): number => (job.dueMs > wallMs ? Number.MAX_SAFE_INTEGER : rankOf(job));
+  const timeOf = ({ dueMs, addedMs }: Job): number => dueMs || addedMs;
+  const pending = bytesMax === 0 ? [] : jobs.filter(({ state }) => state === 'available');
+  pending.sort((left, right) => rankIfDue(left) - rankIfDue(right) || timeOf(left) - timeOf(right));
+  const next = new Set<Job>();
+  let bytes = 0;
+  for (const job of pending.slice(0, jobs.length / 2)) {
+    bytes += bytesOfJob(job);
+    if (bytes > bytesMax) break;
+    next.add(job);
+  }
+  return next;
 }

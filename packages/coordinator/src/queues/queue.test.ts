@@ -96,6 +96,17 @@ test('renewed leases last their whole time again', () => {
   assert.equal(here.counts.running, 0);
 });
 
+test('a late completion counts until the job is leased again', () => {
+  const here = new Harness();
+  for (let count = 0; count < 2; count++) here.add({ id: `${count}` });
+  const [first, second] = here.lease();
+  here.pass(5_000);
+  here.report(here.lease(1, 'other')[0], 'released');
+  assert.deepEqual([here.report(first, 'completed'), here.report(second, 'running')], [false, false]);
+  assert.equal(here.report({ ...second, workerId: 'other' }, 'completed'), false);
+  assert.deepEqual([here.report(second, 'completed'), offsetsOf(here.lease())], [true, [0]]);
+});
+
 test('a queue says when its next dead job, ID or result expires', () => {
   const here = new Harness({ keepDeadMs: 70_000, deduplicationMs: 80_000, keepResultsMs: 90_000 });
   for (const outcome of ['rejected', 'completed']) {
@@ -330,7 +341,7 @@ test('in any history, exactly the jobs that a reference model allows are leased,
     number: fc.nat(200),
   });
   const snapshot = ({ queue }) =>
-    [...queue.table.from({ partition: 0, offset: 0 })].map(({ heap, heapIndex, lease, ...job }) => {
+    [...queue.table.from({ partition: 0, offset: 0 })].map(({ heap, heapIndex, lease, expiredLease, ...job }) => {
       const absent = { stack: '', postponements: 0, isPromoted: false, intent: undefined };
       return { ...absent, ...job, workerId: lease?.workerId, requestId: lease?.requestId };
     });

@@ -4,21 +4,26 @@
  * Unlike groups, a queue changes in memory first and is stored afterwards, one record per changed page. The caller must
  * therefore commit `table.changes()` before it reveals anything, and a change that could not be stored stays pending.
  *
- * The calls that add, cancel, retry or drop jobs throw a PageFault if they need an evicted page. Polls and `advance` never do.
+ * Before a call that adds, cancels, retries or drops jobs, the caller loads what `needs` names for it. Polls and `advance` need nothing.
  */
 
 import { occurrenceOf } from '@fleetmq/shared';
-import { jobPriorityLevelsMax, LimitExceeded } from '@fleetmq/shared/internal';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import { Attempts, type JobReport, type OnEvent } from './attempts.ts';
 import { CancelledIds } from './cancelled-ids.ts';
 import { Capacity } from './capacity.ts';
+import { Countdowns } from './countdowns.ts';
 import { limitWait } from './delays.ts';
 import { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
-import { isBackdated, isOlder, placeBehind, rankOf } from './order.ts';
+import { Leasing, type SizeOfJob } from './leasing.ts';
+import { Needs } from './needs.ts';
+import { isBackdated, isOlder, placeBehind } from './order.ts';
 import { Paging } from './paging.ts';
+import { QueueMemory } from './queue-memory.ts';
 import { RateWindow } from './rate-window.ts';
-import { dropJobs, expireJobs, nextExpiryMsOf } from './removal.ts';
+import { dropJobs, Expiry } from './removal.ts';
+import { removeJob, wasRemovedBefore } from './removed-ids.ts';
 import { Results } from './results.ts';
 import { SameTimes } from './same-times.ts';
 import type { Schedule } from './schedule.ts';
@@ -29,22 +34,19 @@ import {
   createJob,
   defaultQueueLimits,
   isFinished,
-  isSuspect,
   type Job,
   type JobPosition,
   type Lessee,
   type NewJob,
   type QueueLimits,
   type QueueMoment,
+  type StandIn,
 } from './values.ts';
-
-/** Returns the size of the job's record, or undefined if the record is not in memory and the job cannot be sent yet. */
-export type SizeOfJob = (job: Job) => number | undefined;
 
 /** A deposed coordinator may extend leases for this long, so its successor adds it to those that it finds. */
 export const queueLeaderLeaseMs = 1_000;
-/** Only the first job of a response may exceed this. */
-export const jobResponseBytes = 1_048_576;
+/** An append time that is further ahead is from a wrong clock, and must not make every ID look expired. */
+const appendSkewMs = 60_000;
 
 export class Queue {
   readonly table: JobTable;
@@ -58,6 +60,9 @@ export class Queue {
   readonly tally: Tally;
   readonly values: UpdatedValues;
   readonly paging: Paging;
+  readonly needs: Needs;
+  readonly memory: QueueMemory;
+  readonly countdowns: Countdowns;
   /** No job is leased while this is above 0. */
   suspensions = 0;
   /** The IDs that were forgotten early, and the progress that was not kept, at a limit. The caller resets them. */
@@ -66,19 +71,18 @@ export class Queue {
   readonly #limits: QueueLimits;
   readonly #onEvent: OnEvent;
   readonly #attempts: Attempts;
+  readonly #leasing: Leasing;
   readonly #sameTimes: SameTimes;
+  readonly #expiry: Expiry;
   /** From the last `advance`. */
   #moment: QueueMoment;
-  /** The stand-ins at which the last `advance` stopped removing expired jobs. */
-  #expiredStandIns: readonly Job[] = [];
-  /** The partition whose turn it is. */
-  #turn = 0;
 
   constructor(table: JobTable, limits: Partial<QueueLimits>, moment: QueueMoment, onEvent: OnEvent) {
     this.table = table;
     this.#limits = { ...defaultQueueLimits, ...limits };
     this.#onEvent = onEvent;
     this.#moment = moment;
+    table.storesChanges ||= moment.hasChangeRecords === true;
     this.index = new JobIndex(table, moment.wallMs, moment.nowMs + moment.settings.leaseMs + queueLeaderLeaseMs);
     this.schedule = this.index.schedule;
     this.rate = new RateWindow(table);
@@ -87,9 +91,13 @@ export class Queue {
     this.cancelledIds = new CancelledIds(table);
     this.values = new UpdatedValues(table);
     this.paging = new Paging(table, this.index, this.#limits);
-    this.capacity = new Capacity(table, this.index, this.values, this.#limits, () => this.#moment);
+    this.countdowns = new Countdowns(table, this.index);
+    this.#expiry = new Expiry(table, this.index, this.#limits);
+    this.#sameTimes = new SameTimes(table, this.#limits, () => this.memory.grant.assuredBytes);
+    this.memory = new QueueMemory(this, this.#sameTimes, this.#expiry, () => this.#moment);
+    this.capacity = new Capacity(table, this.index, this.values, this.memory, this.#limits, () => this.#moment);
+    this.needs = new Needs(this, this.#sameTimes, () => this.#moment);
     this.tally = new Tally(table, moment.nowMs);
-    this.#sameTimes = new SameTimes(table, this.#limits);
     this.#attempts = new Attempts({
       index: this.index,
       results: this.results,
@@ -101,6 +109,7 @@ export class Queue {
       onProgressDropped: () => this.droppedProgressCount++,
       onUnfinished: (job) => this.#discardIfReplaced(job),
     });
+    this.#leasing = new Leasing(this.index, this.values, this.#attempts);
     // A restore or a failover can end the attempt of a replaced job.
     const replaced: Job[] = [];
     table.visit((job) => void (job.isReplaced && replaced.push(job)));
@@ -131,9 +140,9 @@ export class Queue {
   }
 
   /** Returns the stand-ins whose pages must be loaded because time has passed. */
-  dueStandIns(): Job[] {
-    const overdue = this.schedule.overdue.first;
-    const expired = this.#expiredStandIns.filter(({ heap }) => heap !== undefined);
+  dueStandIns(): StandIn[] {
+    const overdue = this.schedule.overdue.first as StandIn | undefined;
+    const expired = this.#expiry.standIns.filter(({ heap }) => heap !== undefined);
     return overdue !== undefined && this.capacity.loadsOverdue ? [overdue, ...expired] : expired;
   }
 
@@ -148,7 +157,6 @@ export class Queue {
   add(fields: NewJob, wallMs: () => number = () => this.#moment.wallMs): Job | undefined {
     const job = createJob(fields);
     this.#sameTimes.align(job);
-    if (job.key !== 0 && isBackdated(job)) this.#requireOverduePages();
     this.table.requirePage(fields);
     const known = this.index.withId(fields.id);
     const occurrence = fields.id === '' ? undefined : occurrenceOf(fields.id);
@@ -176,24 +184,24 @@ export class Queue {
     }
     const barrier = isBackdated(job) ? this.schedule.barrierOf(job.key) : undefined;
     if (barrier !== undefined) placeBehind(job, barrier);
+    if (fields.hasDelay) job.waitMs = Math.max(1, job.dueMs - job.addedMs);
     this.#sameTimes.remember(job);
     this.index.add(job);
+    this.countdowns.onAdded(job);
     if (job.state === 'archived') this.#onEvent('dead', job);
     return job;
   }
 
-  /** Throws a PageFault while an overdue page may hide the barrier of a key. */
-  #requireOverduePages(): void {
-    const overdue = this.schedule.overdue.first;
-    if (overdue !== undefined && this.capacity.loadsOverdue) this.table.requirePage(overdue);
-  }
-
   /** Returns the job for which this one would be dropped as a duplicate. */
-  originalOf({ id, addedMs, ifPending }: NewJob): Job | undefined {
+  originalOf(fields: NewJob): Job | undefined {
+    const { id, ifPending } = fields;
     const known = this.index.withId(id);
-    if (known === undefined) return undefined;
+    if (known === undefined || wasRemovedBefore(known, fields)) return undefined;
     if (ifPending !== undefined) return ifPending === 'keep' && known.state === 'available' ? known : undefined;
-    const { deduplicationMs, keepDeadMs } = this.#moment.settings;
+    const { wallMs, settings, hasChangeRecords } = this.#moment;
+    const { deduplicationMs, keepDeadMs } = settings;
+    const isAppendAhead = hasChangeRecords && known.dueMs <= wallMs && fields.addedMs > wallMs + appendSkewMs;
+    const addedMs = isAppendAhead ? wallMs : fields.addedMs;
     const keptMs =
       known.state === 'acknowledged' ? deduplicationMs : known.state === 'archived' ? keepDeadMs : undefined;
     return keptMs !== undefined && known.dueMs + keptMs <= addedMs ? undefined : known;
@@ -215,33 +223,29 @@ export class Queue {
   drop(partition: number, startOffset: number, endOffset: number): number {
     // A remembered ID outlives its record, unless a new record may take its offset.
     const forgetsIds = endOffset === Number.POSITIVE_INFINITY;
-    return dropJobs(this.table, this.index, { partition, startOffset, endOffset }, forgetsIds);
+    if (forgetsIds) this.countdowns.reset();
+    return dropJobs(this.table, this.index, { partition, startOffset, endOffset, forgetsIds });
   }
 
   /** Like `drop`, for all jobs below this offset, but also frees the IDs of the completed ones. */
   purge(partition: number, endOffset: number): void {
-    dropJobs(this.table, this.index, { partition, startOffset: 0, endOffset }, true);
+    dropJobs(this.table, this.index, { partition, startOffset: 0, endOffset, forgetsIds: true });
   }
 
   /** Applies what has happened because time has passed. */
   advance(moment: QueueMoment): void {
-    const { running } = this.schedule;
-    this.schedule.advance(moment.wallMs);
-    while ((running.first?.lease?.expiresAtMs ?? Number.POSITIVE_INFINITY) <= moment.nowMs) {
-      this.#attempts.expire(running.first as Job, moment);
-    }
+    const { schedule } = this;
+    this.table.storesChanges ||= moment.hasChangeRecords === true;
+    schedule.advance(moment.wallMs);
+    this.countdowns.advance(moment);
+    for (let job = schedule.expiredAt(moment.nowMs); job !== undefined; job = schedule.expiredAt(moment.nowMs))
+      this.#attempts.expire(job, moment);
     this.#moment = moment;
     for (const job of [...this.index.holders]) this.#discardIfReplaced(job);
     this.results.advance(moment);
-    this.#sameTimes.expire(this.schedule);
-    const { evictedIdCount, standIns } = expireJobs(
-      this.index,
-      this.#limits,
-      moment,
-      moment.hasJobUpdates ? this.results.bytes : 0,
-    );
-    this.evictedIdCount += evictedIdCount;
-    this.#expiredStandIns = standIns;
+    this.#sameTimes.expire(schedule);
+    this.memory.makeRoom();
+    this.evictedIdCount += this.#expiry.advance(moment, moment.hasJobUpdates ? this.results.bytes : 0);
     // At a limit, jobs must not wait for others that cannot be read or loaded.
     const isLimited = this.capacity.readLimit !== undefined || this.capacity.backlogLimit !== undefined;
     this.schedule.unreadFromMs = isLimited ? [] : (moment.unreadFromMs ?? []);
@@ -250,7 +254,7 @@ export class Queue {
 
   /** Returns the wall-clock time at which a dead job, an ID or a result next expires. It may be infinite, or have passed. */
   nextExpiryMs({ settings }: QueueMoment): number {
-    return Math.min(nextExpiryMsOf(this.index, settings), this.results.nextExpiryMs(settings));
+    return Math.min(this.#expiry.nextMs(settings), this.results.nextExpiryMs(settings));
   }
 
   /** Gives every running job a fresh lease. Call this after a time in which no worker could reach the coordinator. */
@@ -271,7 +275,7 @@ export class Queue {
     // An evicted job is not running.
     if (job === undefined && this.table.isUnfinished(report)) return false;
     if (job === undefined || job.state === 'acknowledged') {
-      const isCancelled = this.results.get(report, moment)?.kind === 'cancelled';
+      const isCancelled = this.results.kindOf(report, moment) === 'cancelled';
       return report.outcome === 'completed' && !isCancelled && report.offset < this.table.cursor(report.partition);
     }
     return this.#attempts.report(job, workerId, report, moment);
@@ -286,12 +290,9 @@ export class Queue {
     return jobs;
   }
 
-  /** The jobs that would be leased next: at most one of each partition, and one suspect. */
+  /** @deprecated Use `schedule.next()`, whose type says that it has stand-ins if jobs are evicted. */
   nextJobs(): Job[] {
-    const { schedule } = this;
-    return [schedule.suspects.first, ...schedule.runnable.map((_, partition) => schedule.nextOf(partition))].flatMap(
-      (job) => job ?? [],
-    );
+    return this.schedule.next() as Job[];
   }
 
   /** Returns how many jobs could start now. */
@@ -299,10 +300,7 @@ export class Queue {
     return Math.min(this.schedule.runnableCount, this.#allowance(moment));
   }
 
-  /**
-   * Leases up to `wanted` jobs by priority, and from the partitions in turn. A worker holds at most one suspect. A job whose record
-   * or page `isLoading` holds up those with a lower priority.
-   */
+  /** Leases up to `wanted` jobs. A job whose record `isLoading` holds up those with a lower priority. */
   lease(
     lessee: Lessee,
     wanted: number,
@@ -310,30 +308,8 @@ export class Queue {
     sizeOf: SizeOfJob,
     isLoading: (job: Job) => boolean = () => false,
   ): Job[] {
-    const { schedule } = this;
-    const { suspects, runnable } = schedule;
-    const jobs: Job[] = [];
     const jobsMax = Math.min(wanted, this.#allowance(moment));
-    let bytes = 0;
-    const take = (job: Job | undefined, rank: number): boolean => {
-      if (job === undefined || jobs.length >= jobsMax || rankOf(job) > rank || job.standsFor) return false;
-      const size = sizeOf(job);
-      if (size === undefined || (bytes > 0 && bytes + size > jobResponseBytes)) return false;
-      bytes += size + job.error.length + (this.values.get(job)?.length ?? 0);
-      this.#attempts.start(job, lessee, moment);
-      jobs.push(job);
-      return true;
-    };
-    let takesSuspect = suspects.size > 0 && ![...(this.index.workers.get(lessee.workerId) ?? [])].some(isSuspect);
-    for (let rank = moment.settings.priorityLevels ? 1 : jobPriorityLevelsMax; rank <= jobPriorityLevelsMax; rank++) {
-      if (takesSuspect && take(suspects.first, rank)) takesSuspect = false;
-      for (let misses = 0; misses < runnable.length && jobs.length < jobsMax; ) {
-        this.#turn = (this.#turn + 1) % runnable.length;
-        misses = take(schedule.nextOf(this.#turn), rank) ? 0 : misses + 1;
-      }
-      const holdsUp = (job: Job): boolean => job.heap !== suspects && rankOf(job) <= rank && isLoading(job);
-      if (rank < jobPriorityLevelsMax && this.nextJobs().some(holdsUp)) break;
-    }
+    const jobs = this.#leasing.lease({ lessee, jobsMax, moment, sizeOf, isLoading });
     this.rate.record(jobs.length, moment);
     return jobs;
   }
@@ -353,7 +329,8 @@ export class Queue {
     else job.isPromoted = true;
     job.state = 'available';
     job.dueMs = wallMs;
-    this.index.update(job);
+    job.waitMs = 1;
+    this.index.update(job, 'same error');
     return true;
   }
 
@@ -369,6 +346,16 @@ export class Queue {
     job.holdsQueue &&= false;
     this.index.update(job);
     if (job.lease === undefined) this.#attempts.finish(job, this.#moment);
+    return true;
+  }
+
+  /** Like `discard` without a result, but the job's duplicates in the backlog remain duplicates. */
+  remove(position: JobPosition, moment: QueueMoment): boolean {
+    const job = this.table.get(position);
+    if (job === undefined || isFinished(job)) return false;
+    if (job.lease !== undefined || occurrenceOf(job.id) !== undefined) return this.discard(job, false);
+    this.#onEvent('cancelled', job);
+    removeJob(job, this.table, this.index, moment);
     return true;
   }
 

@@ -4,15 +4,17 @@
  *     key      2 topic ID   3 slot
  *     cursors  1 the next offset to read of each partition, packed
  *     page     1 partition   2 page number   3 base time   4 text, repeated   5 jobs   6 their order (order-codec.ts)
+ *              7 its version, which is written before field 3
  *
- * A page is rewritten whenever one of its jobs changes, so field 5 is a compact run of varints. Each job has its offset
+ * Field 5 is a compact run of varints. Each job has its offset
  * within the page, a word with its state (2 bits) and the flags below, and its append time as a signed difference from
  * the base time. The flagged fields follow in the order of their flags. Texts are indexes into field 4.
  *
  * From metadata.version 17, there are flags above `error`, and a slot may hold an attachment. That begins with a zero byte,
  * which no page does and which an older release refuses, and then its kind. The file of each kind describes the rest.
  * The flags from `keyText` upward, and the tally, are from metadata.version 20. A backoff is twice its delay, plus 1 if it is fixed.
- * Those from `holdsQueue` upward, and updated values, are from metadata.version 21.
+ * Those from `holdsQueue` upward, and updated values, are from metadata.version 21. The flag `backlog`, versions and changes
+ * (change-codec.ts) are from metadata.version 22.
  */
 import {
   DomainError,
@@ -32,15 +34,27 @@ import { unzigzag, zigzag } from './zigzag.ts';
 /** The number of consecutive offsets that share a record. */
 export const pageOffsets = 128;
 export const cursorsSlot = 0;
-export const attachmentKind = { rate: 1, results: 2, schedule: 3, cancelledId: 4, tally: 5, updatedValue: 6 } as const;
+export const attachmentKind = {
+  rate: 1,
+  results: 2,
+  schedule: 3,
+  cancelledId: 4,
+  tally: 5,
+  updatedValue: 6,
+  change: 7,
+} as const;
 /** All of an updated value's slot except the value's own bytes fits in this. */
 export const updatedValueHeadBytes = 64;
+
+export const pageOf = (offset: number): number => Math.floor(offset / pageOffsets);
 
 /** The jobs of one page that are not forgotten, sorted by offset. */
 export interface Page {
   readonly partition: number;
   readonly number: number;
   readonly jobs: Job[];
+  /** Orders the records of one page. It is 0 or absent below metadata.version 22. */
+  readonly version?: number;
 }
 
 export const jobStates: readonly JobState[] = ['available', 'acquired', 'acknowledged', 'archived'];
@@ -62,8 +76,9 @@ const flag = {
   replaced: 65_536,
   holdsQueue: 131_072,
   firstAdded: 262_144,
+  backlog: 524_288,
 } as const;
-const wordMax = 524_287;
+const wordMax = 1_048_575;
 /** This limit is generous because lengths are checked when a job or a request arrives. */
 const textMax = 65_536;
 
@@ -90,7 +105,7 @@ export function openAttachment(value: Uint8Array): { readonly kind: number; read
   if (value[0] !== 0) return undefined;
   const reader = new WireReader(value, 1);
   const kind = reader.varint();
-  if (kind > attachmentKind.updatedValue) refuse('has an unknown attachment; a newer release may have written it');
+  if (kind > attachmentKind.change) refuse('has an unknown attachment; a newer release may have written it');
   return { kind, reader };
 }
 
@@ -111,10 +126,10 @@ export function decodeCursors(value: Uint8Array): number[] {
   return cursors;
 }
 
-export function encodePage({ partition, number, jobs }: Page): Uint8Array {
+export function encodePage({ partition, number, jobs, version = 0 }: Page): Uint8Array {
   const baseMs = jobs[0]?.addedMs ?? 0;
   const page = WireWriter.transient(128 + 12 * jobs.length);
-  page.varintField(1, partition).varintField(2, number).varintField(3, baseMs);
+  page.varintField(1, partition).varintField(2, number).varintField(7, version).varintField(3, baseMs);
   const texts = new Map<string, number>();
   const indexOf = (text: string): number => {
     if (!texts.has(text)) {
@@ -141,6 +156,7 @@ export function encodePage({ partition, number, jobs }: Page): Uint8Array {
     if (job.attemptsMax) run.varint(job.attemptsMax);
     if (job.backoff) run.varint(2 * job.backoff.delayMs + Number(job.backoff.isFixed));
     if (job.firstAddedMs) run.varint(zigzag(addedMs - job.firstAddedMs));
+    if (job.backlog) run.varint(indexOf(job.backlog));
     if (lease !== undefined) run.varint(indexOf(lease.workerId)).varint(lease.requestId);
   }
   page.bytesField(5, run.finish());
@@ -171,6 +187,7 @@ function optionFlagsOf({
   isReplaced,
   holdsQueue,
   firstAddedMs,
+  backlog,
 }: Job): number {
   return (
     (priority ? flag.priority : 0) |
@@ -180,13 +197,14 @@ function optionFlagsOf({
     (ifPending === 'replace' ? flag.replacesPending : 0) |
     (isReplaced ? flag.replaced : 0) |
     (holdsQueue ? flag.holdsQueue : 0) |
-    (firstAddedMs ? flag.firstAdded : 0)
+    (firstAddedMs ? flag.firstAdded : 0) |
+    (backlog ? flag.backlog : 0)
   );
 }
 
 /** Leases expire at time 0 until the caller renews them. Throws INVALID_REQUEST for a malformed page. */
 export function decodePage(value: Uint8Array): Page {
-  let [partition, number, baseMs] = [0, 0, 0];
+  let [partition, number, baseMs, version] = [0, 0, 0, 0];
   let run = new WireReader(value, 0, 0);
   let order = new WireReader(value, 0, 0);
   const texts: string[] = [];
@@ -197,11 +215,25 @@ export function decodePage(value: Uint8Array): Page {
     else if (field === 4) texts.push(readText(reader, 'text', textMax));
     else if (field === 5) run = readMessage(reader, 'jobs');
     else if (field === 6) order = readMessage(reader, 'order');
+    else if (field === 7) version = readUint53(reader, 'version');
   });
   const jobs: Job[] = [];
   while (!run.done) jobs.push(readJob(run, { partition, baseOffset: number * pageOffsets, baseMs, texts }));
   readOrder(order, jobs);
-  return { partition, number, jobs };
+  return { partition, number, jobs, version };
+}
+
+/** Reads only the fields that say which page this is. Throws INVALID_REQUEST. */
+export function readPageName(reader: WireReader): Required<Omit<Page, 'jobs'>> {
+  const name = { partition: 0, number: 0, version: 0 };
+  while (!reader.done) {
+    const field = reader.next();
+    if (field === 1) name.partition = readUint53(reader, 'partition');
+    else if (field === 2) name.number = readUint53(reader, 'page');
+    else if (field === 7) name.version = readUint53(reader, 'version');
+    else break;
+  }
+  return name;
 }
 
 interface PageHead {
@@ -231,6 +263,7 @@ function readJob(run: WireReader, { partition, baseOffset, baseMs, texts }: Page
   if (word & flag.cancelled) job.isCancelled = true;
   if (word & flag.keyText) job.keyText = text();
   if (word >= flag.priority) readOptions(run, word, job);
+  if (word & flag.backlog) job.backlog = text();
   if (job.state === 'acquired') job.lease = { workerId: text(), requestId: run.varint(), expiresAtMs: 0 };
   return job;
 }

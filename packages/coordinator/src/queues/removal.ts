@@ -3,93 +3,129 @@ import type { Heap } from './heap.ts';
 import type { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
 import { rememberedBytesMax } from './memory.ts';
+import { pageOffsets } from './record-codec.ts';
+import { removeJob } from './removed-ids.ts';
 import { noticeMs } from './results.ts';
-import { jobStatesOf, PageFault } from './table-page.ts';
-import type { Job, QueueLimits, QueueMoment, QueueSettings } from './values.ts';
+import { hasUnfinished, jobStatesOf, jobsOf, type TablePage } from './table-page.ts';
+import {
+  type Entry,
+  isStandIn,
+  type Job,
+  type QueueLimits,
+  type QueueMoment,
+  type QueueSettings,
+  type StandIn,
+} from './values.ts';
 
-export interface OffsetRange {
+export interface DroppedRange {
   readonly partition: number;
   readonly startOffset: number;
   readonly endOffset: number;
+  /** Whether the IDs of completed jobs go too. */
+  readonly forgetsIds: boolean;
 }
 
-export interface Expiry {
-  /** The IDs that were forgotten early, at a limit. */
-  readonly evictedIdCount: number;
-  /** The expired stand-ins. Expiry continues once their pages are loaded. */
-  readonly standIns: readonly Job[];
-}
+export class Expiry {
+  /** The stand-ins at which the last `advance` stopped. It continues once their pages are loaded. */
+  standIns: StandIn[] = [];
+  readonly #table: JobTable;
+  readonly #index: JobIndex;
+  readonly #limits: QueueLimits;
+  /** How many IDs have yet to be forgotten for `forgetOldestIds`. */
+  #owedCount = 0;
 
-/** A fault asks for at most this many pages. */
-const faultPagesMax = 32;
+  constructor(table: JobTable, index: JobIndex, limits: QueueLimits) {
+    this.#table = table;
+    this.#index = index;
+    this.#limits = limits;
+  }
 
-/** Removes the dead jobs and the IDs of completed ones that are past their time or their limit. */
-export function expireJobs(index: JobIndex, limits: QueueLimits, moment: QueueMoment, resultsBytes: number): Expiry {
-  const { wallMs, readUpToMs = wallMs, settings } = moment;
-  const { keepDeadMs = Number.POSITIVE_INFINITY, keepDeadCount = Number.POSITIVE_INFINITY } = settings;
-  const { dead, remembered } = index.schedule;
-  const standIns: Job[] = [];
-  const removeWhile = (heap: Heap<Job>, isOver: (job: Job) => boolean): number => {
+  /** Returns when `advance` next has something to remove because time has passed. */
+  nextMs(settings: QueueSettings): number {
+    const never = Number.POSITIVE_INFINITY;
+    const { keepDeadMs = never, keepDeadCount = never, keepResultsMs, deduplicationMs } = settings;
+    const { dead, remembered } = this.#index.schedule;
+    const deadMs = Math.max(Math.min(keepResultsMs, noticeMs), this.#index.deadCount > keepDeadCount ? 0 : keepDeadMs);
+    return Math.min((dead.first?.dueMs ?? never) + deadMs, (remembered.first?.dueMs ?? never) + deduplicationMs);
+  }
+
+  /** Makes `advance` forget a page's worth of IDs early. */
+  forgetOldestIds(): void {
+    this.#owedCount = Math.min(pageOffsets, this.#index.rememberedCount);
+  }
+
+  /** Removes the dead jobs and the IDs that are past their time or their limit. Returns how many IDs it forgot early. */
+  advance(moment: QueueMoment, resultsBytes: number): number {
+    const index = this.#index;
+    const { wallMs, readUpToMs = wallMs, settings } = moment;
+    const { keepDeadMs = Number.POSITIVE_INFINITY, keepDeadCount = Number.POSITIVE_INFINITY } = settings;
+    const { dead, remembered } = index.schedule;
+    this.standIns = [];
+    // Callers that wait for a result must be able to learn of the error.
+    const noticedMs = wallMs - Math.min(settings.keepResultsMs, noticeMs);
+    this.#removeWhile(
+      dead,
+      ({ dueMs }) => dueMs <= noticedMs && (dueMs <= wallMs - keepDeadMs || index.deadCount > keepDeadCount),
+      (job) => removeJob(job, this.#table, index, moment),
+    );
+    const forget = (job: Job): void => {
+      index.delete(job);
+      this.#owedCount = Math.max(0, this.#owedCount - 1);
+    };
+    // An ID must outlast its duplicates that are still in the backlog.
+    const forgottenMs = Math.min(wallMs, readUpToMs) - settings.deduplicationMs;
+    this.#removeWhile(remembered, ({ dueMs }) => dueMs <= forgottenMs, forget);
+    const bytesMax = rememberedBytesMax(this.#limits, index.unfinishedBytes + resultsBytes);
+    const countMax = moment.hasJobUpdates ? Number.POSITIVE_INFINITY : this.#limits.rememberedMax;
+    this.#owedCount = Math.min(this.#owedCount, index.rememberedCount);
+    const isFull = (): boolean =>
+      this.#owedCount > 0 || index.rememberedCount > countMax || index.rememberedBytes > bytesMax;
+    return this.#removeWhile(remembered, isFull, forget);
+  }
+
+  #removeWhile(heap: Heap<Entry>, isOver: (entry: Entry) => boolean, remove: (job: Job) => void): number {
     let count = 0;
-    for (let job = heap.first; job !== undefined && isOver(job); job = heap.first) {
-      if (job.standsFor !== undefined) {
-        standIns.push(job);
+    for (let entry = heap.first; entry !== undefined && isOver(entry); entry = heap.first) {
+      if (isStandIn(entry)) {
+        this.standIns.push(entry);
         break;
       }
-      index.delete(job);
+      remove(entry);
       count++;
     }
     return count;
-  };
-  // Callers that wait for a result must be able to learn of the error.
-  const noticedMs = wallMs - Math.min(settings.keepResultsMs, noticeMs);
-  removeWhile(
-    dead,
-    ({ dueMs }) => dueMs <= noticedMs && (dueMs <= wallMs - keepDeadMs || index.deadCount > keepDeadCount),
-  );
-  // An ID must outlast its duplicates that are still in the backlog.
-  const forgottenMs = Math.min(wallMs, readUpToMs) - settings.deduplicationMs;
-  removeWhile(remembered, ({ dueMs }) => dueMs <= forgottenMs);
-  const bytesMax = rememberedBytesMax(limits, index.unfinishedBytes + resultsBytes);
-  const countMax = moment.hasJobUpdates ? Number.POSITIVE_INFINITY : limits.rememberedMax;
-  const isFull = (): boolean => index.rememberedCount > countMax || index.rememberedBytes > bytesMax;
-  return { evictedIdCount: removeWhile(remembered, isFull), standIns };
+  }
 }
 
-/** Returns when `expireJobs` next has something to remove because time has passed. */
-export function nextExpiryMsOf(index: JobIndex, settings: QueueSettings): number {
-  const never = Number.POSITIVE_INFINITY;
-  const { keepDeadMs = never, keepDeadCount = never, keepResultsMs, deduplicationMs } = settings;
-  const { dead, remembered } = index.schedule;
-  const deadMs = Math.max(Math.min(keepResultsMs, noticeMs), index.deadCount > keepDeadCount ? 0 : keepDeadMs);
-  return Math.min((dead.first?.dueMs ?? never) + deadMs, (remembered.first?.dueMs ?? never) + deduplicationMs);
+/** Returns the pages that `dropJobs` needs in memory: those that lose only some of their jobs. */
+export function pagesToDropFrom(table: JobTable, range: DroppedRange): TablePage[] {
+  return affectedPages(table, range).filter((page) => !jobStatesOf(page).every((job) => isDropped(job, range)));
 }
 
-/**
- * Removes the unfinished jobs of a range, and with `forgetsIds` also the IDs of its completed ones. Returns their number. An
- * evicted page that keeps some of its jobs causes a PageFault, but only after the other pages are done.
- */
-export function dropJobs(table: JobTable, index: JobIndex, range: OffsetRange, forgetsIds: boolean): number {
-  const { partition, startOffset, endOffset } = range;
-  const isGone = ({ offset, state }: Pick<Job, 'offset' | 'state'>): boolean =>
-    offset >= startOffset && offset < endOffset && (forgetsIds || state !== 'acknowledged');
-  const faults: number[] = [];
+/** Removes the jobs of a range, and returns their number. */
+export function dropJobs(table: JobTable, index: JobIndex, range: DroppedRange): number {
   let count = 0;
-  for (const page of table.pagesOf(partition, startOffset, endOffset)) {
+  for (const page of affectedPages(table, range)) {
     const jobs = jobStatesOf(page);
-    const goneCount = jobs.filter(isGone).length;
-    if (goneCount === 0) continue;
-    if (page.summary === undefined) {
-      for (const job of page.jobs.filter(isGone)) index.delete(job);
-    } else if (goneCount === jobs.length) {
+    const droppedCount = jobs.filter((job) => isDropped(job, range)).length;
+    count += droppedCount;
+    if (droppedCount < jobs.length) {
+      for (const job of jobsOf(page).filter((each) => isDropped(each, range))) index.delete(job);
+    } else {
       index.removePage(page);
       table.clear(page);
-    } else {
-      faults.push(page.slot);
-      continue;
     }
-    count += goneCount;
   }
-  if (faults.length > 0) throw new PageFault(faults.slice(0, faultPagesMax));
   return count;
+}
+
+function affectedPages(table: JobTable, range: DroppedRange): TablePage[] {
+  return table
+    .pagesOf(range.partition, range.startOffset, range.endOffset)
+    .filter((page) => range.forgetsIds || hasUnfinished(page))
+    .filter((page) => jobStatesOf(page).some((job) => isDropped(job, range)));
+}
+
+function isDropped({ offset, state }: Pick<Job, 'offset' | 'state'>, range: DroppedRange): boolean {
+  return offset >= range.startOffset && offset < range.endOffset && (range.forgetsIds || state !== 'acknowledged');
 }

@@ -1,16 +1,24 @@
 /**
- * Keeps what became of finished jobs, for queues that set `queue.results.ms`. The results of one commit form a block, which
- * is written once and expires as a whole. They are not in the pages, because those are rewritten at every change.
+ * Keeps what became of finished jobs, for queues that set `queue.results.ms`. The results of one commit form a block, which is evicted,
+ * loaded and dropped as a whole. They are not in the pages, because 128 results need not fit in a record.
  *
- * A block is a run of varints. Each result has its partition, offset, two times, kind and attempt, then for a duplicate the
- * original's partition and offset, and then its ID and its bytes, each after its length. From metadata.version 20, the
- * kind may have the flag `hasKey`, and the key then follows in the same way.
+ * From metadata.version 22, consecutive small blocks are merged once, so that a result that has a commit to itself does not keep a slot
+ * and a summary to itself. A failover can then leave a result in two blocks.
  */
-import { assert, type WireReader } from '@fleetmq/shared';
-import { Heap, type HeapItem } from './heap.ts';
+import { assert } from '@fleetmq/shared';
 import type { JobTable } from './job-table.ts';
-import { keptResultBytes, keptShare, resultBlockBytes, resultsBytesMax } from './memory.ts';
-import { attachmentKind, attachmentWriter } from './record-codec.ts';
+import { evictedResultsBytesMax, keptShare, resultsBytesMax } from './memory.ts';
+import { attachmentKind, openAttachment } from './record-codec.ts';
+import {
+  blockOf,
+  evictedKindOf,
+  hasEvictedDuplicates,
+  markInvalid,
+  type ResultBlock,
+  validOf,
+} from './result-block.ts';
+import { decodeResults, encodeResults, type JobResult } from './result-codec.ts';
+import { ResultIndex } from './result-index.ts';
 import {
   attemptsOf,
   type Job,
@@ -20,89 +28,75 @@ import {
   type QueueSettings,
 } from './values.ts';
 
-const kinds = ['returned', 'unreported', 'cancelled', 'duplicate'] as const;
-const hasKey = 4;
-
-export interface JobResult extends JobPosition {
-  readonly addedMs: number;
-  readonly finishedMs: number;
-  /** An unreported job has completed, but its worker sent no result. */
-  readonly kind: (typeof kinds)[number];
-  readonly attempt: number;
-  /** Empty for a duplicate, and for a job without an ID. */
-  readonly id: string;
-  /** See `Job.keyText`. */
-  readonly keyText?: string;
-  /** The job that a duplicate was dropped for. */
-  readonly original: JobPosition | undefined;
-  /** What the handler returned or, if unreported, the reason as UTF-8. */
-  readonly bytes: Uint8Array;
-}
-
 export type ResultCursor = Pick<JobResult, 'finishedMs' | 'partition' | 'offset'>;
 
-interface Block extends HeapItem<Block> {
-  readonly slot: number;
-  readonly firstMs: number;
-  readonly results: JobResult[];
-  size: number;
-}
-
 const blockBytes = 262_144;
-/** About what a stored result needs in addition to its bytes. */
-const resultBytes = 40;
+/** Blocks below a quarter of these sizes are merged, until they reach either. */
+const merged = { count: 128, size: 131_072 };
+/** A merged block spans at most this fraction of `keepResultsMs`, because its oldest result stays on disk as long as its newest. */
+const mergedSpan = 1 / 16;
 /** Every queue knows of a cancellation or a duplicate for this long, so that its caller can learn of it. */
 export const noticeMs = 60_000;
 const noBytes = new Uint8Array(0);
-const [encoder, decoder] = [new TextEncoder(), new TextDecoder('utf-8', { ignoreBOM: true })];
 
 export class Results {
   /** How many results a limit has dropped early. */
   evictedCount = 0;
-  /** The newest result with each job ID. */
-  readonly byId: Map<string, JobResult> = new Map();
+  readonly index: ResultIndex = new ResultIndex();
+  /** The newest result in memory with each job ID. Needs `Needs.resultWithId`. */
+  readonly byId: Map<string, JobResult> = this.index.byId;
+  /** The evicted blocks that must be loaded in order to correct or drop them. */
+  readonly awaited: Set<ResultBlock> = new Set();
   readonly #table: JobTable;
   readonly #limits: QueueLimits;
-  /** By partition, and then by offset. */
-  readonly #byPosition: Map<number, JobResult>[] = [];
-  readonly #blocks = new Heap<Block>((left, right) => left.firstMs < right.firstMs);
-  #newest: Block | undefined;
-  #count = 0;
-  #size = 0;
+  #newest: ResultBlock | undefined;
+  /** The small blocks that will be merged, oldest first, and their totals. */
+  #unmerged = { blocks: [] as ResultBlock[], count: 0, size: 0 };
+  #mergedSpanMs = 0;
 
   constructor(table: JobTable, limits: QueueLimits) {
     this.#table = table;
     this.#limits = limits;
-    const stored = Array.from(table.take(attachmentKind.results), ({ slot, reader }) => ({
-      slot,
-      results: decode(reader),
-    }));
-    this.#load(stored);
+    for (const block of table.evictedResults.splice(0)) this.#enterValid(block);
+    for (const { slot, reader } of table.take(attachmentKind.results))
+      this.#enterValid(blockOf(slot, decodeResults(reader)));
   }
 
   /** The estimated memory of the results. */
   get bytes(): number {
-    return this.#size + keptResultBytes * this.#count + resultBlockBytes * this.#blocks.size;
+    return this.index.loadedBytes + this.index.evictedBytes;
   }
 
-  get({ partition, offset }: JobPosition, { wallMs, settings }: QueueMoment): JobResult | undefined {
-    const result = this.#byPosition[partition]?.get(offset);
-    if (result?.original !== undefined) return result;
-    const keptMs = Math.max(settings.keepResultsMs, result?.kind === 'cancelled' ? noticeMs : 0);
-    return result !== undefined && wallMs < result.finishedMs + keptMs ? result : undefined;
+  /** Needs `Needs.fate`. */
+  get(position: JobPosition, moment: QueueMoment): JobResult | undefined {
+    const result = this.index.get(position);
+    assert(this.evictedBlockOf(position) === undefined, 'a result was used before it was loaded');
+    return result !== undefined && isKept(result, moment) ? result : undefined;
   }
 
-  /** Returns the kept results of completed jobs, newest first, from `start` on. */
-  completed({ wallMs, settings }: QueueMoment, start?: ResultCursor): JobResult[] {
-    const results: JobResult[] = [];
-    for (const byOffset of this.#byPosition) {
-      for (const result of byOffset?.values() ?? []) {
-        const isCompleted = result.kind === 'returned' || result.kind === 'unreported';
-        const isWanted = start === undefined || newestFirst(result, start) >= 0;
-        if (isCompleted && isWanted && wallMs < result.finishedMs + settings.keepResultsMs) results.push(result);
-      }
-    }
-    return results.sort(newestFirst);
+  /** Like `get`, without loading anything. An evicted result counts as kept for as long as its block. */
+  kindOf(position: JobPosition, moment: QueueMoment): JobResult['kind'] | undefined {
+    const block = this.evictedBlockOf(position);
+    return block === undefined ? this.get(position, moment)?.kind : evictedKindOf(block, position);
+  }
+
+  /** Returns undefined if the job's result is in memory, or if it has none. */
+  evictedBlockOf(position: JobPosition): ResultBlock | undefined {
+    if (this.index.evictedBytes === 0 || this.index.get(position) !== undefined) return undefined;
+    return this.#hasEnded(position) ? this.index.evictedAt(position) : undefined;
+  }
+
+  /** Returns the kept results of completed jobs, newest first, from `start` on. The blocks must be loaded. */
+  completed(moment: QueueMoment, start?: ResultCursor, blocks: ResultBlock[] = this.index.blocks()): JobResult[] {
+    assert(
+      blocks.every(({ summary }) => summary === undefined),
+      'results were listed before they were loaded',
+    );
+    const isWanted = (result: JobResult): boolean => {
+      const isCompleted = result.kind === 'returned' || result.kind === 'unreported';
+      return isCompleted && isKept(result, moment) && (start === undefined || newestFirst(result, start) >= 0);
+    };
+    return blocks.flatMap(({ results }) => results.filter(isWanted)).sort(newestFirst);
   }
 
   /** Adds the result of a job, if its queue keeps results or its caller needs a notice. */
@@ -134,151 +128,153 @@ export class Results {
   add(result: JobResult): void {
     let block = this.#newest;
     if (block?.heap === undefined || block.size >= blockBytes || !this.#table.isPending(block.slot)) {
-      block = this.#newest = this.#open(this.#table.newSlot(), result.finishedMs);
+      this.#closeNewest();
+      block = blockOf(this.#table.newSlot(), [result]);
+      this.#newest = block;
+      this.index.add(block);
       this.#store(block);
-    }
-    this.#insert(block, result);
+    } else this.index.append(block, result);
   }
 
   nextExpiryMs({ keepResultsMs }: QueueSettings): number {
-    const block = this.#blocks.first;
-    if (block === undefined) return Number.POSITIVE_INFINITY;
-    return (block.results.at(-1)?.finishedMs ?? 0) + Math.max(keepResultsMs, noticeMs);
+    return (this.index.oldest?.lastMs ?? Number.POSITIVE_INFINITY) + Math.max(keepResultsMs, noticeMs);
   }
 
   /** Drops the blocks that have expired or exceed the limits. */
   advance(moment: QueueMoment): void {
     const { wallMs, settings } = moment;
-    for (let block = this.#blocks.first; block !== undefined; block = this.#blocks.first) {
-      const ageMs = wallMs - (block.results.at(-1)?.finishedMs ?? 0);
-      const isWithinLimits = this.#isWithinLimits(moment);
-      if (isWithinLimits && ageMs < Math.max(settings.keepResultsMs, noticeMs)) return;
-      if (ageMs < settings.keepResultsMs) this.evictedCount += block.results.length;
-      this.#remove(block);
-      // A duplicate is renewed while its original is known.
-      for (const result of isWithinLimits && settings.keepResultsMs > 0 ? block.results : []) {
-        const { original } = result;
-        if (original && (this.#table.isUnfinished(original) || this.get(original, moment)))
-          this.add({ ...result, finishedMs: wallMs });
+    this.#mergedSpanMs = mergedSpan * Math.max(settings.keepResultsMs, noticeMs);
+    while (!this.#isWithinLimits(moment)) this.dropOldest(moment);
+    while (this.nextExpiryMs(settings) <= wallMs) {
+      const block = this.index.oldest as ResultBlock;
+      if (settings.keepResultsMs > 0 && hasEvictedDuplicates(block)) {
+        this.awaited.add(block);
+        return;
       }
+      this.#remove(block);
+      if (settings.keepResultsMs > 0) this.#renewDuplicates(block, moment);
       this.#table.detach(block.slot);
     }
   }
 
-  #isWithinLimits({ hasJobUpdates }: QueueMoment): boolean {
-    if (hasJobUpdates) return this.bytes <= resultsBytesMax(this.#limits);
-    const { resultsMax, textMax } = this.#limits;
-    const share = keptShare(this.#limits);
-    return this.#count <= share * resultsMax && this.#size <= (share * textMax) / 2;
+  dropOldest({ wallMs, settings }: QueueMoment): void {
+    const block = this.index.oldest;
+    assert(block !== undefined, 'there are no results to drop');
+    if (wallMs - block.lastMs < settings.keepResultsMs) this.evictedCount += block.count;
+    this.#remove(block);
+    this.#table.detach(block.slot);
   }
 
   /** Call this when a cursor has moved back, because other jobs will get those offsets. */
   dropUnread(): void {
-    const blocks: Block[] = [];
-    for (let block = this.#blocks.first; block !== undefined; block = this.#blocks.first) {
-      this.#remove(block);
-      blocks.push(block);
+    for (const block of this.index.blocks()) {
+      this.index.delete(block);
+      this.#enterValid(block);
     }
-    this.#load(blocks);
+  }
+
+  /** Evicts the blocks that were stored or loaded first, other than those in the `pinned` slots. */
+  evict(pinned: ReadonlySet<number | undefined>, bytesMax: number): void {
+    for (const block of this.index.loaded) {
+      if (this.index.loadedBytes <= bytesMax) return;
+      if (pinned.has(block.slot) || this.#table.isPending(block.slot)) continue;
+      if (block === this.#newest) this.#newest = undefined;
+      if (block === this.#unmerged.blocks[0]) this.#merge();
+      if (!this.#table.isPending(block.slot) && !this.#unmerged.blocks.includes(block)) this.index.evict(block);
+    }
+  }
+
+  /** `value` is the block's record in the state log. */
+  load(block: ResultBlock, value: Uint8Array): void {
+    const opened = openAttachment(value);
+    assert(opened?.kind === attachmentKind.results, 'a slot does not hold results');
+    const results = validOf(block, decodeResults(opened.reader));
+    this.#remove(block);
+    this.#enterWith(block, results);
+  }
+
+  /** A duplicate is kept while its original is known. */
+  #renewDuplicates({ results }: ResultBlock, moment: QueueMoment): void {
+    for (const result of results) {
+      const { original } = result;
+      if (original && (this.#table.isUnfinished(original) || this.kindOf(original, moment)))
+        this.add({ ...result, finishedMs: moment.wallMs });
+    }
+  }
+
+  #isWithinLimits({ hasJobUpdates, hasChangeRecords }: QueueMoment): boolean {
+    const { count, size, evictedBytes, bytesIfLoaded } = this.index;
+    // A broker whose metadata is behind must not drop what its predecessor was allowed to keep.
+    if (hasChangeRecords || this.#table.storesChanges) return evictedBytes <= evictedResultsBytesMax(this.#limits);
+    if (hasJobUpdates) return bytesIfLoaded <= resultsBytesMax(this.#limits);
+    const { resultsMax, textMax } = this.#limits;
+    const share = keptShare(this.#limits);
+    return count <= share * resultsMax && size <= (share * textMax) / 2;
+  }
+
+  #closeNewest(): void {
+    const block = this.#newest;
+    if (block?.heap === undefined || !this.#table.storesChanges) return;
+    if (block.count > merged.count / 4 || block.size > merged.size / 4) return;
+    if (block.lastMs > (this.#unmerged.blocks[0] ?? block).firstMs + this.#mergedSpanMs) this.#merge();
+    const unmerged = this.#unmerged;
+    unmerged.blocks.push(block);
+    unmerged.count += block.count;
+    unmerged.size += block.size;
+    if (unmerged.count >= merged.count || unmerged.size >= merged.size) this.#merge();
+  }
+
+  /** The first block is stored with all results before the others are deleted. */
+  #merge(): void {
+    const [first, ...others] = this.#unmerged.blocks;
+    this.#unmerged = { blocks: [], count: 0, size: 0 };
+    if (first === undefined || others.length === 0) return;
+    this.#store(first);
+    for (const block of others) {
+      this.index.delete(block);
+      for (const result of block.results) this.index.append(first, result);
+      this.#table.detach(block.slot);
+    }
+  }
+
+  #hasEnded(position: JobPosition): boolean {
+    return position.offset < this.#table.cursor(position.partition) && !this.#table.isUnfinished(position);
   }
 
   /** A failover can keep a result without the end of its job, which may then end differently. */
-  #load(stored: readonly Pick<Block, 'slot' | 'results'>[]): void {
-    for (const { slot, results } of stored) {
-      const block = this.#open(slot, results[0]?.finishedMs ?? 0);
-      for (const result of results) {
-        if (!this.#table.isUnfinished(result) && result.offset < this.#table.cursor(result.partition))
-          this.#insert(block, result);
-        else this.#store(block);
-      }
+  #enterValid(block: ResultBlock): void {
+    const hasEnded = (position: JobPosition): boolean => this.#hasEnded(position);
+    if (block.summary === undefined) {
+      this.#enterWith(block, block.results.filter(hasEnded));
+      return;
     }
+    if (markInvalid(block.summary, hasEnded)) this.awaited.add(block);
+    this.index.add(block);
   }
 
-  #open(slot: number, firstMs: number): Block {
-    const block: Block = { slot, firstMs, results: [], size: 0, heap: undefined, heapIndex: 0 };
-    this.#blocks.push(block);
-    return block;
+  /** Adds a block to the index as a loaded one, and stores it if it has lost results. */
+  #enterWith(block: ResultBlock, results: JobResult[]): void {
+    if (results.length < block.count) this.#store(block);
+    this.index.add(Object.assign(block, blockOf(block.slot, results)));
   }
 
-  #store(block: Block): void {
-    this.#table.attach(block.slot, () => encode(block));
+  #store(block: ResultBlock): void {
+    this.#table.attach(block.slot, () => encodeResults(block.results, block.size));
   }
 
-  #insert(block: Block, result: JobResult): void {
-    const { partition, offset, finishedMs, id, bytes, keyText = '' } = result;
-    const byOffset = this.#byPosition[partition] ?? new Map<number, JobResult>();
-    this.#byPosition[partition] = byOffset;
-    byOffset.set(offset, result);
-    if (id !== '' && (this.byId.get(id)?.finishedMs ?? 0) <= finishedMs) this.byId.set(id, result);
-    block.results.push(result);
-    const size = id.length + bytes.length + keyText.length + resultBytes;
-    block.size += size;
-    this.#size += size;
-    this.#count++;
-  }
-
-  #remove(block: Block): void {
-    this.#blocks.remove(block);
-    this.#count -= block.results.length;
-    this.#size -= block.size;
-    assert(this.#blocks.size > 0 || (this.#count === 0 && this.#size === 0), 'results are counted without a block');
-    for (const result of block.results) {
-      const byOffset = this.#byPosition[result.partition];
-      if (byOffset?.get(result.offset) === result) byOffset.delete(result.offset);
-      if (this.byId.get(result.id) === result) this.byId.delete(result.id);
-    }
+  #remove(block: ResultBlock): void {
+    this.index.delete(block);
+    this.awaited.delete(block);
+    this.#unmerged.blocks = this.#unmerged.blocks.filter((other) => other !== block);
+    block.summary = undefined;
   }
 }
 
-function newestFirst(left: ResultCursor, right: ResultCursor): number {
+function isKept({ original, kind, finishedMs }: JobResult, { wallMs, settings }: QueueMoment): boolean {
+  const keptMs = Math.max(settings.keepResultsMs, kind === 'cancelled' ? noticeMs : 0);
+  return original !== undefined || wallMs < finishedMs + keptMs;
+}
+
+export function newestFirst(left: ResultCursor, right: ResultCursor): number {
   return right.finishedMs - left.finishedMs || right.partition - left.partition || right.offset - left.offset;
-}
-
-function encode({ results, size }: Block): Uint8Array {
-  const writer = attachmentWriter(attachmentKind.results, size + resultBytes);
-  for (const { partition, offset, addedMs, finishedMs, kind, attempt, original, id, bytes, keyText } of results) {
-    writer
-      .varint(partition)
-      .varint(offset)
-      .varint(addedMs)
-      .varint(finishedMs)
-      .varint(kinds.indexOf(kind) | (keyText ? hasKey : 0))
-      .varint(attempt);
-    if (original !== undefined) writer.varint(original.partition).varint(original.offset);
-    const idBytes = id === '' ? undefined : encoder.encode(id);
-    writer.varint(idBytes?.length ?? 0);
-    if (idBytes !== undefined) writer.raw(idBytes);
-    writer.varint(bytes.length).raw(bytes);
-    const keyBytes = keyText && encoder.encode(keyText);
-    if (keyBytes) writer.varint(keyBytes.length).raw(keyBytes);
-  }
-  return writer.finish();
-}
-
-function decode(reader: WireReader): JobResult[] {
-  const results: JobResult[] = [];
-  while (!reader.done) {
-    const [partition, offset, addedMs, finishedMs] = [
-      reader.varint(),
-      reader.varint(),
-      reader.varint(),
-      reader.varint(),
-    ];
-    const [word, attempt] = [reader.varint(), reader.varint()];
-    const kind = kinds[word & ~hasKey] as JobResult['kind'];
-    const original = kind === 'duplicate' ? { partition: reader.varint(), offset: reader.varint() } : undefined;
-    results.push({
-      partition,
-      offset,
-      addedMs,
-      finishedMs,
-      kind,
-      attempt,
-      original,
-      id: decoder.decode(reader.view()),
-      bytes: reader.view(),
-      ...((word & hasKey) !== 0 && { keyText: decoder.decode(reader.view()) }),
-    });
-  }
-  return results;
 }

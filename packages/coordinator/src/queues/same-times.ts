@@ -6,11 +6,12 @@
  * It must never make a job due earlier, so no sender can pass another job by what it claims to have meant. Comparing due times
  * with a tolerance instead would not be transitive, and would not stop a job from starting just before its predecessor is due.
  */
+import { assert } from '@fleetmq/shared';
 import type { JobTable } from './job-table.ts';
-import { sameTimesMax } from './memory.ts';
+import { sameTimeBytes, sameTimesMax } from './memory.ts';
 import type { Schedule } from './schedule.ts';
-import { jobsOf, type TablePage } from './table-page.ts';
-import type { Intent, Job, QueueLimits } from './values.ts';
+import { entriesOf, type TablePage } from './table-page.ts';
+import type { Intent, Job, NewJob, QueueLimits } from './values.ts';
 
 /** By source: how much earlier than its `timeMs` an intent's real time may be. */
 const slackMs = { exact: 0, sender: 40, append: 250 } as const;
@@ -27,24 +28,44 @@ interface Entry extends Intent {
 export class SameTimes {
   readonly #table: JobTable;
   readonly #entriesMax: number;
+  readonly #bytesMax: () => number;
   /** By key and bucket. When the current generation is full, it replaces the previous one. */
   #current = new Map<string, Entry[]>();
   #previous = new Map<string, Entry[]>();
   #currentCount = 0;
+  #previousCount = 0;
   #lastDueMs = 0;
   /** The stored pages that have yet to be recalled, newest first. Undefined until the first job needs them. */
   #unrecalled: TablePage[] | undefined;
 
-  constructor(table: JobTable, limits: QueueLimits) {
+  constructor(table: JobTable, limits: QueueLimits, bytesMax: () => number) {
     this.#table = table;
     this.#entriesMax = sameTimesMax(limits);
+    this.#bytesMax = bytesMax;
   }
 
-  /** Puts off a new job until the earlier ones of its key and its time are due. Throws a PageFault. */
+  get bytes(): number {
+    return (this.#currentCount + this.#previousCount) * sameTimeBytes;
+  }
+
+  /** Recalls the stored times that this job may depend on, and returns the evicted page at which that has stopped, if any. */
+  recallFor({ key, dueMs, intent }: NewJob): TablePage | undefined {
+    if (key === 0 || (dueMs === 0 && intent === undefined)) return undefined;
+    this.#unrecalled ??= newestTimedPages(this.#table);
+    for (let page = this.#unrecalled.at(-1); page !== undefined; page = this.#unrecalled.at(-1)) {
+      if (page.summary !== undefined) return page;
+      for (const job of page.jobs) this.remember(job);
+      this.#unrecalled.pop();
+    }
+    return undefined;
+  }
+
+  /** Puts off a new job until the earlier ones of its key and its time are due. */
   align(job: Job): void {
     const intent = intentOf(job);
     if (intent === undefined) return;
-    this.#recall();
+    const evicted = this.recallFor(job);
+    assert(evicted === undefined, 'a job was added before the stored times were loaded');
     if (this.#currentCount === 0) return;
     const ownMs = job.dueMs || job.addedMs;
     let dueMs = ownMs;
@@ -62,7 +83,8 @@ export class SameTimes {
     const { key, addedMs, dueMs } = job;
     const intent = dueMs > addedMs ? intentOf(job) : undefined;
     if (intent === undefined) return;
-    if (this.#currentCount >= this.#entriesMax) this.#startGeneration(this.#current);
+    const entriesMax = Math.min(this.#entriesMax, this.#bytesMax() / sameTimeBytes / 2);
+    if (this.#currentCount >= entriesMax) this.#startGeneration(this.#current);
     this.#lastDueMs = Math.max(this.#lastDueMs, dueMs);
     const { timeMs, source } = intent;
     const name = bucketOf(key, timeMs);
@@ -86,6 +108,7 @@ export class SameTimes {
 
   #startGeneration(previous: Map<string, Entry[]>): void {
     this.#previous = previous;
+    this.#previousCount = previous.size === 0 ? 0 : this.#currentCount;
     this.#current = new Map();
     this.#currentCount = 0;
   }
@@ -97,15 +120,6 @@ export class SameTimes {
       entries = entries.concat(this.#previous.get(name) ?? [], this.#current.get(name) ?? []);
     }
     return entries;
-  }
-
-  /** After a PageFault, it continues with the same page. */
-  #recall(): void {
-    this.#unrecalled ??= newestTimedPages(this.#table);
-    for (let page = this.#unrecalled.at(-1); page !== undefined; page = this.#unrecalled.at(-1)) {
-      for (const job of jobsOf(page)) this.remember(job);
-      this.#unrecalled.pop();
-    }
   }
 }
 
@@ -130,7 +144,7 @@ function bucketOf(key: number, timeMs: number): string {
 function newestTimedPages(table: JobTable): TablePage[] {
   const found: { readonly page: TablePage; readonly addedMs: number }[] = [];
   for (const page of table.pages()) {
-    const timed = page.jobs.find(({ state, dueMs }) => state === 'available' && dueMs !== 0);
+    const timed = entriesOf(page).find(({ state, dueMs }) => state === 'available' && dueMs !== 0);
     if (timed !== undefined) found.push({ page, addedMs: timed.addedMs });
   }
   found.sort((left, right) => right.addedMs - left.addedMs || right.page.number - left.page.number);

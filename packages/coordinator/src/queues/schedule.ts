@@ -6,6 +6,7 @@
  * dead, also during its backoff. A job that waits for its initial delay has no claim on its key.
  */
 import { assert } from '@fleetmq/shared';
+import { jobPriorityLevelsMax } from '@fleetmq/shared/internal';
 import { Heap } from './heap.ts';
 import {
   isDueEarlier,
@@ -20,10 +21,10 @@ import {
   returnsEarlier,
   startsEarlier,
 } from './order.ts';
-import { type Barrier, isSuspect, type Job, type Lease } from './values.ts';
+import { type Barrier, type Entry, isSuspect, type Job, type Lease } from './values.ts';
 
 interface KeyLine {
-  front: Job;
+  front: Entry;
   /** The key's other due jobs. */
   blocked: Line | undefined;
   /** The last barrier of any job that has joined the line. */
@@ -31,31 +32,34 @@ interface KeyLine {
 }
 
 /** The earliest turn that a job behind an overdue stand-in can have. */
-const hiddenFromMs = (standIn: Job): number => (passesWhenDue(standIn) ? 0 : standIn.dueMs);
+const hiddenFromMs = (standIn: Entry): number => (passesWhenDue(standIn) ? 0 : standIn.dueMs);
+
+/** A running job is never evicted. */
+const leaseEndOf = (running: Entry): number => ((running as Job).lease as Lease).expiresAtMs;
 
 export class Schedule {
-  readonly delayed: Heap<Job> = new Heap<Job>(isDueEarlier);
+  readonly delayed: Heap<Entry> = new Heap<Entry>(isDueEarlier);
   /** The due stand-ins of delayed jobs. Their pages must be loaded to learn which other jobs are due. */
-  readonly overdue: Heap<Job> = new Heap<Job>((left, right) =>
+  readonly overdue: Heap<Entry> = new Heap<Entry>((left, right) =>
     passesWhenDue(left) === passesWhenDue(right) ? isDueEarlier(left, right) : passesWhenDue(left),
   );
-  readonly running: Heap<Job> = new Heap<Job>(
-    (left, right) => (left.lease as Lease).expiresAtMs < (right.lease as Lease).expiresAtMs,
-  );
-  readonly dead: Heap<Job> = new Heap<Job>(isDueEarlier);
-  readonly remembered: Heap<Job> = new Heap<Job>(isDueEarlier);
+  readonly running: Heap<Entry> = new Heap<Entry>((left, right) => leaseEndOf(left) < leaseEndOf(right));
+  readonly dead: Heap<Entry> = new Heap<Entry>(isDueEarlier);
+  readonly remembered: Heap<Entry> = new Heap<Entry>(isDueEarlier);
   /** The runnable suspects. */
-  readonly suspects: Heap<Job> = new Heap<Job>(isEarlierSuspect);
+  readonly suspects: Heap<Entry> = new Heap<Entry>(isEarlierSuspect);
   /** The runnable jobs that have never started, by partition, so that a partition that cannot be read holds up no other. */
   readonly runnable: Line[] = [];
   /** Likewise, those that are due for another attempt. */
-  readonly returning: Heap<Job>[] = [];
+  readonly returning: Heap<Entry>[] = [];
   /** See `QueueMoment`. A delayed job waits for the unread jobs that may be due before it. */
   unreadFromMs: readonly number[] = [];
   /** Whether a new job waits for the overdue pages, whose jobs may be due before it. */
   awaitsOverdue = true;
   /** By partition: whether the last job that started was a returning one. */
   readonly #hasReturned: boolean[] = [];
+  /** The number of overdue stand-ins by rank. */
+  readonly #overdueCounts: number[] = new Array(jobPriorityLevelsMax + 1).fill(0);
   #blockedCount = 0;
   readonly #keys = new Map<number, KeyLine>();
   #wallMs = 0;
@@ -72,8 +76,31 @@ export class Schedule {
     return [...this.runnable, ...this.returning].reduce((sum, { size }) => sum + size, this.suspects.size);
   }
 
+  /** The lowest priority that may start. A job of this rank may be due, but has to wait for an overdue page or for the reader. */
+  get rankMax(): number {
+    const overdueRank = this.awaitsOverdue ? this.#overdueCounts.findIndex((count) => count > 0) : -1;
+    let rank = overdueRank < 0 ? jobPriorityLevelsMax : overdueRank;
+    for (const [partition, { first }] of this.runnable.entries()) {
+      if (first !== undefined && this.nextFreshOf(partition) !== first) rank = Math.min(rank, rankOf(first));
+    }
+    return rank;
+  }
+
+  /** Returns a running job whose lease has ended by this monotonic time. */
+  expiredAt(nowMs: number): Job | undefined {
+    const { first } = this.running;
+    return first !== undefined && leaseEndOf(first) <= nowMs ? (first as Job) : undefined;
+  }
+
+  /** Returns what would be leased next: at most one entry of each partition, and one suspect. */
+  next(): Entry[] {
+    return [this.suspects.first, ...this.runnable.map((_, partition) => this.nextOf(partition))].flatMap(
+      (job) => job ?? [],
+    );
+  }
+
   /** Returns the partition's next job. New and returning jobs of one priority take turns. */
-  nextOf(partition: number): Job | undefined {
+  nextOf(partition: number): Entry | undefined {
     const fresh = this.nextFreshOf(partition);
     const returning = this.returning[partition]?.first;
     if (fresh === undefined || returning === undefined) return fresh ?? returning;
@@ -82,7 +109,7 @@ export class Schedule {
   }
 
   /** Returns the partition's next job that has never started, unless one that is not in memory may be due before it. */
-  nextFreshOf(partition: number): Job | undefined {
+  nextFreshOf(partition: number): Entry | undefined {
     const line = this.runnable[partition];
     let job = line?.first;
     if (job !== undefined && isTimed(job) && !job.isPromoted) {
@@ -96,7 +123,7 @@ export class Schedule {
   }
 
   /** Call this before a runnable job is removed in order to start. */
-  onStart({ partition, heap }: Job): void {
+  onStart({ partition, heap }: Entry): void {
     this.#hasReturned[partition] = heap === this.returning[partition];
   }
 
@@ -109,21 +136,23 @@ export class Schedule {
     }
   }
 
-  isDue(job: Job): boolean {
+  isDue(job: Entry): boolean {
     return job.dueMs <= this.#wallMs;
   }
 
-  add(job: Job): void {
+  add(job: Entry): void {
     assert(job.heap === undefined, 'a job is in the schedule twice');
     if (job.state === 'archived') this.dead.push(job);
     else if (job.state === 'acknowledged') this.remembered.push(job);
     else if (job.standsFor === 'delayed') (this.isDue(job) ? this.overdue : this.delayed).push(job);
     else if (job.key === 0 || (job.attempt === 0 && !this.isDue(job))) this.#place(job);
     else this.#join(job);
+    this.#countIfOverdue(job, 1);
   }
 
-  remove(job: Job): void {
+  remove(job: Entry): void {
     const line = job.key === 0 ? undefined : this.#keys.get(job.key);
+    this.#countIfOverdue(job, -1);
     if (line?.blocked?.has(job)) this.#blockedCount--;
     job.heap?.remove(job);
     if (line?.front !== job) return;
@@ -137,11 +166,15 @@ export class Schedule {
   }
 
   /** Whether `job` comes before the front job of its key. */
-  takesOver(job: Job, front: Job): boolean {
+  takesOver(job: Entry, front: Entry): boolean {
     return front.attempt === 0 && (job.attempt > 0 || isReadyEarlier(job, front));
   }
 
-  #join(job: Job): void {
+  #countIfOverdue(job: Entry, change: number): void {
+    if (job.heap === this.overdue) this.#overdueCounts[rankOf(job)] = (this.#overdueCounts[rankOf(job)] ?? 0) + change;
+  }
+
+  #join(job: Entry): void {
     const line = this.#keys.get(job.key);
     if (line === undefined) {
       this.#keys.set(job.key, { front: job, blocked: undefined, barrier: lastBarrierOf(job, undefined) });
@@ -155,25 +188,25 @@ export class Schedule {
     front.heap?.remove(front);
     this.#block(line, front);
     // An unstarted job must not pass the blocked ones, whatever its time says.
-    this.#promote(line, job.attempt > 0 ? job : (line.blocked?.first as Job));
+    this.#promote(line, job.attempt > 0 ? job : (line.blocked?.first as Entry));
   }
 
-  #block(line: KeyLine, job: Job): void {
+  #block(line: KeyLine, job: Entry): void {
     line.blocked ??= new Line(isReadyEarlier);
     line.blocked.push(job);
     this.#blockedCount++;
   }
 
-  #promote(line: KeyLine, blocked: Job): void {
+  #promote(line: KeyLine, blocked: Entry): void {
     blocked.heap?.remove(blocked);
     this.#blockedCount--;
     line.front = blocked;
     this.#place(blocked);
   }
 
-  #place(job: Job): void {
+  #place(job: Entry): void {
     while (this.runnable.length <= job.partition) {
-      this.returning.push(new Heap<Job>(returnsEarlier));
+      this.returning.push(new Heap<Entry>(returnsEarlier));
       this.runnable.push(new Line(startsEarlier));
     }
     if (job.state === 'acquired') this.running.push(job);

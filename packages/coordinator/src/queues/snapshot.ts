@@ -1,5 +1,6 @@
-/** Copies a queue's stored state for a restore. It decodes one page at a time, because all of them need not fit in memory. */
-import { cursorsSlot, decodeCursors, decodePage, encodeCursors, encodePage, openAttachment } from './record-codec.ts';
+/** Copies a queue's stored state for a restore. It decodes one record at a time, because all of them need not fit in memory. */
+import { decodeChange, encodeChange, partNameOf } from './change-codec.ts';
+import { cursorsSlot, decodeCursors, decodePage, encodeCursors, encodePage } from './record-codec.ts';
 import { isTombstone, type Job } from './values.ts';
 
 /** A copy whose partitions end at given offsets. Running jobs are available again there, since their workers belong to the original. */
@@ -18,13 +19,28 @@ export class QueueCopy {
     return encodeCursors(this.#endOffsets.map((end, partition) => Math.min(this.#cursors[partition] ?? 0, end)));
   }
 
-  /** Returns the copy of any other slot, or undefined if nothing of it remains. */
-  of(value: Uint8Array): Uint8Array | undefined {
-    if (openAttachment(value) !== undefined) return value;
+  /** Returns the copy of any other slot. A page stays even if it loses all jobs, because its changes may add others. */
+  of(value: Uint8Array): Uint8Array {
+    const name = partNameOf(value);
+    if (name === undefined) return value;
+    if (name.isChange) return this.#copyChange(value);
     const page = decodePage(value);
     if (page.jobs.every((job) => this.#keeps(job) && job.lease === undefined)) return value;
-    const jobs = page.jobs.filter((job) => this.#keeps(job)).map(withoutLease);
-    return jobs.length === 0 ? undefined : encodePage({ ...page, jobs });
+    return encodePage({ ...page, jobs: this.#copyJobs(page.jobs) });
+  }
+
+  #copyChange(value: Uint8Array): Uint8Array {
+    const { page, deletedOffsets, sameErrorOffsets } = decodeChange(value);
+    const leftOut = page.jobs.filter((job) => !this.#keeps(job)).map(({ offset }) => offset);
+    return encodeChange({
+      page: { ...page, jobs: this.#copyJobs(page.jobs) },
+      deletedOffsets: [...deletedOffsets, ...leftOut],
+      sameErrorOffsets,
+    });
+  }
+
+  #copyJobs(jobs: readonly Job[]): Job[] {
+    return jobs.filter((job) => this.#keeps(job)).map(withoutLease);
   }
 
   #keeps(job: Job): boolean {
@@ -37,10 +53,12 @@ export class QueueCopy {
 /** Returns all values of a `QueueCopy`, by slot. */
 export function snapshotOf(stored: ReadonlyMap<number, Uint8Array>, endOffsets: readonly number[]): Uint8Array[] {
   const copy = new QueueCopy(stored.get(cursorsSlot) ?? new Uint8Array(0), endOffsets);
-  const others = [...stored].flatMap(([slot, value]) => (slot === cursorsSlot ? [] : (copy.of(value) ?? [])));
+  const others = [...stored].flatMap(([slot, value]) => (slot === cursorsSlot ? [] : [copy.of(value)]));
   return [copy.cursors, ...others];
 }
 
+/** The interrupted attempt counts as an expired lease, and so not as a failure. */
 function withoutLease(job: Job): Job {
-  return job.lease === undefined ? job : { ...job, state: 'available', lease: undefined };
+  if (job.lease === undefined) return job;
+  return { ...job, state: 'available', lease: undefined, expirations: job.expirations + 1 };
 }

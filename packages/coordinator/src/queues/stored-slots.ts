@@ -1,82 +1,90 @@
 /**
- * Collects the latest value of each slot of a queue that is not open. Most values are overwritten during a replay, so only
- * those that exceed a budget are decoded, oldest first, in order to evict them.
+ * Collects the latest value of each slot of a queue that is not open. Those that exceed a budget are evicted, oldest first. A
+ * malformed value is kept as it is, so that opening its queue reports it without failing the coordinator's other queues.
  */
 
 import { isDomainError } from '@fleetmq/shared';
-import { EvictedIds } from './evicted-ids.ts';
-import { evictedPageOf, type PageSummary } from './evicted-page.ts';
-import {
-  attachmentKind,
-  cursorsSlot,
-  decodePage,
-  openAttachment,
-  type Page,
-  updatedValueHeadBytes,
-} from './record-codec.ts';
-
-interface StoredSlot {
-  /** The record's offset in the state log. */
-  readonly logOffset: number;
-  readonly value: Uint8Array | (Page & { readonly summary: PageSummary });
-}
+import { partNameOf } from './change-codec.ts';
+import { attachmentKind, cursorsSlot, openAttachment, updatedValueHeadBytes } from './record-codec.ts';
+import { blockOf, evictBlock, type ResultBlock } from './result-block.ts';
+import { decodeResults } from './result-codec.ts';
+import { type PendingRead, StoredPages } from './stored-pages.ts';
 
 export class StoredSlots {
-  readonly slots: Map<number, StoredSlot> = new Map();
-  /** It is filled during the replay, because doing so at once would block the event loop for a second per million IDs. */
-  readonly evictedIds: EvictedIds = new EvictedIds();
-  /** The values that may yet be evicted, oldest first. */
-  readonly #recent = new Map<number, Uint8Array>();
+  /** By slot: the record's offset in the state log. */
+  readonly logOffsets: Map<number, number> = new Map();
+  readonly pages: StoredPages = new StoredPages();
+  /** The cursors and the attachments, by slot. */
+  readonly values: Map<number, Uint8Array> = new Map();
+  readonly evictedResults: Map<number, ResultBlock> = new Map();
+  /** The sizes of the values that may yet be evicted, oldest first. */
+  readonly #recent = new Map<number, number>();
   #recentBytes = 0;
 
   /** An absent value deletes the slot. */
   set(slot: number, value: Uint8Array | undefined, logOffset: number): void {
-    this.#forgetRecent(slot);
-    this.evictedIds.delete(slot, idHashesOf(this.slots.get(slot)?.value));
-    if (value === undefined) {
-      this.slots.delete(slot);
-      return;
+    if (this.logOffsets.delete(slot)) {
+      this.#forgetRecent(slot);
+      this.pages.delete(slot);
+      this.values.delete(slot);
+      this.evictedResults.delete(slot);
     }
-    this.slots.set(slot, { logOffset, value });
-    this.#recent.set(slot, value);
+    if (value === undefined) return;
+    this.logOffsets.set(slot, logOffset);
+    const name = slot === cursorsSlot ? undefined : unlessMalformed(() => partNameOf(value));
+    if (name === undefined) this.values.set(slot, value);
+    else this.pages.add(slot, name, value, logOffset);
+    this.#recent.set(slot, value.length);
     this.#recentBytes += value.length;
   }
 
-  evictDownTo(bytesMax: number): void {
+  evictDownTo(bytesMax: number, evictsResults: boolean): void {
     if (this.#recentBytes <= bytesMax) return;
-    for (const [slot, value] of this.#recent) {
+    for (const slot of this.#recent.keys()) {
       // Evicting more than necessary saves starting an iteration for every record.
       if (this.#recentBytes <= bytesMax / 2) return;
       this.#forgetRecent(slot);
-      const { logOffset } = this.slots.get(slot) as StoredSlot;
-      const kept = slot === cursorsSlot ? value : evicted(value);
-      this.slots.set(slot, { logOffset, value: kept });
-      this.evictedIds.add(slot, idHashesOf(kept));
+      if (slot !== cursorsSlot) unlessMalformed(() => this.#evict(slot, evictsResults));
     }
   }
 
+  /** See `QueueCoordinator.reads`. */
+  *reads(): Generator<PendingRead, void> {
+    for (const { logOffsets, finish } of this.pages.reads())
+      yield { logOffsets, finish: (values) => unlessMalformed(() => finish(values)) };
+  }
+
+  #evict(slot: number, evictsResults: boolean): void {
+    const value = this.values.get(slot);
+    if (value === undefined) {
+      this.pages.evict(slot);
+      return;
+    }
+    const opened = openAttachment(value);
+    if (opened?.kind === attachmentKind.updatedValue) this.values.set(slot, value.slice(0, updatedValueHeadBytes));
+    if (opened?.kind !== attachmentKind.results || !evictsResults) return;
+    const block = blockOf(slot, decodeResults(opened.reader));
+    evictBlock(block);
+    this.evictedResults.set(slot, block);
+    this.values.delete(slot);
+  }
+
   #forgetRecent(slot: number): void {
-    this.#recentBytes -= this.#recent.get(slot)?.length ?? 0;
+    this.#recentBytes -= this.#recent.get(slot) ?? 0;
     this.#recent.delete(slot);
   }
 }
 
-function idHashesOf(value: StoredSlot['value'] | undefined): Uint32Array | undefined {
-  return value instanceof Uint8Array ? undefined : value?.summary.idHashes;
+/** Whether the value is a page or a change that only a cluster at metadata.version 22 may hold. */
+export function isVersioned(value: Uint8Array): boolean {
+  return (unlessMalformed(() => partNameOf(value))?.version ?? 0) > 0;
 }
 
-function evicted(value: Uint8Array): StoredSlot['value'] {
+function unlessMalformed<Result>(decode: () => Result): Result | undefined {
   try {
-    const kind = openAttachment(value)?.kind;
-    if (kind === attachmentKind.updatedValue) return value.slice(0, updatedValueHeadBytes);
-    if (kind !== undefined) return value;
-    const { partition, number, jobs } = decodePage(value);
-    // A replay has no clock, so the pages of overdue jobs are loaded once the queue is open.
-    const page = evictedPageOf(jobs, 0);
-    return page === undefined ? value : { partition, number, jobs: page.standIns, summary: page.summary };
+    return decode();
   } catch (error) {
-    // Opening the queue reports a malformed value, without failing the coordinator's other queues.
-    if (isDomainError(error)) return value;
+    if (isDomainError(error)) return undefined;
     throw error;
   }
 }

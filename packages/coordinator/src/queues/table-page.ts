@@ -1,50 +1,73 @@
-/** A page of a queue's table, which is either loaded or evicted (evicted-page.ts). */
+/**
+ * A page of a queue's table. Each of its jobs is either in memory or evicted (evicted-page.ts). Below metadata.version 22, every change
+ * rewrites the page, so its jobs are evicted all together.
+ */
+import { assert } from '@fleetmq/shared';
 import { type PageSummary, statesOf } from './evicted-page.ts';
 import { countJobs, type JobCounts } from './job-counts.ts';
-import type { Job } from './values.ts';
+import type { Entry, Job } from './values.ts';
 
 export interface TablePage {
   readonly partition: number;
   readonly number: number;
   readonly slot: number;
-  /** Sorted by offset. An evicted page has only its stand-ins, in any order. */
+  /** The jobs in memory, sorted by offset. */
   jobs: Job[];
-  /** Present exactly while the page is evicted. */
+  /** Present exactly while some jobs are evicted. */
   summary: PageSummary | undefined;
+  /** The changes that were stored after the page itself, oldest first, and what they have cost. */
+  changeSlots: number[];
+  changeBytes: number;
   /** Remembered by `countsOf` until a job changes. */
   counts: JobCounts | undefined;
-}
-
-/**
- * Thrown by a step that needs the jobs of evicted pages. The step has changed nothing, or can safely be repeated, so the caller
- * loads the pages and runs it again.
- */
-export class PageFault extends Error {
-  readonly slots: readonly number[];
-
-  constructor(slots: readonly number[]) {
-    super('a page of the queue is not in memory');
-    this.slots = slots;
-  }
 }
 
 /** Counting fewer jobs is cheaper than keeping their counts. */
 const countedJobsMin = 4;
 
+/** Returns what the page has in the schedule. */
+export function entriesOf({ jobs, summary }: Pick<TablePage, 'jobs' | 'summary'>): readonly Entry[] {
+  return summary === undefined ? jobs : [...jobs, ...summary.standIns];
+}
+
 export function countsOf(page: TablePage, wallMs: number): JobCounts {
   if (page.counts !== undefined && wallMs < page.counts.dueMs) return page.counts;
-  const counts = countJobs(page.jobs, wallMs, page.summary?.hidden);
-  if (page.jobs.length >= countedJobsMin) page.counts = counts;
+  const entries = entriesOf(page);
+  const counts = countJobs(entries, wallMs, page.summary?.hidden);
+  if (entries.length >= countedJobsMin) page.counts = counts;
   return counts;
 }
 
-/** Returns the offset and the state of each job, also of an evicted page. */
-export function jobStatesOf({ jobs, summary, number }: TablePage): readonly Pick<Job, 'offset' | 'state'>[] {
-  return summary === undefined ? jobs : statesOf(summary, number);
+export function hasUnfinished({ jobs, summary }: TablePage): boolean {
+  if (summary !== undefined && summary.rememberedCount < summary.states.length) return true;
+  return jobs.some(({ state }) => state !== 'acknowledged');
 }
 
-/** Throws a PageFault if the page is evicted. */
-export function jobsOf({ jobs, summary, slot }: TablePage): Job[] {
-  if (summary !== undefined) throw new PageFault([slot]);
+/** Returns the offset and the state of each job, including the evicted ones, in order. */
+export function jobStatesOf({ jobs, summary, number }: TablePage): readonly Pick<Job, 'offset' | 'state'>[] {
+  if (summary === undefined) return jobs;
+  return [...statesOf(summary, number), ...jobs].sort((left, right) => left.offset - right.offset);
+}
+
+/** Returns all jobs of a page. Needs `Needs.page`. */
+export function jobsOf({ jobs, summary }: TablePage): Job[] {
+  assert(summary === undefined, 'a page was used before it was loaded');
   return jobs;
+}
+
+/** Returns undefined unless the job is in memory. */
+export function jobAt({ jobs }: TablePage, offset: number): Job | undefined {
+  const job = jobs[lowerBound(jobs, offset)];
+  return job?.offset === offset ? job : undefined;
+}
+
+/** Returns the index of the first job at or after the offset. */
+export function lowerBound(jobs: readonly Job[], offset: number): number {
+  let [low, high] = [0, jobs.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if ((jobs[middle] as Job).offset < offset) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }

@@ -229,7 +229,11 @@ test('completed jobs are listed newest first, from a cursor that may have expire
 
 test('runs that are too many for a request are joined, and still cover every job', () => {
   const states = String.fromCharCode(...Array.from({ length: 64 }, (_, index) => 2 * index));
-  const pages = Array.from({ length: 26_000 }, (_, number) => ({ number: 2 * number, summary: { states } }));
+  const pages = Array.from({ length: 26_000 }, (_, number) => ({
+    number: 2 * number,
+    jobs: [],
+    summary: { states, rememberedCount: 0 },
+  }));
   const end = 52_000 * 128;
   const table = { pagesOf: () => pages, getLoaded: () => undefined, cursor: () => end };
   const { runs } = unfinishedRunsOf({ table }, 0, 0);

@@ -51,6 +51,8 @@ export interface JobOptions {
   intent?: Intent | undefined;
   /** The queue had `queue.order=added` when the job was read, so its due time does not decide its turn. */
   keepsOffset?: boolean;
+  /** The due time counts from the append. It is applied when the job is read, and not kept. */
+  hasDelay?: boolean;
 }
 
 /**
@@ -60,7 +62,7 @@ export interface JobOptions {
 export type JobState = 'available' | 'acquired' | 'acknowledged' | 'archived';
 
 /** A queue may hold a million of these, so they are changed in place, and rare fields are absent. */
-export interface Job extends JobPosition, JobOptions, HeapItem<Job> {
+export interface Job extends JobPosition, JobOptions, HeapItem<Entry> {
   /** A 48-bit hash of the key, or 0 for none. Keys that collide merely run one at a time. */
   readonly key: number;
   /** The start of the key, if an end user may ask for the job after its record is gone. See `grantedPartOf`. */
@@ -72,6 +74,8 @@ export interface Job extends JobPosition, JobOptions, HeapItem<Job> {
   state: JobState;
   /** When the job is due, or 0 if it was never delayed. If archived, when it died; if acknowledged, when it finished. */
   dueMs: number;
+  /** The delay or backoff that ends at `dueMs`, or 0 if that is a fixed time. See countdowns.ts. */
+  waitMs?: number;
   /** The number of attempts that have started. */
   attempt: number;
   /** How many of those ended because the lease expired. */
@@ -93,13 +97,33 @@ export interface Job extends JobPosition, JobOptions, HeapItem<Job> {
   barrier?: Barrier | undefined;
   /** `retry` has ended the job's delay or backoff. */
   isPromoted?: boolean;
-  /** For a stand-in: the last barrier among the jobs that it stands for. */
-  lastBarrier?: Barrier;
-  /** Present on the stand-ins of an evicted page (evicted-page.ts), which are never changed or shown. */
-  standsFor?: 'delayed' | 'others';
+  /** The job has been removed, and is kept only for its duplicates in this backlog. See removed-ids.ts. */
+  backlog?: string;
+  /** Only a `StandIn` has this. */
+  readonly standsFor?: undefined;
   /** Present exactly while the job is acquired. */
   lease: Lease | undefined;
+  /** The last lease, if it has expired and the job is waiting for the next. It is not stored. */
+  expiredLease?: Lessee | undefined;
 }
+
+type OrderFields = Pick<Job, 'key' | 'addedMs' | 'state' | 'dueMs' | 'attempt' | 'expirations'> &
+  Pick<Job, 'priority' | 'firstAddedMs' | 'barrier' | 'isPromoted' | 'keepsOffset'>;
+
+/** Has the turn of the first of some evicted jobs, and holds their place in the schedule. See evicted-page.ts. */
+export interface StandIn extends JobPosition, Readonly<OrderFields>, HeapItem<Entry> {
+  readonly standsFor: 'delayed' | 'others';
+  readonly hasError: boolean;
+  /** The last barrier among those jobs. */
+  readonly lastBarrier?: Barrier;
+}
+
+/** What the schedule orders. */
+export type Entry = Job | StandIn;
+
+export const isStandIn = (entry: Entry): entry is StandIn => entry.standsFor !== undefined;
+
+export const hasError = (entry: Entry): boolean => (isStandIn(entry) ? entry.hasError : entry.error !== '');
 
 /** A dead job is not finished, because it can be retried. */
 export const isFinished = (job: Job): boolean => job.state === 'acknowledged' || job.isCancelled === true;
@@ -118,6 +142,7 @@ export function createJob(fields: NewJob): Job {
     addedMs,
     state: error === '' ? 'available' : 'archived',
     dueMs,
+    waitMs: 0,
     attempt: 0,
     expirations: 0,
     error,
@@ -140,12 +165,12 @@ export function attemptsOf({ attempt, postponements = 0 }: Job): number {
   return attempt - postponements;
 }
 
-export function isTombstone({ state, id, standsFor }: Job): boolean {
-  return state === 'acknowledged' && id === '' && standsFor === undefined;
+export function isTombstone({ state, id }: Job): boolean {
+  return state === 'acknowledged' && id === '';
 }
 
 /** One expired lease is usually a deployment or a lost machine. After two, the job itself may be the cause. */
-export function isSuspect(job: Job): boolean {
+export function isSuspect(job: Entry): boolean {
   return job.expirations >= 2;
 }
 
@@ -155,8 +180,8 @@ export function isDebounced({ ifPending, state }: Job): boolean {
 }
 
 /**
- * One record of the internal topic. Slot 0 holds a queue's cursors, and each other slot holds one page of jobs or one
- * attachment. An absent value deletes the slot.
+ * One record of the internal topic. Slot 0 holds a queue's cursors, and each other slot holds one page of jobs, one
+ * change to a page, or one attachment. An absent value deletes the slot.
  */
 export interface QueueRecord {
   readonly topicId: string;
@@ -191,6 +216,10 @@ export interface QueueMoment {
   readonly hasJobOptions?: boolean;
   /** Whether it is at metadata.version 21, and so evicts pages. */
   readonly hasJobUpdates?: boolean;
+  /** Whether it is at metadata.version 22, and so stores changes to pages. */
+  readonly hasChangeRecords?: boolean;
+  /** By partition: where the log is known to end. Default: at the cursor. */
+  readonly endOffsets?: readonly number[];
   /** By partition: no job that can be read, but has not been, was appended before this time. Default: there are none. */
   readonly unreadFromMs?: readonly number[];
 }

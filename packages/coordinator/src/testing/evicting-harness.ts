@@ -11,8 +11,12 @@ export class Evicting extends Harness {
   }
 
   evict() {
-    this.store();
-    this.queue.paging.evict(new Set());
+    // A page or a block may have to be loaded, folded or merged first.
+    do {
+      this.store();
+      this.queue.memory.evict(new Set());
+      for (const { slot } of [...this.queue.table.unfolded]) this.load(slot);
+    } while (this.queue.table.hasChanges);
   }
 
   load(slot) {
@@ -20,21 +24,20 @@ export class Evicting extends Harness {
     super.load(slot);
   }
 
-  loadWhile(standIns) {
-    this.queue.advance(this.moment);
-    for (let [job] = standIns(); job !== undefined; [job] = standIns()) {
-      this.load(this.queue.table.slotOf(job));
+  loadWhile(needed) {
+    this.loaded((needs) => {
       this.queue.advance(this.moment);
-    }
+      return needed(needs);
+    });
   }
 
   pass(ms) {
     this.timeMs += ms;
-    this.loadWhile(() => this.queue.dueStandIns());
+    this.loadWhile((needs) => needs.maintenance());
   }
 
   lease(...args) {
-    this.loadWhile(() => this.queue.nextJobs().filter(({ standsFor }) => standsFor));
+    this.loadWhile((needs) => this.queue.schedule.next().flatMap((job) => needs.job(job)));
     return super.lease(...args);
   }
 }

@@ -5,7 +5,6 @@ import { jobOfRecord } from '../queues/new-job.ts';
 import { fateOf, overviewOf } from '../queues/overview.ts';
 import { Queue } from '../queues/queue.ts';
 import { decodeQueueRecord, encodeQueueRecord } from '../queues/record-codec.ts';
-import { PageFault } from '../queues/table-page.ts';
 import { defaultQueueLimits } from '../queues/values.ts';
 
 export const bytes = (text) => new TextEncoder().encode(text);
@@ -16,6 +15,8 @@ export const defaults = { attempts: 3, backoffMs: 100, backoffMaxMs: 300, leaseM
 export class Harness {
   log = [];
   timeMs = 1_800_000_000_000;
+  /** How far the coordinator's wall clock is ahead. */
+  clockErrorMs = 0;
   events = [];
   #requestId = 0;
 
@@ -28,18 +29,24 @@ export class Harness {
   get moment() {
     return {
       nowMs: this.timeMs,
-      wallMs: this.timeMs,
+      wallMs: this.timeMs + this.clockErrorMs,
       settings: this.settings,
       hasJobOptions: this.settings.hasJobOptions,
       hasJobUpdates: this.settings.hasJobUpdates,
+      hasChangeRecords: this.settings.hasChangeRecords,
+      readUpToMs: this.readUpToMs,
+      endOffsets: this.endOffsets,
       unreadFromMs: this.unreadFromMs,
     };
   }
 
   /** Loses whatever was not stored. */
   failOver() {
-    this.coordinator = new QueueCoordinator(() => replayedBytesMax({ loadedBytes: this.limits.loadedBytes }));
+    this.coordinator = new QueueCoordinator(() => replayedBytesMax({ loadedBytes: this.limits.loadedBytes }), {
+      evictsResults: true,
+    });
     for (const [offset, stored] of this.log.entries()) this.coordinator.apply(decodeQueueRecord(stored), offset);
+    for (const read of this.coordinator.reads('t')) this.#finish(read);
     this.queue = new Queue(this.coordinator.open('t'), this.limits, this.moment, (event) => this.events.push(event));
   }
 
@@ -51,19 +58,28 @@ export class Harness {
   }
 
   load(slot) {
-    this.queue.paging.load(slot, this.log[this.queue.table.logOffsetOf(slot)].value);
+    this.#finish(this.queue.needs.read(slot));
   }
 
-  /** Runs a step again until it has its pages. */
-  withPages(step) {
-    for (;;) {
-      try {
-        return step();
-      } catch (error) {
-        if (!(error instanceof PageFault)) throw error;
-        for (const slot of new Set(error.slots)) this.load(slot);
-      }
-    }
+  #finish({ logOffsets, finish }) {
+    finish(logOffsets.map((offset) => this.log[offset].value));
+  }
+
+  /** Returns the queue once nothing is missing that `needed` names. */
+  loaded(needed) {
+    for (let [slot] = needed(this.queue.needs); slot !== undefined; [slot] = needed(this.queue.needs)) this.load(slot);
+    return this.queue;
+  }
+
+  /** Returns the queue once it has this job in memory. */
+  having(position) {
+    return this.loaded((needs) => needs.job(position));
+  }
+
+  /** Loads every page, and returns its jobs. */
+  allJobs() {
+    const { table } = this.loaded((needs) => [...this.queue.table.pages()].flatMap((page) => needs.page(page)));
+    return [...table.from({ partition: 0, offset: 0 })];
   }
 
   pass(ms) {
@@ -72,7 +88,7 @@ export class Harness {
   }
 
   /** `time` is a delay header that precedes `delay`, and `sentMs` is the record's own timestamp. */
-  add({ key, time, delay, sentMs, id, partition = 0, ...options } = {}) {
+  add({ key, time, delay, sentMs, id, partition = 0, addedMs = this.timeMs, ...options } = {}) {
     const offset = this.queue.table.cursor(partition);
     const headers = [
       [jobDelayHeader, time],
@@ -83,8 +99,8 @@ export class Harness {
       .filter(([, value]) => value !== undefined)
       .map(([name, value]) => ({ key: name, value: bytes(value) }));
     const record = { offset, key: key && bytes(key), headers, hasTimestamp: sentMs !== undefined, timestampMs: sentMs };
-    const fields = jobOfRecord(partition, record, this.timeMs, this.settings);
-    const job = this.withPages(() => this.queue.add(fields));
+    const fields = jobOfRecord(partition, record, addedMs, this.settings);
+    const job = this.loaded((needs) => needs.add(fields)).add(fields);
     this.queue.table.setCursor(partition, offset + 1);
     return job;
   }
@@ -102,7 +118,9 @@ export class Harness {
   }
 
   fate(offset) {
-    return fateOf(this.queue, { partition: 0, offset }, this.moment);
+    const position = { partition: 0, offset };
+    const queue = this.loaded((needs) => needs.fate(position));
+    return fateOf(queue, position, this.moment);
   }
 
   get counts() {

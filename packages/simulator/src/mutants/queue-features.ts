@@ -141,7 +141,12 @@ export const queueFeatureMutants: readonly FleetMutant[] = [
     apply: () =>
       patch(Schedule.prototype, 'add', (real) => {
         return function (this: Schedule, job) {
-          if (job.state === 'available' && job.attempt === job.postponements && !this.isDue(job))
+          if (
+            job.standsFor === undefined &&
+            job.state === 'available' &&
+            job.attempt === job.postponements &&
+            !this.isDue(job)
+          )
             this.delayed.push(job);
           else Reflect.apply(real, this, [job]);
         };

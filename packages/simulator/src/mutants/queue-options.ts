@@ -154,7 +154,7 @@ export const queueOptionMutants: readonly FleetMutant[] = [
     fixed: trial('expiry'),
     apply: () =>
       method(Queue.prototype, 'advance').withArguments(([moment], { schedule, index }) => {
-        const job = schedule.dead.first;
+        const job = schedule.dead.first as Job | undefined;
         if (job !== undefined && job.dueMs + (moment.settings.keepDeadMs ?? Number.NaN) <= moment.wallMs) {
           index.remove(job);
           job.state = 'acknowledged';

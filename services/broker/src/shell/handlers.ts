@@ -223,6 +223,7 @@ function createCoordinators(
     queues: new Queues({
       ...likeGroups,
       memoryBytes: config.queues['memory-bytes'],
+      memoryBudget: options.memoryBudget,
       isSecured: config.security.mode === 'secured',
       peers: queuePeers,
       latest: options.latest,

@@ -4,7 +4,7 @@
  */
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { decodeQueueRecord, QueueCoordinator, type QueueRecord } from '@fleetmq/coordinator';
-import { cursorsSlot, QueueCopy } from '@fleetmq/coordinator/internal';
+import { cursorsSlot, isVersioned, QueueCopy } from '@fleetmq/coordinator/internal';
 import type { PlannedTopicSchema, StoredQueueState } from '@fleetmq/gen/broker/archive';
 import { FrameCursor } from '@fleetmq/record';
 import { DomainError } from '@fleetmq/shared';
@@ -21,6 +21,8 @@ interface FoundQueue {
   cursors: Uint8Array | undefined;
   bytes: number;
   isLarge: boolean;
+  /** Whether it was written at metadata.version 22. */
+  isVersioned: boolean;
 }
 
 /** The largest queue state that is stored in the plan itself. */
@@ -47,16 +49,22 @@ export class QueueStates {
       cursors: undefined,
       bytes: 0,
       isLarge: false,
+      isVersioned: false,
     };
     this.#queues.set(topicId, queue);
     queue.bytes += (value?.length ?? 0) - (queue.slots.get(slot)?.length ?? 0);
     if (slot === cursorsSlot) queue.cursors = value;
+    else queue.isVersioned ||= value !== undefined && isVersioned(value);
     if (value === undefined) queue.slots.delete(slot);
     else queue.slots.set(slot, { offset, length: value.length });
     if (queue.isLarge) return;
     this.#small.apply(record);
     queue.isLarge = queue.bytes > this.#bytesMax;
     if (queue.isLarge) for (const tombstone of this.#small.forget(topicId).records) this.#small.apply(tombstone);
+  }
+
+  isVersioned(topicId: string): boolean {
+    return this.#queues.get(topicId)?.isVersioned === true;
   }
 
   /** Returns the plan's fields for one queue. `endOffsets` says where each of its partitions ends after the restore. */
@@ -99,8 +107,7 @@ export async function* readQueueState(stored: StoredQueueState, reader: ReaderOp
       if (cursor.trailer.endOffset <= (offsets[index] as number)) continue;
       for (const [{ value }, offset] of recordsOf(cursor, decodeQueueRecord)) {
         if (offset !== offsets[index] || value === undefined) continue;
-        const copied = copy.of(value);
-        if (copied !== undefined) yield copied;
+        yield copy.of(value);
         if (++index === offsets.length) return;
       }
     }

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { defaultQueueLimits, jobOfRecord, Queue, QueueCoordinator } from '@fleetmq/coordinator';
 import { drainQueue } from './emptying.ts';
 import { listJobs } from './listing.ts';
+import { Pager } from './pager.ts';
 
 /** A runner that has read one job, and reads no further. Its clock advances with each attempt to catch up. */
 function stalledRunner(findEnd) {
@@ -15,7 +16,7 @@ function stalledRunner(findEnd) {
     queue,
     topic: { name: 'q' },
     readers: [{ findEnd, highWatermark: 1 }],
-    pager: { withPages: async (step) => step() },
+    pager: new Pager({ queue }),
     moment: () => moment,
     catchUp: async () => moment.nowMs++,
     commit: async () => undefined,

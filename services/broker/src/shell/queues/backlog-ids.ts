@@ -4,6 +4,7 @@
  */
 
 import type { JobPosition, NewJob, Queue, QueueLimits } from '@fleetmq/coordinator';
+import type { MemoryPool, PoolMember } from '@fleetmq/coordinator/internal';
 import { isDomainError, type Logger, Semaphore } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
 import { IdOffsets, idEntryBytes } from '../../domain/id-offsets.ts';
@@ -20,23 +21,52 @@ export interface IdSearch {
   readonly scans: boolean;
 }
 
+interface BacklogIdsOptions {
+  readonly limits: QueueLimits;
+  readonly pool: MemoryPool;
+  readonly logger: Logger;
+}
+
 const memoryShare = 1 / 8;
 const scanBytesMax = 256 * 1_048_576;
 
-export class BacklogIds {
+export class BacklogIds implements PoolMember, Disposable {
+  readonly cachedBytes = 0;
+  readonly #pool: MemoryPool;
   readonly #queue: Queue;
   readonly #readers: readonly JobReader[];
-  readonly #entriesMax: number;
+  readonly #bytesMax: number;
   readonly #logger: Logger;
   readonly #turns = new Semaphore(1);
   readonly #partitions = new Map<number, PartitionIds>();
+  #grantedBytes = Number.POSITIVE_INFINITY;
   #hasWarned = false;
+  #isDisposed = false;
 
-  constructor(queue: Queue, readers: readonly JobReader[], { memoryBytes }: QueueLimits, logger: Logger) {
+  constructor(queue: Queue, readers: readonly JobReader[], { limits, pool, logger }: BacklogIdsOptions) {
     this.#queue = queue;
     this.#readers = readers;
-    this.#entriesMax = (memoryShare * (memoryBytes ?? Number.POSITIVE_INFINITY)) / idEntryBytes;
+    this.#pool = pool;
+    this.#bytesMax = memoryShare * (limits.memoryBytes ?? Number.POSITIVE_INFINITY);
     this.#logger = logger;
+  }
+
+  [Symbol.dispose](): void {
+    this.#isDisposed = true;
+    this.#account();
+  }
+
+  get neededBytes(): number {
+    return this.#size * idEntryBytes;
+  }
+
+  get #entriesMax(): number {
+    return Math.min(this.#bytesMax, this.#grantedBytes) / idEntryBytes;
+  }
+
+  #account(): void {
+    if (this.#isDisposed || this.#size === 0) this.#pool.leave(this);
+    else this.#grantedBytes = this.#pool.update(this).backlogBytes;
   }
 
   get #size(): number {
@@ -85,6 +115,7 @@ export class BacklogIds {
       else ids.offsets.dropBefore(this.#queue.table.cursor(partition));
     }
     this.#hasWarned &&= this.#size > 0;
+    this.#account();
   }
 
   async #offsetsOf(id: string, partition: number, budget: { bytes: number }, signal: AbortSignal): Promise<number[]> {
@@ -106,6 +137,7 @@ export class BacklogIds {
       from = Math.min(nextOffset, end);
       if (fits) ids.nextOffset = from;
       else budget.bytes -= bytes;
+      this.#account();
     }
     return ids.offsets.offsetsOf(id).concat(scanned);
   }

@@ -1,15 +1,12 @@
-/**
- * Finds jobs that the coordinator has not read yet. It may read them during the search, so callers must check again.
- * The searches by ID throw a PageFault.
- */
+/** Finds jobs that the coordinator has not read yet. It may read them during the search, so callers must check again. */
 
-import type { JobPosition } from '@fleetmq/coordinator';
+import type { Job, JobPosition, NewJob } from '@fleetmq/coordinator';
 import { isFinished } from '@fleetmq/coordinator/internal';
 import type { IdSearch } from './backlog-ids.ts';
-import type { Peeked } from './job-reader.ts';
+import type { Peeked, ReadJob } from './job-reader.ts';
 import type { RunningQueue } from './running-queue.ts';
 
-export type UnreadJob = Peeked['jobs'][number];
+export type UnreadJob = ReadJob;
 
 /** Enough for the batch of one job. */
 export const onePeekBytes = 4_096;
@@ -48,12 +45,9 @@ export async function newestWithId(
   id: string,
   search: IdSearch,
 ): Promise<{ readonly position: JobPosition | undefined; readonly unread?: UnreadJob }> {
-  const { queue, backlogIds } = runner;
-  const unfinished = (): JobPosition | undefined => {
-    const known = queue.index.withId(id);
-    return known && !isFinished(known) ? known : undefined;
-  };
-  if (unfinished()) return { position: unfinished() };
+  const { queue, backlogIds, pager } = runner;
+  const first = await jobWithId(runner, id);
+  if (first !== undefined && !isFinished(first)) return { position: first };
   const positions = await backlogIds.positionsOf(id, search);
   const live = positions.filter((at) => isLive(runner, id, at));
   const last = live.length > 1 ? await peekWithId(runner, id, live.at(-1)) : undefined;
@@ -61,8 +55,23 @@ export async function newestWithId(
     (last?.fields.ifPending === 'replace' ? last : await firstToRun(runner, id, live)) ??
     (await firstToRun(runner, id, positions.slice(-1)));
   // The queue may have read further in the meantime.
-  if (unread !== undefined && !unfinished()) return { position: unread.fields, unread };
-  return { position: queue.index.withId(id) ?? queue.results.byId.get(id) };
+  const known = await jobWithId(runner, id);
+  if (unread !== undefined && (known === undefined || isFinished(known))) return { position: unread.fields, unread };
+  const result = (): JobPosition | undefined => queue.results.byId.get(id);
+  return { position: known ?? (await pager.run((needs) => needs.resultWithId(id), result)) };
+}
+
+/** Returns the job that has been read with this ID, and has not been removed. It may be evicted again at once. */
+export async function jobWithId({ queue, pager }: RunningQueue, id: string): Promise<Readonly<Job> | undefined> {
+  const find = (): Job | undefined => queue.index.withId(id);
+  const job = await pager.run((needs) => needs.id(id), find);
+  return job?.backlog === undefined ? job : undefined;
+}
+
+/** Whether the job repeats one that has been read. */
+function hasOriginal({ queue, pager }: RunningQueue, fields: NewJob): Promise<boolean> {
+  const check = (): boolean => queue.originalOf(fields) !== undefined;
+  return pager.run((needs) => needs.id(fields.id), check);
 }
 
 /** Whether the job at this position was dropped as a duplicate, or will be when it is read. */
@@ -77,10 +86,10 @@ export async function isDuplicate(runner: RunningQueue, position: JobPosition, s
     );
     const first = (await firstToRun(runner, id, others))?.fields;
     const isBehind = first !== undefined && (first.partition === partition || first.addedMs < addedMs);
-    isForeseen = isBehind || queue.originalOf(fields) !== undefined;
+    isForeseen = isBehind || (await hasOriginal(runner, fields));
   }
   if (position.offset >= queue.table.cursor(position.partition)) return isForeseen;
-  return queue.results.get(position, runner.moment())?.original !== undefined;
+  return queue.results.kindOf(position, runner.moment()) === 'duplicate';
 }
 
 function isLive({ queue }: RunningQueue, id: string, at: JobPosition): boolean {
@@ -103,7 +112,7 @@ async function firstToRun(
       const middle = (low + high) >> 1;
       const job = await peekWithId(runner, id, own[middle]);
       if (job === undefined) high -= own.splice(middle, 1).length;
-      else if (runner.queue.originalOf(job.fields) !== undefined) low = middle + 1;
+      else if (await hasOriginal(runner, job.fields)) low = middle + 1;
       else {
         high = middle;
         if (oldest === undefined || job.fields.addedMs <= oldest.fields.addedMs) oldest = job;

@@ -1,27 +1,20 @@
 /** Changes many jobs, whose pages need not fit in memory together. Others may see a part of such a change before the rest. */
 import type { Job, JobPosition, JobStatus } from '@fleetmq/coordinator';
-import { hasStatus, jobsWithStatus } from '@fleetmq/coordinator/internal';
+import { hasStatus, jobsWithStatus, type Needs } from '@fleetmq/coordinator/internal';
 import { changedPagesMax } from './pager.ts';
 import type { QueueRunner } from './queue-runner.ts';
 
-/** Applies `change` to each position in turn, and returns those for which it returned false. It waits only for evicted pages. */
+/** Applies `change` to each position in turn, and returns those for which it returned false. It waits only for what is evicted. */
 export async function skippedOf(
-  runner: QueueRunner,
+  { pager }: QueueRunner,
   positions: readonly JobPosition[],
+  needed: (needs: Needs, position: JobPosition) => readonly number[],
   change: (position: JobPosition) => boolean,
 ): Promise<JobPosition[]> {
   const skipped: JobPosition[] = [];
-  for (let index = 0; index < positions.length; ) {
-    await runner.pager.withPages(() => {
-      // The positions of loaded pages are changed in one step, so no worker can lease a job between two of them.
-      do {
-        const position = positions[index] as JobPosition;
-        if (!change(position)) skipped.push(position);
-        index++;
-      } while (index < positions.length && !runner.queue.table.evictedState(positions[index] as JobPosition));
-    });
-    await commitIfLarge(runner);
-  }
+  await pager.runEach(positions, needed, (position) => {
+    if (!change(position)) skipped.push(position);
+  });
   return skipped;
 }
 
@@ -40,15 +33,12 @@ export async function changeAll(
     for (const page of queue.table.pagesOf(partition, 0, endOffset)) {
       if (!hasStatus(queue, page, statuses)) continue;
       if (isLate()) return count;
-      await pager.withPages(() => {
+      const changePage = (): void => {
         for (const job of jobsWithStatus(queue, page, statuses)) if (job.offset < endOffset && change(job)) count++;
-      });
-      await commitIfLarge(runner);
+      };
+      await pager.run((needs) => needs.page(page), changePage);
+      if (queue.table.changedPageCount >= changedPagesMax) await runner.commit();
     }
   }
   return count;
-}
-
-async function commitIfLarge(runner: QueueRunner): Promise<void> {
-  if (runner.queue.table.changedPageCount >= changedPagesMax) await runner.commit();
 }

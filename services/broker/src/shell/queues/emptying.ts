@@ -31,7 +31,8 @@ export async function drainQueue(runner: QueueRunner, delayed: boolean, given: r
   try {
     while (!isLate()) {
       const before = cursors();
-      const removed = await changeAll(runner, statuses, ends, (job) => queue.discard(job, false), isLate);
+      const moment = runner.moment();
+      const removed = await changeAll(runner, statuses, ends, (job) => queue.remove(job, moment), isLate);
       count += removed;
       isDone = !isLate() && before.every((cursor, partition) => cursor === ends[partition]);
       if (isDone || isLate()) break;
@@ -61,7 +62,10 @@ export async function forgetJobIds(runner: QueueRunner, ends: readonly number[])
   for (const [partition, reader] of runner.readers.entries()) {
     await reader.findEnd();
     const endOffset = Math.min(ends[partition] ?? 0, reader.logStartOffset);
-    await runner.pager.throughPages(() => runner.queue.purge(partition, endOffset));
+    await runner.pager.run(
+      (needs) => needs.purge(partition, endOffset),
+      () => runner.queue.purge(partition, endOffset),
+    );
   }
   runner.wake();
   await runner.commit();

@@ -1,7 +1,15 @@
 /** Looks up single jobs wherever they are, and waits for their ends. Like every call, these return only committed state. */
 
-import { createJob, type Fate, fateOf, type Job, type JobPosition, jobResponseBytes } from '@fleetmq/coordinator';
-import { limitWait, PageFault } from '@fleetmq/coordinator/internal';
+import {
+  createJob,
+  type Fate,
+  fateOf,
+  type Job,
+  type JobPosition,
+  jobResponseBytes,
+  type Queue,
+} from '@fleetmq/coordinator';
+import { limitWait, type Needs } from '@fleetmq/coordinator/internal';
 import { type Clock, DomainError, pause, type Timers, whenAborted } from '@fleetmq/shared';
 import type { JobView } from '../../wire/queue.ts';
 import { isDuplicate, newestWithId, type UnreadJob, unreadAt } from './backlog.ts';
@@ -31,26 +39,28 @@ export async function getJob(
   signal: AbortSignal,
 ): Promise<FoundJob | undefined> {
   await runner.catchUp();
-  return await runner.pager.withPages(async () => {
-    const { position, unread } =
-      typeof wanted === 'string'
-        ? await newestWithId(runner, wanted, { signal, scans: true })
-        : { position: wanted, unread: (await unreadAt(runner, [wanted]).next()).value };
-    const fate = position && foreseenFate(runner, position, unread);
+  const { position, unread } =
+    typeof wanted === 'string'
+      ? await newestWithId(runner, wanted, { signal, scans: true })
+      : { position: wanted, unread: (await unreadAt(runner, [wanted]).next()).value };
+  if (position === undefined) return await describeJob(runner, undefined, undefined);
+  const describe = async (): Promise<FoundJob | undefined> => {
+    const fate = foreseenFate(runner, position, unread);
     const found = await describeJob(runner, fate, unread);
-    return found && fate?.kind === 'completed' ? { ...found, id: fate.result?.id ?? '' } : found;
-  });
+    return found && fate.kind === 'completed' ? { ...found, id: fate.result?.id ?? '' } : found;
+  };
+  return await runner.pager.run((needs) => needs.fate(position, unread?.fields), describe);
 }
 
 /** See `GetJobRequest.check_duplicate`. */
 export async function checkDuplicate(runner: QueueRunner, position: JobPosition, search: IdSearch): Promise<boolean> {
   await runner.catchUp();
-  const duplicate = await runner.pager.withPages(() => isDuplicate(runner, position, search));
+  const duplicate = await isDuplicate(runner, position, search);
   await runner.commit();
   return duplicate;
 }
 
-/** Like `fateOf`, but an unread job that will be dropped already has that fate. Throws a PageFault. */
+/** Like `fateOf`. For an unread job that will be dropped when it is read, it returns what `fateOf` will then. Needs `Needs.fate`. */
 export function foreseenFate(runner: QueueRunner, position: JobPosition, unread: UnreadJob | undefined): Fate {
   const { queue } = runner;
   const moment = runner.moment();
@@ -75,27 +85,74 @@ export async function describeJob(
 /** Returns the jobs that have ended, under their requested positions. That may be none once the wait is over. */
 export async function awaitJobs(runner: QueueRunner, wait: JobsWait): Promise<FoundJob[]> {
   const deadlineMs = wait.clock.monotonicMs() + wait.maxWaitMs;
-  const ended = await runner.pager.withPages(() => untilEnded(runner, wait, deadlineMs));
+  const ended = await untilEnded(runner, wait, deadlineMs);
   await runner.commit();
   return ended;
 }
 
 async function untilEnded(runner: QueueRunner, wait: JobsWait, deadlineMs: number): Promise<FoundJob[]> {
-  const { positions, signals, clock, timers } = wait;
-  let { ended, open } = sortOut(runner, positions);
+  const { signals, clock, timers } = wait;
+  // A duplicate's result may be evicted while it waits, and must not be loaded again for every look.
+  const originals = new Map<JobPosition, JobPosition>();
+  const subjectOf = (job: JobPosition): JobPosition => originals.get(job) ?? job;
+  const isOpen = (job: JobPosition): boolean => isKnownToBeOpen(runner.queue, subjectOf(job));
+  const find = (job: JobPosition): FoundJob | undefined => {
+    originals.set(job, fateOf(runner.queue, job, runner.moment()).at);
+    return endedView(runner, job);
+  };
+  const look = (): Promise<FoundJob[]> => {
+    const others = wait.positions.filter((job) => !isOpen(job));
+    return endedOf(runner, others, (needs, job) => needs.fate(job), find);
+  };
   runner.watches.release(wait.waiterId);
+  let ended = await look();
   // A request that need not wait is not subject to the limits on waiting.
-  using admitted = ended.length > 0 ? undefined : runner.watches.admit(wait.waiterId, positions.length, wait.isShared);
-  while (admitted !== undefined && ended.length === 0) {
+  if (ended.length > 0) return ended;
+  runner.watches.release(wait.waiterId);
+  using admitted = runner.watches.admit(wait.waiterId, wait.positions.length, wait.isShared);
+  while (ended.length === 0) {
     const leftMs = deadlineMs - clock.monotonicMs();
     if (leftMs < 1 || [admitted.signal, ...signals].some(({ aborted }) => aborted)) break;
-    await pause(timers, leftMs, admitted.signal, (wake) => {
-      const stops = [runner.watches.watch(open, wake), ...signals.map((signal) => whenAborted(signal, wake))];
+    // A job may have ended during the last look.
+    await pause(timers, wait.positions.every(isOpen) ? leftMs : 0, admitted.signal, (wake) => {
+      const watch = runner.watches.watch(wait.positions.map(subjectOf), wake);
+      const stops = [watch, ...signals.map((signal) => whenAborted(signal, wake))];
       return () => stops.map((stop) => stop());
     });
-    ({ ended, open } = sortOut(runner, positions));
+    ended = await look();
   }
   return ended;
+}
+
+/** Whether the job is unread, waiting, delayed or running. That needs nothing to be loaded. */
+function isKnownToBeOpen({ table }: Queue, position: JobPosition): boolean {
+  const state = table.stateOf(position);
+  if (state === undefined) return position.offset >= table.cursor(position.partition);
+  return state !== 'archived' && table.isUnfinished(position);
+}
+
+/** Collects the jobs that `find` returns, until they fill a response. Throws INVALID_CONFIG. */
+export async function endedOf(
+  runner: QueueRunner,
+  positions: readonly JobPosition[],
+  needed: (needs: Needs, position: JobPosition) => readonly number[],
+  find: (position: JobPosition) => FoundJob | undefined,
+): Promise<FoundJob[]> {
+  requireResults(runner);
+  const ended: FoundJob[] = [];
+  let bytes = 0;
+  const collect = (position: JobPosition): void => {
+    const job = find(position);
+    if (job === undefined) return;
+    ended.push(job);
+    bytes += sizeOfEnded(job);
+  };
+  await runner.pager.runEach(positions, needed, collect, () => bytes >= jobResponseBytes);
+  return ended;
+}
+
+export function sizeOfEnded({ result, error, stack }: FoundJob): number {
+  return (result?.length ?? 0) + 3 * error.length + stack.length;
 }
 
 /** Throws INVALID_CONFIG. */
@@ -105,34 +162,13 @@ export function requireResults(runner: QueueRunner): void {
   throw new DomainError('INVALID_CONFIG', text);
 }
 
-/** Throws a PageFault if no job is known to have ended. Otherwise the jobs of evicted pages are left to the next call. */
-export function sortOut(
-  runner: QueueRunner,
-  positions: readonly JobPosition[],
-): { ended: FoundJob[]; open: JobPosition[] } {
-  requireResults(runner);
-  const { queue } = runner;
+/** Returns undefined unless the job has ended or is unknown. Needs `Needs.fate`. */
+export function endedView(runner: QueueRunner, job: JobPosition): FoundJob | undefined {
   const moment = runner.moment();
-  const [ended, open]: [FoundJob[], JobPosition[]] = [[], []];
-  let fault: PageFault | undefined;
-  let bytes = 0;
-  for (const job of positions) {
-    const result = queue.results.get(job, moment);
-    const original = result?.original ?? job;
-    const evictedState = queue.table.evictedState(original);
-    if (evictedState === 'available') open.push(original);
-    else if (evictedState !== undefined) fault ??= new PageFault([queue.table.slotOf(original) as number]);
-    if (evictedState !== undefined) continue;
-    const fate = fateOf(queue, job, moment);
-    if (fate.kind === 'unfinished' || fate.kind === 'unread') open.push(fate.at);
-    else if (bytes < jobResponseBytes) {
-      const view = viewOf(runner, fate);
-      bytes += (view.result?.length ?? 0) + 3 * view.error.length + view.stack.length;
-      ended.push({ ...view, job, addedMs: result?.addedMs ?? view.addedMs, record: undefined });
-    }
-  }
-  if (fault !== undefined && ended.length === 0) throw fault;
-  return { ended, open };
+  const fate = fateOf(runner.queue, job, moment);
+  if (fate.kind === 'unfinished' || fate.kind === 'unread') return undefined;
+  const view = viewOf(runner, fate);
+  return { ...view, job, addedMs: runner.queue.results.get(job, moment)?.addedMs ?? view.addedMs, record: undefined };
 }
 
 export function viewOf(runner: QueueRunner, fate: Fate): FoundJob {

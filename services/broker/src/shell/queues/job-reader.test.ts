@@ -2,10 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defaultQueueLimits, Queue, QueueCoordinator } from '@fleetmq/coordinator';
+import { MemoryPool } from '@fleetmq/coordinator/internal';
 import { BatchBuilder, gapFrame, joinFrame, sealFrame } from '@fleetmq/record';
 import { tableChecksum as checksum, concatBytes, DomainError } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
 import { JobReader } from './job-reader.ts';
+import { Pager } from './pager.ts';
 
 function frameAt(baseOffset: number) {
   const builder = new BatchBuilder();
@@ -35,6 +37,7 @@ async function start() {
     };
   };
   const note = (_fields, message) => messages.push(message);
+  const { signal } = new AbortController();
   const reader = new JobReader({
     topicId: 't',
     partition: 0,
@@ -42,12 +45,12 @@ async function start() {
     queue,
     cache,
     checksum,
-    pager: { throughPages: async (step) => step() },
+    pager: new Pager({ queue, pool: new MemoryPool({ neededBytesMax: () => Infinity }), signal }),
     peers: { read },
     clock: { wallMs: () => 1, monotonicMs: () => 1 },
     timers: { after: (_ms, run) => ({ cancel: clearImmediate.bind(undefined, setImmediate(run)) }) },
     logger: { info: note, warn: note },
-    signal: new AbortController().signal,
+    signal,
     onChange: () => undefined,
   });
   await reader.catchUp();

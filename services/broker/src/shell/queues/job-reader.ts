@@ -4,7 +4,7 @@
  */
 
 import { type Job, jobOfRecord, type NewJob, type Queue } from '@fleetmq/coordinator';
-import { type JobRules, rankOf } from '@fleetmq/coordinator/internal';
+import { type JobRules, pageOffsets, rankOf } from '@fleetmq/coordinator/internal';
 import {
   attribute,
   FrameCursor,
@@ -42,7 +42,7 @@ export interface JobReaderOptions {
   /** Default: none. */
   readonly keptKeys?: () => KeptKeys;
   readonly rules?: () => JobRules;
-  readonly pager: Pick<Pager, 'throughPages'>;
+  readonly pager: Pick<Pager, 'run' | 'runEach' | 'account'>;
   readonly peers: QueuePeers;
   readonly cache: RecordCache;
   readonly checksum: Checksum;
@@ -50,6 +50,8 @@ export interface JobReaderOptions {
   readonly timers: Timers;
   readonly logger: Logger;
   readonly signal: AbortSignal;
+  /** Gives the queue the current time, which an idle one does not have. */
+  readonly beforeAdding?: () => void;
   /** Called after jobs were added or dropped, or records were loaded. */
   readonly onChange: () => void;
 }
@@ -64,9 +66,14 @@ const retryMs = 250;
 /** The record of a job that is due later than this is not cached. */
 const soonMs = 10_000;
 
+export interface ReadJob {
+  readonly fields: NewJob;
+  readonly record: RecordView;
+}
+
 /** A part of the backlog. */
 export interface Peeked {
-  readonly jobs: readonly { readonly fields: NewJob; readonly record: RecordView }[];
+  readonly jobs: readonly ReadJob[];
   readonly bytes: number;
   /** Infinity at the end of the log. */
   readonly nextOffset: number;
@@ -253,7 +260,7 @@ export class JobReader {
     isNearby: (other: Job) => boolean = (other) => this.#runsSoon(other) && rankOf(other) <= rankOf(job),
     isScattered = false,
   ): Promise<Uint8Array | undefined> {
-    const { queue, cache, partition, pager, logger } = this.#options;
+    const { queue, cache, partition, logger } = this.#options;
     let found = cache.get(job);
     if (found !== undefined) return found;
     const { batches } = await this.#read(job.offset, isScattered ? scattered.bytes : readBytesMax);
@@ -265,10 +272,7 @@ export class JobReader {
     });
     // This one is cached last, so that its neighbors cannot evict it.
     if (found !== undefined) cache.set(job, found);
-    else if (
-      batches.length > 0 &&
-      (await pager.throughPages(() => queue.drop(partition, job.offset, job.offset + 1))) > 0
-    ) {
+    else if (batches.length > 0 && (await this.#drop(job.offset, job.offset + 1)) > 0) {
       logger.warn({ partition, offset: job.offset }, 'dropped a job whose record is not in the log');
     } else if (queue.table.isUnfinished(job)) throw notReadable(partition, `offset ${job.offset} is not readable yet`);
     return found;
@@ -285,7 +289,7 @@ export class JobReader {
       : stable;
     if (nextOffset <= offset && offset < highWatermark)
       throw notReadable(partition, `offset ${offset} is not readable yet`);
-    const jobs: Peeked['jobs'][number][] = [];
+    const jobs: ReadJob[] = [];
     const rules = this.#options.rules?.();
     this.#eachRecord(batches, (record, addedMs) => {
       if (record.offset >= Math.max(offset, this.logStartOffset) && wanted?.has(record.offset) !== false)
@@ -296,33 +300,44 @@ export class JobReader {
   }
 
   async #readAhead(waits: boolean): Promise<void> {
-    const { queue, cache, partition, partitionCount, pager, timers, signal, onChange } = this.#options;
-    const wallMs = (): number => Math.floor(this.#options.clock.wallMs());
-    const from = this.#cursor;
+    const { partitionCount, pager, timers, signal, beforeAdding, onChange } = this.#options;
     const truncations = this.#truncations;
     const maxBytes = Math.max(readBytesMin, Math.floor(readBytesMax / partitionCount()));
-    const { batches, nextOffset } = await this.#read(from, maxBytes, { waits });
-    const rules = this.#options.rules?.();
-    // A whole backlog would displace the records that are about to run.
-    const caches =
-      !queue.capacity.isLookAheadFull(partition, partitionCount()) || cache.calculatedSize < cache.maxSize / 2;
-    const records: [record: RecordView, addedMs: number][] = [];
-    this.#eachRecord(batches, (record, addedMs) => records.push([record, addedMs]));
-    await pager.throughPages(() => {
-      // Another read has found the log truncated in the meantime.
-      if (this.#truncations !== truncations) return;
-      for (const [record, addedMs] of records) {
-        if (record.offset < this.#cursor) continue;
-        const job = queue.add(this.#jobOf(record, addedMs, rules), wallMs);
-        queue.table.setCursor(partition, record.offset + 1);
-        this.readUpToMs = addedMs;
-        if (job !== undefined && caches && this.#runsSoon(job)) cache.set(job, record.standaloneBytes.slice());
-      }
-      queue.table.setCursor(partition, Math.max(this.#cursor, nextOffset));
-    });
+    const read = await this.#read(this.#cursor, maxBytes, { waits });
+    pager.account();
+    beforeAdding?.();
+    // Another read may find the log truncated in the meantime.
+    await this.#addJobs(read, () => this.#truncations !== truncations);
     onChange();
     // A backlog can be read from memory, which would not let the event loop turn.
     if (this.#cursor < this.#endOffset) await pause(timers, 0, signal);
+  }
+
+  async #addJobs({ batches, nextOffset }: ReadResult, isStale: () => boolean): Promise<void> {
+    const { queue, cache, partition, partitionCount, pager, clock } = this.#options;
+    const { capacity, table } = queue;
+    const wallMs = (): number => Math.floor(clock.wallMs());
+    const rules = this.#options.rules?.();
+    // A whole backlog would displace the records that are about to run.
+    const caches = !capacity.isLookAheadFull(partition, partitionCount()) || cache.calculatedSize < cache.maxSize / 2;
+    const jobs: ReadJob[] = [];
+    this.#eachRecord(batches, (record, addedMs) => {
+      if (record.offset >= this.#cursor) jobs.push({ fields: this.#jobOf(record, addedMs, rules), record });
+    });
+    const add = ({ fields, record }: ReadJob): void => {
+      if (fields.offset < this.#cursor) return;
+      const job = queue.add(fields, wallMs);
+      table.setCursor(partition, fields.offset + 1);
+      this.readUpToMs = fields.addedMs;
+      if (job !== undefined && caches && this.#runsSoon(job)) cache.set(job, record.standaloneBytes.slice());
+    };
+    const stops = (): boolean => isStale() || capacity.interruptsRead(partition, partitionCount());
+    const adding = pager.runEach(jobs, (needs, { fields }) => needs.add(fields), add, stops);
+    // The next queue's reader must not be granted the same memory.
+    pager.account();
+    await adding;
+    const isAllAdded = this.#cursor > (jobs.at(-1)?.fields.offset ?? -1);
+    if (isAllAdded && !isStale()) table.setCursor(partition, Math.max(this.#cursor, nextOffset));
   }
 
   #jobOf(record: RecordView, addedMs: number, rules: JobRules | undefined): NewJob {
@@ -374,30 +389,38 @@ export class JobReader {
     }
   }
 
+  /** Drops the jobs of a range that is within one page, and returns their number. */
+  #drop(startOffset: number, endOffset: number): Promise<number> {
+    const { queue, partition, pager } = this.#options;
+    return pager.run(
+      (needs) => needs.drop(partition, startOffset, endOffset),
+      () => queue.drop(partition, startOffset, endOffset),
+    );
+  }
+
   async #dropBefore(logStartOffset: number): Promise<void> {
-    const { queue, partition, pager, logger } = this.#options;
-    await pager.throughPages(() => {
-      const jobs = queue.drop(partition, 0, logStartOffset);
-      this.logStartOffset = Math.max(this.logStartOffset, logStartOffset);
-      queue.table.setCursor(partition, Math.max(this.#cursor, logStartOffset));
-      if (jobs > 0) logger.info({ partition, logStartOffset, jobs }, 'dropped the jobs whose records were deleted');
-    });
+    const { queue, partition, logger } = this.#options;
+    queue.table.setCursor(partition, Math.max(this.#cursor, logStartOffset));
+    let jobs = 0;
+    for (const { number } of queue.table.pagesOf(partition, this.logStartOffset, logStartOffset))
+      jobs += await this.#drop(number * pageOffsets, Math.min((number + 1) * pageOffsets, logStartOffset));
+    this.logStartOffset = Math.max(this.logStartOffset, logStartOffset);
+    if (jobs > 0) logger.info({ partition, logStartOffset, jobs }, 'dropped the jobs whose records were deleted');
   }
 
   async #dropFrom(endOffset: number): Promise<void> {
     const { queue, partition, pager, logger } = this.#options;
     const truncations = this.#truncations;
-    await pager.throughPages(() => {
+    const truncate = (): void => {
       if (this.#truncations !== truncations) return;
-      // Nothing may be dropped before the cursor can move back with it.
-      queue.table.requirePage({ partition, offset: endOffset });
       const jobs = queue.drop(partition, endOffset, Number.POSITIVE_INFINITY);
       queue.table.setCursor(partition, endOffset);
       queue.results.dropUnread();
       this.#truncations++;
       this.#scannedOffset = 0;
       logger.warn({ partition, endOffset, jobs }, "the queue's log has lost records; reading from its end");
-    });
+    };
+    await pager.run((needs) => needs.drop(partition, endOffset, Number.POSITIVE_INFINITY), truncate);
   }
 
   #eachRecord(batches: Uint8Array, visit: (record: RecordView, appendTimeMs: number) => void): void {

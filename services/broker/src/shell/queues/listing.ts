@@ -1,9 +1,16 @@
 /** Lists a queue's jobs in pages, wherever they are: in memory, evicted, unread or among the results. It returns only committed state. */
 import { type JobPosition, type JobStatus, jobResponseBytes } from '@fleetmq/coordinator';
-import { allStatuses, hasStatus, jobsWithStatus, type ResultCursor } from '@fleetmq/coordinator/internal';
+import {
+  allStatuses,
+  hasStatus,
+  jobsWithStatus,
+  newestFirst,
+  type ResultBlock,
+  type ResultCursor,
+} from '@fleetmq/coordinator/internal';
 import type { JobView } from '../../wire/queue.ts';
 import { isDuplicate, type UnreadJob } from './backlog.ts';
-import { type FoundJob, foreseenFate, requireResults, unreadView, viewOf } from './following.ts';
+import { type FoundJob, foreseenFate, requireResults, sizeOfEnded, unreadView, viewOf } from './following.ts';
 import type { QueueRunner } from './queue-runner.ts';
 
 export interface JobQuery {
@@ -17,6 +24,10 @@ export interface JobQuery {
 export interface JobPage<Cursor = JobPosition> {
   readonly jobs: readonly FoundJob[];
   readonly next: Cursor | undefined;
+}
+
+interface Listed extends ResultCursor {
+  readonly view: FoundJob;
 }
 
 /** One call searches this much of the backlog, and the caller continues with the next page. */
@@ -46,17 +57,41 @@ export async function listCompleted(
   { limit, omitsRecords }: Pick<JobQuery, 'limit' | 'omitsRecords'>,
 ): Promise<JobPage<ResultCursor>> {
   requireResults(runner);
-  const results = runner.queue.results.completed(runner.moment(), start);
-  const jobs: FoundJob[] = [];
-  let bytes = 0;
-  for (const result of results.slice(0, limit)) {
-    if (bytes >= jobResponseBytes) break;
-    const view = { ...viewOf(runner, { kind: 'completed', at: result, result }), id: result.id };
-    jobs.push(omitsRecords ? { ...view, result: undefined } : view);
-    bytes += omitsRecords ? view.error.length : result.bytes.length;
-  }
+  const { results } = runner.queue;
+  const moment = runner.moment();
+  // The newest so far. Once they fill the page, the last one starts the next page.
+  let listed: Listed[] = [];
+  let next: ResultCursor | undefined;
+  const addBlock = (block: ResultBlock): void => {
+    for (const result of results.completed(moment, start, [block])) {
+      const { finishedMs, partition, offset, id } = result;
+      const view = { ...viewOf(runner, { kind: 'completed', at: { partition, offset }, result }), id };
+      listed.push({ finishedMs, partition, offset, view: omitsRecords ? { ...view, result: undefined } : view });
+    }
+    listed = withoutRepeats(listed.sort(newestFirst));
+    const length = fittingCount(listed, limit);
+    next = listed[length];
+    listed.splice(length + 1);
+  };
+  const blocks = results.index.blocks().filter(({ firstMs }) => start === undefined || firstMs <= start.finishedMs);
+  const isTooOld = ({ lastMs }: ResultBlock): boolean => next !== undefined && lastMs < next.finishedMs;
+  await runner.pager.runEach(blocks, (needs, block) => needs.page(block), addBlock, isTooOld);
   await runner.commit();
-  return { jobs, next: results[jobs.length] };
+  return { jobs: listed.filter((each) => each !== next).map(({ view }) => view), next };
+}
+
+/** A merge or a failover can put a result in two blocks. */
+function withoutRepeats(sorted: readonly Listed[]): Listed[] {
+  return sorted.filter((each, index) => index === 0 || newestFirst(each, sorted[index - 1] as Listed) !== 0);
+}
+
+function fittingCount(listed: readonly Listed[], limit: number): number {
+  let bytes = 0;
+  for (const [index, { view }] of listed.entries()) {
+    if (index >= limit || bytes >= jobResponseBytes) return index;
+    bytes += sizeOfEnded(view);
+  }
+  return listed.length;
 }
 
 /** Collects one page of unfinished jobs, until it has a `next` position. */
@@ -80,11 +115,12 @@ class PageBuilder {
     for (const page of queue.table.pagesOf(partition, startOffset, endOffset)) {
       if (this.next !== undefined) return;
       if (!hasStatus(queue, page, this.#statuses)) continue;
-      await pager.withPages(() => {
+      const addPage = (): void => {
         for (const job of jobsWithStatus(queue, page, this.#statuses)) {
           if (job.offset >= startOffset && job.offset < endOffset) this.#add({ ...this.#runner.view(job), id: job.id });
         }
-      });
+      };
+      await pager.run((needs) => needs.page(page), addPage);
     }
   }
 
@@ -112,8 +148,8 @@ class PageBuilder {
     const { fields } = unread;
     const search = { signal: this.#query.signal, scans: false };
     const isRepeated = fields.id !== '' && (await runner.backlogIds.isRepeated(fields, search.signal));
-    await runner.pager.withPages(async () => {
-      if (isRepeated && (await isDuplicate(runner, fields, search))) return;
+    if (isRepeated && (await isDuplicate(runner, fields, search))) return;
+    const add = (): void => {
       const fate = foreseenFate(runner, fields, unread);
       // A duplicate has the fate of its original, which is listed at its own position.
       if (fate.at.partition !== fields.partition || fate.at.offset !== fields.offset) return;
@@ -122,7 +158,8 @@ class PageBuilder {
       const view = unreadView(runner, unread);
       // A job with an invalid header counts as waiting until it is read.
       this.#add({ ...view, id: fields.id, status: view.status === 'dead' ? 'waiting' : view.status });
-    });
+    };
+    await runner.pager.run((needs) => needs.fate(fields, fields), add);
   }
 
   #add(view: JobView): void {

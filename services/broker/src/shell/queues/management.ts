@@ -1,5 +1,6 @@
 /** What operators do to a queue. Each call sees the jobs that were added before it, and returns only committed state. */
 import { type Job, type JobPosition, type NewJob, overviewOf } from '@fleetmq/coordinator';
+import type { Needs } from '@fleetmq/coordinator/internal';
 import type { QueueDescription } from '../../wire/queue.ts';
 import { unreadAt } from './backlog.ts';
 import { changeAll, skippedOf } from './bulk-changes.ts';
@@ -37,7 +38,7 @@ export function measureQueue(runner: QueueRunner): QueueDescription {
       runner.scheduler.problem ??
       (unreadCount > 0 ? queue.capacity.backlogLimit : undefined),
     scheduleCount: queue.timetable.list().length,
-    isRateLimited: queue.rate.allowance(moment) === 0 && queue.nextJobs().length > 0,
+    isRateLimited: queue.rate.allowance(moment) === 0 && queue.schedule.next().length > 0,
     heldUntilMs: queue.heldUntilMs,
     partitionCount: readers.length,
     settings,
@@ -92,7 +93,7 @@ async function readDelayed(runner: QueueRunner, positions: readonly JobPosition[
 async function changeDead(runner: QueueRunner, action: JobAction): Promise<JobChange> {
   const { queue } = runner;
   const moment = runner.moment();
-  const change = (job: Job): boolean => (action === 'retry' ? queue.retry(job, moment) : queue.discard(job, false));
+  const change = (job: Job): boolean => (action === 'retry' ? queue.retry(job, moment) : queue.remove(job, moment));
   return { count: await changeAll(runner, ['dead'], [], change), skipped: [] };
 }
 
@@ -109,11 +110,12 @@ async function changeSome(
   for await (const { fields } of unreadAt(runner, cancels ? positions : [])) unread.set(keyOf(fields), fields);
   const endOffsets = readers.map(({ highWatermark }) => highWatermark);
   const moment = runner.moment();
-  const skipped = await skippedOf(runner, positions, (job) => {
+  const needed = (needs: Needs, job: JobPosition): number[] => (cancels ? needs.cancel(job) : needs.job(job));
+  const skipped = await skippedOf(runner, positions, needed, (job) => {
     if (action === 'retry') return queue.retry(job, moment);
     if ((skipsRunning || action === 'discard') && queue.table.get(job)?.lease !== undefined) return false;
     const fields = cancels ? (unread.get(keyOf(job)) ?? queue.table.get(job)) : undefined;
-    return fields === undefined ? queue.discard(job, false) : queue.cancel(fields, endOffsets);
+    return fields === undefined ? queue.remove(job, moment) : queue.cancel(fields, endOffsets);
   });
   return { count: positions.length - skipped.length, skipped };
 }

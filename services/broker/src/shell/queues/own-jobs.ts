@@ -3,22 +3,15 @@
  * Keys are checked after the last read, in the same step as the state is used. No call waits for a job.
  */
 
-import { type Fate, fateOf, type JobPosition, jobResponseBytes } from '@fleetmq/coordinator';
+import { type Fate, fateOf, type JobPosition } from '@fleetmq/coordinator';
+import type { Needs } from '@fleetmq/coordinator/internal';
 import { isDomainError, jobsPerCallMax } from '@fleetmq/shared';
 import { type KeySelection, selectsKey } from '@fleetmq/shared/internal';
 import { grantedPartOf } from '../../domain/job-keys.ts';
-import { newestWithId, onePeekBytes, peekAt, type UnreadJob } from './backlog.ts';
+import { jobWithId, newestWithId, onePeekBytes, peekAt, type UnreadJob } from './backlog.ts';
 import type { IdSearch } from './backlog-ids.ts';
 import { skippedOf } from './bulk-changes.ts';
-import {
-  checkDuplicate,
-  describeJob,
-  type FoundJob,
-  foreseenFate,
-  requireResults,
-  sortOut,
-  viewOf,
-} from './following.ts';
+import { checkDuplicate, describeJob, endedOf, endedView, type FoundJob, foreseenFate, viewOf } from './following.ts';
 import type { JobChange } from './management.ts';
 import type { QueueRunner } from './queue-runner.ts';
 
@@ -40,7 +33,7 @@ export class OwnJobs {
 
   async at(position: JobPosition): Promise<FoundJob | undefined> {
     await this.#peek([position]);
-    const found = await this.#runner.pager.withPages(() =>
+    const found = await this.#withJob(position, () =>
       describeJob(this.#runner, this.#fateOf(position), this.#peeked.get(nameOf(position))),
     );
     return found && this.#redact(found);
@@ -48,13 +41,12 @@ export class OwnJobs {
 
   /** Returns the caller's job with the first of these IDs that has one. */
   async withId(ids: readonly string[]): Promise<FoundJob | undefined> {
-    const { queue, backlogIds, pager } = this.#runner;
+    const { backlogIds } = this.#runner;
     await this.#runner.catchUp();
     for (const [index, id] of ids.entries()) {
       // Whether this fails must not depend on another user's ID.
-      if (index > 0 && (await pager.withPages(() => queue.index.withId(id))))
-        await backlogIds.positionsOf(id, this.#search);
-      const { position } = await pager.withPages(() => newestWithId(this.#runner, id, this.#search));
+      if (index > 0 && (await jobWithId(this.#runner, id))) await backlogIds.positionsOf(id, this.#search);
+      const { position } = await newestWithId(this.#runner, id, this.#search);
       const found = position && (await this.at(position));
       if (found !== undefined) return found;
     }
@@ -73,19 +65,11 @@ export class OwnJobs {
   async ended(positions: readonly JobPosition[]): Promise<FoundJob[]> {
     const runner = this.#runner;
     await this.#peek(positions);
-    requireResults(runner);
-    const ended: FoundJob[] = [];
-    let bytes = 0;
-    for (const at of positions) {
-      if (bytes >= jobResponseBytes) break;
-      const [job] = await runner.pager.withPages(() =>
-        this.#fateOf(at) ? sortOut(runner, [at]).ended : [viewOf(runner, { kind: 'unknown', at })],
-      );
-      if (job !== undefined) ended.push(this.#redact(job));
-      bytes += (job?.result?.length ?? 0) + 3 * (job?.error.length ?? 0);
-    }
+    const find = (at: JobPosition): FoundJob | undefined =>
+      this.#fateOf(at) ? endedView(runner, at) : viewOf(runner, { kind: 'unknown', at });
+    const ended = await endedOf(runner, positions, (needs, at) => this.#needed(needs, at), find);
     await runner.commit();
-    return ended;
+    return ended.map((job) => this.#redact(job));
   }
 
   /** Like `changeJobs`. */
@@ -96,7 +80,8 @@ export class OwnJobs {
     await this.#peek(positions);
     const sharedIds = await this.#sharedIds();
     const endOffsets = readers.map(({ highWatermark }) => highWatermark);
-    const skipped = await skippedOf(runner, positions, (position) => {
+    const needed = (needs: Needs, at: JobPosition): number[] => [...needs.cancel(at), ...this.#needed(needs, at)];
+    const skipped = await skippedOf(runner, positions, needed, (position) => {
       const job = queue.table.get(position);
       const fields = job ?? this.#peeked.get(nameOf(position))?.fields;
       if (fields === undefined || this.#fateOf(position) === undefined || (skipsRunning && job?.lease)) return false;
@@ -130,7 +115,7 @@ export class OwnJobs {
 
   /** Reads the records of the jobs that are unread, or unfinished without a kept key. */
   async #peek(positions: readonly JobPosition[]): Promise<void> {
-    const { queue, pager } = this.#runner;
+    const { queue } = this.#runner;
     const moment = this.#runner.moment();
     const isMissing = (at: JobPosition): boolean => {
       const job = queue.table.get(at);
@@ -138,7 +123,7 @@ export class OwnJobs {
     };
     const missing: JobPosition[] = [];
     for (const at of positions) {
-      if (!this.#peeked.has(nameOf(at)) && (await pager.withPages(() => isMissing(at)))) missing.push(at);
+      if (!this.#peeked.has(nameOf(at)) && (await this.#withJob(at, () => isMissing(at)))) missing.push(at);
     }
     for await (const job of peekAt(this.#runner, missing, onePeekBytes)) {
       if (this.#covers(grantedPartOf(job.record.key))) this.#peeked.set(nameOf(job.fields), job);
@@ -152,10 +137,18 @@ export class OwnJobs {
   }
 
   #loadAndCheck(position: JobPosition): Promise<boolean> {
-    return this.#runner.pager.withPages(() => this.#owns(position));
+    return this.#withJob(position, () => this.#owns(position));
   }
 
-  /** Throws a PageFault. */
+  /** Runs a step that looks at this job, its result and its original. */
+  #withJob<Result>(position: JobPosition, step: () => Result): Promise<Awaited<Result>> {
+    return this.#runner.pager.run((needs) => this.#needed(needs, position), step);
+  }
+
+  #needed(needs: Needs, position: JobPosition): number[] {
+    return needs.fate(position, this.#peeked.get(nameOf(position))?.fields);
+  }
+
   #owns(position: JobPosition): boolean {
     const { table, results } = this.#runner.queue;
     const key = (table.get(position) ?? results.get(position, this.#runner.moment()))?.keyText;

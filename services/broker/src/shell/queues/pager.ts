@@ -1,21 +1,30 @@
 /**
- * Loads a queue's evicted pages from the state log, for the calls that need them and for the jobs that are due or next in line.
- * It evicts others to make room, but none that a call in flight has loaded.
+ * Loads what a queue has evicted to the state log: before each step that needs it, and for the jobs that are due or next in line. It
+ * is also the queue's member of the broker's memory pool, and never evicts what a waiting step has just had loaded.
  */
 import type { Job, Queue } from '@fleetmq/coordinator';
-import { PageFault } from '@fleetmq/coordinator/internal';
+import {
+  type Entry,
+  isStandIn,
+  type MemoryPool,
+  type Needs,
+  type PendingRead,
+  type PoolMember,
+} from '@fleetmq/coordinator/internal';
 import { type Clock, type Logger, pause, Semaphore, type Timers } from '@fleetmq/shared';
 import { SupervisedTask } from '@fleetmq/shared/internal';
 
 export interface PagerOptions {
   readonly queue: Queue;
-  /** Returns the value of the state log's record at this offset. */
-  readonly read: (logOffset: number) => Promise<Uint8Array>;
+  readonly pool: MemoryPool;
+  readonly read: ReadValue;
   /** Caches the record of a job that is about to start. */
   readonly readRecord: (job: Job) => Promise<unknown>;
-  readonly mayEvict: () => boolean;
+  readonly hasWorkers: () => boolean;
+  /** Starts to store the queue's changes. */
+  readonly store: () => void;
   readonly onEvicted: (job: Job) => void;
-  /** Called after a page was loaded for jobs that are due or next in line. */
+  /** Called after something was loaded that no step had asked for. */
   readonly onLoaded: () => void;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -23,18 +32,30 @@ export interface PagerOptions {
   readonly signal: AbortSignal;
 }
 
+/** Returns the value of the state log's record at this offset. */
+type ReadValue = (logOffset: number) => Promise<Uint8Array>;
+
 /** A changed page cannot be evicted, so a long change or a fast reader commits after this many. */
 export const changedPagesMax = 64;
+/** No step needs more than this many slots at once. One that has more loaded, such as all overdue pages, needs each only briefly. */
+const pinnedMax = 16;
 
-export class Pager {
+/** Reads the records one by one, because each read takes a buffer for a whole batch. */
+export async function readBack({ logOffsets }: PendingRead, read: ReadValue): Promise<Uint8Array[]> {
+  const values: Uint8Array[] = [];
+  for (const logOffset of logOffsets) values.push(await read(logOffset));
+  return values;
+}
+
+export class Pager implements PoolMember, Disposable {
   readonly #options: PagerOptions;
   readonly #task: SupervisedTask;
-  /** One page is read at a time, in the order of the requests. */
+  /** One slot is read at a time, in the order of the requests. */
   readonly #turns = new Semaphore(1);
-  /** For each call in flight that has loaded pages: the slots of its faults. */
-  readonly #pins = new Set<(readonly number[])[]>();
+  /** For each step that is waiting: the slots that it has asked for. */
+  readonly #pins = new Set<number[]>();
   /** The stand-ins that workers were last found to be waiting for. */
-  #awaited: readonly Job[] = [];
+  #awaited: readonly Entry[] = [];
 
   constructor(options: PagerOptions) {
     const { clock, logger, signal } = options;
@@ -42,97 +63,141 @@ export class Pager {
     this.#task = new SupervisedTask({ clock, logger, signal, name: 'loading parked jobs' }, () => this.#loadWanted());
   }
 
+  [Symbol.dispose](): void {
+    this.#options.pool.leave(this);
+  }
+
   get problem(): string | undefined {
     return this.#task.problem;
   }
 
-  /** Runs a step again until it has the pages that it needs. They all stay in memory meanwhile, so they must be few. */
-  withPages<Result>(step: () => Result | Promise<Result>): Promise<Result> {
-    return this.#retry(step, Number.POSITIVE_INFINITY);
+  get neededBytes(): number {
+    return this.#options.queue.memory.neededBytes;
   }
 
-  /** Like `withPages`, for a step that works its way through many pages. Only those of its last two faults stay in memory. */
-  throughPages<Result>(step: () => Result): Promise<Result> {
-    return this.#retry(step, 2);
+  get cachedBytes(): number {
+    return this.#options.queue.memory.cachedBytes;
   }
 
-  /** Starts to load the pages of the stand-ins that are due, and of these. */
-  want(awaited: readonly Job[]): void {
+  /** Loads what `needed` names, and then runs the step once. What the step uses may be evicted as soon as it returns or waits. */
+  async run<Result>(needed: (needs: Needs) => readonly number[], step: () => Result): Promise<Awaited<Result>> {
+    const { needs } = this.#options.queue;
+    const pinned: number[] = [];
+    try {
+      for (let missing = needed(needs); missing.length > 0; missing = needed(needs)) {
+        pinned.splice(0, pinned.length - pinnedMax);
+        pinned.push(...missing);
+        this.#pins.add(pinned);
+        for (const slot of missing) await this.#load(slot);
+      }
+    } finally {
+      this.#pins.delete(pinned);
+    }
+    return await step();
+  }
+
+  /** Like `run` for each item in turn, until `isDone`. Nothing else runs between two items unless something has to be loaded. */
+  async runEach<Item>(
+    items: Iterable<Item>,
+    needed: (needs: Needs, item: Item) => readonly number[],
+    step: (item: Item) => void,
+    isDone: (next: Item) => boolean = () => false,
+  ): Promise<void> {
+    const { needs } = this.#options.queue;
+    const iterator = items[Symbol.iterator]();
+    let next = iterator.next();
+    const hasNext = (): boolean => next.done !== true && !isDone(next.value);
+    const missing = (): readonly number[] => (hasNext() ? needed(needs, next.value) : []);
+    const runLoaded = (): void => {
+      for (; hasNext() && needed(needs, next.value).length === 0; next = iterator.next()) step(next.value);
+    };
+    runLoaded();
+    while (hasNext()) await this.run(missing, runLoaded);
+  }
+
+  /** Starts to load what the queue's own work needs, and the pages of these stand-ins. */
+  want(awaited: readonly Entry[]): void {
     if (awaited.length > 0) this.#awaited = awaited;
-    if (this.#wanted().length > 0) this.#task.tick();
+    if (this.#hasWork) this.#task.tick();
   }
 
   /** Resolves when the pages that are wanted have been loaded, or that has failed. */
   async catchUp(): Promise<void> {
-    if (this.#wanted().length > 0) await Promise.allSettled([this.#task.run()]);
+    if (this.#hasWork) await Promise.allSettled([this.#task.run()]);
   }
 
-  /** Call this when changes have been stored. */
+  /** Reports the queue's memory to the pool, and renews its grant. */
+  account(): void {
+    const { queue, pool, signal } = this.#options;
+    if (!signal.aborted) queue.memory.grant = pool.update(this);
+  }
+
+  /** Brings this queue, and all of them together, within their budgets. Call this when changes have been stored. */
   evict(): void {
-    const { queue, mayEvict, onEvicted } = this.#options;
-    if (!queue.paging.isOverBudget || !mayEvict()) return;
-    const next = queue.nextJobs().map((job) => queue.table.slotOf(job));
-    const pinned = [...this.#pins].flat(2);
-    for (const job of queue.paging.evict(new Set([...next, ...pinned]))) onEvicted(job);
+    if (this.#options.queue.memory.isOverBudget) this.shrink(Number.POSITIVE_INFINITY);
+    this.account();
+    this.#options.pool.shrink();
   }
 
-  async #retry<Result>(step: () => Result | Promise<Result>, keptFaults: number): Promise<Result> {
-    const faults: (readonly number[])[] = [];
-    using _unpin = { [Symbol.dispose]: () => this.#pins.delete(faults) };
-    for (;;) {
-      try {
-        return await step();
-      } catch (error) {
-        if (!(error instanceof PageFault)) throw error;
-        if (faults.push(error.slots) > keptFaults) faults.shift();
-        this.#pins.add(faults);
-        for (const slot of error.slots) await this.#load(slot);
-      }
-    }
+  shrink(cachedBytesMax: number): void {
+    const { queue, hasWorkers, onEvicted, store } = this.#options;
+    const { table } = queue;
+    const next = hasWorkers() ? queue.schedule.next().map((job) => table.slotOf(job)) : [];
+    const pinned = new Set([...next, ...[...this.#pins].flat()]);
+    for (const job of queue.memory.evict(pinned, cachedBytesMax)) onEvicted(job);
+    // What is changed, or has to be folded or merged, can be evicted once it is stored.
+    if (table.hasChanges && (queue.memory.isOverBudget || this.cachedBytes > cachedBytesMax)) store();
+    if (table.unfolded.size > 0) this.#task.tick();
   }
 
   /** A stand-in is in no heap once its page has been loaded. */
-  #wanted(): Job[] {
-    return [...this.#awaited.filter(({ heap }) => heap !== undefined), ...this.#options.queue.dueStandIns()];
+  get #hasWork(): boolean {
+    return this.#awaited.some(({ heap }) => heap !== undefined) || this.#options.queue.needs.maintenance().length > 0;
   }
 
   async #loadWanted(): Promise<void> {
     const { queue, onLoaded } = this.#options;
-    for (let wanted = this.#wanted(); wanted.length > 0 && !this.#task.isStopped; wanted = this.#wanted()) {
-      for (const standIn of wanted) {
-        const { heap } = standIn;
-        if (heap !== undefined) await this.#load(queue.table.slotOf(standIn) as number);
-        if (heap !== undefined && this.#awaited.includes(standIn)) await this.#loadAhead(heap);
-        onLoaded();
+    while (this.#hasWork && !this.#task.isStopped) {
+      for (const { heap } of this.#awaited) {
+        if (heap !== undefined) await this.#loadAhead(heap);
       }
+      this.#awaited = [];
+      for (const slot of queue.needs.maintenance()) await this.#load(slot, onLoaded);
+      onLoaded();
       this.#task.progressed();
     }
   }
 
   /** Due jobs can each be in another page. One at a time, each would also take its own poll and its own commit. */
-  async #loadAhead(heap: NonNullable<Job['heap']>): Promise<void> {
+  async #loadAhead(heap: NonNullable<Entry['heap']>): Promise<void> {
     const { queue, readRecord } = this.#options;
-    for (const job of heap.firsts(queue.paging.aheadCount)) {
-      if (job.heap === heap && job.standsFor !== undefined) await this.#load(queue.table.slotOf(job) as number);
+    const { table, paging, needs } = queue;
+    const loaded: Entry[] = [];
+    const next = (): Entry | undefined => heap.firsts(Math.max(1, paging.aheadCount)).find(isStandIn);
+    for (let standIn = next(); standIn !== undefined && loaded.length <= paging.aheadCount; standIn = next()) {
+      for (const slot of needs.job(standIn)) await this.#load(slot);
+      loaded.push(standIn);
+      // Any further page would only displace an earlier one.
+      if (loaded.some((job) => table.getLoaded(job) === undefined)) break;
     }
-    for (const job of heap.firsts(queue.paging.aheadCount)) {
-      if (job.heap === heap && job.standsFor === undefined) await readRecord(job);
+    for (const job of heap.firsts(paging.aheadCount)) {
+      if (job.heap === heap && !isStandIn(job)) await readRecord(job);
     }
   }
 
-  async #load(slot: number): Promise<void> {
+  async #load(slot: number, onLoaded?: () => void): Promise<void> {
     const { queue, read, timers, signal } = this.#options;
     const load = async (): Promise<void> => {
       // The log can be read from memory, which would not let the event loop turn.
       await pause(timers, 0, signal);
-      const summary = queue.table.evictedAt(slot)?.summary;
-      if (summary === undefined) return;
-      const value = await read(queue.table.logOffsetOf(slot));
       signal.throwIfAborted();
-      // The page's jobs may have been dropped in the meantime.
-      if (queue.table.evictedAt(slot)?.summary !== summary) return;
       this.evict();
-      queue.paging.load(slot, value);
+      const pending = queue.needs.read(slot);
+      if (pending === undefined) return;
+      const values = await readBack(pending, read);
+      signal.throwIfAborted();
+      pending.finish(values);
+      onLoaded?.();
     };
     await this.#turns.run(load, undefined, signal);
   }

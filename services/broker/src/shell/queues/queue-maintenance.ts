@@ -77,6 +77,7 @@ export class QueueMaintenance {
 
   /** Starts to store the changes that no response has needed yet. */
   store(): void {
+    this.requestTick();
     this.#task.tick();
   }
 
@@ -122,7 +123,7 @@ export class QueueMaintenance {
     const { logger } = this.#options;
     const { queue } = this.#runner;
     const { results, evictedIdCount: ids, droppedProgressCount: reports, limitReached: reason } = queue;
-    const advice = 'under a memory limit, see queues.memory-bytes';
+    const advice = "raise queues.memory-bytes, or the broker's memory limit if it has one";
     if (results.evictedCount > 0)
       logger.warn({ results: results.evictedCount, advice }, 'dropped results early, at their limit');
     if (ids > 0) logger.warn({ ids, advice }, 'forgot job IDs early, at their limit');

@@ -17,6 +17,7 @@ import {
   type QueueRecord,
   statusOf,
 } from '@fleetmq/coordinator';
+import { type Entry, expectedDueMs, isStandIn, type MemoryPool } from '@fleetmq/coordinator/internal';
 import { effectiveQueueConfig, type QueueConfig, type TopicImage } from '@fleetmq/metadata';
 import { DomainError, pause } from '@fleetmq/shared';
 import type { BoundedWall } from '../../domain/bounded-wall.ts';
@@ -38,11 +39,13 @@ export type QueueHost = CoordinatorHost<QueueCoordinator, QueueRecord>;
 export interface QueueRunnerOptions
   extends Pick<JobReaderOptions, 'peers' | 'cache' | 'checksum' | 'clock' | 'timers' | 'logger'> {
   readonly limits: QueueLimits;
+  readonly pool: MemoryPool;
   readonly wall: BoundedWall;
   /** Whether the cluster is secured, and at the level of end users' tokens. */
   readonly hasEndUsers: () => boolean;
   readonly hasJobOptions: () => boolean;
   readonly hasJobUpdates: () => boolean;
+  readonly hasChangeRecords: () => boolean;
 }
 
 /** A job that can start within this time gets a timer. A tick comes before anything that is further away. */
@@ -86,7 +89,7 @@ export class QueueRunner implements Disposable {
     this.#silence = new WorkerSilence(this.queue, options.clock.monotonicMs());
     this.#waiters = new WaitingPolls(topic.name, options.timers);
     const logger = options.logger.child({ queue: topic.name });
-    this.backlogIds = new BacklogIds(this.queue, this.readers, options.limits, logger);
+    this.backlogIds = new BacklogIds(this.queue, this.readers, { ...options, logger });
     this.pager = new Pager({
       ...options,
       logger,
@@ -94,14 +97,16 @@ export class QueueRunner implements Disposable {
       signal: this.#stopping.signal,
       read: (logOffset) => host.valueAt(logOffset),
       readRecord: (job) => (this.readers[job.partition] as JobReader).cacheRecord(job),
-      mayEvict: options.hasJobUpdates,
+      hasWorkers: () => !this.isUnattended,
+      store: () => this.maintenance.store(),
       onEvicted: (job) => options.cache.delete(job),
-      onLoaded: () => this.wake(),
+      onLoaded: () => this.#onRead(),
     });
     this.scheduler = new Scheduler(this, { ...options, logger, signal: this.#stopping.signal });
     this.maintenance = new QueueMaintenance(this, { ...options, logger, signal: this.#stopping.signal });
     this.#alarm = new Alarm({ ...options, onRing: () => this.#dispatch() });
     this.update(topic);
+    this.pager.evict();
   }
 
   [Symbol.dispose](): void {
@@ -109,6 +114,8 @@ export class QueueRunner implements Disposable {
     this.#alarm[Symbol.dispose]();
     for (const { end } of this.#waiters) end([]);
     this.watches.end();
+    this.pager[Symbol.dispose]();
+    this.backlogIds[Symbol.dispose]();
     this.queue.table.visit((job) => this.#options.cache.delete(job));
   }
 
@@ -180,9 +187,11 @@ export class QueueRunner implements Disposable {
       wallMs: wall.latestMs(),
       settings: this.#settings,
       readUpToMs,
+      endOffsets: this.readers.map((reader) => reader.highWatermark),
       unreadFromMs: this.readers.map((reader) => reader.unreadFromMs),
       hasJobOptions: this.#options.hasJobOptions(),
       hasJobUpdates: this.#options.hasJobUpdates(),
+      hasChangeRecords: this.#options.hasChangeRecords(),
     };
   }
 
@@ -203,12 +212,14 @@ export class QueueRunner implements Disposable {
         rules: () => ({
           hasJobOptions: this.#options.hasJobOptions(),
           hasJobUpdates: this.#options.hasJobUpdates(),
+          hasChangeRecords: this.#options.hasChangeRecords(),
           priorityLevels: this.#settings.priorityLevels,
           order: this.#settings.order,
         }),
         queue: this.queue,
         pager: this.pager,
         signal,
+        beforeAdding: () => this.queue.advance(this.moment()),
         onChange: () => this.#onRead(),
       });
       this.readers.push(reader);
@@ -219,7 +230,8 @@ export class QueueRunner implements Disposable {
 
   #onRead(): void {
     this.wake();
-    if (this.queue.table.changedPageCount >= changedPagesMax) this.maintenance.store();
+    const { table, memory } = this.queue;
+    if (table.changedPageCount >= (memory.isFull ? 1 : changedPagesMax)) this.maintenance.store();
   }
 
   /** Call this when jobs may have become available. */
@@ -241,7 +253,9 @@ export class QueueRunner implements Disposable {
     this.scheduler.wake();
     const moment = this.moment();
     const isDispatching = this.hasWaitingPolls && this.queue.readyCount(moment) > 0;
-    const isBusy = this.queue.index.workers.size > 0 || isDispatching || this.stall !== undefined;
+    // Nothing tells a queue when others have freed memory.
+    const lacksMemory = this.queue.memory.isFull || !this.queue.memory.fitsBacklog;
+    const isBusy = this.queue.index.workers.size > 0 || isDispatching || lacksMemory || this.stall !== undefined;
     const dueMs = Math.min(this.#nextStartMs(moment), this.scheduler.nextMs);
     this.maintenance.tick(moment, isBusy ? moment.wallMs : dueMs - soonMs);
   }
@@ -306,7 +320,8 @@ export class QueueRunner implements Disposable {
 
   /** Copies an unfinished job, which may change before the response is sent. */
   view(job: Job): JobView {
-    const { addedMs, dueMs, expirations, error, stack = '', lease, priority, isReplaced } = job;
+    const { addedMs, expirations, error, stack = '', lease, priority, isReplaced } = job;
+    const dueMs = expectedDueMs(job, this.queue.schedule.wallMs);
     const attempt = attemptsOf(job);
     const status = statusOf(this.queue, job);
     const holdsQueue = job.holdsQueue === true && status === 'delayed';
@@ -380,22 +395,23 @@ export class QueueRunner implements Disposable {
     if (this.#stopping.signal.aborted) return Number.POSITIVE_INFINITY;
     const moment = this.moment();
     queue.advance(moment);
-    let next = moment.settings.isPaused ? [] : queue.nextJobs();
+    const isCached = (job: Entry): boolean => !isStandIn(job) && cache.has(job);
+    let next = moment.settings.isPaused ? [] : queue.schedule.next();
     for (const { poll, poller, end } of this.#waiters) {
       const share = Math.ceil(queue.readyCount(moment) / this.#waiters.size);
-      if (share === 0 || !next.some((job) => cache.has(job))) break;
+      if (share === 0 || !next.some(isCached)) break;
       const isAllowed = poller.isAllowed();
       const jobs = isAllowed ? this.#lease(poll, moment, share) : [];
       if (isAllowed && jobs.length === 0) continue;
       this.#silence.onLeased(poll.workerId);
       poller.onLeased?.(moment.nowMs);
       end(jobs);
-      next = queue.nextJobs();
+      next = queue.schedule.next();
     }
     // Records that no worker wants yet could keep evicting each other.
-    const missing = isWanted || this.#waiters.size > 0 ? next.filter((job) => !cache.has(job)) : [];
-    for (const job of missing) if (job.standsFor === undefined) this.readers[job.partition]?.prefetch(job);
-    this.pager.want(missing.filter(({ standsFor }) => standsFor !== undefined));
+    const missing = isWanted || this.#waiters.size > 0 ? next.filter((job) => !isCached(job)) : [];
+    for (const job of missing) if (!isStandIn(job)) this.readers[job.partition]?.prefetch(job);
+    this.pager.want(missing.filter(isStandIn));
     for (const reader of this.readers) reader.wake();
     if (queue.index.workers.size > 0 || missing.length > 0) this.maintenance.requestTick();
     const dueInMs = this.#nextStartMs(moment) - moment.wallMs;
@@ -404,8 +420,14 @@ export class QueueRunner implements Disposable {
 
   /** Returns the wall-clock time at which a delay or the rate limit next ends. */
   #nextStartMs(moment: QueueMoment): number {
-    const { schedule, rate } = this.queue;
-    return Math.min(schedule.delayed.first?.dueMs ?? Number.POSITIVE_INFINITY, rate.reopensAtMs(moment));
+    const { schedule, rate, countdowns } = this.queue;
+    // A countdown that is over waits for its page, whose load wakes the queue.
+    const leftMs = countdowns.nextMs > moment.nowMs ? countdowns.nextMs - moment.nowMs : Number.POSITIVE_INFINITY;
+    return Math.min(
+      schedule.delayed.first?.dueMs ?? Number.POSITIVE_INFINITY,
+      rate.reopensAtMs(moment),
+      moment.wallMs + leftMs,
+    );
   }
 
   #stopped(): DomainError {

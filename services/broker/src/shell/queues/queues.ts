@@ -23,20 +23,23 @@ import {
   requireLevel,
   type TopicImage,
 } from '@fleetmq/metadata';
-import { endUsersLevel, jobOptionsLevel, jobUpdatesLevel } from '@fleetmq/metadata/internal';
+import { endUsersLevel, jobChangesLevel, jobOptionsLevel, jobUpdatesLevel } from '@fleetmq/metadata/internal';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { DomainError, isDomainError, queuesTopic, type TopicId } from '@fleetmq/shared';
-import { LRUCache } from 'lru-cache';
+import type { MemoryBudget } from '@fleetmq/shared/internal';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { locateTopic } from '../../domain/topics.ts';
 import { Coordinators, type CoordinatorsOptions } from '../coordinators/coordinators.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
+import { readBack } from './pager.ts';
 import type { QueuePeers } from './queue-peers.ts';
 import { type QueueHost, QueueRunner, type QueueRunnerOptions } from './queue-runner.ts';
+import { QueuesMemory } from './queues-memory.ts';
 
 export interface QueuesOptions extends CoordinatorsOptions {
   /** The limit for each queue. */
   readonly memoryBytes: number;
+  readonly memoryBudget: MemoryBudget;
   readonly isSecured: boolean;
   readonly peers: QueuePeers;
   readonly latest: Pick<LatestMetadata, 'reach'>;
@@ -44,11 +47,8 @@ export interface QueuesOptions extends CoordinatorsOptions {
   readonly isDeletionPaused: () => boolean;
 }
 
-const cacheBytes = 32 * 1_048_576;
-/** What a cached record costs in addition to its bytes. */
-const entryBytes = 256;
 /** Loading a page reads its whole batch of the state log. */
-const batchBytes = 131_072;
+const batchBytes = 32_768;
 /** How often a coordinator whose workers only wait confirms that it has not been replaced. */
 const confirmMs = 10_000;
 
@@ -57,6 +57,9 @@ export class Queues implements Disposable {
   readonly peers: QueuePeers;
   readonly #options: QueuesOptions;
   readonly #runnerOptions: QueueRunnerOptions;
+  readonly #memory: QueuesMemory;
+  /** By host and topic ID: the reads that precede the opening of a queue. */
+  readonly #openings = new WeakMap<QueueHost, Map<string, Promise<void>>>();
   /** Keyed by topic ID. */
   readonly #runners = new Map<string, QueueRunner>();
   /** The metadata version at which each host's queues were last looked up. */
@@ -64,26 +67,28 @@ export class Queues implements Disposable {
   readonly #confirmedAtMs = new WeakMap<QueueHost, number>();
   /** The cluster's settings and feature levels, as the runners last saw them. */
   #cluster: unknown;
+  #isDisposed = false;
 
   constructor(options: QueuesOptions) {
     this.#options = options;
     this.peers = options.peers;
+    this.#memory = new QueuesMemory(options.memoryBudget, options.memoryBytes);
     this.#runnerOptions = {
       ...options,
       limits: { ...defaultQueueLimits, memoryBytes: options.memoryBytes },
       hasEndUsers: () => options.isSecured && hasLevel(options.watch.image.cluster.features, endUsersLevel),
       hasJobOptions: () => hasLevel(options.watch.image.cluster.features, jobOptionsLevel),
       hasJobUpdates: () => hasLevel(options.watch.image.cluster.features, jobUpdatesLevel),
+      hasChangeRecords: () => hasLevel(options.watch.image.cluster.features, jobChangesLevel),
       wall: new BoundedWall(options.clock),
-      cache: new LRUCache({ maxSize: cacheBytes, sizeCalculation: (record) => record.length + entryBytes }),
+      cache: this.#memory.records,
+      pool: this.#memory.pool,
     };
-    const { limits, hasJobUpdates } = this.#runnerOptions;
-    const keptBytes = (): number => (hasJobUpdates() ? replayedBytesMax(limits) : Number.POSITIVE_INFINITY);
     this.coordinators = new Coordinators(
       {
         topic: queuesTopic,
         idField: 'queue',
-        create: () => new QueueCoordinator(keptBytes),
+        create: () => this.#createCoordinator(),
         batchBytes,
         encode: encodeQueueRecord,
         decode: decodeQueueRecord,
@@ -97,9 +102,11 @@ export class Queues implements Disposable {
   }
 
   [Symbol.dispose](): void {
+    this.#isDisposed = true;
     this.coordinators[Symbol.dispose]();
     for (const runner of this.#runners.values()) runner[Symbol.dispose]();
     this.#runners.clear();
+    this.#memory[Symbol.dispose]();
   }
 
   runners(): QueueRunner[] {
@@ -114,7 +121,9 @@ export class Queues implements Disposable {
     requireLevel(watch.image.cluster.features, queuesLevel);
     this.#queueNamed(name);
     const host = await this.coordinators.hostOf(name, listener);
-    return this.#runnerAt(host, this.#queueNamed(name));
+    const topic = this.#queueNamed(name);
+    const known = this.#runners.get(topic.topicId);
+    return known?.host === host ? known : await this.#open(host, topic);
   }
 
   /** Stores a part of a restored queue's state. A late retry changes nothing once the restore has finished. */
@@ -139,10 +148,35 @@ export class Queues implements Disposable {
     );
   }
 
+  #createCoordinator(): QueueCoordinator {
+    const { limits, hasJobUpdates } = this.#runnerOptions;
+    const sharedBytes = replayedBytesMax({ ...limits, loadedBytes: this.#memory.cachedBytesMax() });
+    const keptBytes = (queueCount: number): number =>
+      hasJobUpdates() ? Math.min(replayedBytesMax(limits), sharedBytes / queueCount) : Number.POSITIVE_INFINITY;
+    return new QueueCoordinator(keptBytes, { evictsResults: true });
+  }
+
+  async #open(host: QueueHost, { topicId, name }: TopicImage): Promise<QueueRunner> {
+    const openings = this.#openings.get(host) ?? new Map<string, Promise<void>>();
+    this.#openings.set(host, openings);
+    const opening =
+      openings.get(topicId) ?? this.#readIncomplete(host, topicId).finally(() => openings.delete(topicId));
+    openings.set(topicId, opening);
+    await opening;
+    const topic = this.#queueNamed(name);
+    if (topic.topicId !== topicId || this.#isDisposed) throw changing(name);
+    return this.#runnerAt(host, topic);
+  }
+
+  async #readIncomplete(host: QueueHost, topicId: string): Promise<void> {
+    for (const read of host.coordinator.reads(topicId))
+      read.finish(await readBack(read, (logOffset) => host.valueAt(logOffset)));
+  }
+
   #runnerAt(host: QueueHost, topic: TopicImage): QueueRunner {
     const known = this.#runners.get(topic.topicId);
     if (known?.host === host) return known;
-    if (!host.isCurrent) throw new DomainError('NOT_AVAILABLE', `the coordinator of ${topic.name} is changing`);
+    if (!host.isCurrent) throw changing(topic.name);
     known?.[Symbol.dispose]();
     const runner = new QueueRunner(host, topic, this.#runnerOptions);
     this.#runners.set(topic.topicId, runner);
@@ -193,11 +227,12 @@ export class Queues implements Disposable {
     const partitionCount = watch.image.topicByName(queuesTopic)?.partitionCount ?? 1;
     for (const topic of watch.image.topics()) {
       if (!isQueue(topic) || topic.restoreId !== undefined) continue;
-      try {
-        if (partitionOfId(topic.name, partitionCount) === host.partition) this.#runnerAt(host, topic);
-      } catch (error) {
+      if (this.#runners.get(topic.topicId)?.host === host) continue;
+      if (partitionOfId(topic.name, partitionCount) !== host.partition) continue;
+      this.#open(host, topic).catch((error: unknown) => {
         onFailure(topic.name)(error);
-      }
+        if (isDomainError(error) && error.retriable) this.#attended.delete(host);
+      });
     }
     this.#forgetDeleted(host).catch(onFailure(''));
   }
@@ -212,4 +247,8 @@ export class Queues implements Disposable {
     const isLatest = await latest.reach().finally(() => this.#attended.delete(host));
     if (isLatest) await host.callAll((coordinator) => unknown.filter(isUnknown).map((id) => coordinator.forget(id)));
   }
+}
+
+function changing(name: string): DomainError {
+  return new DomainError('NOT_AVAILABLE', `the coordinator of ${name} is changing`);
 }

@@ -4,13 +4,13 @@
  */
 
 import { fromBinary } from '@bufbuild/protobuf';
-import { fateOf, type JobSchedule } from '@fleetmq/coordinator';
+import type { JobSchedule } from '@fleetmq/coordinator';
 import { RecordSchema } from '@fleetmq/gen/common/types';
 import { BatchBuilder } from '@fleetmq/record';
 import { jobIdHeader, jobIdOfOccurrence, partitionOfKey, Semaphore } from '@fleetmq/shared';
 import { SupervisedTask } from '@fleetmq/shared/internal';
 import type { BoundedWall } from '../../domain/bounded-wall.ts';
-import { newestWithId } from './backlog.ts';
+import { jobWithId, newestWithId } from './backlog.ts';
 import type { JobReaderOptions } from './job-reader.ts';
 import type { RunningQueue } from './running-queue.ts';
 
@@ -98,12 +98,12 @@ export class Scheduler {
 
   async #add(id: string, retries: number): Promise<void> {
     const { wall, signal } = this.#options;
-    const { queue, pager } = this.#runner;
+    const { queue } = this.#runner;
     const schedule = queue.timetable.get(id);
     if (schedule === undefined || schedule.nextMs > wall.latestMs()) return;
     // The schedule must be stored, and this broker must still be the coordinator.
     await this.#runner.commit();
-    const skips = schedule.skipsIfPending && (await pager.withPages(() => this.#isLastPending(schedule)));
+    const skips = schedule.skipsIfPending && (await this.#isLastPending(schedule));
     if (!skips) await this.#append(schedule, retries);
     if (!signal.aborted) queue.timetable[skips ? 'skip' : 'onAdded']({ id, atMs: schedule.nextMs }, wall.latestMs());
   }
@@ -113,9 +113,11 @@ export class Scheduler {
     const runner = this.#runner;
     const jobId = jobIdOfOccurrence({ id, atMs: lastMs });
     const search = { signal: this.#options.signal, scans: true };
-    const position = runner.queue.index.withId(jobId) ?? (await newestWithId(runner, jobId, search)).position;
-    const fate = position && fateOf(runner.queue, position, runner.moment());
-    return fate?.kind === 'unread' || (fate?.kind === 'unfinished' && fate.at.state === 'available');
+    const position = (await jobWithId(runner, jobId)) ?? (await newestWithId(runner, jobId, search)).position;
+    if (position === undefined) return false;
+    const { table } = runner.queue;
+    const state = table.stateOf(position);
+    return state === 'available' || (state === undefined && position.offset >= table.cursor(position.partition));
   }
 
   /** Without a key, each retry tries the next partition. */

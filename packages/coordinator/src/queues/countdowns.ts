@@ -1,0 +1,133 @@
+/**
+ * Ends the delays and backoffs that were dated by a clock that was ahead. Such a wait seems to begin in the future. The queue then
+ * measures it on the monotonic clock, from the moment at which it notices that.
+ *
+ * It must never start a job early. The stored due time therefore stays until the whole wait has passed: the wrong clock may be this
+ * broker's, and a due time that was moved back to suit it would be overdue after the correction.
+ */
+import { endWait, waitStartOf } from './delays.ts';
+import { totalsOf } from './evicted-page.ts';
+import { Heap, type HeapItem } from './heap.ts';
+import type { JobIndex } from './job-index.ts';
+import type { JobTable } from './job-table.ts';
+import type { TablePage } from './table-page.ts';
+import type { Job, QueueMoment } from './values.ts';
+
+/** Covers the jobs of a page below an offset. Its times are monotonic. */
+interface Countdown extends HeapItem<Countdown> {
+  readonly page: TablePage;
+  readonly endOffset: number;
+  readonly startMs: number;
+  /** When the shortest of their waits is over. */
+  readonly atMs: number;
+}
+
+/** A smaller difference between two clocks is skew. */
+const toleranceMs = 1_000;
+/** Beyond this many countdowns, each new job restarts the last one of its page. */
+const separateMax = 1_000;
+
+/** Returns the latest time at which the job is due by this clock. */
+export function expectedDueMs(job: Job, wallMs: number): number {
+  return isMisdated(job, wallMs) ? wallMs + (job.waitMs ?? 0) : job.dueMs;
+}
+
+function isMisdated(job: Job, wallMs: number): boolean {
+  return waitStartOf(job) > wallMs + toleranceMs;
+}
+
+export class Countdowns {
+  readonly #table: JobTable;
+  readonly #index: JobIndex;
+  readonly #heap = new Heap<Countdown>((left, right) => left.atMs < right.atMs);
+  /** By partition: the countdown that was started last for a new job. */
+  readonly #newest: Countdown[] = [];
+  /** The jobs that have seemed misdated since the last `advance`, which has the current time. */
+  #added: Job[] = [];
+  /** The latest wall-clock time since all pages were examined. */
+  #latestMs = Number.POSITIVE_INFINITY;
+
+  constructor(table: JobTable, index: JobIndex) {
+    this.#table = table;
+    this.#index = index;
+  }
+
+  /** The monotonic time at which the next wait ends. */
+  get nextMs(): number {
+    return this.#heap.first?.atMs ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** Returns the page that must be loaded before `advance` can continue. */
+  awaitedPage(nowMs: number): TablePage | undefined {
+    return this.nextMs <= nowMs ? this.#heap.first?.page : undefined;
+  }
+
+  onAdded(job: Job): void {
+    if (isMisdated(job, this.#latestMs)) this.#added.push(job);
+  }
+
+  /** Call this when a cursor has moved back, because other jobs will get those offsets. */
+  reset(): void {
+    this.#latestMs = Number.POSITIVE_INFINITY;
+  }
+
+  advance(moment: QueueMoment): void {
+    const { wallMs, nowMs } = moment;
+    if (wallMs < this.#latestMs - toleranceMs) this.#restart(moment);
+    this.#latestMs = Math.max(this.#latestMs, wallMs);
+    for (const job of this.#added) if (isMisdated(job, wallMs)) this.#startFor(job, nowMs);
+    this.#added.length = 0;
+    for (let next = this.#heap.first; next !== undefined && next.atMs <= nowMs; next = this.#heap.first) {
+      if (next.page.summary !== undefined) return;
+      this.#heap.remove(next);
+      this.#endWaits(next, moment);
+    }
+  }
+
+  #restart({ wallMs, nowMs }: QueueMoment): void {
+    this.#latestMs = wallMs;
+    this.#added = [];
+    for (const countdown of this.#heap.values()) this.#heap.remove(countdown);
+    for (const page of this.#table.pages()) {
+      const { lastWaitStartMs, shortestWaitMs } = totalsOf(page.jobs, page.summary);
+      if (lastWaitStartMs > wallMs + toleranceMs)
+        this.#start(page, this.#table.cursor(page.partition), nowMs, nowMs + shortestWaitMs);
+    }
+  }
+
+  #startFor(job: Job, nowMs: number): void {
+    const page = this.#table.pageAt(job);
+    if (page === undefined) return;
+    const last = this.#newest[job.partition];
+    let atMs = nowMs + (job.waitMs ?? 0);
+    if (last?.heap !== undefined && last.page === page && (last.startMs === nowMs || this.#heap.size >= separateMax)) {
+      this.#heap.remove(last);
+      atMs = Math.min(atMs, last.atMs);
+    }
+    this.#newest[job.partition] = this.#start(page, job.offset + 1, nowMs, atMs);
+  }
+
+  #start(page: TablePage, endOffset: number, startMs: number, atMs: number): Countdown {
+    const countdown: Countdown = { page, endOffset, startMs, atMs, heap: undefined, heapIndex: 0 };
+    this.#heap.push(countdown);
+    return countdown;
+  }
+
+  #endWaits({ page, endOffset, startMs }: Countdown, { wallMs, nowMs }: QueueMoment): void {
+    let nextMs = Number.POSITIVE_INFINITY;
+    for (const job of page.jobs) {
+      if (job.offset >= endOffset || !job.waitMs || job.dueMs <= wallMs) continue;
+      // A backoff that is not misdated may have begun after the countdown did.
+      if (job.attempt > 0 && !isMisdated(job, wallMs)) continue;
+      const atMs = startMs + job.waitMs;
+      if (atMs > nowMs) {
+        nextMs = Math.min(nextMs, atMs);
+        continue;
+      }
+      this.#index.remove(job);
+      endWait(job, Math.max(1, wallMs - Math.floor(nowMs - atMs)));
+      this.#index.update(job, 'same error');
+    }
+    if (Number.isFinite(nextMs)) this.#start(page, endOffset, startMs, nextMs);
+  }
+}

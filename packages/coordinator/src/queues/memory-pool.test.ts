@@ -1,0 +1,111 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Evicting } from '../testing/evicting-harness.ts';
+import { EvictedIds } from './evicted-ids.ts';
+import { MemoryPool } from './memory-pool.ts';
+import { hashOfId } from '@fleetmq/shared/internal';
+
+/** A queue that does what the broker's pager does. */
+class Tenant extends Evicting {
+  constructor(pool, settings = {}) {
+    super({ hasChangeRecords: true, ...settings }, { loadedBytes: Infinity });
+    this.pool = pool;
+  }
+
+  get neededBytes() {
+    return this.queue.memory.neededBytes;
+  }
+
+  get cachedBytes() {
+    return this.queue.memory.cachedBytes;
+  }
+
+  shrink(bytesMax) {
+    this.queue.memory.evict(new Set(), bytesMax);
+  }
+
+  commit() {
+    this.store();
+    this.queue.memory.grant = this.pool.update(this);
+    this.pool.shrink();
+    this.pass(1);
+  }
+
+  /** Reads up to `count` jobs, and returns how many it has read. */
+  read(count, optionsOf) {
+    const { table, capacity } = this.queue;
+    const start = table.cursor(0);
+    const hasMore = () => table.cursor(0) < start + count;
+    for (this.commit(); hasMore() && this.queue.wantsJobs(0, 1); this.commit()) {
+      for (let n = 0; n < 128 && hasMore() && !capacity.interruptsRead(0, 1); n++) this.add(optionsOf(table.cursor(0)));
+    }
+    return table.cursor(0) - start;
+  }
+
+  /** Reads and completes jobs that have IDs. */
+  work(count) {
+    assert.equal(
+      this.read(count, (n) => ({ id: `job-${n}` })),
+      count,
+    );
+    for (let left = count; left > 0; left--) this.report(this.lease(1)[0], 'completed');
+  }
+}
+
+function poolOf(budget) {
+  return new MemoryPool({ neededBytesMax: () => budget.bytes, cachedBytesMax: () => budget.bytes / 4 });
+}
+
+const reminder = (n) => ({ id: `reminder-${n}`, delay: '99999999' });
+
+test('one queue can have the whole budget, and a small one beside it still runs its jobs', () => {
+  const pool = poolOf({ bytes: 500_000 });
+  const [large, small] = [new Tenant(pool), new Tenant(pool)];
+  large.read(Infinity, reminder);
+  assert.ok(large.neededBytes >= 500_000 && large.neededBytes < 550_000, `${large.neededBytes} bytes`);
+  assert.match(large.queue.limitReached, /their share of the memory/);
+  for (let round = 0; round < 20; round++) small.work(20);
+  assert.deepEqual([small.queue.limitReached, small.queue.evictedIdCount], [undefined, 0]);
+});
+
+test('a busy queue takes the cache of those that were used before it', () => {
+  const pool = poolOf({ bytes: 4_000_000 });
+  const tenants = Array.from({ length: 8 }, () => new Tenant(pool));
+  for (const tenant of tenants) {
+    assert.equal(tenant.read(2_000, reminder), 2_000);
+    assert.ok(pool.cachedBytes <= 1_000_000 && tenant.cachedBytes > 450_000, `${tenant.cachedBytes} bytes`);
+  }
+});
+
+test('the backlogs of many queues leave about half of the budget, although their keys cannot be evicted', () => {
+  const pool = poolOf({ bytes: 4_000_000 });
+  for (let count = 0; count < 50; count++) assert.ok(new Tenant(pool).read(5_000, (n) => ({ key: `k${n}` })) >= 24);
+  assert.ok(pool.neededBytes < 2_600_000, `${pool.neededBytes} bytes`);
+});
+
+test('a queue whose IDs or results fill its grant forgets the oldest, and keeps reading', () => {
+  for (const settings of [{ deduplicationMs: 1e9 }, { deduplicationMs: 0, keepResultsMs: 1e9 }]) {
+    const tenant = new Tenant(poolOf({ bytes: 100_000 }), settings);
+    for (let round = 0; round < 200; round++) tenant.work(30);
+    const { evictedIdCount, results, index } = tenant.queue;
+    assert.ok(evictedIdCount + results.evictedCount > 0 && index.rememberedCount + results.index.count > 1_000);
+  }
+});
+
+test('no ID is forgotten because another use has made the budget fall', () => {
+  const budget = { bytes: 1_000_000 };
+  const tenant = new Tenant(poolOf(budget), { deduplicationMs: 1e9 });
+  for (let round = 0; round < 40; round++) tenant.work(128);
+  budget.bytes = 20_000;
+  for (let round = 0; round < 40; round++) tenant.commit();
+  assert.ok(tenant.neededBytes > 100_000);
+  assert.equal(tenant.queue.evictedIdCount, 0);
+});
+
+test('the index of evicted IDs finds each of them while it grows and shrinks', () => {
+  const ids = new EvictedIds();
+  const numbers = Array.from({ length: 20_000 }, (_, n) => n);
+  for (const n of numbers) ids.add(n, [hashOfId(`${n}`)]);
+  for (const n of numbers) if (n % 2 === 0) ids.delete(n, [hashOfId(`${n}`)]);
+  for (const n of numbers) assert.equal(ids.slotsOf(`${n}`).includes(n), n % 2 === 1);
+});

@@ -1,0 +1,85 @@
+/**
+ * The stored form of a block of results, which is a run of varints. Each result has its partition, offset, two times, kind and attempt,
+ * then for a duplicate the original's partition and offset, and then its ID and its bytes, each after its length. From
+ * metadata.version 20, the kind may have the flag `hasKey`, and the key then follows in the same way.
+ */
+import type { WireReader } from '@fleetmq/shared';
+import { attachmentKind, attachmentWriter } from './record-codec.ts';
+import type { JobPosition } from './values.ts';
+
+export const resultKinds = ['returned', 'unreported', 'cancelled', 'duplicate'] as const;
+const hasKey = 4;
+
+export interface JobResult extends JobPosition {
+  readonly addedMs: number;
+  readonly finishedMs: number;
+  /** An unreported job has completed, but its worker sent no result. */
+  readonly kind: (typeof resultKinds)[number];
+  readonly attempt: number;
+  /** Empty for a duplicate, and for a job without an ID. */
+  readonly id: string;
+  /** See `Job.keyText`. */
+  readonly keyText?: string;
+  /** The job that a duplicate was dropped for. */
+  readonly original: JobPosition | undefined;
+  /** What the handler returned or, if unreported, the reason as UTF-8. */
+  readonly bytes: Uint8Array;
+}
+
+/** About what a stored result needs in addition to its bytes. */
+const resultBytes = 40;
+const [encoder, decoder] = [new TextEncoder(), new TextDecoder('utf-8', { ignoreBOM: true })];
+
+/** Estimates the size of a stored result. */
+export function sizeOfResult({ id, bytes, keyText = '' }: JobResult): number {
+  return id.length + bytes.length + keyText.length + resultBytes;
+}
+
+export function encodeResults(results: readonly JobResult[], size: number): Uint8Array {
+  const writer = attachmentWriter(attachmentKind.results, size + resultBytes);
+  for (const { partition, offset, addedMs, finishedMs, kind, attempt, original, id, bytes, keyText } of results) {
+    writer
+      .varint(partition)
+      .varint(offset)
+      .varint(addedMs)
+      .varint(finishedMs)
+      .varint(resultKinds.indexOf(kind) | (keyText ? hasKey : 0))
+      .varint(attempt);
+    if (original !== undefined) writer.varint(original.partition).varint(original.offset);
+    const idBytes = id === '' ? undefined : encoder.encode(id);
+    writer.varint(idBytes?.length ?? 0);
+    if (idBytes !== undefined) writer.raw(idBytes);
+    writer.varint(bytes.length).raw(bytes);
+    const keyBytes = keyText && encoder.encode(keyText);
+    if (keyBytes) writer.varint(keyBytes.length).raw(keyBytes);
+  }
+  return writer.finish();
+}
+
+export function decodeResults(reader: WireReader): JobResult[] {
+  const results: JobResult[] = [];
+  while (!reader.done) {
+    const [partition, offset, addedMs, finishedMs] = [
+      reader.varint(),
+      reader.varint(),
+      reader.varint(),
+      reader.varint(),
+    ];
+    const [word, attempt] = [reader.varint(), reader.varint()];
+    const kind = resultKinds[word & ~hasKey] as JobResult['kind'];
+    const original = kind === 'duplicate' ? { partition: reader.varint(), offset: reader.varint() } : undefined;
+    results.push({
+      partition,
+      offset,
+      addedMs,
+      finishedMs,
+      kind,
+      attempt,
+      original,
+      id: decoder.decode(reader.view()),
+      bytes: reader.view(),
+      ...((word & hasKey) !== 0 && { keyText: decoder.decode(reader.view()) }),
+    });
+  }
+  return results;
+}
