@@ -44,7 +44,11 @@ export class ClearPasswords {
   /** At most one per accepted password. Any change of a user replaces its entry. */
   readonly #proofs = new WeakMap<UserEntry, readonly Proof[]>();
   /** By user, address and fast hash. */
-  readonly #guesses = new LRUCache<string, Guess>({ max: 50_000 });
+  readonly #guesses = new LRUCache<string, Guess>({
+    // With `max`, the cache would allocate all its entries at once.
+    maxSize: 50_000,
+    sizeCalculation: () => 1,
+  });
   /** The derivation in flight for each user and address. */
   readonly #pending = new Map<string, Promise<unknown>>();
 

@@ -16,7 +16,11 @@ const forgetAfterMs = 900_000;
  */
 export class LoginThrottle {
   readonly #clock: Clock;
-  readonly #failures = new LRUCache<string, { readonly count: number; readonly atMs: number }>({ max: 50_000 });
+  readonly #failures = new LRUCache<string, { readonly count: number; readonly atMs: number }>({
+    // With `max`, the cache would allocate all its entries at once.
+    maxSize: 50_000,
+    sizeCalculation: () => 1,
+  });
 
   constructor(clock: Clock) {
     this.#clock = clock;

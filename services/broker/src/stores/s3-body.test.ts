@@ -4,6 +4,7 @@ import http from 'node:http';
 import https from 'node:https';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { isTestedNode } from '@fleetmq/rpc/internal';
 import { seededRandom } from '@fleetmq/shared';
 import { makeTestCertificate } from '@fleetmq/shared/runtime/testing';
 import { testSeed } from '@fleetmq/shared/testing/seed';
@@ -28,7 +29,7 @@ for (const [scheme, { Agent, createServer, get }] of Object.entries({ http, http
           const url = `${scheme}://127.0.0.1:${server.address().port}/${framing}/${length}`;
           const [body] = await once(get(url, { agent }), 'response');
           if (isLate) await nextTurn();
-          assert.equal(Buffer.compare(await readBody(body), object.subarray(0, length)), 0, url);
+          assert.equal(Buffer.compare(await readBody(body, isTestedNode), object.subarray(0, length)), 0, url);
         });
         await Promise.all(reads);
       }

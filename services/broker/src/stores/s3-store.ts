@@ -3,6 +3,7 @@
  * which starts with the first call. If the thread dies, its calls fail and the next call starts a new one.
  */
 import type { Worker } from 'node:worker_threads';
+import { isTestedNode } from '@fleetmq/rpc/internal';
 import { startThread } from '@fleetmq/shared/runtime/internal';
 import {
   type Budget,
@@ -12,6 +13,7 @@ import {
   type ObjectStore,
   type StoredObject,
 } from '../shell/store/object-store.ts';
+import { joinPieces } from './s3-body.ts';
 import { checkedKey, deleteInBatches, StoreCalls } from './store-calls.ts';
 
 export interface S3Options {
@@ -57,6 +59,10 @@ export interface S3Response {
   readonly result?: unknown;
   readonly failure?: string;
   readonly isObjectFailure?: boolean;
+}
+
+export interface S3ThreadOptions extends S3Options {
+  readonly isTestedNode: boolean;
 }
 
 /**
@@ -162,7 +168,8 @@ export class S3Store implements ObjectStore, AsyncDisposable {
 
   #start(): Worker {
     const url = new URL('./s3-thread.ts', import.meta.url);
-    const worker = startThread(url, { workerData: this.#options });
+    const workerData: S3ThreadOptions = { ...this.#options, isTestedNode };
+    const worker = startThread(url, { workerData });
     worker.on('message', (response: S3Response) => this.#inFlight.get(response.id)?.(response));
     const onEnd = (reason: unknown): void => {
       if (this.#worker !== worker) return;
@@ -174,15 +181,4 @@ export class S3Store implements ObjectStore, AsyncDisposable {
     worker.unref();
     return worker;
   }
-}
-
-/** Unlike `Buffer.concat`, this never uses Node's shared pool, so the result can be transferred to another thread. */
-export function joinPieces(pieces: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
-  const bytes = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));
-  let filled = 0;
-  for (const piece of pieces) {
-    bytes.set(piece, filled);
-    filled += piece.length;
-  }
-  return bytes;
 }

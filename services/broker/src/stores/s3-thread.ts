@@ -1,4 +1,7 @@
-/** The worker thread of `S3Store`. It makes the requests, retries reads, and tells a missing object from an unreadable one. */
+/**
+ * The worker thread of `S3Store`. It makes the requests, retries reads, and tells a missing object from an unreadable one.
+ * The process holds a second copy of every module that this imports, so it must not import the RPC or runtime packages whole.
+ */
 import type { IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
@@ -13,7 +16,8 @@ import { type ByteRange, ObjectFailure } from '../shell/store/object-store.ts';
 import { readBody } from './s3-body.ts';
 import { createClient } from './s3-client.ts';
 import { explainFailure, isTransient, type S3Failure, statusOf } from './s3-failures.ts';
-import type { PageRequest, S3Job, S3Options, S3Page, S3Request, S3Response } from './s3-store.ts';
+import { noteFinishedUpload } from './s3-garbage.ts';
+import type { PageRequest, S3Job, S3Options, S3Page, S3Request, S3Response, S3ThreadOptions } from './s3-store.ts';
 import { isValidKey } from './store-calls.ts';
 
 // The SDK's warnings would break the broker's JSON log. This affects only this thread.
@@ -21,7 +25,14 @@ process.removeAllListeners('warning');
 console.warn = () => {};
 
 const port = parentPort as MessagePort;
-const { bucket, prefix: root, endpoint, idleMs = 10_000, retryMs = 6_000 } = workerData as S3Options;
+const {
+  bucket,
+  prefix: root,
+  endpoint,
+  idleMs = 10_000,
+  retryMs = 6_000,
+  isTestedNode,
+} = workerData as S3ThreadOptions;
 const permissions = { put: 's3:PutObject', get: 's3:GetObject', list: 's3:ListBucket', delete: 's3:DeleteObject' };
 const attemptsMin = 3;
 /** A store that refuses this many single deletes in a row is not asked for the rest of the batch. */
@@ -48,6 +59,7 @@ port.on('message', async ({ id, job }: S3Request) => {
     port.postMessage({ id, failure, isObjectFailure } satisfies S3Response);
   } finally {
     running.delete(id);
+    if (job.kind === 'put') noteFinishedUpload(job.bytes.length);
   }
 });
 
@@ -120,7 +132,7 @@ async function download(
     const response = await client.send(new GetObjectCommand({ Bucket: bucket, Key: root + key, Range }), {
       abortSignal,
     });
-    const bytes = await readBody(response.Body as IncomingMessage);
+    const bytes = await readBody(response.Body as IncomingMessage, isTestedNode);
     // A proxy's maintenance page must not pass for a corrupt object, which readers may then skip.
     if (response.ETag === undefined && response.ContentType?.startsWith('text/html'))
       throw Object.assign(new Error('the response is a web page instead of the object'), { name: 'WebPage' });

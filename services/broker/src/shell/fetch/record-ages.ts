@@ -31,7 +31,11 @@ export class RecordAges {
   /**
    * A group that has stopped is looked up at the same offsets again and again, and its records are rarely in memory.
    */
-  readonly #appendTimes = new LRUCache<string, number>({ max: cachedMax });
+  readonly #appendTimes = new LRUCache<string, number>({
+    // With `max`, the cache would allocate all its entries at once.
+    maxSize: cachedMax,
+    sizeCalculation: () => 1,
+  });
 
   constructor(clock: Clock, checksum: Checksum, remote: RemoteReader) {
     this.#clock = clock;
