@@ -49,7 +49,7 @@ export class MemoryGuard {
 }
 
 /** Returns the memory of a process that the kernel cannot evict, or 0 if the process has exited. */
-function anonymousBytes(pid: number | undefined): number {
+export function anonymousBytes(pid: number | undefined): number {
   try {
     return 1024 * Number(/^RssAnon:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1] ?? 0);
   } catch {

@@ -47,7 +47,7 @@ import {
   type ServiceContext,
   startOps,
 } from '@fleetmq/shared/node';
-import { observeProcess, RunRecord } from '@fleetmq/shared/runtime/internal';
+import { addBudgetMetric, observeProcess, RunRecord } from '@fleetmq/shared/runtime/internal';
 import { openTelemetry } from '@fleetmq/telemetry';
 import { type BrokerConfig, brokerSchema } from './config.ts';
 import { brokerRoutes } from './rpc/routes.ts';
@@ -129,6 +129,7 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
   const run =
     ports.disk === undefined ? opened.use(await RunRecord.open(folder.disk, logger, dataLoss.signal)) : undefined;
   security.addMetrics(watching.registry);
+  addBudgetMetric(watching.registry, ports.memoryBudget);
   addDiskMetrics(watching.registry, config.data.folder);
   const pool = opened.use(security.createPool({ keepalive }));
   const waitingMax = config.limits['inflations-waiting'];

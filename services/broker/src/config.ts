@@ -57,7 +57,13 @@ export const brokerSchema = z.strictObject({
       /** Appends up to this size are synced in the journal, together with those of other partitions. 0 disables it. */
       'write-bytes': size({ default: '64 KiB', min: 0, max: '256 KiB' }),
       /** The journal is written back to the segments after this many bytes. */
-      'checkpoint-bytes': size({ default: '8 MiB', min: '4 KiB', max: '16 MiB' }),
+      'checkpoint-bytes': size({
+        default: '8 MiB',
+        shrinksTo: '2 MiB',
+        fullFrom: '512 MiB',
+        min: '4 KiB',
+        max: '16 MiB',
+      }),
       /** It is also written back this long after a write. */
       'checkpoint-ms': duration({ default: '5s', min: '10ms', max: '10min' }),
     })

@@ -29,7 +29,7 @@ import {
   releaseVersion,
   type Timers,
 } from '@fleetmq/shared';
-import { Conditions, LimitLog, openServerBuffers, type Subject } from '@fleetmq/shared/internal';
+import { Conditions, idleBufferUser, LimitLog, openServerBuffers, type Subject } from '@fleetmq/shared/internal';
 import {
   addProcessMetrics,
   checkOidcSettings,
@@ -43,7 +43,7 @@ import {
   type ServiceContext,
   startOps,
 } from '@fleetmq/shared/node';
-import { observeProcess } from '@fleetmq/shared/runtime/internal';
+import { addBudgetMetric, observeProcess } from '@fleetmq/shared/runtime/internal';
 import { openTelemetry } from '@fleetmq/telemetry';
 import type { GatewayConfig } from './config.ts';
 import { clientListenerOf, openListeners } from './listeners.ts';
@@ -70,6 +70,8 @@ export interface GatewayPorts {
   readonly assertWritable?: ServiceContext['assertWritable'];
   /** See `ServiceContext`. */
   readonly dataLoss?: ServiceContext['dataLoss'];
+  /** See `ServiceContext`. */
+  readonly memoryBudget?: ServiceContext['memoryBudget'];
 }
 
 export interface Listener {
@@ -108,11 +110,13 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
 
   const metrics = new MetricsRegistry();
   stack.use(addProcessMetrics(metrics, { service: 'gateway', version: releaseVersion }));
+  addBudgetMetric(metrics, ports.memoryBudget);
   const readiness = new Readiness([metadataKnown]);
   const health = createHealthState();
 
   const idleBytesMax = config.limits['idle-buffer-bytes'];
   const buffers = openServerBuffers({ idleBytesMax, allocate: Buffer.allocUnsafeSlow }, nodeTimers, stack);
+  ports.memoryBudget?.join('gateway-buffers', idleBufferUser(buffers, idleBytesMax));
   const conditions = new Conditions('gateway starting', ports);
   conditions.watch(() => security.findings(conditions.node));
   stack.use(observeProcess(conditions, { metrics, logger }));

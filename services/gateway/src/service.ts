@@ -10,7 +10,7 @@ export const gatewayService: ServiceDefinition<typeof gatewaySchema, Gateway> = 
   schema: gatewaySchema,
   logLevel: (config) => config.log.level,
   stopDeadlineMs: (config) => config.limits['drain-ms'] + 5_000,
-  async start(config, { logger, stopping, fail, localLanes, assertWritable, dataLoss }) {
+  async start(config, { logger, stopping, fail, localLanes, assertWritable, dataLoss, memoryBudget }) {
     await checkOpenFiles(connectionsMaxOf(config), logger);
     const onOtherCluster = (error: unknown): void =>
       fail('the controllers now belong to a different cluster; the gateway must restart', error);
@@ -20,6 +20,7 @@ export const gatewayService: ServiceDefinition<typeof gatewaySchema, Gateway> = 
       localLanes,
       assertWritable,
       dataLoss,
+      memoryBudget,
     });
     try {
       if (config.security.mode === 'open')

@@ -36,6 +36,17 @@ class Step {
 
 class BrokerDisk extends RamDisk {
   readonly listingLogs = new Step();
+  readonly writing = new Step();
+
+  override async open(...args: Parameters<RamDisk['open']>) {
+    const file = await super.open(...args);
+    const write = file.write.bind(file);
+    file.write = async (...values) => {
+      await this.writing.pass();
+      return write(...values);
+    };
+    return file;
+  }
 
   override async list(path: string) {
     if (path === 'partitions') await this.listingLogs.pass();
@@ -46,14 +57,14 @@ class BrokerDisk extends RamDisk {
 export type HeldCluster = Awaited<ReturnType<typeof planHeldCluster>>;
 
 const size = { controllers: 1, brokers: 1 };
-const brokerSettings = {
+const brokerDefaults = {
   'broker.drain-ms': '5m',
   'groups.partitions': 1,
   'transactions.partitions': 1,
 };
 
 /** No node runs yet. */
-export async function planHeldCluster(mode: 'open' | 'secured') {
+export async function planHeldCluster(mode: 'open' | 'secured', { overrides, gatewaySettings, brokerSettings } = {}) {
   const stack = new AsyncDisposableStack();
   const files = mode === 'secured' ? await prepareLocalSecurity(temporaryFolder(stack), size) : undefined;
   const ports = await freePorts(size);
@@ -61,7 +72,7 @@ export async function planHeldCluster(mode: 'open' | 'secured') {
   const space = new RamSpace(2 ** 30);
   const disks = { controller: new RamDisk(space), broker: new BrokerDisk(space) };
   const backup = { 'backup.url': pathToFileURL(temporaryFolder(stack)).href };
-  const steps = { applying: new Step(), listingLogs: disks.broker.listingLogs };
+  const steps = { applying: new Step(), listingLogs: disks.broker.listingLogs, writing: disks.broker.writing };
   const localLanes = new Map();
 
   const controller = new Seat('controller', () =>
@@ -71,12 +82,12 @@ export async function planHeldCluster(mode: 'open' | 'secured') {
       failpoint: (point) => (point === 'before-apply' ? steps.applying.pass() : undefined),
     }),
   );
-  const brokerConfig = configsOf.broker(plan.flagsOf('broker', 1), { ...brokerSettings, ...backup });
+  const brokerConfig = configsOf.broker(plan.flagsOf('broker', 1), { ...brokerDefaults, ...brokerSettings, ...backup });
   const broker = new Seat('broker', (stopping) =>
-    createBroker(brokerConfig, { stopping, disk: disks.broker, localLanes }),
+    createBroker(brokerConfig, { stopping, disk: disks.broker, localLanes, ...overrides }),
   );
-  const gatewayConfig = configsOf.gateway(plan.flagsOf('gateway', 1), { 'limits.drain-ms': '1m' });
-  const gateway = new Seat('gateway', () => createGateway(gatewayConfig, nodePorts(silentLogger)));
+  const gatewayConfig = configsOf.gateway(plan.flagsOf('gateway', 1), { 'limits.drain-ms': '1m', ...gatewaySettings });
+  const gateway = new Seat('gateway', () => createGateway(gatewayConfig, { ...nodePorts(silentLogger), ...overrides }));
   const localGateway = new Seat('gateway', () =>
     createGateway(gatewayConfig, { ...nodePorts(silentLogger), localLanes }),
   );

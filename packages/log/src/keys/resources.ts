@@ -92,6 +92,10 @@ export class KeyIndexResources {
     return this.#pageBytes + this.#unwrittenBytes;
   }
 
+  get cachedBytes(): number {
+    return this.#pageBytes;
+  }
+
   get isShortOfMemory(): boolean {
     return this.#unwrittenBytes > this.limits.unwrittenBytes / 2;
   }
@@ -109,8 +113,12 @@ export class KeyIndexResources {
     this.#pages.set(ref, page);
     if (this.#pageBytes <= this.limits.cacheBytes) return;
     // Finding the first entry of a map is slow after many deletions, so this evicts many at once.
+    this.shrinkCache(this.limits.cacheBytes * 0.95);
+  }
+
+  shrinkCache(bytesMax: number): void {
     for (const oldest of this.#pages.keys()) {
-      if (this.#pageBytes <= this.limits.cacheBytes * 0.95) return;
+      if (this.#pageBytes <= bytesMax) return;
       this.#pages.delete(oldest);
       this.#pageBytes -= memoryOf(oldest);
     }

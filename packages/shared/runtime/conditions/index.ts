@@ -2,6 +2,7 @@
 
 export { diskSpaceOf } from '../disk/disk-space.ts';
 export { LinkedPath } from '../disk/linked-path.ts';
+export { addBudgetMetric } from '../host/process-budget.ts';
 export { recentFileShortage } from '../host/shortage-log.ts';
 export { startThread } from '../host/start-thread.ts';
 export * from './cluster-findings.ts';

@@ -2,18 +2,22 @@
  * Divides the memory of one process among its heavy uses. Each use keeps its own count and its own limit, and asks here
  * how much it may hold now. Needed bytes go to whichever use asks first, and caches share what is left.
  *
- * Invariants: a cache never lowers what a use may need. A use that is alone, or whose setting is explicit, gets at least
- * its own limit. Every use gets its floor, so none waits for another to release memory, and they cannot deadlock.
+ * Two limits apply. The uses on V8's heap share a fixed size, of which one that is alone gets at least its own limit. All uses
+ * share `totalBytes`, which `MemoryGovernor` measures, so memory that nothing counts, or counts wrongly, is included too.
+ *
+ * Invariants: a cache never lowers what a use may need. A use whose setting is explicit gets at least its own limit. Every use
+ * gets its floor, so none has to wait for another to release memory, and they cannot deadlock.
  *
  * Fixed shares would be simpler, but a server that only runs queues would then leave most of its memory unused.
  */
+import { shortages } from '../conditions/shortages.ts';
 import { type MemoryUse, type MemoryUseName, memoryUses } from './memory-uses.ts';
 
 export interface MemoryLimits {
-  /** For all uses, each weighted by its cost. Default: no limit. */
-  readonly totalBytes?: number;
   /** For the uses that are on V8's heap. Default: no limit. */
   readonly heapBytes?: number;
+  /** Caches leave this much of `totalBytes` free, because garbage is collected less often if it has space. Default 0. */
+  readonly cacheMarginBytes?: number;
   readonly isExplicit?: (setting: string) => boolean;
 }
 
@@ -32,110 +36,129 @@ export interface MemoryUser {
 export interface MemoryShare extends Disposable {
   neededBytesMax(): number;
   cachedBytesMax(): number;
+  /** Whether the use may need this much in all. Up to its floor, this is a single comparison. */
+  allows(neededBytes: number): boolean;
+}
+
+export interface MemoryUsage {
+  readonly name: MemoryUseName;
+  readonly kind: 'needed' | 'cached';
+  readonly bytes: number;
 }
 
 interface Member {
-  readonly name: MemoryUseName;
   readonly use: MemoryUse;
   readonly user: MemoryUser;
   /** The user's own limit if its setting is explicit, and otherwise 0. */
   readonly promisedBytes: number;
 }
 
-/** One of the two limits, with what a byte of each use takes of it. */
-interface Pool {
-  readonly bytes: number;
-  readonly costOf: (use: MemoryUse) => number;
+/** What some of the uses hold together. */
+interface Holdings {
+  needed: number;
+  cached: number;
+  cacheCount: number;
 }
 
-/** A use still counts as alone while the others take no more than this. */
+/** A use still counts as alone on the heap while the others take no more than this. */
 const lightUseBytes = 4 * 2 ** 20;
 /** The fraction of its own limit that a cache keeps however full the budget is. */
 const cacheFloor = 1 / 16;
+const unlimited = Number.POSITIVE_INFINITY;
+
+/** The options of a refusal by the budget, and the fields of its condition. */
+export const memoryBudgetLimit = {
+  setting: shortages.memory.setting,
+  remedy:
+    "raise MemoryMax (a container's memory limit) and any --max-old-space-size, or reduce the largest use in the metric fleetmq_memory_budget_bytes",
+} as const;
+
+export function memoryBudgetText(what: string): string {
+  return `the process's memory budget has no capacity for more ${what}`;
+}
 
 export class MemoryBudget {
-  readonly #members = new Set<Member>();
-  readonly #pools: readonly Pool[];
-  readonly #isExplicit: (setting: string) => boolean;
+  /** What all uses may hold together. */
+  totalBytes: number = unlimited;
+  readonly #members = new Map<MemoryUseName, Member>();
+  readonly #limits: Required<MemoryLimits>;
 
   constructor(limits: MemoryLimits = {}) {
-    const { totalBytes = Number.POSITIVE_INFINITY, heapBytes = Number.POSITIVE_INFINITY } = limits;
-    const pools: Pool[] = [
-      { bytes: totalBytes, costOf: (use) => use.cost },
-      { bytes: heapBytes, costOf: (use) => (use.isHeap ? 1 : 0) },
-    ];
-    this.#pools = pools.filter(({ bytes }) => Number.isFinite(bytes));
-    this.#isExplicit = limits.isExplicit ?? (() => false);
+    this.#limits = { heapBytes: unlimited, cacheMarginBytes: 0, isExplicit: () => false, ...limits };
   }
 
-  /** Counts the user until its share is disposed of. */
+  get heldBytes(): number {
+    const { needed, cached } = this.#holdings('all');
+    return needed + cached;
+  }
+
+  /** Counts the user until its share is disposed of, or until a service that restarts in this process joins under the same name. */
   join(name: MemoryUseName, user: MemoryUser): MemoryShare {
     const use: MemoryUse = memoryUses[name];
-    const isExplicit = use.setting !== undefined && this.#isExplicit(use.setting);
-    const member: Member = { name, use, user, promisedBytes: isExplicit ? user.bytesMax : 0 };
-    this.#members.add(member);
+    const isExplicit = use.setting !== undefined && this.#limits.isExplicit(use.setting);
+    const member: Member = { use, user, promisedBytes: isExplicit ? user.bytesMax : 0 };
+    const floorBytes = Math.max(member.promisedBytes, user.bytesMax * (use.floor ?? 0));
+    this.#members.set(name, member);
     return {
-      neededBytesMax: () => this.#neededBytesMax(member),
+      neededBytesMax: () => Math.floor(Math.max(floorBytes, this.#leftToNeed(member))),
       cachedBytesMax: () => this.#cachedBytesMax(member),
-      [Symbol.dispose]: () => void this.#members.delete(member),
+      allows: (bytes) => bytes <= floorBytes || bytes <= this.#leftToNeed(member),
+      [Symbol.dispose]: () => {
+        if (this.#members.get(name) === member) this.#members.delete(name);
+      },
     };
   }
 
   /** A timer calls this, so that idle caches yield too, and no cache is changed in the middle of its owner's step. */
   shrinkCaches(): void {
-    for (const member of this.#members) {
-      if (cachedBy(member) === 0) continue;
+    for (const member of this.#members.values()) {
+      const bytes = member.user.cachedBytes?.() ?? 0;
+      if (bytes === 0) continue;
       const bytesMax = this.#cachedBytesMax(member);
-      if (cachedBy(member) > bytesMax) member.user.shrinkCache?.(bytesMax);
+      if (bytes > bytesMax) member.user.shrinkCache?.(bytesMax);
     }
   }
 
-  #neededBytesMax(member: Member): number {
-    let bytes = Number.POSITIVE_INFINITY;
-    for (const pool of this.#pools) {
-      const cost = pool.costOf(member.use);
-      if (cost > 0) bytes = Math.min(bytes, this.#leftFor(member, pool) / cost);
+  usage(): MemoryUsage[] {
+    const rows: MemoryUsage[] = [];
+    for (const [name, { user }] of this.#members) {
+      if (user.neededBytes) rows.push({ name, kind: 'needed', bytes: user.neededBytes() });
+      if (user.cachedBytes) rows.push({ name, kind: 'cached', bytes: user.cachedBytes() });
     }
-    return Math.floor(Math.max(bytes, member.promisedBytes, member.user.bytesMax * member.use.floor));
+    return rows;
   }
 
+  #leftToNeed(member: Member): number {
+    const ofTotal = this.totalBytes - this.#holdings('all', member).needed;
+    return Math.min(ofTotal, this.#heapLeftFor(member));
+  }
+
+  /** A cache may take what the other caches do not use, and can always claim an equal part, which they then give up. */
   #cachedBytesMax(member: Member): number {
-    let bytes = Number.POSITIVE_INFINITY;
-    for (const pool of this.#pools) {
-      const cost = pool.costOf(member.use);
-      if (cost > 0) bytes = Math.min(bytes, this.#leftForCache(member, pool) / cost);
-    }
-    return Math.floor(Math.max(bytes, member.promisedBytes - neededBy(member), member.user.bytesMax * cacheFloor));
+    const { user, promisedBytes } = member;
+    const needed = user.neededBytes?.() ?? 0;
+    const others = this.#holdings('all', member);
+    const forCaches = this.totalBytes - this.#limits.cacheMarginBytes - others.needed - needed;
+    const ofTotal = Math.max(forCaches - others.cached, forCaches / (others.cacheCount + 1));
+    const bytes = Math.min(ofTotal, this.#heapLeftFor(member) - needed);
+    return Math.floor(Math.max(bytes, promisedBytes - needed, user.bytesMax * cacheFloor));
   }
 
-  /** What the needs of the other uses leave of the pool. */
-  #leftFor(member: Member, { bytes, costOf }: Pool): number {
-    let taken = 0;
-    for (const other of this.#members) {
-      if (other !== member) taken += costOf(other.use) * neededBy(other);
-    }
-    const aloneBytes = Math.max(bytes, costOf(member.use) * member.user.bytesMax);
-    return aloneBytes - Math.max(0, taken - lightUseBytes);
+  #heapLeftFor(member: Member): number {
+    if (!member.use.isHeap) return unlimited;
+    const aloneBytes = Math.max(this.#limits.heapBytes, member.user.bytesMax);
+    return aloneBytes - Math.max(0, this.#holdings('heap', member).needed - lightUseBytes);
   }
 
-  /** A cache may take what the others do not use, and can always claim an equal part, which they then give up. */
-  #leftForCache(member: Member, pool: Pool): number {
-    const left = this.#leftFor(member, pool) - pool.costOf(member.use) * neededBy(member);
-    let taken = 0;
-    let cacheCount = 1;
-    for (const other of this.#members) {
-      const bytes = other === member ? 0 : pool.costOf(other.use) * cachedBy(other);
-      taken += bytes;
-      if (bytes > 0) cacheCount += 1;
+  #holdings(which: 'all' | 'heap', except?: Member): Holdings {
+    const holdings = { needed: 0, cached: 0, cacheCount: 0 };
+    for (const member of this.#members.values()) {
+      if (member === except || (which === 'heap' && !member.use.isHeap)) continue;
+      const cached = member.user.cachedBytes?.() ?? 0;
+      holdings.needed += member.user.neededBytes?.() ?? 0;
+      holdings.cached += cached;
+      if (cached > 0) holdings.cacheCount += 1;
     }
-    return Math.max(left - Math.max(0, taken - lightUseBytes), left / cacheCount);
+    return holdings;
   }
-}
-
-function neededBy({ user }: Member): number {
-  return user.neededBytes?.() ?? 0;
-}
-
-function cachedBy({ user }: Member): number {
-  return user.cachedBytes?.() ?? 0;
 }

@@ -5,7 +5,7 @@ import type { LaneTransport } from '@fleetmq/rpc';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import type { AccessGate } from '@fleetmq/security/gate';
 import type { AnswerMemory, BufferPool, Checksum, Clock, Disk, Logger, Random, Timers } from '@fleetmq/shared';
-import type { Conditions, LimitLog, MemoryBudget, StorageGuard } from '@fleetmq/shared/internal';
+import type { Conditions, LimitLog, MemoryBudget, MemoryShare, StorageGuard } from '@fleetmq/shared/internal';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../config.ts';
 import type { Alarm } from './alarm.ts';
@@ -155,6 +155,7 @@ export interface ServingChecks {
 export interface Budgets {
   /** Batches that are not on disk yet. */
   readonly pending: ByteBudget;
+  readonly pendingShare: MemoryShare;
   /** Fetch responses that have not been sent yet. */
   readonly answers: AnswerMemory;
   /** Free space on the disk. */

@@ -370,10 +370,11 @@ function createMaintenance(
   return { isrProposer, retention, compactor, scrubber, purgatory, rebuilding };
 }
 
-function createBudgets({ config: { limits }, clock, logger, freeBytes, journal }: CoreOptions): Budgets {
+function createBudgets({ config: { limits }, clock, logger, freeBytes, journal, memoryBudget }: CoreOptions): Budgets {
   const pending = new ByteBudget('batches waiting for the disk', limits['pending-bytes']);
   return {
     pending,
+    pendingShare: memoryBudget.join('pending-writes', { bytesMax: pending.bytesMax, neededBytes: () => pending.bytes }),
     disk: new DiskHeadroom({
       freeBytes: freeBytes ?? (async () => Number.POSITIVE_INFINITY),
       pendingBytes: () => pending.bytes + journal.backlogBytes,

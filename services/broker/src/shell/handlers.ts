@@ -56,7 +56,7 @@ export interface HandlerDependencies {
 }
 
 export function createHandlers(options: CoreOptions, parts: HandlerDependencies): Handlers {
-  const { config, clock, timers, logger, checksum, metrics, calls, watch, conditions } = options;
+  const { config, clock, timers, logger, checksum, metrics, calls, watch, conditions, memoryBudget } = options;
   const { partitions, budgets, serving, brokerEpoch, keyIndexes } = parts;
   const localId = config.node.id;
   const brokers = new BrokerCalls(watch.image, options.transportAt, parts.stopping);
@@ -68,7 +68,7 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
       image: watch.image,
       partitions,
       latest: options.latest,
-      tails: new TailKeys({ codecs: nodeCodecs, checksum, clock, timers, logger }),
+      tails: new TailKeys({ codecs: nodeCodecs, memoryBudget, checksum, clock, timers, logger }),
     }),
     enlister,
     verification: new VerificationQueue({ codecs: nodeCodecs, inflater: options.inflater, timers, logger }),
@@ -78,6 +78,7 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
     checksum,
     clock,
     pendingBudget: budgets.pending,
+    pendingShare: budgets.pendingShare,
     headroom: budgets.disk,
     bounds: defaultProduceBounds,
     batchLimits: defaultBatchLimits,

@@ -23,6 +23,7 @@ import { type ClientAccess, type ClientAccessDeps, createClientAccess } from '@f
 import type { BrokerEpoch, BufferPool, Checksum, Clock, Disk, Logger, Random, Timers } from '@fleetmq/shared';
 import {
   Conditions,
+  idleBufferUser,
   MemoryBudget,
   openServerBuffers,
   StorageGuard,
@@ -302,7 +303,9 @@ function createBuffers(
   // Uploads release whole chunks at once, and allocating those again would trigger frequent garbage collections.
   const uploadBytes = backup.url === undefined ? 0 : 4 * backup['chunk-bytes'];
   const idleBytesMax = limits['idle-buffer-bytes'] + uploadBytes;
-  return openServerBuffers({ idleBytesMax, allocate, poison }, timers, opened);
+  const buffers = openServerBuffers({ idleBytesMax, allocate, poison }, timers, opened);
+  ports.memoryBudget?.join('broker-buffers', idleBufferUser(buffers, idleBytesMax));
+  return buffers;
 }
 
 async function watchDisk(

@@ -59,7 +59,7 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
     streamingRoutes(node),
     node.logins.routes,
   ];
-  const scopedLimits = new ScopedLimits(config, node.limitLog);
+  const scopedLimits = new ScopedLimits(config, node.limitLog, node.memoryBudget);
   node.conditions.watch(() => scopedLimits.findings(node.conditions.node));
   const protect = (all: readonly ServiceRoutes[]): readonly ServiceRoutes[] =>
     protectClientRoutes(

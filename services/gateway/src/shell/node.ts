@@ -18,7 +18,7 @@ import type { LaneTransport } from '@fleetmq/rpc';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import { type ClientAccess, type ClientAccessDeps, createClientAccess } from '@fleetmq/security/gate';
 import type { BufferPool, Checksum, Clock, Logger, Random, Timers } from '@fleetmq/shared';
-import { Conditions, LimitLog, nearCapacity } from '@fleetmq/shared/internal';
+import { Conditions, LimitLog, MemoryBudget, nearCapacity } from '@fleetmq/shared/internal';
 import type { OnWrite } from '@fleetmq/shared/node';
 import type { GatewayConfig } from '../config.ts';
 import { callsOf } from '../domain/call-shares.ts';
@@ -64,6 +64,8 @@ export interface GatewayNodePorts extends Pick<ClientAccessDeps, 'deriveCredenti
   readonly conditions?: Conditions | undefined;
   /** See ServiceContext. */
   readonly assertWritable?: (() => void) | undefined;
+  /** See ServiceContext. */
+  readonly memoryBudget?: MemoryBudget | undefined;
 }
 
 /** Everything that the calls of a gateway need. */
@@ -78,6 +80,7 @@ export interface GatewayNode extends ClientAccess, AsyncDisposable {
   readonly sharedUpstreams: SharedUpstreams;
   readonly multiplexer: ProduceMultiplexer;
   readonly answers: Answers;
+  readonly memoryBudget: MemoryBudget;
   readonly limitLog: LimitLog;
   readonly conditions: Conditions;
   readonly reporter: ConditionReporter;
@@ -97,7 +100,7 @@ export interface GatewayNode extends ClientAccess, AsyncDisposable {
 
 /** The node sends nothing until `start` is called. */
 export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts): GatewayNode {
-  const { clock, timers, random, logger } = ports;
+  const { clock, timers, random, logger, memoryBudget = new MemoryBudget() } = ports;
   const { watch, calls, latest } = linkControllers(config, ports);
   const { gate, logins } = createClientAccess({
     ...ports,
@@ -123,11 +126,11 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
   const upstreams = new Upstreams({ ...ports, watch, latest });
   const { later = (run) => timers.after(0, run) } = ports;
   const followers = new Followers(upstreams, logger);
-  const keys = new KeyFeeds({ upstreams, followers, logger, limitLog, config, later });
+  const keys = new KeyFeeds({ upstreams, followers, logger, limitLog, memoryBudget, config, later });
   const memberships = new Memberships({ keys, logger, limitLog, config });
-  const loads = new Loads({ ...ports, later, upstreams, settings: config.load });
+  const loads = new Loads({ ...ports, later, upstreams, limitLog, memoryBudget, settings: config.load });
   const multiplexer = new ProduceMultiplexer(upstreams);
-  const queries = new Queries({ ...ports, settings: config.query, upstreams, watch, gate });
+  const queries = new Queries({ ...ports, settings: config.query, upstreams, watch, gate, limitLog, memoryBudget });
   const capacity = { max: config.query.concurrent, what: 'open queries', setting: 'query.concurrent' };
   conditions.watch(() => nearCapacity(conditions.node, { ...capacity, used: queries.count }));
   const refusedTopics = new RefusedTopics();
@@ -143,6 +146,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     gate,
     logins,
     answers,
+    memoryBudget,
     limitLog,
     conditions,
     reporter,

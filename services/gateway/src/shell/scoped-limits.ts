@@ -12,7 +12,7 @@ import type { GateCall, PeerConnection, ServiceRoutes } from '@fleetmq/rpc';
 import { retireConnection, whenClosed } from '@fleetmq/rpc/internal';
 import { callerOf, gateCallOf, type Handler, streamsResponses, wrapHandlers } from '@fleetmq/security/gate';
 import { ownerOf } from '@fleetmq/security/internal';
-import type { Finding, LimitLog, Subject } from '@fleetmq/shared/internal';
+import type { Finding, LimitLog, MemoryBudget, Subject } from '@fleetmq/shared/internal';
 import type { GatewayConfig } from '../config.ts';
 import { CountLimit } from './count-limit.ts';
 import { isFeedKey } from './feeds/feed-stream.ts';
@@ -25,6 +25,10 @@ const sharingMethods = new Set<GateCall['method']>([
   ...MetadataService.methods,
 ]);
 
+const feedBytes = 5 * 1024;
+/** With TLS. */
+const connectionBytes = 150_000;
+
 export class ScopedLimits {
   readonly #counted = new WeakSet<PeerConnection>();
   readonly #connections: Readonly<Record<'scoped' | 'endUsers' | 'subject', CountLimit>>;
@@ -32,7 +36,7 @@ export class ScopedLimits {
   /** The calls on OpenFeeds streams. */
   readonly #feeds: Readonly<Record<'scoped' | 'subject', CountLimit>>;
 
-  constructor({ limits }: GatewayConfig, log: LimitLog) {
+  constructor({ limits }: GatewayConfig, log: LimitLog, memoryBudget: MemoryBudget) {
     const limit = (max: number, what: string, setting: string) => new CountLimit(log, max, what, setting);
     const { connections, 'end-user-connections': endUsers, 'calls-per-subject': perSubject } = limits;
     this.#connections = {
@@ -49,6 +53,8 @@ export class ScopedLimits {
       scoped: limit(limits.feeds, 'feeds of scoped tokens', 'limits.feeds'),
       subject: limit(limits['feeds-per-subject'], 'feeds of one subject', 'limits.feeds-per-subject'),
     };
+    this.#connections.endUsers.joinBudget(memoryBudget, 'end-user-connections', connectionBytes);
+    this.#feeds.scoped.joinBudget(memoryBudget, 'feeds', feedBytes);
   }
 
   findings(node: Subject): Finding[] {

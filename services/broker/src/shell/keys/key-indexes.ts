@@ -6,7 +6,7 @@
 import { hasKeyIndex, KeyIndex, KeyIndexResources } from '@fleetmq/log/internal';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { type Checksum, type Disk, isDomainError, pause, type Timer, type Timers } from '@fleetmq/shared';
-import { SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
+import { type MemoryBudget, SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
 import type { Counter } from '@fleetmq/shared/node';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import type { DiskHeadroom } from '../disk-headroom.ts';
@@ -22,6 +22,7 @@ export interface KeyIndexesOptions extends Supervision {
   readonly metrics: { readonly keyIndexedBytes: Counter };
   readonly headroom: Pick<DiskHeadroom, 'admit'>;
   readonly remoteReader: RemoteReader;
+  readonly memoryBudget: MemoryBudget;
 }
 
 /** Returns whether the index has more of this work. */
@@ -54,6 +55,11 @@ export class KeyIndexes {
       { disk, checksum, logger, codecs: nodeCodecs, admitWrite, onScanned },
       { cacheBytes: memoryBytes, unwrittenBytes: memoryBytes },
     );
+    options.memoryBudget.join('key-index-cache', {
+      bytesMax: memoryBytes,
+      cachedBytes: () => this.#resources.cachedBytes,
+      shrinkCache: (bytesMax) => this.#resources.shrinkCache(bytesMax),
+    });
     // Neither a long merge nor a slow store may hold up the indexing of new records.
     this.#tasks = [
       this.#task('key indexing', (index) => index.catchUp('local')),

@@ -29,7 +29,13 @@ import {
   type TopicPartitionName,
   WireReader,
 } from '@fleetmq/shared';
-import { LimitExceeded, shortageOf } from '@fleetmq/shared/internal';
+import {
+  LimitExceeded,
+  type MemoryShare,
+  memoryBudgetLimit,
+  memoryBudgetText,
+  shortageOf,
+} from '@fleetmq/shared/internal';
 import type { RequestSpan } from '@fleetmq/telemetry';
 import type { AppendCondition } from '../../domain/append-condition.ts';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
@@ -56,10 +62,14 @@ import { traceAppend } from './append-events.ts';
 import type { SchemaEnforcer } from './schema-enforcer.ts';
 import type { VerificationQueue } from './verification-queue.ts';
 
+/** The process's memory budget never refuses a write of this size, such as a commit or a job's outcome. */
+const smallWriteBytes = 64 * 1024;
+
 export interface ProducerOptions {
   readonly localId: number;
   readonly partitions: Partitions;
   readonly pendingBudget: ByteBudget;
+  readonly pendingShare: MemoryShare;
   readonly headroom?: Pick<DiskHeadroom, 'admit'>;
   readonly checksum: Checksum;
   readonly clock: Clock;
@@ -402,14 +412,13 @@ export class Producer {
   }
 
   #assertRoom(bytes: number): void {
-    const { pendingBudget } = this.#options;
-    if (pendingBudget.fits(bytes)) return;
+    const { pendingBudget, pendingShare, localId } = this.#options;
+    const fits = pendingBudget.fits(bytes);
+    if (fits && (bytes <= smallWriteBytes || pendingShare.allows(pendingBudget.bytes))) return;
+    const refusal = { retryAfterMs: 50, subject: `broker ${localId}` } as const;
+    if (fits) throw new LimitExceeded(memoryBudgetText('pending writes'), { ...refusal, ...memoryBudgetLimit });
     const text = `the broker's write buffer is full (${pendingBudget.bytes} bytes pending; see limits.pending-bytes)`;
-    throw new LimitExceeded(text, {
-      retryAfterMs: 50,
-      setting: 'limits.pending-bytes',
-      subject: `broker ${this.#options.localId}`,
-    });
+    throw new LimitExceeded(text, { ...refusal, setting: 'limits.pending-bytes' });
   }
 }
 

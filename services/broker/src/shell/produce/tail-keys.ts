@@ -24,7 +24,7 @@ import {
   Semaphore,
   type Timers,
 } from '@fleetmq/shared';
-import { LimitExceeded, toLatin1 } from '@fleetmq/shared/internal';
+import { LimitExceeded, lruUser, type MemoryBudget, toLatin1 } from '@fleetmq/shared/internal';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { LRUCache } from 'lru-cache';
 import { KeyWindow } from '../../domain/key-window.ts';
@@ -33,6 +33,7 @@ import type { Replica } from '../partitions/replica.ts';
 interface TailKeysOptions {
   readonly codecs: Codecs;
   readonly checksum: Checksum;
+  readonly memoryBudget: MemoryBudget;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -69,6 +70,7 @@ export class TailKeys {
 
   constructor(options: TailKeysOptions) {
     this.#options = options;
+    options.memoryBudget.join('append-cache', lruUser(this.#tails));
   }
 
   /** Returns a window from `offset` to the log's end, or undefined until `extend` has read that. Throws OFFSET_OUT_OF_RANGE. */

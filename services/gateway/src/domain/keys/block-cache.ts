@@ -56,9 +56,14 @@ export class BlockCache {
     this.#byLog.set(log, entries);
     this.#withValues.add(entry);
     this.#bytes += block.bytes;
+    return this.shrinkTo(this.#bytesMax);
+  }
+
+  /** Returns whether blocks had to be removed. */
+  shrinkTo(bytesMax: number): boolean {
     let hasRemoved = false;
-    while (this.#bytes > this.#bytesMax) {
-      const removes = this.#keysOnlyBytes > this.#bytesMax * (1 - valueShareMin);
+    while (this.#bytes > bytesMax) {
+      const removes = this.#keysOnlyBytes > bytesMax * (1 - valueShareMin);
       if (removes) this.#remove(victimOf(this.#keysOnly));
       else this.#dropValues(victimOf(this.#withValues));
       hasRemoved ||= removes;

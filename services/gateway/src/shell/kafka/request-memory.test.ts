@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { MemoryBudget } from '@fleetmq/shared/internal';
 import { freeBytes, MemoryAccount, RequestMemory } from './request-memory.ts';
 
 const mebibyte = 2 ** 20;
 
-function setUp() {
-  const memory = new RequestMemory(8 * mebibyte);
+function setUp(budget = new MemoryBudget()) {
+  const memory = new RequestMemory(8 * mebibyte, budget);
   const evicted = [];
   const open = (name, partial = 0, complete = 0) => {
     const account = new MemoryAccount(() => evicted.push(name));
@@ -49,4 +50,15 @@ test('an overflowing reserve closes the largest stalled connections, but none th
     assert.equal(memory.relieve(), 1);
   }
   assert.deepEqual(evicted, ['stalled 6']);
+});
+
+test("with the process's budget used up, requests wait sooner, but one always advances and none is closed", () => {
+  const budget = new MemoryBudget();
+  const { memory, evicted, open, twoSeconds } = setUp(budget);
+  const [first, second] = [open('first', 2), open('second', 2)];
+  assert.deepEqual([memory.admits(first), memory.admits(second), memory.isLimitedByBudget], [true, true, false]);
+  budget.totalBytes = 0;
+  assert.deepEqual([memory.admits(first), memory.admits(second), memory.isLimitedByBudget], [true, false, true]);
+  twoSeconds();
+  assert.deepEqual([memory.admits(second), evicted], [true, []]);
 });

@@ -1,11 +1,12 @@
 /**
- * Shares `kafka.buffer-bytes` among the connections. While it is full, large requests wait to be read.
+ * Shares `kafka.buffer-bytes` among the connections. While it or the process's memory budget is full, large requests wait to be read.
  *
  * Invariant: a connection that waits for anything else, such as its client, a rebalance or a slow partition, holds up the
  * others for at most two calls of `relieve`. Its bytes then move to a reserve of the same size, and if that overflows,
  * the connections that have the most in it are closed.
  */
 import { whenAborted } from '@fleetmq/shared';
+import { MemoryBudget, type MemoryShare } from '@fleetmq/shared/internal';
 
 /** This much of each connection is not counted, so heartbeats and fetches neither wait nor make others wait. */
 export const freeBytes: number = 64 * 1024;
@@ -34,6 +35,7 @@ export class MemoryAccount {
 
 export class RequestMemory {
   readonly bytesMax: number;
+  readonly #share: MemoryShare;
   #bytes = 0;
   #completeBytes = 0;
   /** Partial requests could fill the memory and never complete, so one at a time may exceed the limit. */
@@ -41,14 +43,20 @@ export class RequestMemory {
   readonly #holders = new Set<MemoryAccount>();
   readonly #waiters = new Map<MemoryAccount, () => void>();
 
-  constructor(bytesMax: number) {
+  constructor(bytesMax: number, memoryBudget: MemoryBudget = new MemoryBudget()) {
     this.bytesMax = bytesMax;
+    this.#share = memoryBudget.join('kafka-requests', { bytesMax, neededBytes: () => this.#bytes });
+  }
+
+  /** Whether the process's budget, rather than `bytesMax`, decides when requests wait. */
+  get isLimitedByBudget(): boolean {
+    return !this.#share.allows(this.bytesMax);
   }
 
   /** Whether the account may read more of its request. */
   admits(account: MemoryAccount): boolean {
-    if (this.#bytes < this.bytesMax) return true;
-    if (this.#completeBytes >= this.bytesMax) return false;
+    if (!this.#isFullAt(this.#bytes)) return true;
+    if (this.#isFullAt(this.#completeBytes)) return false;
     this.#exempt ??= account;
     return this.#exempt === account;
   }
@@ -91,7 +99,7 @@ export class RequestMemory {
   /** Call this about once a second. Returns how many connections were waiting for memory. */
   relieve(): number {
     const waiting = this.#waiters.size;
-    const isFull = this.#bytes >= this.bytesMax;
+    const isFull = this.#isFullAt(this.#bytes);
     for (const account of new Set([...this.#holders, ...(this.#exempt ? [this.#exempt] : [])])) {
       const ownBytes = account.hasWaited ? Math.min(account.heldBytes, account.completeBytes) : account.heldBytes;
       if (isFull && account.movedBytes < (ownBytes + freeBytes) * progressMin) {
@@ -106,6 +114,10 @@ export class RequestMemory {
     if (isFull) this.#evictOverflow();
     this.#wake();
     return waiting;
+  }
+
+  #isFullAt(bytes: number): boolean {
+    return bytes >= this.bytesMax || !this.#share.allows(bytes);
   }
 
   /** A single request may be larger than the reserve. */

@@ -9,6 +9,7 @@ import { BudgetExceeded, type TranscodingPorts } from '@fleetmq/kafka';
 import { kafkaLevel, requireLevel } from '@fleetmq/metadata';
 import type { KafkaSocket } from '@fleetmq/rpc';
 import { isDomainError, type Logger, type Timer } from '@fleetmq/shared';
+import { memoryBudgetLimit, memoryBudgetText } from '@fleetmq/shared/internal';
 import { type BrokerAddress, KafkaBrokers, soleNodeId } from '../../domain/kafka-brokers.ts';
 import type { GatewayNode } from '../node.ts';
 import { KafkaConnection } from './connection.ts';
@@ -40,7 +41,7 @@ export class KafkaServer {
 
   constructor(options: KafkaServerOptions) {
     this.#options = options;
-    this.#memory = new RequestMemory(options.node.config.kafka['buffer-bytes']);
+    this.#memory = new RequestMemory(options.node.config.kafka['buffer-bytes'], options.node.memoryBudget);
     this.#fetchQueue = new FetchQueue(options.node.ports.timers);
     this.#readAheads = new ReadAheads(options.node.answers.general, options.node.ports.timers);
   }
@@ -79,14 +80,7 @@ export class KafkaServer {
     this.#sweep ??= node.ports.timers.every(sweepMs, () => {
       for (const each of this.#connections) each.closeIfOverdue();
       const waiting = this.#memory.relieve();
-      if (waiting === 0) return;
-      const message = 'Kafka requests are waiting for memory (see kafka.buffer-bytes)';
-      this.#warn({ waiting }, message);
-      node.conditions.note({
-        code: 'CALLS_THROTTLED',
-        setting: 'kafka.buffer-bytes',
-        message: `on ${node.conditions.node}, ${message}`,
-      });
+      if (waiting > 0) this.#reportWaiting(waiting);
     });
     try {
       requireLevel(node.watch.image.cluster.features, kafkaLevel);
@@ -100,6 +94,15 @@ export class KafkaServer {
         this.#sweep = undefined;
       }
     }
+  }
+
+  #reportWaiting(waiting: number): void {
+    const { conditions } = this.#options.node;
+    const { text, ...limit } = this.#memory.isLimitedByBudget
+      ? { text: memoryBudgetText('Kafka requests, so large ones are waiting'), ...memoryBudgetLimit }
+      : { text: 'Kafka requests are waiting for memory (see kafka.buffer-bytes)', setting: 'kafka.buffer-bytes' };
+    this.#warn({ waiting }, text);
+    conditions.note({ code: 'CALLS_THROTTLED', ...limit, message: `on ${conditions.node}, ${text}` });
   }
 
   #logFailure({ connection: { address } }: KafkaSocket, error: unknown): void {

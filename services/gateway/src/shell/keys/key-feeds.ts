@@ -2,7 +2,7 @@
 
 import type { TopicImage } from '@fleetmq/metadata';
 import { assert, DomainError, type Logger, type Timer, type TopicId } from '@fleetmq/shared';
-import type { LimitLog } from '@fleetmq/shared/internal';
+import type { LimitLog, MemoryBudget } from '@fleetmq/shared/internal';
 import type { GatewayConfig } from '../../config.ts';
 import { callsOf } from '../../domain/call-shares.ts';
 import { SubscriberMap } from '../../domain/keys/subscriber-map.ts';
@@ -20,6 +20,7 @@ interface KeyFeedsDeps {
   readonly followers: Followers;
   readonly logger: Logger;
   readonly limitLog: LimitLog;
+  readonly memoryBudget: MemoryBudget;
   readonly config: GatewayConfig;
   readonly later: (run: () => void) => void;
 }
@@ -66,6 +67,11 @@ export class KeyFeeds implements Disposable {
       cacheBytes: config.keys['cache-bytes'] * (1 - tailShare),
       nextTurn: () => new Promise((resolve) => later(resolve)),
       stopped: this.#stopping.signal,
+    });
+    deps.memoryBudget.join('key-cache', {
+      bytesMax: config.keys['cache-bytes'],
+      cachedBytes: () => this.blocks.cache.bytes,
+      shrinkCache: (bytesMax) => this.blocks.cache.shrinkTo(bytesMax),
     });
     upstreams.onChange(() => this.#followMetadata());
   }

@@ -6,13 +6,22 @@
 import { isInternalTopic, partitionAclsLevel, requireLevel, type TopicImage } from '@fleetmq/metadata';
 import { callerOf, ownCallValues, rightsOf } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import {
+  LimitExceeded,
+  type LimitLog,
+  type MemoryBudget,
+  type MemoryShare,
+  memoryBudgetLimit,
+  memoryBudgetText,
+} from '@fleetmq/shared/internal';
 import { checkSpec } from '../../domain/load/spec.ts';
 import { type LoadCall, LoadSession, type SessionDeps } from './session.ts';
 
 export interface LoadsDeps extends Omit<SessionDeps, 'ownCall' | 'nextTurn'> {
   /** Runs a function after the event loop has polled for I/O. */
   readonly later: (run: () => void) => void;
+  readonly limitLog: LimitLog;
+  readonly memoryBudget: MemoryBudget;
 }
 
 export interface SessionLease extends Disposable {
@@ -25,15 +34,24 @@ export interface SessionLease extends Disposable {
 const abandonedMs = 10_000;
 /** The timeout of each call to a broker, including its retries. */
 const brokerCallMs = 20_000;
+/** An estimate. A load with the largest rows needs about 20 MiB. */
+const loadBytes = 8 * 2 ** 20;
 
 export class Loads implements Disposable {
   readonly #deps: SessionDeps;
+  readonly #limitLog: LimitLog;
+  readonly #memory: MemoryShare;
   readonly #stopping = new AbortController();
   /** Oldest first. */
   readonly #waiting = new Map<string, { readonly session: LoadSession; readonly sinceMs: number }>();
   #leased = 0;
 
   constructor(deps: LoadsDeps) {
+    this.#limitLog = deps.limitLog;
+    this.#memory = deps.memoryBudget.join('loads', {
+      bytesMax: deps.settings.concurrent * loadBytes,
+      neededBytes: () => (this.#leased + this.#waiting.size) * loadBytes,
+    });
     let turn = Promise.resolve();
     this.#deps = {
       ...deps,
@@ -106,9 +124,13 @@ export class Loads implements Disposable {
 
   #makeRoom(): void {
     const { upstreams, settings } = this.#deps;
-    if (this.#leased + this.#waiting.size < settings.concurrent) return;
+    const count = this.#leased + this.#waiting.size;
+    const isAtLimit = count >= settings.concurrent;
+    if (count === 0 || (!isAtLimit && this.#memory.allows((count + 1) * loadBytes))) return;
     const [oldest] = this.#waiting;
     if (oldest === undefined || upstreams.clock.monotonicMs() - oldest[1].sinceMs < abandonedMs) {
+      if (!isAtLimit)
+        throw this.#limitLog.refusal(memoryBudgetText('loads'), { ...memoryBudgetLimit, retryAfterMs: 500 });
       const text = `this gateway is running its limit of ${settings.concurrent} loads (see load.concurrent)`;
       throw new LimitExceeded(text, { retryAfterMs: 500, setting: 'load.concurrent' });
     }

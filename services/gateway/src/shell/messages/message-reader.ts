@@ -9,7 +9,7 @@ import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { rightsOf } from '@fleetmq/security/gate';
 import { isScoped } from '@fleetmq/security/internal';
 import { DomainError, isDomainError, type TopicId, whenAborted } from '@fleetmq/shared';
-import type { LimitLog } from '@fleetmq/shared/internal';
+import type { LimitLog, MemoryBudget } from '@fleetmq/shared/internal';
 import { LRUCache } from 'lru-cache';
 import type { GatewayConfig } from '../../config.ts';
 import { cacheAgeMaxMs } from '../../domain/cache-age.ts';
@@ -40,6 +40,7 @@ export interface Read {
 interface ReaderDeps {
   readonly upstreams: Upstreams;
   readonly followers: Followers;
+  readonly memoryBudget: MemoryBudget;
   readonly limitLog: LimitLog;
   readonly config: GatewayConfig;
 }
@@ -65,11 +66,11 @@ export class MessageReader {
   readonly #crowd: Crowd;
   #polls = 0;
 
-  constructor({ upstreams, followers, limitLog, config }: ReaderDeps) {
+  constructor({ upstreams, followers, memoryBudget, limitLog, config }: ReaderDeps) {
     this.#upstreams = upstreams;
     this.#limitLog = limitLog;
     this.#config = config;
-    this.#cache = new RunCache(config.pull['cache-bytes'], upstreams.clock);
+    this.#cache = new RunCache(config.pull['cache-bytes'], upstreams.clock, memoryBudget);
     this.#crowd = new Crowd(followers, (log, arrival, asText) => this.#cacheArrival(log, arrival, asText));
   }
 

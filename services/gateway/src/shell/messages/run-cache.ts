@@ -3,6 +3,7 @@
  * decompression. It is only a cache: any call can miss it, and all readers of a partition share it.
  */
 import { assert, type Clock } from '@fleetmq/shared';
+import { lruUser, type MemoryBudget } from '@fleetmq/shared/internal';
 import { LRUCache } from 'lru-cache';
 import type { MessageRun } from '../../domain/messages/page.ts';
 
@@ -16,7 +17,7 @@ export class RunCache {
   readonly #byKey = new Map<string, Set<MessageRun>>();
   readonly #runs: LRUCache<MessageRun, { readonly key: string; readonly untilMs: number }>;
 
-  constructor(bytesMax: number, clock: Clock) {
+  constructor(bytesMax: number, clock: Clock, memoryBudget: MemoryBudget) {
     this.#clock = clock;
     this.#runs = new LRUCache({
       maxSize: bytesMax,
@@ -27,6 +28,7 @@ export class RunCache {
         if (runs?.size === 0) this.#byKey.delete(key);
       },
     });
+    memoryBudget.join('pull-cache', lruUser(this.#runs));
   }
 
   /** `key` identifies a partition's log and the encoding. */

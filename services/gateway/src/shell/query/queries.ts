@@ -8,7 +8,15 @@ import type { RawContext } from '@fleetmq/rpc';
 import { type AccessGate, callerOf } from '@fleetmq/security/gate';
 import { ownerOf } from '@fleetmq/security/internal';
 import { DomainError, type Random } from '@fleetmq/shared';
-import { type Limit, LimitExceeded } from '@fleetmq/shared/internal';
+import {
+  type Limit,
+  LimitExceeded,
+  type LimitLog,
+  type MemoryBudget,
+  type MemoryShare,
+  memoryBudgetLimit,
+  memoryBudgetText,
+} from '@fleetmq/shared/internal';
 import type { GatewayConfig } from '../../config.ts';
 import { MetadataChanges } from './metadata-changes.ts';
 import type { QueryControl } from './query-control.ts';
@@ -19,6 +27,8 @@ export interface QueriesDeps extends ScannerDeps {
   readonly watch: Pick<MetadataWatch, 'image' | 'onChange'>;
   readonly gate: AccessGate;
   readonly random: Random;
+  readonly limitLog: LimitLog;
+  readonly memoryBudget: MemoryBudget;
 }
 
 /** Disposing of the call frees its slot and cancels its reads. */
@@ -38,16 +48,28 @@ interface Entry {
 
 /** End users leave an eighth of `query.concurrent` to other callers, and each has an eighth of `query.per-user`. */
 const endUserShare = { together: 7 / 8, each: 1 / 8 };
+/** An idle event feed takes about 90 KiB, and one that reads large batches over 1 MiB. */
+const callBytes = 512 * 1024;
 
 export class Queries {
   readonly deps: QueriesDeps;
   readonly metadataChanges: MetadataChanges;
   readonly #entries = new Set<Entry>();
+  readonly #callMemory: MemoryShare;
+  readonly #resultMemory: MemoryShare;
   #bufferedBytes = 0;
 
   constructor(deps: QueriesDeps) {
     this.deps = deps;
     this.metadataChanges = new MetadataChanges(deps.watch);
+    this.#callMemory = deps.memoryBudget.join('queries', {
+      bytesMax: deps.settings.concurrent * callBytes,
+      neededBytes: () => this.count * callBytes,
+    });
+    this.#resultMemory = deps.memoryBudget.join('query-results', {
+      bytesMax: deps.settings['buffer-bytes'],
+      neededBytes: () => this.#bufferedBytes,
+    });
   }
 
   get count(): number {
@@ -116,6 +138,7 @@ export class Queries {
         setting: 'query.per-user',
       });
     }
+    if (!this.#callMemory.allows((this.count + 1) * callBytes)) throw this.#overBudget('queries and event feeds');
     this.#entries.add(entry);
   }
 
@@ -128,8 +151,15 @@ export class Queries {
         setting: 'query.buffer-bytes',
       });
     }
+    const isLargeGrowth = growth > 0 && bytes > callBytes;
+    if (isLargeGrowth && !this.#resultMemory.allows(this.#bufferedBytes + growth))
+      throw this.#overBudget('query results');
     this.#bufferedBytes += growth;
     entry.bytes = bytes;
+  }
+
+  #overBudget(what: string): DomainError {
+    return this.deps.limitLog.refusal(memoryBudgetText(what), { ...memoryBudgetLimit, retryAfterMs: 1_000 });
   }
 }
 
