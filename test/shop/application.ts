@@ -26,6 +26,22 @@ export async function setUpShop(site: Site): Promise<void> {
   await site.fleetmq('acl grant shop --operation all --topic * --group * --transactional-id * --resource token:shop');
 }
 
+/** Runs a program of app/ on the installed client. Its argument has the site's addresses and `own`. */
+export function startProgram(name: string, own: object): Daemon {
+  const settings = {
+    url: `https://${proxyHost}`,
+    kafka: `${proxyHost}:${kafkaPort}`,
+    passwordFile: resolve(passwordFile),
+    ...own,
+  };
+  const [hook, program] = ['installed-client', name].map((each) => join(import.meta.dirname, 'app', `${each}.ts`));
+  return new Daemon(name, [process.execPath, '--import', hook, program, JSON.stringify(settings)], {
+    cwd: projectOf('current'),
+    env: { ...process.env, NODE_EXTRA_CA_CERTS: resolve('certs/ca.crt') },
+    hasChannel: true,
+  });
+}
+
 export class Application {
   readonly #ledgers = new Map(features.map((feature) => [feature.name, new Ledger(feature)]));
   readonly #unitsPerSecond: number;
@@ -36,19 +52,8 @@ export class Application {
   }
 
   start(): void {
-    const settings = {
-      url: `https://${proxyHost}`,
-      kafka: `${proxyHost}:${kafkaPort}`,
-      passwordFile: resolve(passwordFile),
-      firstUnit: Math.max(...this.#ledgers.values().map(({ nextUnit }) => nextUnit)),
-      unitsPerSecond: this.#unitsPerSecond,
-    };
-    const [hook, program] = ['installed-client.ts', 'backend.ts'].map((name) => join(import.meta.dirname, 'app', name));
-    this.#backend = new Daemon('backend', [process.execPath, '--import', hook, program, JSON.stringify(settings)], {
-      cwd: projectOf('current'),
-      env: { ...process.env, NODE_EXTRA_CA_CERTS: resolve('certs/ca.crt') },
-      hasChannel: true,
-    });
+    const firstUnit = Math.max(...this.#ledgers.values().map(({ nextUnit }) => nextUnit));
+    this.#backend = startProgram('backend', { firstUnit, unitsPerSecond: this.#unitsPerSecond });
     this.#backend.child.on('message', ({ feature, step, unit }) => {
       this.#ledgers.get(feature).record(step, unit, Date.now());
     });

@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Application, passwordFile, topicNames } from './application.ts';
+import { rush } from './rush.ts';
 import { replaceFile } from './site/replace-file.ts';
 import type { Machine, Site } from './site/site.ts';
 
@@ -94,6 +95,8 @@ export const events: Record<string, (scene: Scene) => Promise<unknown>> = {
     application.restoreTo(backupTimeMs);
     application.start();
   },
+
+  rush: ({ site, machine }) => rush(site, () => restartInTurn(site, machine.services)),
 };
 
 async function restartInTurn(site: Site, services: Machine['services']): Promise<void> {

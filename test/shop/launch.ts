@@ -8,7 +8,9 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { events } from './events.ts';
 import { createRunGroup, removeGroup } from './site/cgroups.ts';
 
-export const defaults = { isCluster: false, names: Object.keys(events), seed: 1, unitsPerSecond: 2, memoryMiB: 512 };
+/** The rush takes minutes of CPU time, so it runs only if it is named. */
+const names = Object.keys(events).filter((name) => name !== 'rush');
+export const defaults = { isCluster: false, names, seed: 1, unitsPerSecond: 2, memoryMiB: 512 };
 
 /** Resolves with whether the shop passed. The directory `out` receives the logs and report.json. */
 export async function launchShop(

@@ -8,6 +8,7 @@ import { join, resolve } from 'node:path';
 import { readArguments } from '@fleetmq/testkit/harness';
 import { preparations, prepare } from '../../scripts/test-preparation.ts';
 import { print, refuse } from '../../scripts/tools.ts';
+import { events } from './events.ts';
 import { defaults, launchShop } from './launch.ts';
 import { missingRequirement } from './requirements.ts';
 
@@ -36,8 +37,9 @@ const options = {
   unitsPerSecond: numberOf('rate') ?? defaults.unitsPerSecond,
   memoryMiB: numberOf('memory') ?? defaults.memoryMiB,
 };
-const unknown = options.names.find((name) => !defaults.names.includes(name));
-if (unknown !== undefined) refuse('shop', `unknown event "${unknown}": expected one of ${defaults.names.join(', ')}`);
+const known = Object.keys(events);
+const unknown = options.names.find((name) => !known.includes(name));
+if (unknown !== undefined) refuse('shop', `unknown event "${unknown}": expected one of ${known.join(', ')}`);
 if (options.names.lastIndexOf('upgrade') > 0) refuse('shop', 'upgrade can only be the first event');
 const missing = missingRequirement();
 if (missing !== undefined) refuse('shop', missing);
