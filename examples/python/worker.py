@@ -27,17 +27,15 @@ for number in (signal.SIGINT, signal.SIGTERM):
     signal.signal(number, lambda *_: stopping.set())
 
 executor = ThreadPoolExecutor(max_workers=1)
-cursor, failed, released = "", [], []
+cursor, failed = "", []
 while not stopping.is_set():
-    response = work(cursor=cursor, failed=failed, released=released, max_jobs=10)  # Completes the unlisted jobs.
-    cursor = response.cursor
-    runs = {job.ref: executor.submit(handle, job) for job in response.jobs}
-    while wait(runs.values(), timeout=response.lease.ToTimedelta().total_seconds() / 3).not_done:
-        extended = work(cursor=cursor, extend=True)
-        cursor = extended.cursor
-        for job in extended.lost:
-            runs[job.ref].cancel()  # The job is skipped, unless it has started.
-    released = [ref for ref, run in runs.items() if run.cancelled()]
-    errors = {ref: run.exception() for ref, run in runs.items() if not run.cancelled()}
-    failed = [protos.FailedJob(ref=ref, error=repr(error)) for ref, error in errors.items() if error]
-work(cursor=cursor, failed=failed, released=released, leave=True)
+    # This completes the previous job, unless it has failed.
+    response = work(cursor=cursor, failed=failed, max_jobs=1)  # With more, a crash would repeat healthy jobs.
+    cursor, failed = response.cursor, []
+    for job in response.jobs:
+        run = executor.submit(handle, job)
+        while wait([run], timeout=response.lease.ToTimedelta().total_seconds() / 3).not_done:
+            cursor = work(cursor=cursor, extend=True).cursor
+        if error := run.exception():
+            failed.append(protos.FailedJob(ref=job.ref, error=repr(error)))
+work(cursor=cursor, failed=failed, leave=True)

@@ -86,28 +86,22 @@ for (const [name, { skip, worker: command }] of Object.entries(languages)) {
   });
 }
 
-// The curl worker leases one job at a time.
-for (const name of ['Python', 'Go', 'Java']) {
-  const { skip, worker: command } = languages[name];
-  test(`the ${name} worker does not start a leased job that has been cancelled`, { skip }, async () => {
+for (const [name, { skip, worker: command }] of Object.entries(languages)) {
+  test(`the ${name} worker holds only the job that it runs, so a crash cannot repeat another`, { skip }, async () => {
     await admin.queues.create('emails', { partitions: 1, leaseMs: 6_000 });
     await using _deleted = { [Symbol.asyncDispose]: () => admin.queues.delete('emails') };
     const counts = () => admin.queues.describe('emails');
     const emails = fleet.client.queue('emails', { value: codec.string });
-    // The first handler blocks until its output is read.
-    for (const address of ['a'.repeat(900_000), 'cancelled', 'last']) await emails.add(address);
+    // The second handler blocks until its output is read.
+    for (const address of ['first', 'a'.repeat(900_000), 'last']) await emails.add(address);
     await waitFor('the jobs', async () => (await counts()).waiting === 3);
     using worker = startProgram(command(), loginOf(fleet));
     worker.child.stdout.pause();
-    await worker.until('three leased jobs', async () => (await counts()).running === 3);
-    await emails.cancel({ partition: 0, offset: 1 });
-    // The second warning shows that the worker has acted on the first.
-    await worker.until('two warnings', () => worker.log.match(/0:1: cancelled/g)?.length >= 2);
+    await worker.until('the second job', async () => (await counts()).waiting <= 1);
+    assert.partialDeepStrictEqual(await counts(), { waiting: 1, running: 1 });
     worker.child.stdout.resume();
     await worker.until('the last job', () => worker.lines.includes('sent to last'));
     await worker.stop();
-    assert.deepEqual(worker.lines.slice(1), ['sent to last']);
-    assert.partialDeepStrictEqual(await counts(), { waiting: 0, running: 0 });
   });
 }
 

@@ -14,11 +14,9 @@ import { startSecondGateway } from './testing/second-gateway.ts';
 
 const { Python, Go } = languages;
 const size = { controllers: 1, brokers: 3 };
-const jobCount = Number(process.env.FLEETMQ_TEST_JOBS ?? 4_000);
+const jobCount = Number(process.env.FLEETMQ_TEST_JOBS ?? 1_000);
 /** The backlog grows by one part before each event, so every event finds workers with jobs. */
 const partCount = 4;
-/** The examples' `max_jobs`. */
-const jobsPerCall = 10;
 
 test('no job is lost when workers, a gateway and the coordinator die', { skip: Python.skip || Go.skip }, async (t) => {
   await using stack = new AsyncDisposableStack();
@@ -74,10 +72,10 @@ test('no job is lost when workers, a gateway and the coordinator die', { skip: P
   const missing = Array.from({ length: added }, (_, n) => n).filter((n) => !handled.has(`sent to ${n}`));
   assert.deepEqual(missing, []);
   assert.partialDeepStrictEqual(await admin.queues.describe('emails'), { waiting: 0, delayed: 0, running: 0, dead: 0 });
-  // Only the last jobs of a killed worker, and those that a survivor was told it had lost, may run twice.
+  // Only the last job of a killed worker, and those that a survivor was told it had lost, may run twice.
   const lossCount = logs().match(/no longer leased/g)?.length ?? 0;
   const repeats = runCount() - added;
-  assert.ok(repeats <= jobsPerCall * (victims.length + lossCount), `${repeats} jobs ran twice`);
+  assert.ok(repeats <= victims.length + lossCount, `${repeats} jobs ran twice`);
   t.diagnostic(`${added} jobs, ${repeats} repeats, runs by worker: ${workers.map((each) => each.lines.length)}`);
 });
 

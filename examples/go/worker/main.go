@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log"
 	"os/signal"
-	"sync"
 	"syscall"
 	"time"
 	"unicode/utf8"
@@ -24,17 +23,14 @@ func handle(job *fleetmq.Job) error {
 	return err
 }
 
-// run handles the jobs of a response, extends their lease meanwhile, and returns the next request.
+// run handles the job of a response, extends its lease meanwhile, and returns the next request.
 func run(stub fleetmq.MessageServiceClient, response *fleetmq.WorkResponse) *fleetmq.WorkRequest {
 	cursor := response.Cursor
-	var lost sync.Map
 	done := make(chan *fleetmq.WorkRequest)
 	go func() {
 		next := &fleetmq.WorkRequest{}
 		for _, job := range response.Jobs {
-			if _, isLost := lost.Load(job.Ref); isLost {
-				next.Released = append(next.Released, job.Ref)
-			} else if err := handle(job); err != nil {
+			if err := handle(job); err != nil {
 				next.Failed = append(next.Failed, &fleetmq.FailedJob{Ref: job.Ref, Error: err.Error()})
 			}
 		}
@@ -46,18 +42,14 @@ func run(stub fleetmq.MessageServiceClient, response *fleetmq.WorkResponse) *fle
 			next.Cursor = cursor
 			return next
 		case <-time.After(response.Lease.AsDuration() / 3):
-			extended := work(stub, &fleetmq.WorkRequest{Cursor: cursor, Extend: true})
-			cursor = extended.Cursor
-			for _, job := range extended.Lost {
-				lost.Store(job.Ref, true) // The job is skipped, unless it has started.
-			}
+			cursor = work(stub, &fleetmq.WorkRequest{Cursor: cursor, Extend: true}).Cursor
 		}
 	}
 }
 
 func work(stub fleetmq.MessageServiceClient, request *fleetmq.WorkRequest) *fleetmq.WorkResponse {
 	request.Queue = "emails"
-	request.MaxJobs = 10
+	request.MaxJobs = 1 // With more, a crash would repeat healthy jobs.
 	response, err := stub.Work(context.Background(), request)
 	if err != nil {
 		log.Fatal(err)
@@ -80,7 +72,7 @@ func main() {
 
 	request := &fleetmq.WorkRequest{}
 	for stopping.Err() == nil {
-		response := work(stub, request) // Completes the previous jobs, except the listed ones.
+		response := work(stub, request) // Completes the previous job, unless it has failed.
 		request = run(stub, response)
 	}
 	request.Leave = true

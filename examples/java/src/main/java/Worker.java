@@ -1,7 +1,6 @@
 import fleetmq.v1.*;
 import fleetmq.v1.MessageServiceGrpc.MessageServiceBlockingStub;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.*;
 
 /** Runs the jobs of the queue "emails" until it is stopped. */
@@ -13,13 +12,12 @@ public class Worker {
     System.out.println("sent to " + job.getData().toStringUtf8());
   }
 
-  /** Skips the jobs that are lost before they start. Returns a request that lists those, and the failed ones. */
-  static WorkRequest.Builder handleAll(List<Job> jobs, Set<String> lost) {
+  /** Returns a request that lists the jobs that have failed. */
+  static WorkRequest.Builder handleAll(List<Job> jobs) {
     var next = WorkRequest.newBuilder();
     for (var job : jobs) {
       try {
-        if (lost.contains(job.getRef())) next.addReleased(job.getRef());
-        else handle(job);
+        handle(job);
       } catch (Exception error) {
         next.addFailedBuilder().setRef(job.getRef()).setError(error.toString());
       }
@@ -27,25 +25,22 @@ public class Worker {
     return next;
   }
 
-  /** Handles the jobs of a response, extends their lease meanwhile, and returns the next request. */
+  /** Handles the job of a response, extends its lease meanwhile, and returns the next request. */
   static WorkRequest.Builder run(Connection connection, WorkResponse response) throws Exception {
-    Set<String> lost = ConcurrentHashMap.newKeySet();
-    var running = CompletableFuture.supplyAsync(() -> handleAll(response.getJobsList(), lost));
+    var running = CompletableFuture.supplyAsync(() -> handleAll(response.getJobsList()));
     var leaseMs = response.getLease().getSeconds() * 1000 + response.getLease().getNanos() / 1_000_000;
     var cursor = response.getCursor();
     while (true) {
       try {
         return running.get(leaseMs / 3, TimeUnit.MILLISECONDS).setCursor(cursor);
       } catch (TimeoutException stillRunning) {
-        var extended = work(connection, WorkRequest.newBuilder().setCursor(cursor).setExtend(true));
-        cursor = extended.getCursor();
-        extended.getLostList().forEach(job -> lost.add(job.getRef()));
+        cursor = work(connection, WorkRequest.newBuilder().setCursor(cursor).setExtend(true)).getCursor();
       }
     }
   }
 
   static WorkResponse work(Connection connection, WorkRequest.Builder request) throws InterruptedException {
-    request.setQueue("emails").setMaxJobs(10);
+    request.setQueue("emails").setMaxJobs(1); // With more, a crash would repeat healthy jobs.
     var response = connection.call(MessageServiceBlockingStub::work, request.build(), () -> stopping);
     response.getWarningsList().forEach(System.err::println);
     return response;
@@ -62,7 +57,7 @@ public class Worker {
     var request = WorkRequest.newBuilder();
     try {
       while (!stopping) {
-        var response = work(connection, request); // Completes the previous jobs, except the listed ones.
+        var response = work(connection, request); // Completes the previous job, unless it has failed.
         request = run(connection, response);
       }
       work(connection, request.setLeave(true));
