@@ -17,7 +17,15 @@ export interface Excuse {
   readonly mayPass?: boolean;
 }
 
-export const excuses: readonly Excuse[] = [];
+export const excuses: readonly Excuse[] = [
+  {
+    file: 'test/examples/outbox.test.ts',
+    name: "the schema is the example's, and upgrades a table of release 0.5.0 as the error advises",
+    error: /exampleSchema\.includes/,
+    reason:
+      "It compares the text of outbox.schema with the release's example, whose table the file's other tests still use.",
+  },
+];
 
 /** Tests that use the product from outside, as globs that git also understands. */
 export const blackBoxTests: readonly string[] = [

@@ -10,15 +10,36 @@ CREATE TABLE IF NOT EXISTS "outbox" (
   error text,
   retry_at timestamptz NOT NULL DEFAULT '-infinity'
 );
-ALTER TABLE "outbox"
-  ALTER value DROP NOT NULL,
-  -- In place of "value", for a job that is not JSON.
-  ADD IF NOT EXISTS bytes bytea CHECK ((bytes IS NULL) <> (value IS NULL)),
-  ADD IF NOT EXISTS options jsonb NOT NULL DEFAULT '{}',
-  ADD IF NOT EXISTS created_at timestamptz NOT NULL DEFAULT statement_timestamp();
--- Jobs start in the order of this time, so it must not precede a lock that the inserting statement waits for.
-ALTER TABLE "outbox" ALTER created_at SET DEFAULT clock_timestamp();
-CREATE INDEX IF NOT EXISTS "outbox_by_due" ON "outbox" (queue, retry_at, id);
+-- ALTER TABLE and CREATE INDEX lock the table even if they change nothing, so each runs only when it is needed.
+-- The semicolons of this block are escaped, for tools that split a migration at each one.
+DO E'
+DECLARE
+  target regclass := ''"outbox"''\x3B
+  indexes name[] := ARRAY(SELECT relname FROM pg_index JOIN pg_class ON oid = indexrelid WHERE indrelid = target)\x3B
+BEGIN
+  IF (SELECT count(*) FROM pg_attribute WHERE attrelid = target
+      AND (attname IN (''bytes'', ''options'', ''created_at'') OR attname = ''value'' AND NOT attnotnull)) < 4 THEN
+    ALTER TABLE "outbox"
+      ALTER value DROP NOT NULL,
+      -- In place of "value", for a job that is not JSON.
+      ADD IF NOT EXISTS bytes bytea CHECK ((bytes IS NULL) <> (value IS NULL)),
+      ADD IF NOT EXISTS options jsonb NOT NULL DEFAULT ''{}'',
+      ADD IF NOT EXISTS created_at timestamptz NOT NULL DEFAULT statement_timestamp()\x3B
+  END IF\x3B
+  IF (SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef JOIN pg_attribute ON attrelid = adrelid AND attnum = adnum
+      WHERE adrelid = target AND attname = ''created_at'') IS DISTINCT FROM ''clock_timestamp()'' THEN
+    -- Jobs start in the order of this time, so it must not precede a lock that the inserting statement waits for.
+    ALTER TABLE "outbox" ALTER created_at SET DEFAULT clock_timestamp()\x3B
+  END IF\x3B
+  IF ''outbox_by_due'' <> ALL(indexes) THEN
+    CREATE INDEX IF NOT EXISTS "outbox_by_due" ON "outbox" (queue, retry_at, id)\x3B
+  END IF\x3B
+  IF ''outbox_by_job'' <> ALL(indexes) THEN
+    -- Finds the refused rows that a newer one replaces.
+    CREATE INDEX IF NOT EXISTS "outbox_by_job" ON "outbox" (hashtext(queue || (options->>''jobId'')))
+      WHERE retry_at > ''-infinity''\x3B
+  END IF\x3B
+END';
 
 -- The application's own table.
 CREATE TABLE orders (

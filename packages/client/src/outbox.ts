@@ -5,12 +5,12 @@ import { checkArgument } from './options/call-bounds.ts';
 import { checkOptions, is } from './options/check-options.ts';
 import { type Pool, Relay } from './outbox/relay.ts';
 import { rowOf } from './outbox/row.ts';
-import { OutboxTable, type Queryable } from './outbox/table.ts';
+import { type Executor, OutboxTable } from './outbox/table.ts';
 import type { JobOptions } from './queue/job-options.ts';
 import { ambientPorts } from './rpc/ports.ts';
 
 export type { Pool, PooledConnection, Relay } from './outbox/relay.ts';
-export type { Queryable } from './outbox/table.ts';
+export type { Executor, Queryable } from './outbox/table.ts';
 
 export interface OutboxOptions {
   /** In lower case, with an optional schema. Default `outbox`. */
@@ -56,7 +56,7 @@ export class Outbox {
     this.#table = new OutboxTable(table);
   }
 
-  /** The SQL that creates the table, for your migration. It can run more than once. */
+  /** The SQL that creates or upgrades the table, for your migration. If the table is up to date, it blocks no reader or writer. */
   get schema(): string {
     return this.#table.schema;
   }
@@ -67,7 +67,7 @@ export class Outbox {
    *
    * @throws INVALID_REQUEST for an invalid job, and the driver's own errors.
    */
-  async add(transaction: Queryable, queue: string, value: unknown, options: JobOptions = {}): Promise<void> {
+  async add(transaction: Executor, queue: string, value: unknown, options: JobOptions = {}): Promise<void> {
     checkArgument('the transaction', transaction, is.objectWith('a database connection', 'query'));
     await this.#table.insert(transaction, rowOf(queue, value, options, ambientPorts.clock.wallMs()));
   }

@@ -12,7 +12,7 @@ import type { Producer } from '../producer/producer.ts';
 import type { Queue } from '../queue/queue.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 import { highestId, jobOf, type Row } from './row.ts';
-import type { Failure, OutboxTable, Queryable } from './table.ts';
+import { type Failure, type OutboxTable, plannerSettings, type Queryable } from './table.ts';
 
 /** A pool of the `pg` package, or anything else with these methods. */
 export interface Pool extends Queryable {
@@ -168,19 +168,19 @@ export class Relay implements AsyncDisposable {
       return await queueOf(queue, this.#producer).add(value, options);
     };
     const outcomes = await Promise.allSettled(rows.map(add));
-    const added: string[] = [];
+    const added: Row[] = [];
     const failures: RowFailure[] = [];
     for (const [index, outcome] of outcomes.entries()) {
-      const { id } = rows[index] as Row;
-      if (outcome.status === 'fulfilled') added.push(id);
-      else failures.push(failureOf(id, outcome.reason));
+      const row = rows[index] as Row;
+      if (outcome.status === 'fulfilled') added.push(row);
+      else failures.push(failureOf(row, outcome.reason));
     }
     return { added, failures };
   }
 }
 
 interface Outcome {
-  readonly added: readonly string[];
+  readonly added: readonly Row[];
   readonly failures: readonly RowFailure[];
 }
 
@@ -195,11 +195,11 @@ interface RowFailure extends Failure {
   readonly code: ErrorName;
 }
 
-function failureOf(id: string, thrown: unknown): RowFailure {
+function failureOf({ id, ctid }: Row, thrown: unknown): RowFailure {
   const { code, message, retriable } = isDomainError(thrown)
     ? thrown
     : new DomainError('INVALID_REQUEST', String(thrown));
-  return { id, code, error: `${code}: ${message}`, isRefused: !retriable && !queueErrors.has(code) };
+  return { id, ctid, code, error: `${code}: ${message}`, isRefused: !retriable && !queueErrors.has(code) };
 }
 
 function batchError(queue: string, failures: readonly RowFailure[]): DomainError {
@@ -228,7 +228,7 @@ async function inTransaction<Result>(
   const onError = (error?: unknown): void => lost.abort(error);
   connection.on?.('error', onError);
   try {
-    await connection.query(begin);
+    await connection.query(`${begin}; ${plannerSettings}`);
     const result = await work(connection, lost.signal);
     await connection.query('COMMIT');
     connection.off?.('error', onError);

@@ -6,7 +6,7 @@ import { toHeaders } from '../producer/record-fields.ts';
 import { delayOf } from '../queue/job.ts';
 import { checkJobOptions, type JobOptions, queueNameRule } from '../queue/job-options.ts';
 import { fromBase64, toBase64 } from '../values/record-json.ts';
-import { codec } from '../values/serde.ts';
+import { codec, isBytes } from '../values/serde.ts';
 
 export interface NewRow {
   readonly queue: string;
@@ -19,8 +19,13 @@ export interface NewRow {
   readonly options: string;
 }
 
-export interface Row extends Omit<NewRow, 'queue'> {
+export interface RowAddress {
   readonly id: string;
+  /** The row's physical location, which cannot change while the relay has locked it. */
+  readonly ctid: string;
+}
+
+export interface Row extends Omit<NewRow, 'queue'>, RowAddress {
   readonly job_id: string;
   /** By the database's clock. */
   readonly created_ms: string;
@@ -38,12 +43,11 @@ export function rowOf(queue: string, value: unknown, given: JobOptions, nowMs: n
   if (key !== null) checkArgument('key', key, is.string);
   delayOf(options, nowMs);
   const pairs = headers && toHeaders(headers).map((header) => [header.key, { base64: toBase64(header.value) }]);
-  const isBytes = value instanceof Uint8Array;
   return {
     queue,
     key,
-    value: isBytes ? null : codec.string.decode(json.encode(value)),
-    bytes: isBytes ? toBase64(value) : null,
+    value: isBytes(value) ? null : codec.string.decode(json.encode(value)),
+    bytes: isBytes(value) ? toBase64(value) : null,
     options: JSON.stringify({ ...options, headers: pairs }),
   };
 }
