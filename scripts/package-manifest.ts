@@ -27,6 +27,8 @@ interface Manifest extends Contents {
 type Published = Record<string, unknown> & { readonly description: string };
 type Dependencies = Readonly<Record<string, string>>;
 
+export const testkitName = '@fleetmq/testkit';
+
 export function readManifest(directory: string): Manifest {
   return JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')) as Manifest;
 }
@@ -63,6 +65,7 @@ export function publishedManifest(
     else if (needed.startsWith('@fleetmq/')) siblings[needed] = version;
     else dependencies[needed] = readManifest(join(directory, 'node_modules', needed)).version as string;
   }
+  const hasCommonJs = (key: string): boolean => isDual || (name === testkitName && key === '.');
   const withoutExtension = (path: string): string => path.slice(0, -'.ts'.length);
   const declarations = Object.entries(exports ?? {}).map(([key, path]) => [
     key === '.' ? 'index' : key.slice('./'.length),
@@ -80,7 +83,7 @@ export function publishedManifest(
     sideEffects: false,
     bin,
     exports: {
-      ...mapValues(exports, (path) => conditionsOf(withoutExtension(path), isDual)),
+      ...mapValues(exports, (path, key) => conditionsOf(withoutExtension(path), hasCommonJs(key))),
       ...(name === '@fleetmq/gen' && { './proto/*': './proto/*' }),
       './package.json': './package.json',
     },

@@ -6,7 +6,7 @@ import { transform } from 'esbuild';
 import { buildConsole } from './build-console.ts';
 import { buildManual } from './build-manual.ts';
 import { ClientContents, clientName } from './package-client.ts';
-import { publishedManifest, readManifest, readModule, type WorkspacePackage } from './package-manifest.ts';
+import { publishedManifest, readManifest, readModule, testkitName, type WorkspacePackage } from './package-manifest.ts';
 import { assetFiles, reachableFiles, withExtension } from './reachable.ts';
 import { shimCommand } from './shim-command.ts';
 import { root } from './tools.ts';
@@ -15,6 +15,15 @@ const clientPackages = withDependencies(clientName);
 
 /** These also get a CommonJS build, for Jest and other loaders that cannot `require()` an ES module. */
 const dualPackages = withDependencies('@fleetmq/nestjs');
+
+/** The servers have no CommonJS build, so this entry point of the test kit has Node itself load them. */
+const testkitLoader = `if (Number.parseInt(process.versions.node) < 24) {
+  throw new Error('${testkitName} needs Node 24, but this is ' + process.version + ': run your tests with "npx -y -p node@24 npm test"');
+}
+// Jest replaces require(), createRequire() and process with versions that cannot load an ES module.
+const { createRequire } = require('node:vm').runInThisContext('process').getBuiltinModule('node:module');
+module.exports = createRequire(__filename)('./index.js');
+`;
 
 /** Node 20 lacks `Promise.withResolvers`. This replaces each use, and leaves the application's `Promise` untouched. */
 const lowerWithResolvers = {
@@ -39,7 +48,7 @@ export function withDependencies(...names: string[]): WorkspacePackage[] {
 }
 
 /** The command, the test kit and every package that they need. */
-export const shippedPackages: readonly WorkspacePackage[] = withDependencies('@fleetmq/cli', '@fleetmq/testkit');
+export const shippedPackages: readonly WorkspacePackage[] = withDependencies('@fleetmq/cli', testkitName);
 
 /** The packages for frameworks. Each has an archive, but is not part of the `fleetmq` package. */
 export const integrations: readonly WorkspacePackage[] = dualPackages.filter(
@@ -109,6 +118,10 @@ async function writePackage(entry: WorkspacePackage, target: string, client: Cli
     }
   }
 
+  if (manifest.name === testkitName) {
+    write('src/index.cjs', testkitLoader);
+    write('src/index.d.cts', "export * from './index.js';\n");
+  }
   for (const file of assetFiles(directory, manifest)) cpSync(join(directory, file), join(target, file));
   const contract = manifest.name === '@fleetmq/gen' ? globSync('proto/**/*.proto', { cwd: root }) : [];
   for (const file of ['LICENSE', ...contract]) cpSync(join(root, file), join(target, file));

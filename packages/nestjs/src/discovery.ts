@@ -1,11 +1,10 @@
 /** Finds the processors and queues among an application's providers. */
 import { DomainError, type Job } from '@fleetmq/client/node';
-import { ContextIdFactory, ModuleRef, type ModulesContainer } from '@nestjs/core';
+import type { ModulesContainer } from '@nestjs/core';
 import { type JobProcessor, labelOf, type ProcessorLabel } from './decorators.ts';
+import { type Provider, perJob } from './job-scope.ts';
 import { check } from './options.ts';
 
-type Module = NonNullable<ReturnType<ModulesContainer['get']>>;
-type Provider = NonNullable<ReturnType<Module['providers']['get']>>;
 export type Instance = JobProcessor<unknown, unknown>;
 
 export interface FoundProcessor extends ProcessorLabel {
@@ -35,7 +34,7 @@ export function findProcessors(modules: ModulesContainer): FoundProcessor[] {
         throw new DomainError('INVALID_CONFIG', text);
       }
       types.set(label.queue, type);
-      const instanceFor = isSingleton(provider) ? singleton(provider, name) : perJob(module, provider);
+      const instanceFor = isSingleton(provider) ? singleton(provider, name) : perJob<Instance>(provider);
       found.push({ ...label, name, instanceFor });
     }
   }
@@ -56,20 +55,4 @@ function singleton(provider: Provider, name: string): FoundProcessor['instanceFo
   const instance = provider.instance as Instance;
   check(typeof instance.process === 'function', `${name}.process`, 'a method', instance.process);
   return () => instance;
-}
-
-/** Each attempt is a request, and Nest's `REQUEST` is the job. */
-function perJob(module: Module, { token }: Provider): FoundProcessor['instanceFor'] {
-  const moduleRef = module.getProviderByKey<ModuleRef>(ModuleRef).instance;
-  const instances = new WeakMap<object, Promise<Instance>>();
-  const create = (job: object): Promise<Instance> => {
-    const context = ContextIdFactory.create();
-    moduleRef.registerRequestByContextId(job, context);
-    return moduleRef.resolve(token, context, { strict: true });
-  };
-  return (job) => {
-    const instance = instances.get(job) ?? create(job);
-    instances.set(job, instance);
-    return instance;
-  };
 }

@@ -7,8 +7,8 @@ import { promisify } from 'node:util';
 import { Client, codec, NonRetriableError } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
-import { Inject, Module } from '@nestjs/common';
-import { NestFactory, REQUEST } from '@nestjs/core';
+import { Inject, Module, Scope } from '@nestjs/common';
+import { ContextIdFactory, NestFactory, REQUEST } from '@nestjs/core';
 import { FleetMQModule, InjectQueue, Processor, queueToken, Workers } from './index.ts';
 
 let fleet: Fleet;
@@ -172,6 +172,65 @@ test('each job has its own request-scoped providers, which its events share', as
     { name: 'a', runs: 1 },
     { name: 'b', runs: 1 },
   ]);
+});
+
+/** Runs a job for each of the tenants a, a and b. Returns the `REQUEST` of each durable pool, and what each job's event saw. */
+async function runTenants(name, strategy) {
+  const pools = [];
+  const seen = [];
+  class Invoices {
+    constructor(pool, audit) {
+      this.pool = pool;
+      this.audit = audit;
+    }
+    process() {}
+    onCompleted(job) {
+      seen.push([job.key, job.tenantId, this.pool.number, this.audit.request === job]);
+    }
+  }
+  const scoped = { scope: Scope.REQUEST, inject: [REQUEST] };
+  const providers = [
+    { ...scoped, provide: 'pool', durable: true, useFactory: (request) => ({ number: pools.push(request) }) },
+    { ...scoped, provide: 'audit', useFactory: (request) => ({ request }) },
+    processor(name, Invoices, {}, [Inject('pool'), Inject('audit')]),
+  ];
+  ContextIdFactory.apply(strategy);
+  using _reset = { [Symbol.dispose]: () => ContextIdFactory.apply(undefined) };
+  await using app = await start([root(), queue(name)], providers);
+  await app.get(queueToken(name)).addMany(['a', 'a', 'b'].map((value) => ({ key: 'k', value })));
+  await waitFor('three jobs', () => seen.length === 3);
+  return { pools, seen };
+}
+
+test('a durable provider is created once for each tenant, and never sees a job', async () => {
+  const tenants = { a: ContextIdFactory.create(), b: ContextIdFactory.create() };
+  const attach = (context, { value }) => ({
+    resolve: ({ isTreeDurable }) => (isTreeDurable ? tenants[value] : context),
+    payload: { tenantId: value, key: 'other' },
+  });
+  const { pools, seen } = await runTenants('durable', { attach });
+  assert.deepEqual(pools, [
+    { tenantId: 'a', key: 'other' },
+    { tenantId: 'b', key: 'other' },
+  ]);
+  assert.deepEqual(seen, [
+    ['k', 'a', 1, true],
+    ['k', 'a', 1, true],
+    ['k', 'b', 2, true],
+  ]);
+});
+
+test('without a strategy that understands jobs, each job has its own durable providers', async () => {
+  const strategies = { none: undefined, http: { attach: (_context, request) => request.get('x-tenant-id') } };
+  for (const [name, strategy] of Object.entries(strategies)) {
+    const { pools } = await runTenants(name, strategy);
+    assert.deepEqual(
+      pools.map(({ value }) => value),
+      ['a', 'a', 'b'],
+    );
+  }
+  assert.equal(logs.length, 1);
+  assert.match(logs[0], /ContextIdStrategy failed for a job of Invoices.*request.get is not a function/);
 });
 
 test('workers selects the processors that run, and overrides their options', async () => {

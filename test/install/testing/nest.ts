@@ -35,6 +35,14 @@ export const nestProjects = {
   },
 };
 
+const jestConfig = {
+  moduleFileExtensions: ['js', 'json', 'ts'],
+  rootDir: 'src',
+  testRegex: '.*\\.spec\\.ts$',
+  transform: { '^.+\\.(t|j)s$': 'ts-jest' },
+  testEnvironment: 'node',
+};
+
 export const librariesOf = (version): string => join(cache, 'test-nest', String(version));
 
 /** The root module and a global one are at the ends of Nest's order, so their hooks are the hardest to precede and follow. */
@@ -141,10 +149,63 @@ it('runs a job', async () => {
   await app.close();
 }, 120_000);`;
 
+/** Each version of Nest treats `REQUEST` in a durable provider differently. */
+const tenantsSpec = `
+import { FleetMQModule, Processor, queueToken } from '@fleetmq/nestjs';
+import { startFleet } from '@fleetmq/testkit';
+import { Inject, Injectable, Optional, Scope } from '@nestjs/common';
+import { REQUEST } from '@nestjs/core';
+import { Test } from '@nestjs/testing';
+import './tenants';
+
+const pools: object[] = [];
+const runs: string[] = [];
+
+@Injectable({ scope: Scope.REQUEST, durable: true })
+class Pool {
+  constructor(@Inject(REQUEST) readonly request: any) { pools.push(request); }
+}
+
+@Processor('durable', { concurrency: 4 })
+class Durable {
+  constructor(private readonly pool: Pool) {}
+  process(job: any) { runs.push(this.pool.request.tenantId + job.value.n); }
+}
+
+@Processor('scoped', { concurrency: 4 })
+@Injectable({ scope: Scope.REQUEST, durable: false })
+class Scoped {
+  @Inject(Pool) pool!: Pool;
+  constructor(@Optional() @Inject('absent') absent: unknown, @Inject(REQUEST) private readonly job: any) {}
+  process() { runs.push(this.pool.request.tenantId + this.job.value.n); }
+}
+
+@Processor('implicit', { concurrency: 4 })
+class Implicit {
+  constructor(private readonly pool: Pool, @Inject(REQUEST) private readonly job: any) {}
+  process() { runs.push(this.pool.request.tenantId + this.job.value?.n); }
+}
+
+it('creates one pool for each tenant', async () => {
+  await using fleet = await startFleet({ controllers: 1, brokers: 1 });
+  const tenants = { scoped: 'aaa', durable: 'abb', implicit: 'bcc' };
+  const queues = Object.keys(tenants).map((name) => FleetMQModule.registerQueue(name, { create: true }));
+  const imports = [FleetMQModule.forRoot({ url: fleet.url }), ...queues];
+  const app = await (await Test.createTestingModule({ imports, providers: [Pool, Durable, Scoped, Implicit] }).compile()).init();
+  let n = 0;
+  for (const [name, ids] of Object.entries(tenants)) {
+    await app.get(queueToken(name)).addMany([...ids].map((tenantId) => ({ value: { tenantId, n: n++ } })));
+    await fleet.waitForIdleQueue(name);
+  }
+  await app.close();
+  expect(runs.sort().join()).toBe('a0,a1,a2,a3,b4,b5,b6,c7,c8');
+  expect(pools).toEqual([{ tenantId: 'a' }, { tenantId: 'b' }, { tenantId: 'c' }]);
+}, 120_000);`;
+
 export function testNestGuide(version: keyof typeof nestProjects): void {
   const { compilerOptions, jest } = nestProjects[version];
   const project = new Project();
-  const runJest = (file) => project.run(`${jest} node_modules/jest/bin/jest.js --no-cache ${file}`);
+  const runJest = (files, node = jest) => project.run(`${node} node_modules/jest/bin/jest.js --no-cache ${files}`);
 
   function writeGuide(url) {
     for (const { text } of blocksToRun('docs/using/nestjs.md')) {
@@ -155,10 +216,7 @@ export function testNestGuide(version: keyof typeof nestProjects): void {
 
   describe(`NestJS ${version}`, () => {
     before(async () => {
-      // Hard links are much faster than copies, but need one file system. npm rewrites only the files that this leaves out.
-      const from = `"${librariesOf(version)}"`;
-      const copy = (flags) => `cp ${flags} ${from}/node_modules/* node_modules`;
-      await project.run(`cp ${from}/*.json . && mkdir node_modules && (${copy('-Rl')} || ${copy('-Rn')})`);
+      await project.copyLibraries(librariesOf(version));
       await project.run(installCommand('docs/install.md', 'With NestJS'));
       const decorators = { experimentalDecorators: true, emitDecoratorMetadata: true };
       const shared = {
@@ -170,7 +228,11 @@ export function testNestGuide(version: keyof typeof nestProjects): void {
         outDir: 'dist',
       };
       project.write('tsconfig.json', JSON.stringify({ compilerOptions: { ...shared, ...compilerOptions } }));
-      project.write('jest.config.json', JSON.stringify({ rootDir: 'src', transform: { '^.+\\.(t|j)s$': 'ts-jest' } }));
+      project.write(
+        'tsconfig.build.json',
+        JSON.stringify({ extends: './tsconfig.json', exclude: ['dist', '**/*spec.ts'] }),
+      );
+      project.write('jest.config.json', JSON.stringify(jestConfig));
       mkdirSync(join(project.directory, 'src'));
       project.write('src/main.ts', main);
       project.write('src/relay.ts', relay);
@@ -180,7 +242,7 @@ export function testNestGuide(version: keyof typeof nestProjects): void {
     test("the guide's application compiles, runs in Node 20 and Jest, and shuts down in order", async (t) => {
       await using fleet = await startFleet({ controllers: 1, brokers: 1 });
       writeGuide(fleet.url);
-      await project.run('node node_modules/typescript/bin/tsc');
+      await project.run('node node_modules/typescript/bin/tsc -p tsconfig.build.json');
       const { stdout, stderr } = await project.attempt('exec node dist/main.js');
       assert.equal(stderr, '');
       assert.deepEqual(stdout.trimEnd().split('\n'), [
@@ -205,6 +267,18 @@ export function testNestGuide(version: keyof typeof nestProjects): void {
       // Its test needs no server.
       await fleet[Symbol.asyncDispose]();
       await runJest('emails.spec');
+    });
+
+    test('the test kit runs in Jest, and durable providers are created once for each tenant', async () => {
+      await project.run(installCommand('docs/install.md', 'For tests'));
+      writeGuide('http://127.0.0.1:7600');
+      project.write('src/tenants.spec.ts', tenantsSpec);
+      await project.run('node node_modules/typescript/bin/tsc --noEmit');
+      await runJest(
+        'cluster.spec tenants.spec',
+        jest.replace(/^node/, () => '"$NODE24"'),
+      );
+      if (jest === 'node') await assert.rejects(runJest('cluster.spec'), /testkit needs Node 24, but this is v20/);
     });
   });
 }

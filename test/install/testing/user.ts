@@ -55,6 +55,13 @@ export class Project {
     writeFileSync(join(this.directory, path), content);
   }
 
+  /** Takes the manifest and the libraries of a prepared project. */
+  async copyLibraries(from: string): Promise<void> {
+    // Hard links are much faster than copies, but need one file system. npm rewrites only the files that this leaves out.
+    const copy = (flags) => `cp ${flags} "${from}"/node_modules/* node_modules`;
+    await this.run(`cp "${from}"/*.json . && mkdir node_modules && (${copy('-Rl')} || ${copy('-Rn')})`);
+  }
+
   /** Starts a Bash command line. `$NODE24` is the workspace's Node, and `$CLONE` is the checkout. */
   start(command: string): ChildProcess {
     const env = { ...environment, NODE24: process.execPath, CLONE: root };
