@@ -43,5 +43,18 @@ test('the outbox guide works as written', needsPostgres, async () => {
   const receipts = client.queue('receipts', { value: codec.json() });
   const job = await receipts.job({ partition: 0, offset: 0 });
   assert.partialDeepStrictEqual(job, { state: 'delayed', key: email, value: { to: email } });
+
+  // test/install/outbox-recipes.test.ts runs these.
+  for (const text of [
+    'export const migration',
+    'console.log(migration)',
+    '$executeRawUnsafe',
+    'affectedCount',
+    'drizzle-orm',
+    'CompiledQuery',
+    'dataSource.transaction',
+    'MigrationInterface',
+  ])
+    guide.take(text);
   guide.end();
 });
