@@ -58,8 +58,8 @@ export interface JobReaderOptions {
 
 /** The partitions of a queue share the larger size. */
 const [readBytesMin, readBytesMax] = [16_384, 131_072];
-/** How much is read and examined for a job whose neighbors are evicted. A read returns at least one batch. */
-const scattered = { bytes: 4_096, offsets: 128 };
+/** How much is read for a job whose neighbors are evicted. A read returns at least one batch. */
+const scatteredBytes = 4_096;
 /** How often the end of a growing partition is looked up while nothing is read. */
 const idleMs = 1_000;
 const retryMs = 250;
@@ -251,24 +251,24 @@ export class JobReader {
 
   /** Caches the record of a job whose neighbors are probably evicted. A failure is left to the job's own turn. */
   async cacheRecord(job: Job): Promise<void> {
-    if (this.problem === undefined) await this.#guarded(() => this.recordOf(job, undefined, true));
+    if (this.problem === undefined) await this.#guarded(() => this.recordOf(job, undefined, scatteredBytes));
   }
 
   /** Returns the job's encoded record. If that has been deleted, it drops the job and returns undefined. */
   async recordOf(
     job: Job,
-    isNearby: (other: Job) => boolean = (other) => this.#runsSoon(other) && rankOf(other) <= rankOf(job),
-    isScattered = false,
+    isNearby: (other: Job) => boolean = (other) => this.#followsSoon(other, job),
+    maxBytes: number = readBytesMax,
   ): Promise<Uint8Array | undefined> {
     const { queue, cache, partition, logger } = this.#options;
     let found = cache.get(job);
     if (found !== undefined) return found;
-    const { batches } = await this.#read(job.offset, isScattered ? scattered.bytes : readBytesMax);
+    const { batches } = await this.#read(job.offset, maxBytes);
     this.#eachRecord(batches, (record) => {
-      if (isScattered && Math.abs(record.offset - job.offset) > scattered.offsets) return;
       const other = queue.table.getLoaded({ partition, offset: record.offset });
       if (record.offset === job.offset) found = record.standaloneBytes.slice();
-      else if (other !== undefined && isNearby(other)) cache.set(other, record.standaloneBytes.slice());
+      else if (other !== undefined && isNearby(other) && cache.get(other) === undefined)
+        cache.set(other, record.standaloneBytes.slice());
     });
     // This one is cached last, so that its neighbors cannot evict it.
     if (found !== undefined) cache.set(job, found);
@@ -345,6 +345,17 @@ export class JobReader {
     const fields = jobOfRecord(partition, record, addedMs, rules);
     const keyText = fields.key === 0 ? '' : keptKeyOf(record, keptKeys?.() ?? 'none');
     return keyText === '' ? fields : { ...fields, keyText };
+  }
+
+  /**
+   * Whether a job will start after `first`, and before its record would have left the cache. Overdue jobs do not start in the order of
+   * the log, so of those only the top of their heap qualifies.
+   */
+  #followsSoon(job: Job, first: Job): boolean {
+    const { maxSize, calculatedSize, size } = this.#options.cache;
+    const fittingCount = calculatedSize > 0 ? (size * maxSize) / calculatedSize : Number.POSITIVE_INFINITY;
+    const isNearTop = job.dueMs === 0 || job.heapIndex < fittingCount / 2;
+    return isNearTop && rankOf(job) <= rankOf(first) && this.#runsSoon(job);
   }
 
   #runsSoon({ state, dueMs }: Job): boolean {

@@ -173,8 +173,9 @@ export class Pager implements PoolMember, Disposable {
     const { queue, readRecord } = this.#options;
     const { table, paging, needs } = queue;
     const loaded: Entry[] = [];
-    const next = (): Entry | undefined => heap.firsts(Math.max(1, paging.aheadCount)).find(isStandIn);
-    for (let standIn = next(); standIn !== undefined && loaded.length <= paging.aheadCount; standIn = next()) {
+    for (const standIn of heap.firsts(Math.max(1, paging.aheadCount)).filter(isStandIn)) {
+      // The first page may have had all the jobs that are next.
+      if (loaded.length === 1 && !heap.firsts(paging.aheadCount).includes(standIn)) break;
       for (const slot of needs.job(standIn)) await this.#load(slot);
       loaded.push(standIn);
       // Any further page would only displace an earlier one.
