@@ -41,5 +41,7 @@ export class JobValue {
   fail(reason: unknown): void {
     this.#inFlight?.reject(reason);
     this.#unsent?.reject(reason);
+    this.#unsent = undefined;
+    this.#bytes = undefined;
   }
 }

@@ -116,7 +116,7 @@ test('extends a lease after a third of its duration, and counts its expiry from 
   assert.deepEqual(worker.sent(), ['7 running, take 0', '7 running, take 0']);
   assert.equal(worker.running.get(7).abort.isAborted, false);
   await worker.time.pass(1);
-  assert.equal(worker.running.get(7).abort.isAborted, true);
+  assert.equal(worker.running.get(7).abort.signal.aborted, true);
   assert.deepEqual(worker.lost, ['7 expired']);
 
   await worker.respond(3);
@@ -124,6 +124,25 @@ test('extends a lease after a third of its duration, and counts its expiry from 
   assert.deepEqual(worker.sent(), [], 'the slot stays taken');
   await worker.finish('failed', 7);
   assert.deepEqual(worker.sent(), ['7 released, take 1']);
+});
+
+test('after an outage, a job that does not use its signal is extended until that is refused', async () => {
+  const worker = await start(2);
+  await worker.respond(1, [7, 8]);
+  await worker.time.pass(10_000);
+  const refused = assert.rejects(worker.running.get(7).store('late'));
+  await worker.time.pass(40_000);
+  await refused;
+  await worker.respond(2);
+  await worker.respond(3, [], { refusedReports: [1] });
+  await worker.time.pass(10_000);
+  await worker.finish('completed', 7);
+  assert.deepEqual(worker.sent().slice(2), [
+    '7 running, 8 running, take 0',
+    '7 running, take 0',
+    '7 completed, take 1',
+  ]);
+  assert.deepEqual([worker.lost, worker.calls[2].request.reports[0].value], [['7 expired', '8 expired'], undefined]);
 });
 
 test('a refused extension aborts the job, but its result is still reported', async () => {

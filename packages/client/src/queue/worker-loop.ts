@@ -5,7 +5,8 @@
  * Every slot is free, reserved by a request in flight, or held by a job until its last report is sent. The worker
  * therefore never holds more jobs than it can run and prefetch. A lease is counted from when its request was sent, so it expires
  * here before it does at the coordinator, unless that presumes the worker dead. After that no handler starts, and a
- * running one is signalled.
+ * running one is signalled. If it does not use its signal, the worker still tries to keep the job, because a coordinator that was
+ * paused or has restarted grants fresh leases.
  *
  * A job's last report is sent only after its new values are stored, and no job starts while a report that holds the queue is on its way.
  */
@@ -59,7 +60,7 @@ export interface Polled<Job> {
   readonly refusedReports: readonly number[];
   readonly deadReports?: readonly number[];
   readonly cancelled?: readonly JobPlace[];
-  /** When the successful attempt was sent, on the monotonic clock. */
+  /** When the successful attempt was sent, on the monotonic clock, plus the time that it is known to have waited for its jobs. */
   readonly sentAtMs: number;
   /** Whether an earlier attempt may have applied the reports. */
   readonly isRetry: boolean;
@@ -99,6 +100,8 @@ interface Lease<Job> {
    */
   state: 'unconfirmed' | 'ready' | 'running' | 'finished';
   loss: Loss | undefined;
+  /** Whether the coordinator has confirmed the loss. */
+  isRevoked: boolean;
   isExtending: boolean;
   confirmedAtMs: number;
   durationMs: number;
@@ -233,7 +236,7 @@ export class WorkerLoop<Job extends JobPlace> {
   #beat(nowMs: number): void {
     if (this.#heartbeatMs === undefined || this.#reportCalls > 0) return;
     for (const lease of this.#leases) {
-      if (lease.loss || lease.isExtending) continue;
+      if (!isWanted(lease) || lease.isExtending) continue;
       if (this.#isPast(this.#calledAtMs + this.#heartbeatMs, nowMs)) this.#extend(lease);
       return;
     }
@@ -344,7 +347,7 @@ export class WorkerLoop<Job extends JobPlace> {
       if (holdsQueue) this.#holds--;
       if (!lease.loss || (lease.loss === 'expired' && !polled.refusedReports.includes(index)))
         onConfirmed?.(polled.deadReports?.includes(index) ?? false);
-      if (outcome === 'running' && !lease.loss && lease.state !== 'finished') this.#renew(lease, polled);
+      if (outcome === 'running' && isWanted(lease) && lease.state !== 'finished') this.#renew(lease, polled);
     }
   }
 
@@ -355,6 +358,7 @@ export class WorkerLoop<Job extends JobPlace> {
       abort: new LazyAbortController(),
       state: 'unconfirmed',
       loss: undefined,
+      isRevoked: false,
       isExtending: false,
       confirmedAtMs: 0,
       durationMs: 0,
@@ -462,6 +466,7 @@ export class WorkerLoop<Job extends JobPlace> {
 
   /** A running job keeps its slot until its handler returns or, if cancelled, until its lease ends. */
   #lose(lease: Lease<Job>, why: Loss): void {
+    if (why !== 'expired') lease.isRevoked = true;
     if (lease.loss) return;
     lease.loss = why;
     if (lease.state === 'unconfirmed' || lease.state === 'ready') {
@@ -482,14 +487,13 @@ export class WorkerLoop<Job extends JobPlace> {
       const { confirmedAtMs, durationMs } = lease;
       // A job may have been cancelled because its handler hangs.
       if (lease.loss === 'cancelled' && this.#isPast(confirmedAtMs + durationMs, nowMs)) this.#finish(lease, released);
-      if (lease.state === 'unconfirmed' || lease.state === 'finished' || lease.loss) continue;
-      if (nowMs >= confirmedAtMs + durationMs) {
-        this.#lose(lease, 'expired');
-        continue;
-      }
+      if (lease.state === 'unconfirmed' || lease.state === 'finished') continue;
+      if (nowMs >= confirmedAtMs + durationMs) this.#lose(lease, 'expired');
+      if (!isWanted(lease)) continue;
       // Leases that are nearly due are extended too, so that jobs with different start times share requests.
       if (!lease.isExtending && nowMs >= confirmedAtMs + durationMs / 6) this.#extend(lease);
-      this.#wakeAt(confirmedAtMs + (lease.isExtending ? durationMs : durationMs / 3));
+      if (!lease.isExtending) this.#wakeAt(confirmedAtMs + durationMs / 3);
+      else if (!lease.loss) this.#wakeAt(confirmedAtMs + durationMs);
     }
     this.#schedule();
   }
@@ -508,4 +512,9 @@ export class WorkerLoop<Job extends JobPlace> {
     this.#alarmAtMs = atMs;
     this.#alarm = timers.after(Math.max(0, Math.ceil(atMs - clock.monotonicMs())), () => this.#review());
   }
+}
+
+/** Whether to extend the lease: it is held, or it may be, and its handler's result would still count. */
+function isWanted({ loss, isRevoked, state, abort }: Lease<unknown>): boolean {
+  return loss === undefined || (!isRevoked && state === 'running' && !abort.isSeenAborted);
 }
