@@ -5,12 +5,14 @@ export type Plain<Shape extends Message> = {
   readonly [Name in Exclude<keyof Shape, keyof Message>]: Shape[Name] extends bigint ? number : Shape[Name];
 };
 
-export function toPlain<Shape extends Message>({ $typeName: _, $unknown, ...fields }: Shape): Plain<Shape> {
-  const entries = Object.entries(fields).map(([name, value]) => [
-    name,
-    typeof value === 'bigint' ? Number(value) : value,
-  ]);
-  return Object.fromEntries(entries);
+/** Every round converts the position of every partition, so this builds no intermediate objects. */
+export function toPlain<Shape extends Message>(message: Shape): Plain<Shape> {
+  const plain: Record<string, unknown> = {};
+  for (const name of Object.keys(message)) {
+    const value = message[name as keyof Shape];
+    if (name !== '$typeName' && name !== '$unknown') plain[name] = typeof value === 'bigint' ? Number(value) : value;
+  }
+  return plain as Plain<Shape>;
 }
 
 export function fromPlain<Schema extends DescMessage>(

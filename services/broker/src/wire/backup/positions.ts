@@ -13,8 +13,9 @@ export function positionToProto({ remote, ...flat }: Position): ArchivePosition 
   return fromPlain(ArchivePositionSchema, { ...flat, remote: remote && remoteLogToProto(remote) });
 }
 
-export function positionFromProto({ remote, ...flat }: ArchivePosition): Position {
-  return { ...toPlain(flat), ...(remote && { remote: remoteLogFromProto(remote) }) };
+export function positionFromProto(position: ArchivePosition): Position {
+  const plain = toPlain<Omit<ArchivePosition, 'remote'>>(position);
+  return position.remote === undefined ? plain : { ...plain, remote: remoteLogFromProto(position.remote) };
 }
 
 export function rangeToProto({ remote, ...flat }: Range): ArchiveRange {
