@@ -5,6 +5,7 @@ import { type Client, type CreateQueueOptions, codec, connect } from '@fleetmq/c
 import type { AppCase, AppContext, Comparison } from './apps/app-case.ts';
 import { onCluster } from './apps/on-cluster.ts';
 import { loadForeign } from './client/foreign-module.ts';
+import { idleQueues } from './idle-queues.ts';
 import { redisWith } from './peers/redis.ts';
 import { peakMb } from './processes.ts';
 import { quantile } from './statistics.ts';
@@ -168,7 +169,7 @@ const parked: AppCase<Node> = {
 export const queuesSuite: Suite = {
   name: 'queues',
   cases: [onCluster(startSingleNode, bullmq)],
-  extraCases: [onCluster(startSingleNode, parked)],
+  extraCases: [onCluster(startSingleNode, parked), onCluster(startSingleNode, idleQueues)],
 };
 
 async function openFleetQueue(
