@@ -25,6 +25,14 @@ export const excuses: readonly Excuse[] = [
     reason:
       "It compares the text of outbox.schema with the release's example, whose table the file's other tests still use.",
   },
+  {
+    file: 'test/queues/queues.test.ts',
+    name: "a client's idle workers leave room on its connection for other calls",
+    error: /workers <= 64|falsy value/,
+    reason:
+      'All idle workers are now counted. The release counted only 64 of one client, which was a documented limit.',
+    mayPass: true,
+  },
 ];
 
 /** Tests that use the product from outside, as globs that git also understands. */

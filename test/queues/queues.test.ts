@@ -461,10 +461,9 @@ test("a client's idle workers leave room on its connection for other calls", asy
   await queues.create('idle');
   await using own = await connect({ url: fleet.url });
   for (let count = 0; count < 200; count++) own.queue('idle').work(assert.fail);
-  await waitFor('the waiting requests', async () => (await queues.describe('idle')).workers >= 64);
+  await waitFor('the waiting requests', async () => (await queues.describe('idle')).workers === 200);
   const queue = await create('busy');
   await queue.add(1);
   own.queue('busy').work(() => undefined);
   await counts('busy');
-  assert.ok((await queues.describe('idle')).workers <= 64);
 });

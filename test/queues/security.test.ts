@@ -1,7 +1,10 @@
 /** A queue has the ACLs and quotas of its topic. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { create, toBinary } from '@bufbuild/protobuf';
+import { createClient } from '@connectrpc/connect';
 import { connect } from '@fleetmq/client/node';
+import { PollJobsRequestSchema, QueueService } from '@fleetmq/gen/client/queue';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startAccessCluster } from '../security/testing/access-cluster.ts';
 
@@ -56,4 +59,46 @@ test('a worker over its consume quota gets no more jobs, but settles those that 
   await setQuota(100_000_000n);
   await waitFor('the second job to complete', hasWaiting(0));
   assert.deepEqual(attempts, [1, 1]);
+});
+
+test('workers that share a call have their own ACLs, and are held to the consume quota', async () => {
+  for (const name of ['kept', 'revoked', 'filler']) await queues.create(name);
+  await using client = await connectAs('tenant', 'READ topic kept', 'READ topic revoked', 'READ topic filler');
+  const quiet = { onError: () => undefined };
+  const until = (name, isWanted) => waitFor(name, async () => isWanted(await queues.describe(name)));
+  for (let count = 0; count < 4; count++) client.queue('filler').work(assert.fail, quiet);
+  await until('filler', ({ workers }) => workers === 4);
+  const attempts = [];
+  client.queue('kept').work(({ attempt }) => attempts.push(attempt), quiet);
+  const stopped = assert.rejects(client.queue('revoked').work(assert.fail, quiet).done, { code: 'UNAUTHORIZED' });
+  await until('revoked', ({ workers }) => workers === 1);
+  await cluster.revoke('tenant', 'READ topic revoked');
+  await stopped;
+
+  const setQuota = (consumeBytesPerSecond) =>
+    cluster.root.admin.setQuotas({ quotas: [{ user: 'tenant', consumeBytesPerSecond }] });
+  await setQuota(100n);
+  // The call that was already waiting is not charged.
+  await fleet.client.queue('kept').addMany([1, 2, 3].map(() => ({ value: 'x'.repeat(100_000) })));
+  await until('kept', ({ waiting, running, workers }) => waiting < 3 && running + workers === 0);
+  assert.ok(attempts.length < 3);
+  await setQuota(100_000_000n);
+  await until('kept', ({ waiting, running }) => waiting + running === 0);
+  assert.deepEqual(attempts, [1, 1, 1]);
+});
+
+test('a session reveals nothing of a forbidden queue, or to another user', async () => {
+  await queues.create('private');
+  await fleet.client.queue('private').add('secret');
+  const { coordinatorId } = await queues.describe('private');
+  const poll = { queue: 'private', workerId: 'w', requestId: 1, maxJobs: 1 };
+  const value = toBinary(PollJobsRequestSchema, create(PollJobsRequestSchema, poll));
+  const call = { sessionId: 'same', sequence: 1, waits: [{ id: 1, request: { case: 'pollJobs', value } }] };
+  const responseTo = async (...user) => {
+    const { transport } = (await cluster.user(...user)).gateway;
+    const request = { coordinatorId, call, maxWait: { seconds: 30n } };
+    return (await createClient(QueueService, transport).shareWaits(request)).ended[0].response;
+  };
+  assert.equal(await responseTo('outsider', 'READ topic other'), undefined);
+  assert.match(Buffer.from(await responseTo('insider', 'READ topic private')).toString(), /secret/);
 });

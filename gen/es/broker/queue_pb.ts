@@ -6,15 +6,19 @@
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
+import type { EndedWait, WaitCall } from "../client/queue_pb.ts";
+import { file_client_queue } from "../client/queue_pb.ts";
 import type { ApiVersion } from "../common/types_pb.ts";
 import { file_common_types } from "../common/types_pb.ts";
+import type { Duration } from "@bufbuild/protobuf/wkt";
+import { file_google_protobuf_duration } from "@bufbuild/protobuf/wkt";
 import type { Message } from "@bufbuild/protobuf";
 
 /**
  * Describes the file broker/queue.proto.
  */
 export const file_broker_queue: GenFile = /*@__PURE__*/
-  fileDesc("ChJicm9rZXIvcXVldWUucHJvdG8SDXJ1c3RtcS5icm9rZXIirwEKD1JlYWRKb2JzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhAKCHRvcGljX2lkGAIgASgJEhEKCXBhcnRpdGlvbhgDIAEoDRIOCgZvZmZzZXQYBCABKAQSEQoJbWF4X2J5dGVzGAUgASgNEhMKC21heF93YWl0X21zGAYgASgNEhMKC3VuY29tbWl0dGVkGAcgASgIIoYBChBSZWFkSm9ic1Jlc3BvbnNlEg8KB2JhdGNoZXMYASABKAwSEwoLbmV4dF9vZmZzZXQYAiABKAQSGAoQbG9nX3N0YXJ0X29mZnNldBgDIAEoBBIaChJsYXN0X3N0YWJsZV9vZmZzZXQYBCABKAQSFgoOaGlnaF93YXRlcm1hcmsYBSABKAQieQoPVHJpbUpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEAoIdG9waWNfaWQYAiABKAkSEQoJcGFydGl0aW9uGAMgASgNEhUKDWJlZm9yZV9vZmZzZXQYBCABKAQiEgoQVHJpbUpvYnNSZXNwb25zZSKIAQoRUmV0YWluSm9ic1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIQCgh0b3BpY19pZBgCIAEoCRIRCglwYXJ0aXRpb24YAyABKA0SFAoMbGVhZGVyX2Vwb2NoGAQgASgNEgwKBHJ1bnMYBSABKAwiFAoSUmV0YWluSm9ic1Jlc3BvbnNlIm8KDUFkZEpvYlJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIQCgh0b3BpY19pZBgCIAEoCRIRCglwYXJ0aXRpb24YAyABKA0SDQoFYmF0Y2gYBCABKAwiEAoOQWRkSm9iUmVzcG9uc2UyxgIKEFF1ZXVlUGVlclNlcnZpY2USSwoIUmVhZEpvYnMSHi5ydXN0bXEuYnJva2VyLlJlYWRKb2JzUmVxdWVzdBofLnJ1c3RtcS5icm9rZXIuUmVhZEpvYnNSZXNwb25zZRJLCghUcmltSm9icxIeLnJ1c3RtcS5icm9rZXIuVHJpbUpvYnNSZXF1ZXN0Gh8ucnVzdG1xLmJyb2tlci5UcmltSm9ic1Jlc3BvbnNlElEKClJldGFpbkpvYnMSIC5ydXN0bXEuYnJva2VyLlJldGFpbkpvYnNSZXF1ZXN0GiEucnVzdG1xLmJyb2tlci5SZXRhaW5Kb2JzUmVzcG9uc2USRQoGQWRkSm9iEhwucnVzdG1xLmJyb2tlci5BZGRKb2JSZXF1ZXN0Gh0ucnVzdG1xLmJyb2tlci5BZGRKb2JSZXNwb25zZWIGcHJvdG8z", [file_common_types]);
+  fileDesc("ChJicm9rZXIvcXVldWUucHJvdG8SDXJ1c3RtcS5icm9rZXIi3wEKD1JlYWRKb2JzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhAKCHRvcGljX2lkGAIgASgJEhEKCXBhcnRpdGlvbhgDIAEoDRIOCgZvZmZzZXQYBCABKAQSEQoJbWF4X2J5dGVzGAUgASgNEhMKC21heF93YWl0X21zGAYgASgNEhMKC3VuY29tbWl0dGVkGAcgASgIEi4KBWtub3duGAggASgLMh8ucnVzdG1xLmJyb2tlci5SZWFkSm9ic1Jlc3BvbnNlIoYBChBSZWFkSm9ic1Jlc3BvbnNlEg8KB2JhdGNoZXMYASABKAwSEwoLbmV4dF9vZmZzZXQYAiABKAQSGAoQbG9nX3N0YXJ0X29mZnNldBgDIAEoBBIaChJsYXN0X3N0YWJsZV9vZmZzZXQYBCABKAQSFgoOaGlnaF93YXRlcm1hcmsYBSABKAQieQoPVHJpbUpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEAoIdG9waWNfaWQYAiABKAkSEQoJcGFydGl0aW9uGAMgASgNEhUKDWJlZm9yZV9vZmZzZXQYBCABKAQiEgoQVHJpbUpvYnNSZXNwb25zZSKIAQoRUmV0YWluSm9ic1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIQCgh0b3BpY19pZBgCIAEoCRIRCglwYXJ0aXRpb24YAyABKA0SFAoMbGVhZGVyX2Vwb2NoGAQgASgNEgwKBHJ1bnMYBSABKAwiFAoSUmV0YWluSm9ic1Jlc3BvbnNlIm8KDUFkZEpvYlJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIQCgh0b3BpY19pZBgCIAEoCRIRCglwYXJ0aXRpb24YAyABKA0SDQoFYmF0Y2gYBCABKAwiEAoOQWRkSm9iUmVzcG9uc2UikwEKEVNoYXJlUmVhZHNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SJQoEY2FsbBgCIAEoCzIXLnJ1c3RtcS5jbGllbnQuV2FpdENhbGwSKwoIbWF4X3dhaXQYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iPQoSU2hhcmVSZWFkc1Jlc3BvbnNlEicKBWVuZGVkGAMgAygLMhgucnVzdG1xLmNsaWVudC5FbmRlZFdhaXQymQMKEFF1ZXVlUGVlclNlcnZpY2USSwoIUmVhZEpvYnMSHi5ydXN0bXEuYnJva2VyLlJlYWRKb2JzUmVxdWVzdBofLnJ1c3RtcS5icm9rZXIuUmVhZEpvYnNSZXNwb25zZRJLCghUcmltSm9icxIeLnJ1c3RtcS5icm9rZXIuVHJpbUpvYnNSZXF1ZXN0Gh8ucnVzdG1xLmJyb2tlci5UcmltSm9ic1Jlc3BvbnNlElEKClJldGFpbkpvYnMSIC5ydXN0bXEuYnJva2VyLlJldGFpbkpvYnNSZXF1ZXN0GiEucnVzdG1xLmJyb2tlci5SZXRhaW5Kb2JzUmVzcG9uc2USRQoGQWRkSm9iEhwucnVzdG1xLmJyb2tlci5BZGRKb2JSZXF1ZXN0Gh0ucnVzdG1xLmJyb2tlci5BZGRKb2JSZXNwb25zZRJRCgpTaGFyZVJlYWRzEiAucnVzdG1xLmJyb2tlci5TaGFyZVJlYWRzUmVxdWVzdBohLnJ1c3RtcS5icm9rZXIuU2hhcmVSZWFkc1Jlc3BvbnNlYgZwcm90bzM", [file_client_queue, file_common_types, file_google_protobuf_duration]);
 
 /**
  * The request of ReadJobs.
@@ -70,6 +74,13 @@ export type ReadJobsRequest = Message<"rustmq.broker.ReadJobsRequest"> & {
    * @generated from field: bool uncommitted = 7;
    */
   uncommitted: boolean;
+
+  /**
+   * In ShareReads: the offsets that the caller last saw, without batches or next_offset.
+   *
+   * @generated from field: rustmq.broker.ReadJobsResponse known = 8;
+   */
+  known?: ReadJobsResponse | undefined;
 };
 
 /**
@@ -307,6 +318,62 @@ export const AddJobResponseSchema: GenMessage<AddJobResponse> = /*@__PURE__*/
   messageDesc(file_broker_queue, 7);
 
 /**
+ * The request of ShareReads.
+ *
+ * @generated from message rustmq.broker.ShareReadsRequest
+ */
+export type ShareReadsRequest = Message<"rustmq.broker.ShareReadsRequest"> & {
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * The session, and its changes.
+   *
+   * @generated from field: rustmq.client.WaitCall call = 2;
+   */
+  call?: WaitCall | undefined;
+
+  /**
+   * How long to wait for a read to end. Values above 30 s are reduced to 30 s. Default: 0.
+   *
+   * @generated from field: google.protobuf.Duration max_wait = 3;
+   */
+  maxWait?: Duration | undefined;
+};
+
+/**
+ * Describes the message rustmq.broker.ShareReadsRequest.
+ * Use `create(ShareReadsRequestSchema)` to create a new message.
+ */
+export const ShareReadsRequestSchema: GenMessage<ShareReadsRequest> = /*@__PURE__*/
+  messageDesc(file_broker_queue, 8);
+
+/**
+ * The response of ShareReads.
+ *
+ * @generated from message rustmq.broker.ShareReadsResponse
+ */
+export type ShareReadsResponse = Message<"rustmq.broker.ShareReadsResponse"> & {
+  /**
+   * As in ShareWaitsResponse.
+   *
+   * @generated from field: repeated rustmq.client.EndedWait ended = 3;
+   */
+  ended: EndedWait[];
+};
+
+/**
+ * Describes the message rustmq.broker.ShareReadsResponse.
+ * Use `create(ShareReadsResponseSchema)` to create a new message.
+ */
+export const ShareReadsResponseSchema: GenMessage<ShareReadsResponse> = /*@__PURE__*/
+  messageDesc(file_broker_queue, 9);
+
+/**
  * Served on internal listeners only. Requires metadata.version 11.
  *
  * @generated from service rustmq.broker.QueuePeerService
@@ -351,6 +418,17 @@ export const QueuePeerService: GenService<{
     methodKind: "unary";
     input: typeof AddJobRequestSchema;
     output: typeof AddJobResponseSchema;
+  },
+  /**
+   * Lets many ReadJobs requests share one call. Each waits until its partition differs from `known`, or changes its leader.
+   * Brokers before release 0.7.0 lack this call.
+   *
+   * @generated from rpc rustmq.broker.QueuePeerService.ShareReads
+   */
+  shareReads: {
+    methodKind: "unary";
+    input: typeof ShareReadsRequestSchema;
+    output: typeof ShareReadsResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_broker_queue, 0);

@@ -18,7 +18,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file client/queue.proto.
  */
 export const file_client_queue: GenFile = /*@__PURE__*/
-  fileDesc("ChJjbGllbnQvcXVldWUucHJvdG8SDXJ1c3RtcS5jbGllbnQiMAoLSm9iUG9zaXRpb24SEQoJcGFydGl0aW9uGAEgASgNEg4KBm9mZnNldBgCIAEoBCKkAwoDSm9iEhEKCXBhcnRpdGlvbhgBIAEoDRIOCgZvZmZzZXQYAiABKAQSJQoGcmVjb3JkGAMgASgLMhUucnVzdG1xLmNvbW1vbi5SZWNvcmQSJgoFc3RhdGUYBCABKA4yFy5ydXN0bXEuY2xpZW50LkpvYlN0YXRlEg8KB2F0dGVtcHQYBSABKA0SFgoOZXhwaXJlZF9sZWFzZXMYBiABKA0SLAoIYWRkX3RpbWUYByABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCGR1ZV90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBINCgVlcnJvchgJIAEoCRIRCgl3b3JrZXJfaWQYCiABKAkSDQoFc3RhY2sYCyABKAkSEwoGcmVzdWx0GAwgASgMSACIAQESCgoCaWQYDSABKAkSEAoIcHJvZ3Jlc3MYDiABKAkSEAoIcHJpb3JpdHkYDyABKA0SEAoIcmVwbGFjZWQYECABKAgSEwoLaG9sZHNfcXVldWUYESABKAhCCQoHX3Jlc3VsdCLJAgoJSm9iUmVwb3J0EhEKCXBhcnRpdGlvbhgBIAEoDRIOCgZvZmZzZXQYAiABKAQSGAoQbGVhc2VfcmVxdWVzdF9pZBgDIAEoDRIqCgdvdXRjb21lGAQgASgOMhkucnVzdG1xLmNsaWVudC5Kb2JPdXRjb21lEg0KBWVycm9yGAUgASgJEi4KC3JldHJ5X2FmdGVyGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXBvc3Rwb25lZBgHIAEoCBIOCgZqaXR0ZXIYCCABKAISDQoFc3RhY2sYCSABKAkSEwoGcmVzdWx0GAogASgMSACIAQESEAoIcHJvZ3Jlc3MYCyABKAkSEgoFdmFsdWUYDCABKAxIAYgBARISCgpob2xkX3F1ZXVlGA0gASgIQgkKB19yZXN1bHRCCAoGX3ZhbHVlIqACCg9Qb2xsSm9ic1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSEQoJd29ya2VyX2lkGAQgASgJEhIKCnJlcXVlc3RfaWQYBSABKA0SKQoHcmVwb3J0cxgGIAMoCzIYLnJ1c3RtcS5jbGllbnQuSm9iUmVwb3J0EhAKCG1heF9qb2JzGAcgASgNEisKCG1heF93YWl0GAggASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhQKDHN0b3Bfd2FpdGluZxgJIAEoCBIYChBzZW5kc19oZWFydGJlYXRzGAogASgIIp8DChBQb2xsSm9ic1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEiAKBGpvYnMYAyADKAsyEi5ydXN0bXEuY2xpZW50LkpvYhIoCgVsZWFzZRgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIXCg9yZWZ1c2VkX3JlcG9ydHMYBSADKA0SNQoSaGVhcnRiZWF0X2ludGVydmFsGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhUKDWtlZXBzX3Jlc3VsdHMYByABKAgSMgoOY2FuY2VsbGVkX2pvYnMYCCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEhQKDGRlYWRfcmVwb3J0cxgJIAMoDRIXCg9oYXNfbG9uZ19kZWxheXMYCiABKAgSFwoPYWxsb3dzX3ByZWZldGNoGAsgASgIEhcKD2hhc19qb2JfdXBkYXRlcxgMIAEoCCJSChFMaXN0UXVldWVzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCSJpChJMaXN0UXVldWVzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDgoGcXVldWVzGAMgAygJImQKFERlc2NyaWJlUXVldWVSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJIo8IChVEZXNjcmliZVF1ZXVlUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSFAoMd2FpdGluZ19qb2JzGAMgASgEEhQKDGRlbGF5ZWRfam9icxgEIAEoBBIUCgxydW5uaW5nX2pvYnMYBSABKAQSEQoJZGVhZF9qb2JzGAYgASgEEhMKC3VucmVhZF9qb2JzGAcgASgEEi8KDGxvbmdlc3Rfd2FpdBgIIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpvbGRlc3RfYWdlGAkgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg8KB3dvcmtlcnMYCiABKA0SDwoHcHJvYmxlbRgLIAEoCRIWCg5jb29yZGluYXRvcl9pZBgMIAEoDRIXCg9wYXJ0aXRpb25fY291bnQYDSABKA0SDgoGcGF1c2VkGA4gASgIEhAKCGF0dGVtcHRzGA8gASgNEioKB2JhY2tvZmYYECABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLgoLbWF4X2JhY2tvZmYYESABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKAoFbGVhc2UYEiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SMAoNZGVkdXBsaWNhdGlvbhgTIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIQCghyYXRlX21heBgUIAEoDRIuCgtyYXRlX3dpbmRvdxgVIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIvCgxrZWVwX3Jlc3VsdHMYFiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SEQoJc2NoZWR1bGVzGBcgASgNEhQKDHJhdGVfbGltaXRlZBgYIAEoCBIsCglrZWVwX2RlYWQYGSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFwoPcHJpb3JpdHlfbGV2ZWxzGBogASgNEhMKC3J1bm5pbmdfbWF4GBsgASgNEhYKDmNvbXBsZXRlZF9qb2JzGBwgASgEEhwKFGNvbXBsZXRlZF9wZXJfc2Vjb25kGB0gASgBEhkKEWZhaWxlZF9wZXJfc2Vjb25kGB4gASgBEhUKCGRlYWRfbWF4GB8gASgNSACIAQESLgoKaGVsZF91bnRpbBggIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASHQoVc3RhcnRzX2luX29yZGVyX2FkZGVkGCEgASgIQgsKCV9kZWFkX21heCKHAgoPTGlzdEpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEiYKBXN0YXRlGAQgASgOMhcucnVzdG1xLmNsaWVudC5Kb2JTdGF0ZRIpCgVzdGFydBgFIAEoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24SDQoFbGltaXQYBiABKA0SFAoMb21pdF9yZWNvcmRzGAcgASgIEi4KCnN0YXJ0X3RpbWUYCCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wItIBChBMaXN0Sm9ic1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEiAKBGpvYnMYAyADKAsyEi5ydXN0bXEuY2xpZW50LkpvYhIoCgRuZXh0GAQgASgLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbhItCgluZXh0X3RpbWUYBSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIpwBChBSZXRyeUpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEigKBGpvYnMYBCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEhAKCGFsbF9kZWFkGAUgASgIIpQBChFSZXRyeUpvYnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRINCgVjb3VudBgDIAEoDRIrCgdza2lwcGVkGAQgAygLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbiLXAQoSRGlzY2FyZEpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEigKBGpvYnMYBCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEhAKCGFsbF9kZWFkGAUgASgIEjcKE2pvYnNfdW5sZXNzX3J1bm5pbmcYBiADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uIpYBChNEaXNjYXJkSm9ic1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEg0KBWNvdW50GAMgASgNEisKB3NraXBwZWQYBCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uIoABChFEcmFpblF1ZXVlUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRIPCgdkZWxheWVkGAQgASgIEgwKBGVuZHMYBSADKAQihAEKEkRyYWluUXVldWVSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRINCgVjb3VudBgDIAEoDRIMCgRkb25lGAQgASgIEgwKBGVuZHMYBSADKAQicQoTRm9yZ2V0Sm9iSWRzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRIMCgRlbmRzGAQgAygEIlsKFEZvcmdldEpvYklkc1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJIuEBCg1HZXRKb2JSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEicKA2pvYhgEIAEoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24SDgoGam9iX2lkGAUgASgJEjAKC3N1YmplY3Rfam9iGAYgASgLMhsucnVzdG1xLmNsaWVudC5TdWJqZWN0Sm9iSWQSFwoPY2hlY2tfZHVwbGljYXRlGAcgASgIIisKDFN1YmplY3RKb2JJZBIPCgdzdWJqZWN0GAEgASgJEgoKAmlkGAIgASgJIpwBCg5HZXRKb2JSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIfCgNqb2IYAyABKAsyEi5ydXN0bXEuY2xpZW50LkpvYhIWCglkdXBsaWNhdGUYBCABKAhIAIgBAUIMCgpfZHVwbGljYXRlIsoBChBBd2FpdEpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEigKBGpvYnMYBCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEisKCG1heF93YWl0GAUgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXdhaXRlcl9pZBgGIAEoCSJ6ChFBd2FpdEpvYnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIgCgRqb2JzGAMgAygLMhIucnVzdG1xLmNsaWVudC5Kb2Ii5AEKC0pvYlNjaGVkdWxlEgoKAmlkGAEgASgJEgwKBGNyb24YAiABKAkSEQoJdGltZV96b25lGAMgASgJEigKBWV2ZXJ5GAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEiUKBnJlY29yZBgFIAEoCzIVLnJ1c3RtcS5jb21tb24uUmVjb3JkEi0KCW5leHRfdGltZRgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDwoHcHJvYmxlbRgHIAEoCRIXCg9za2lwX2lmX3BlbmRpbmcYCCABKAgikAEKElNldFNjaGVkdWxlUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRIsCghzY2hlZHVsZRgEIAEoCzIaLnJ1c3RtcS5jbGllbnQuSm9iU2NoZWR1bGUiiAEKE1NldFNjaGVkdWxlUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSLAoIc2NoZWR1bGUYAyABKAsyGi5ydXN0bXEuY2xpZW50LkpvYlNjaGVkdWxlImQKFExpc3RTY2hlZHVsZXNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJIosBChVMaXN0U2NoZWR1bGVzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSLQoJc2NoZWR1bGVzGAMgAygLMhoucnVzdG1xLmNsaWVudC5Kb2JTY2hlZHVsZSJxChVEZWxldGVTY2hlZHVsZVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSCgoCaWQYBCABKAkibgoWRGVsZXRlU2NoZWR1bGVSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIPCgdkZWxldGVkGAMgASgIKrABCghKb2JTdGF0ZRIZChVKT0JfU1RBVEVfVU5TUEVDSUZJRUQQABIVChFKT0JfU1RBVEVfV0FJVElORxABEhUKEUpPQl9TVEFURV9ERUxBWUVEEAISFQoRSk9CX1NUQVRFX1JVTk5JTkcQAxISCg5KT0JfU1RBVEVfREVBRBAEEhcKE0pPQl9TVEFURV9DT01QTEVURUQQBRIXChNKT0JfU1RBVEVfQ0FOQ0VMTEVEEAYqqQEKCkpvYk91dGNvbWUSGwoXSk9CX09VVENPTUVfVU5TUEVDSUZJRUQQABIXChNKT0JfT1VUQ09NRV9SVU5OSU5HEAESGQoVSk9CX09VVENPTUVfQ09NUExFVEVEEAISFgoSSk9CX09VVENPTUVfRkFJTEVEEAMSGAoUSk9CX09VVENPTUVfUkVKRUNURUQQBBIYChRKT0JfT1VUQ09NRV9SRUxFQVNFRBAFMuoICgxRdWV1ZVNlcnZpY2USSwoIUG9sbEpvYnMSHi5ydXN0bXEuY2xpZW50LlBvbGxKb2JzUmVxdWVzdBofLnJ1c3RtcS5jbGllbnQuUG9sbEpvYnNSZXNwb25zZRJWCgpMaXN0UXVldWVzEiAucnVzdG1xLmNsaWVudC5MaXN0UXVldWVzUmVxdWVzdBohLnJ1c3RtcS5jbGllbnQuTGlzdFF1ZXVlc1Jlc3BvbnNlIgOQAgESXwoNRGVzY3JpYmVRdWV1ZRIjLnJ1c3RtcS5jbGllbnQuRGVzY3JpYmVRdWV1ZVJlcXVlc3QaJC5ydXN0bXEuY2xpZW50LkRlc2NyaWJlUXVldWVSZXNwb25zZSIDkAIBElAKCExpc3RKb2JzEh4ucnVzdG1xLmNsaWVudC5MaXN0Sm9ic1JlcXVlc3QaHy5ydXN0bXEuY2xpZW50Lkxpc3RKb2JzUmVzcG9uc2UiA5ACARJOCglSZXRyeUpvYnMSHy5ydXN0bXEuY2xpZW50LlJldHJ5Sm9ic1JlcXVlc3QaIC5ydXN0bXEuY2xpZW50LlJldHJ5Sm9ic1Jlc3BvbnNlElQKC0Rpc2NhcmRKb2JzEiEucnVzdG1xLmNsaWVudC5EaXNjYXJkSm9ic1JlcXVlc3QaIi5ydXN0bXEuY2xpZW50LkRpc2NhcmRKb2JzUmVzcG9uc2USUQoKRHJhaW5RdWV1ZRIgLnJ1c3RtcS5jbGllbnQuRHJhaW5RdWV1ZVJlcXVlc3QaIS5ydXN0bXEuY2xpZW50LkRyYWluUXVldWVSZXNwb25zZRJXCgxGb3JnZXRKb2JJZHMSIi5ydXN0bXEuY2xpZW50LkZvcmdldEpvYklkc1JlcXVlc3QaIy5ydXN0bXEuY2xpZW50LkZvcmdldEpvYklkc1Jlc3BvbnNlEkoKBkdldEpvYhIcLnJ1c3RtcS5jbGllbnQuR2V0Sm9iUmVxdWVzdBodLnJ1c3RtcS5jbGllbnQuR2V0Sm9iUmVzcG9uc2UiA5ACARJOCglBd2FpdEpvYnMSHy5ydXN0bXEuY2xpZW50LkF3YWl0Sm9ic1JlcXVlc3QaIC5ydXN0bXEuY2xpZW50LkF3YWl0Sm9ic1Jlc3BvbnNlElQKC1NldFNjaGVkdWxlEiEucnVzdG1xLmNsaWVudC5TZXRTY2hlZHVsZVJlcXVlc3QaIi5ydXN0bXEuY2xpZW50LlNldFNjaGVkdWxlUmVzcG9uc2USXwoNTGlzdFNjaGVkdWxlcxIjLnJ1c3RtcS5jbGllbnQuTGlzdFNjaGVkdWxlc1JlcXVlc3QaJC5ydXN0bXEuY2xpZW50Lkxpc3RTY2hlZHVsZXNSZXNwb25zZSIDkAIBEl0KDkRlbGV0ZVNjaGVkdWxlEiQucnVzdG1xLmNsaWVudC5EZWxldGVTY2hlZHVsZVJlcXVlc3QaJS5ydXN0bXEuY2xpZW50LkRlbGV0ZVNjaGVkdWxlUmVzcG9uc2ViBnByb3RvMw", [file_common_errors, file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("ChJjbGllbnQvcXVldWUucHJvdG8SDXJ1c3RtcS5jbGllbnQiMAoLSm9iUG9zaXRpb24SEQoJcGFydGl0aW9uGAEgASgNEg4KBm9mZnNldBgCIAEoBCKkAwoDSm9iEhEKCXBhcnRpdGlvbhgBIAEoDRIOCgZvZmZzZXQYAiABKAQSJQoGcmVjb3JkGAMgASgLMhUucnVzdG1xLmNvbW1vbi5SZWNvcmQSJgoFc3RhdGUYBCABKA4yFy5ydXN0bXEuY2xpZW50LkpvYlN0YXRlEg8KB2F0dGVtcHQYBSABKA0SFgoOZXhwaXJlZF9sZWFzZXMYBiABKA0SLAoIYWRkX3RpbWUYByABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCGR1ZV90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBINCgVlcnJvchgJIAEoCRIRCgl3b3JrZXJfaWQYCiABKAkSDQoFc3RhY2sYCyABKAkSEwoGcmVzdWx0GAwgASgMSACIAQESCgoCaWQYDSABKAkSEAoIcHJvZ3Jlc3MYDiABKAkSEAoIcHJpb3JpdHkYDyABKA0SEAoIcmVwbGFjZWQYECABKAgSEwoLaG9sZHNfcXVldWUYESABKAhCCQoHX3Jlc3VsdCLJAgoJSm9iUmVwb3J0EhEKCXBhcnRpdGlvbhgBIAEoDRIOCgZvZmZzZXQYAiABKAQSGAoQbGVhc2VfcmVxdWVzdF9pZBgDIAEoDRIqCgdvdXRjb21lGAQgASgOMhkucnVzdG1xLmNsaWVudC5Kb2JPdXRjb21lEg0KBWVycm9yGAUgASgJEi4KC3JldHJ5X2FmdGVyGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXBvc3Rwb25lZBgHIAEoCBIOCgZqaXR0ZXIYCCABKAISDQoFc3RhY2sYCSABKAkSEwoGcmVzdWx0GAogASgMSACIAQESEAoIcHJvZ3Jlc3MYCyABKAkSEgoFdmFsdWUYDCABKAxIAYgBARISCgpob2xkX3F1ZXVlGA0gASgIQgkKB19yZXN1bHRCCAoGX3ZhbHVlIqACCg9Qb2xsSm9ic1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSEQoJd29ya2VyX2lkGAQgASgJEhIKCnJlcXVlc3RfaWQYBSABKA0SKQoHcmVwb3J0cxgGIAMoCzIYLnJ1c3RtcS5jbGllbnQuSm9iUmVwb3J0EhAKCG1heF9qb2JzGAcgASgNEisKCG1heF93YWl0GAggASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhQKDHN0b3Bfd2FpdGluZxgJIAEoCBIYChBzZW5kc19oZWFydGJlYXRzGAogASgIIuIDChBQb2xsSm9ic1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEiAKBGpvYnMYAyADKAsyEi5ydXN0bXEuY2xpZW50LkpvYhIoCgVsZWFzZRgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIXCg9yZWZ1c2VkX3JlcG9ydHMYBSADKA0SNQoSaGVhcnRiZWF0X2ludGVydmFsGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhUKDWtlZXBzX3Jlc3VsdHMYByABKAgSMgoOY2FuY2VsbGVkX2pvYnMYCCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEhQKDGRlYWRfcmVwb3J0cxgJIAMoDRIXCg9oYXNfbG9uZ19kZWxheXMYCiABKAgSFwoPYWxsb3dzX3ByZWZldGNoGAsgASgIEhcKD2hhc19qb2JfdXBkYXRlcxgMIAEoCBIWCg5jb29yZGluYXRvcl9pZBgNIAEoDRIpCgZ3YWl0ZWQYDiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iUgoRTGlzdFF1ZXVlc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkiaQoSTGlzdFF1ZXVlc1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEg4KBnF1ZXVlcxgDIAMoCSJkChREZXNjcmliZVF1ZXVlUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCSKPCAoVRGVzY3JpYmVRdWV1ZVJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhQKDHdhaXRpbmdfam9icxgDIAEoBBIUCgxkZWxheWVkX2pvYnMYBCABKAQSFAoMcnVubmluZ19qb2JzGAUgASgEEhEKCWRlYWRfam9icxgGIAEoBBITCgt1bnJlYWRfam9icxgHIAEoBBIvCgxsb25nZXN0X3dhaXQYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLQoKb2xkZXN0X2FnZRgJIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgd3b3JrZXJzGAogASgNEg8KB3Byb2JsZW0YCyABKAkSFgoOY29vcmRpbmF0b3JfaWQYDCABKA0SFwoPcGFydGl0aW9uX2NvdW50GA0gASgNEg4KBnBhdXNlZBgOIAEoCBIQCghhdHRlbXB0cxgPIAEoDRIqCgdiYWNrb2ZmGBAgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi4KC21heF9iYWNrb2ZmGBEgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEigKBWxlYXNlGBIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEjAKDWRlZHVwbGljYXRpb24YEyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SEAoIcmF0ZV9tYXgYFCABKA0SLgoLcmF0ZV93aW5kb3cYFSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLwoMa2VlcF9yZXN1bHRzGBYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXNjaGVkdWxlcxgXIAEoDRIUCgxyYXRlX2xpbWl0ZWQYGCABKAgSLAoJa2VlcF9kZWFkGBkgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhcKD3ByaW9yaXR5X2xldmVscxgaIAEoDRITCgtydW5uaW5nX21heBgbIAEoDRIWCg5jb21wbGV0ZWRfam9icxgcIAEoBBIcChRjb21wbGV0ZWRfcGVyX3NlY29uZBgdIAEoARIZChFmYWlsZWRfcGVyX3NlY29uZBgeIAEoARIVCghkZWFkX21heBgfIAEoDUgAiAEBEi4KCmhlbGRfdW50aWwYICABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEh0KFXN0YXJ0c19pbl9vcmRlcl9hZGRlZBghIAEoCEILCglfZGVhZF9tYXgihwIKD0xpc3RKb2JzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRImCgVzdGF0ZRgEIAEoDjIXLnJ1c3RtcS5jbGllbnQuSm9iU3RhdGUSKQoFc3RhcnQYBSABKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEg0KBWxpbWl0GAYgASgNEhQKDG9taXRfcmVjb3JkcxgHIAEoCBIuCgpzdGFydF90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCLSAQoQTGlzdEpvYnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIgCgRqb2JzGAMgAygLMhIucnVzdG1xLmNsaWVudC5Kb2ISKAoEbmV4dBgEIAEoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24SLQoJbmV4dF90aW1lGAUgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCKcAQoQUmV0cnlKb2JzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRIoCgRqb2JzGAQgAygLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbhIQCghhbGxfZGVhZBgFIAEoCCKUAQoRUmV0cnlKb2JzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDQoFY291bnQYAyABKA0SKwoHc2tpcHBlZBgEIAMoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24i1wEKEkRpc2NhcmRKb2JzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRIoCgRqb2JzGAQgAygLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbhIQCghhbGxfZGVhZBgFIAEoCBI3ChNqb2JzX3VubGVzc19ydW5uaW5nGAYgAygLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbiKWAQoTRGlzY2FyZEpvYnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRINCgVjb3VudBgDIAEoDRIrCgdza2lwcGVkGAQgAygLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbiKAAQoRRHJhaW5RdWV1ZVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSDwoHZGVsYXllZBgEIAEoCBIMCgRlbmRzGAUgAygEIoQBChJEcmFpblF1ZXVlUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDQoFY291bnQYAyABKA0SDAoEZG9uZRgEIAEoCBIMCgRlbmRzGAUgAygEInEKE0ZvcmdldEpvYklkc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSDAoEZW5kcxgEIAMoBCJbChRGb3JnZXRKb2JJZHNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCSLhAQoNR2V0Sm9iUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRInCgNqb2IYBCABKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEg4KBmpvYl9pZBgFIAEoCRIwCgtzdWJqZWN0X2pvYhgGIAEoCzIbLnJ1c3RtcS5jbGllbnQuU3ViamVjdEpvYklkEhcKD2NoZWNrX2R1cGxpY2F0ZRgHIAEoCCIrCgxTdWJqZWN0Sm9iSWQSDwoHc3ViamVjdBgBIAEoCRIKCgJpZBgCIAEoCSKcAQoOR2V0Sm9iUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSHwoDam9iGAMgASgLMhIucnVzdG1xLmNsaWVudC5Kb2ISFgoJZHVwbGljYXRlGAQgASgISACIAQFCDAoKX2R1cGxpY2F0ZSLKAQoQQXdhaXRKb2JzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRIoCgRqb2JzGAQgAygLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbhIrCghtYXhfd2FpdBgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIRCgl3YWl0ZXJfaWQYBiABKAkikgEKEUF3YWl0Sm9ic1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEiAKBGpvYnMYAyADKAsyEi5ydXN0bXEuY2xpZW50LkpvYhIWCg5jb29yZGluYXRvcl9pZBgEIAEoDSLkAQoLSm9iU2NoZWR1bGUSCgoCaWQYASABKAkSDAoEY3JvbhgCIAEoCRIRCgl0aW1lX3pvbmUYAyABKAkSKAoFZXZlcnkYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SJQoGcmVjb3JkGAUgASgLMhUucnVzdG1xLmNvbW1vbi5SZWNvcmQSLQoJbmV4dF90aW1lGAYgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIPCgdwcm9ibGVtGAcgASgJEhcKD3NraXBfaWZfcGVuZGluZxgIIAEoCCKQAQoSU2V0U2NoZWR1bGVSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEiwKCHNjaGVkdWxlGAQgASgLMhoucnVzdG1xLmNsaWVudC5Kb2JTY2hlZHVsZSKIAQoTU2V0U2NoZWR1bGVSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIsCghzY2hlZHVsZRgDIAEoCzIaLnJ1c3RtcS5jbGllbnQuSm9iU2NoZWR1bGUiZAoUTGlzdFNjaGVkdWxlc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkiiwEKFUxpc3RTY2hlZHVsZXNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRItCglzY2hlZHVsZXMYAyADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlNjaGVkdWxlInEKFURlbGV0ZVNjaGVkdWxlUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRIKCgJpZBgEIAEoCSJuChZEZWxldGVTY2hlZHVsZVJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEg8KB2RlbGV0ZWQYAyABKAgiXQoEV2FpdBIKCgJpZBgBIAEoDRITCglwb2xsX2pvYnMYAiABKAxIABIUCgphd2FpdF9qb2JzGAMgASgMSAASEwoJcmVhZF9qb2JzGAQgASgMSABCCQoHcmVxdWVzdCJrCghXYWl0Q2FsbBISCgpzZXNzaW9uX2lkGAEgASgJEhAKCHNlcXVlbmNlGAIgASgNEiIKBXdhaXRzGAMgAygLMhMucnVzdG1xLmNsaWVudC5XYWl0EhUKDWNhbmNlbGxlZF9pZHMYBCADKA0iTQoJRW5kZWRXYWl0EgoKAmlkGAEgASgNEhUKCHJlc3BvbnNlGAIgASgMSACIAQESEAoIZGVsYXlfbXMYAyABKAFCCwoJX3Jlc3BvbnNlItIBChFTaGFyZVdhaXRzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIWCg5jb29yZGluYXRvcl9pZBgDIAEoDRIlCgRjYWxsGAQgASgLMhcucnVzdG1xLmNsaWVudC5XYWl0Q2FsbBIrCghtYXhfd2FpdBgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhISCgpvdmVyX3F1b3RhGAYgASgIIoIBChJTaGFyZVdhaXRzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSJwoFZW5kZWQYAyADKAsyGC5ydXN0bXEuY2xpZW50LkVuZGVkV2FpdCqwAQoISm9iU3RhdGUSGQoVSk9CX1NUQVRFX1VOU1BFQ0lGSUVEEAASFQoRSk9CX1NUQVRFX1dBSVRJTkcQARIVChFKT0JfU1RBVEVfREVMQVlFRBACEhUKEUpPQl9TVEFURV9SVU5OSU5HEAMSEgoOSk9CX1NUQVRFX0RFQUQQBBIXChNKT0JfU1RBVEVfQ09NUExFVEVEEAUSFwoTSk9CX1NUQVRFX0NBTkNFTExFRBAGKqkBCgpKb2JPdXRjb21lEhsKF0pPQl9PVVRDT01FX1VOU1BFQ0lGSUVEEAASFwoTSk9CX09VVENPTUVfUlVOTklORxABEhkKFUpPQl9PVVRDT01FX0NPTVBMRVRFRBACEhYKEkpPQl9PVVRDT01FX0ZBSUxFRBADEhgKFEpPQl9PVVRDT01FX1JFSkVDVEVEEAQSGAoUSk9CX09VVENPTUVfUkVMRUFTRUQQBTK9CQoMUXVldWVTZXJ2aWNlEksKCFBvbGxKb2JzEh4ucnVzdG1xLmNsaWVudC5Qb2xsSm9ic1JlcXVlc3QaHy5ydXN0bXEuY2xpZW50LlBvbGxKb2JzUmVzcG9uc2USVgoKTGlzdFF1ZXVlcxIgLnJ1c3RtcS5jbGllbnQuTGlzdFF1ZXVlc1JlcXVlc3QaIS5ydXN0bXEuY2xpZW50Lkxpc3RRdWV1ZXNSZXNwb25zZSIDkAIBEl8KDURlc2NyaWJlUXVldWUSIy5ydXN0bXEuY2xpZW50LkRlc2NyaWJlUXVldWVSZXF1ZXN0GiQucnVzdG1xLmNsaWVudC5EZXNjcmliZVF1ZXVlUmVzcG9uc2UiA5ACARJQCghMaXN0Sm9icxIeLnJ1c3RtcS5jbGllbnQuTGlzdEpvYnNSZXF1ZXN0Gh8ucnVzdG1xLmNsaWVudC5MaXN0Sm9ic1Jlc3BvbnNlIgOQAgESTgoJUmV0cnlKb2JzEh8ucnVzdG1xLmNsaWVudC5SZXRyeUpvYnNSZXF1ZXN0GiAucnVzdG1xLmNsaWVudC5SZXRyeUpvYnNSZXNwb25zZRJUCgtEaXNjYXJkSm9icxIhLnJ1c3RtcS5jbGllbnQuRGlzY2FyZEpvYnNSZXF1ZXN0GiIucnVzdG1xLmNsaWVudC5EaXNjYXJkSm9ic1Jlc3BvbnNlElEKCkRyYWluUXVldWUSIC5ydXN0bXEuY2xpZW50LkRyYWluUXVldWVSZXF1ZXN0GiEucnVzdG1xLmNsaWVudC5EcmFpblF1ZXVlUmVzcG9uc2USVwoMRm9yZ2V0Sm9iSWRzEiIucnVzdG1xLmNsaWVudC5Gb3JnZXRKb2JJZHNSZXF1ZXN0GiMucnVzdG1xLmNsaWVudC5Gb3JnZXRKb2JJZHNSZXNwb25zZRJKCgZHZXRKb2ISHC5ydXN0bXEuY2xpZW50LkdldEpvYlJlcXVlc3QaHS5ydXN0bXEuY2xpZW50LkdldEpvYlJlc3BvbnNlIgOQAgESTgoJQXdhaXRKb2JzEh8ucnVzdG1xLmNsaWVudC5Bd2FpdEpvYnNSZXF1ZXN0GiAucnVzdG1xLmNsaWVudC5Bd2FpdEpvYnNSZXNwb25zZRJUCgtTZXRTY2hlZHVsZRIhLnJ1c3RtcS5jbGllbnQuU2V0U2NoZWR1bGVSZXF1ZXN0GiIucnVzdG1xLmNsaWVudC5TZXRTY2hlZHVsZVJlc3BvbnNlEl8KDUxpc3RTY2hlZHVsZXMSIy5ydXN0bXEuY2xpZW50Lkxpc3RTY2hlZHVsZXNSZXF1ZXN0GiQucnVzdG1xLmNsaWVudC5MaXN0U2NoZWR1bGVzUmVzcG9uc2UiA5ACARJdCg5EZWxldGVTY2hlZHVsZRIkLnJ1c3RtcS5jbGllbnQuRGVsZXRlU2NoZWR1bGVSZXF1ZXN0GiUucnVzdG1xLmNsaWVudC5EZWxldGVTY2hlZHVsZVJlc3BvbnNlElEKClNoYXJlV2FpdHMSIC5ydXN0bXEuY2xpZW50LlNoYXJlV2FpdHNSZXF1ZXN0GiEucnVzdG1xLmNsaWVudC5TaGFyZVdhaXRzUmVzcG9uc2ViBnByb3RvMw", [file_common_errors, file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * Identifies a job in a queue by the position of its record.
@@ -465,6 +465,20 @@ export type PollJobsResponse = Message<"rustmq.client.PollJobsResponse"> & {
    * @generated from field: bool has_job_updates = 12;
    */
   hasJobUpdates: boolean;
+
+  /**
+   * The broker that coordinates the queue, for ShareWaits. 0 if it does not serve that call.
+   *
+   * @generated from field: uint32 coordinator_id = 13;
+   */
+  coordinatorId: number;
+
+  /**
+   * The new leases began at least this long after the request arrived. Absent if it did not wait.
+   *
+   * @generated from field: google.protobuf.Duration waited = 14;
+   */
+  waited?: Duration | undefined;
 };
 
 /**
@@ -1511,6 +1525,13 @@ export type AwaitJobsResponse = Message<"rustmq.client.AwaitJobsResponse"> & {
    * @generated from field: repeated rustmq.client.Job jobs = 3;
    */
   jobs: Job[];
+
+  /**
+   * As in PollJobsResponse.
+   *
+   * @generated from field: uint32 coordinator_id = 4;
+   */
+  coordinatorId: number;
 };
 
 /**
@@ -1816,6 +1837,230 @@ export const DeleteScheduleResponseSchema: GenMessage<DeleteScheduleResponse> = 
   messageDesc(file_client_queue, 30);
 
 /**
+ * A request that waits in a session, until it has something to return. Its own max_wait is ignored.
+ *
+ * @generated from message rustmq.client.Wait
+ */
+export type Wait = Message<"rustmq.client.Wait"> & {
+  /**
+   * A number that no other wait of the session has.
+   *
+   * @generated from field: uint32 id = 1;
+   */
+  id: number;
+
+  /**
+   * The encoded request.
+   *
+   * @generated from oneof rustmq.client.Wait.request
+   */
+  request: {
+    /**
+     * A PollJobsRequest without reports. It waits for up to an hour.
+     *
+     * @generated from field: bytes poll_jobs = 2;
+     */
+    value: Uint8Array;
+    case: "pollJobs";
+  } | {
+    /**
+     * An AwaitJobsRequest. It waits for up to 30 s.
+     *
+     * @generated from field: bytes await_jobs = 3;
+     */
+    value: Uint8Array;
+    case: "awaitJobs";
+  } | {
+    /**
+     * Between brokers: a ReadJobsRequest.
+     *
+     * @generated from field: bytes read_jobs = 4;
+     */
+    value: Uint8Array;
+    case: "readJobs";
+  } | { case: undefined; value?: undefined };
+};
+
+/**
+ * Describes the message rustmq.client.Wait.
+ * Use `create(WaitSchema)` to create a new message.
+ */
+export const WaitSchema: GenMessage<Wait> = /*@__PURE__*/
+  messageDesc(file_client_queue, 31);
+
+/**
+ * One call of a session. The broker keeps the session's waits between calls. A call responds when a wait has ended, or when the
+ * next call arrives, so at most two need to be in flight.
+ *
+ * A session ends when a call fails or is cancelled, or after 5 s without one. Later calls fail with STALE_EPOCH. Never retry a
+ * call. Repeat each of the session's requests as an ordinary call instead, because it may have leased jobs.
+ *
+ * @generated from message rustmq.client.WaitCall
+ */
+export type WaitCall = Message<"rustmq.client.WaitCall"> & {
+  /**
+   * A random ID of 1 to 200 characters.
+   *
+   * @generated from field: string session_id = 1;
+   */
+  sessionId: string;
+
+  /**
+   * 1 for the session's first call, and one more for each further call.
+   *
+   * @generated from field: uint32 sequence = 2;
+   */
+  sequence: number;
+
+  /**
+   * Up to 100 waits that begin. The call fails with LIMIT_EXCEEDED above 10,000 in a session, or 50,000 on a broker.
+   *
+   * @generated from field: repeated rustmq.client.Wait waits = 3;
+   */
+  waits: Wait[];
+
+  /**
+   * Up to 100 waits that are no longer wanted.
+   *
+   * @generated from field: repeated uint32 cancelled_ids = 4;
+   */
+  cancelledIds: number[];
+};
+
+/**
+ * Describes the message rustmq.client.WaitCall.
+ * Use `create(WaitCallSchema)` to create a new message.
+ */
+export const WaitCallSchema: GenMessage<WaitCall> = /*@__PURE__*/
+  messageDesc(file_client_queue, 32);
+
+/**
+ * A wait that has ended.
+ *
+ * @generated from message rustmq.client.EndedWait
+ */
+export type EndedWait = Message<"rustmq.client.EndedWait"> & {
+  /**
+   * The wait's ID.
+   *
+   * @generated from field: uint32 id = 1;
+   */
+  id: number;
+
+  /**
+   * The encoded response. Absent if the wait has failed: repeat its request as an ordinary call, which reports any error.
+   *
+   * @generated from field: optional bytes response = 2;
+   */
+  response?: Uint8Array | undefined;
+
+  /**
+   * When the response's leases began, in milliseconds after this call arrived. It is negative if they began earlier.
+   *
+   * @generated from field: double delay_ms = 3;
+   */
+  delayMs: number;
+};
+
+/**
+ * Describes the message rustmq.client.EndedWait.
+ * Use `create(EndedWaitSchema)` to create a new message.
+ */
+export const EndedWaitSchema: GenMessage<EndedWait> = /*@__PURE__*/
+  messageDesc(file_client_queue, 33);
+
+/**
+ * The request of ShareWaits.
+ *
+ * @generated from message rustmq.client.ShareWaitsRequest
+ */
+export type ShareWaitsRequest = Message<"rustmq.client.ShareWaitsRequest"> & {
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * Identifies the calling application.
+   *
+   * @generated from field: string client_id = 2;
+   */
+  clientId: string;
+
+  /**
+   * The broker to which a gateway forwards the call, from an earlier response for each of the queues.
+   *
+   * @generated from field: uint32 coordinator_id = 3;
+   */
+  coordinatorId: number;
+
+  /**
+   * The session, and its changes.
+   *
+   * @generated from field: rustmq.client.WaitCall call = 4;
+   */
+  call?: WaitCall | undefined;
+
+  /**
+   * How long to wait for a wait to end. Values above 30 s are reduced to 30 s. Default: 0.
+   *
+   * @generated from field: google.protobuf.Duration max_wait = 5;
+   */
+  maxWait?: Duration | undefined;
+
+  /**
+   * Makes the waits that this call begins fail. A server sets it while the caller is over its consume quota.
+   *
+   * @generated from field: bool over_quota = 6;
+   */
+  overQuota: boolean;
+};
+
+/**
+ * Describes the message rustmq.client.ShareWaitsRequest.
+ * Use `create(ShareWaitsRequestSchema)` to create a new message.
+ */
+export const ShareWaitsRequestSchema: GenMessage<ShareWaitsRequest> = /*@__PURE__*/
+  messageDesc(file_client_queue, 34);
+
+/**
+ * The response of ShareWaits.
+ *
+ * @generated from message rustmq.client.ShareWaitsResponse
+ */
+export type ShareWaitsResponse = Message<"rustmq.client.ShareWaitsResponse"> & {
+  /**
+   * OK, or the cause of the failure.
+   *
+   * @generated from field: rustmq.common.ErrorCode error_code = 1;
+   */
+  errorCode: ErrorCode;
+
+  /**
+   * Describes the failure. Empty if and only if error_code is OK.
+   *
+   * @generated from field: string error_message = 2;
+   */
+  errorMessage: string;
+
+  /**
+   * Up to 100 waits that have ended. A response stops growing at 1 MiB.
+   *
+   * @generated from field: repeated rustmq.client.EndedWait ended = 3;
+   */
+  ended: EndedWait[];
+};
+
+/**
+ * Describes the message rustmq.client.ShareWaitsResponse.
+ * Use `create(ShareWaitsResponseSchema)` to create a new message.
+ */
+export const ShareWaitsResponseSchema: GenMessage<ShareWaitsResponse> = /*@__PURE__*/
+  messageDesc(file_client_queue, 35);
+
+/**
  * The state of a job. In the terms of Kafka's KIP-932, waiting and delayed jobs are available, running
  * jobs are acquired, and dead jobs are archived.
  *
@@ -1964,7 +2209,7 @@ export const JobOutcomeSchema: GenEnum<JobOutcome> = /*@__PURE__*/
  * The last five are ignored below metadata.version 20, and the last one below 21.
  *
  * A gateway forwards these calls to the queue's coordinator. They fail with TOPIC_NOT_FOUND if there is no such topic,
- * and with INVALID_CONFIG if it is not a queue. All of them are safe to retry. Requires metadata.version 11.
+ * and with INVALID_CONFIG if it is not a queue. All but ShareWaits are safe to retry. Requires metadata.version 11.
  *
  * Key grants allow GetJob, AwaitJobs and DiscardJobs for the jobs with those keys, without their stack and worker_id. Any
  * other job is unknown. A gateway adds the header `fleetmq-scoped-id` to an end user's job that has an ID, and duplicates
@@ -2107,6 +2352,17 @@ export const QueueService: GenService<{
     methodKind: "unary";
     input: typeof DeleteScheduleRequestSchema;
     output: typeof DeleteScheduleResponseSchema;
+  },
+  /**
+   * Lets the waiting PollJobs and AwaitJobs requests of many queues share one call to the broker that coordinates them. Each needs
+   * READ on its queue. Servers before release 0.7.0 lack this call.
+   *
+   * @generated from rpc rustmq.client.QueueService.ShareWaits
+   */
+  shareWaits: {
+    methodKind: "unary";
+    input: typeof ShareWaitsRequestSchema;
+    output: typeof ShareWaitsResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_client_queue, 0);

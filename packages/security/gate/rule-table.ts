@@ -188,6 +188,7 @@ const clientRules = [
     setSchedule: { ...onQueue('WRITE'), endUsers: 'refuse' },
     listSchedules: { ...onQueue('READ'), traffic: 'consume' },
     deleteSchedule: onQueue('WRITE'),
+    shareWaits: { ...authenticated, each: readTopics, endUsers: 'refuse', traffic: 'consume' },
   }),
   ...rulesOf(KafkaGroupService, {
     joinClassicGroup: onGroup('READ'),
@@ -431,7 +432,13 @@ const nodeRules = [
     repairReplica: brokers,
   }),
   ...rulesOf(TransactionService, { enlistInTransaction: brokers, endTransaction: brokers }),
-  ...rulesOf(QueuePeerService, { readJobs: brokers, trimJobs: brokers, retainJobs: brokers, addJob: brokers }),
+  ...rulesOf(QueuePeerService, {
+    readJobs: brokers,
+    trimJobs: brokers,
+    retainJobs: brokers,
+    addJob: brokers,
+    shareReads: brokers,
+  }),
   ...rulesOf(SuspicionService, { suspectMember: gateways, suspectWorker: gateways }),
   ...rulesOf(IdleMemberService, { keepMembers: gateways }),
   ...rulesOf(KeyIndexService, { lookUpKeys: gateways }),

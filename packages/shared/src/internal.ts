@@ -28,4 +28,5 @@ export type { FileRole } from './storage-guard/guarded-disk.ts';
 export { GuardedFile } from './storage-guard/guarded-file.ts';
 export * from './storage-guard/storage-guard.ts';
 export * from './unchanged-keys.ts';
+export * from './wait-session.ts';
 export * from './waiters.ts';

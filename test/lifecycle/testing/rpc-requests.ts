@@ -135,6 +135,8 @@ function variantsOf({ clusterId, queueId, controllerPort, login }: ClusterFacts)
       schedule: { id: 'daily', every: '86400s', record: { value: 'v', transactionalId: undefined }, skipIfPending },
     })),
     DeleteSchedule: { id: absent },
+    ShareWaits: { coordinatorId: 1, call: { sessionId: absent, sequence: 9 } },
+    ShareReads: { call: { sessionId: absent, sequence: 9 } },
     ReadJobs: { topicId: queueId },
     TrimJobs: { topicId: queueId },
     RetainJobs: { topicId: queueId },
@@ -226,6 +228,8 @@ const expectedErrors = {
   SCHEMA_NOT_FOUND: ['DeleteSchema'],
   STALE_BROKER_EPOCH: ['UpdateISR'],
   STALE_EPOCH: [
+    'ShareWaits',
+    'ShareReads',
     'UploadPartitions',
     'ReplicateData',
     'ReplicateStream',

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
+import { PollJobsRequestSchema, PollJobsResponseSchema } from '@fleetmq/gen/client/queue';
 import { DomainError } from '@fleetmq/shared';
 import { createChannelPool } from '../rpc/channel.ts';
 import { Metadata } from '../rpc/metadata.ts';
@@ -32,5 +34,32 @@ for (const [code, options] of [
     assert.equal(polled.isRetry, true);
     assert.ok(polled.sentAtMs >= 60_000);
     assert.deepEqual([requests.size, outages[0]], [1, code]);
+  });
+}
+
+for (const [name, coordinatorId, limitSeconds, expected] of [
+  ['waits longer', 1, 60, [10, 25, 25]],
+  ['returns to short waits behind a proxy that ends long ones', 1, 15, [10, 25, 10, 10]],
+  ['keeps its short waits with release 0.6.0', 0, 60, [10, 10, 10]],
+]) {
+  test(`an idle worker ${name}`, async () => {
+    const time = new TestTime();
+    const waits = [];
+    const rawUnary = async (_method, request) => {
+      waits.push(Number(fromBinary(PollJobsRequestSchema, request).maxWait.seconds));
+      if (waits.at(-1) > limitSeconds) throw new DomainError('NOT_AVAILABLE', 'gateway timeout');
+      return toBinary(PollJobsResponseSchema, create(PollJobsResponseSchema, { coordinatorId }));
+    };
+    const pool = createChannelPool((address) => ({ address, rawUnary }));
+    const entrance = { kind: 'gateway', urls: ['fake'] };
+    const metadata = new Metadata({ entrance, pool, ports: time, clientId: 'test', timeoutMs: 1000 });
+    const { signal } = new AbortController();
+    const calls = new PollCalls({ metadata, clientId: 'test', queue: 'jobs', signal, onOutage: assert.fail });
+    for (const requestId of [1, 2, 3]) {
+      const polled = calls.poll({ requestId, reports: [], maxJobs: 1, maxWaitMs: 10_000, stopsWaiting: false });
+      await time.pass(5_000);
+      await polled;
+    }
+    assert.deepEqual(waits, expected);
   });
 }

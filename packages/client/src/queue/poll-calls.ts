@@ -1,5 +1,5 @@
 /**
- * Sends a worker's PollJobs requests. Each is encoded once and retried with the same bytes for as long as its errors
+ * Sends a worker's PollJobs requests. Each is retried with the same ID and reports for as long as its errors
  * are retriable, because only a retry can learn which jobs an earlier attempt has leased.
  */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
@@ -7,11 +7,11 @@ import { JobOutcome, PollJobsRequestSchema, PollJobsResponseSchema, QueueService
 import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, randomId, toOffset } from '@fleetmq/shared';
 import { toWellFormed } from '@fleetmq/shared/internal';
-import { longPoll } from '../admin/queue-calls.ts';
+import type { Channel } from '../rpc/channel.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
 import { checkBody, durationMs, toClientError, toDuration } from '../rpc/errors.ts';
-import type { Metadata } from '../rpc/metadata.ts';
 import { retryDelayMs, sleep } from '../rpc/retry.ts';
+import { type LongPollDeps, longPollsOf } from './long-polls.ts';
 import type { JobPlace, Poll, Polled } from './worker-loop.ts';
 
 /** A job whose key and value are not decoded yet. */
@@ -29,14 +29,17 @@ export interface LeasedJob extends JobPlace {
   readonly hasUpdates: boolean;
 }
 
-export interface PollCallsOptions {
-  readonly metadata: Metadata;
-  readonly clientId: string;
+export interface PollCallsOptions extends LongPollDeps {
   readonly queue: string;
   /** Cancels all calls. */
   readonly signal: AbortSignal;
   /** Called when a request has been failing for a while, and is still retried. */
   readonly onOutage: (error: DomainError) => void;
+}
+
+interface Decoded extends Omit<Polled<LeasedJob>, 'sentAtMs' | 'isRetry'> {
+  readonly coordinatorId: number;
+  readonly waitedMs: number;
 }
 
 const outcomes = {
@@ -58,12 +61,18 @@ const tryMsMax = 60_000;
 const triesPerRound = 3;
 /** A quota's `retry_after` can be hours, and would keep the worker idle after the quota has been raised. */
 const pauseMsMax = 5_000;
+const ownCallsMax = 4;
+/** After a fruitless wait, the next is this long. A proxy may not allow that, so after a failure it is not tried for a while. */
+const idleWaitMs = 25_000;
+const idleWaitPauseMs = 600_000;
 
 export class PollCalls {
   readonly #options: PollCallsOptions;
   readonly #coordinator: CoordinatorCalls;
   readonly #workerId: string;
   #sendsHeartbeats = false;
+  #isIdle = false;
+  #waitsLongFromMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: PollCallsOptions) {
     const { metadata, clientId } = options;
@@ -75,8 +84,23 @@ export class PollCalls {
   /** Rejects with an error that is not retriable, or with CANCELLED. */
   async poll(poll: Poll): Promise<Polled<LeasedJob>> {
     if (poll.maxWaitMs === 0) return await this.#send(poll);
-    const { metadata, signal } = this.#options;
-    return await longPoll(metadata, signal, (mayWait) => this.#send(mayWait ? poll : { ...poll, maxWaitMs: 0 }));
+    const { queue, signal } = this.#options;
+    return await longPollsOf(this.#options).run({
+      queue,
+      signal,
+      ownCallsMax,
+      send: (mayWait) => this.#send(mayWait ? poll : { ...poll, maxWaitMs: 0 }),
+      encode: () => ({ case: 'pollJobs', value: this.#encode(poll) }),
+      decode: ({ response, atMs }) => this.#accept(decode(response, queue), atMs, false),
+      isEmpty: ({ jobs, cancelled = [] }) => jobs.length + cancelled.length === 0,
+    });
+  }
+
+  #accept(polled: Decoded, sentAtMs: number, isRetry: boolean): Polled<LeasedJob> {
+    // Servers do not watch the connections of a browser, which is the platform without such streams.
+    const heartbeatMs = this.#options.metadata.anyChannel().rawBidi === undefined ? undefined : polled.heartbeatMs;
+    this.#sendsHeartbeats = heartbeatMs !== undefined;
+    return { ...polled, heartbeatMs, sentAtMs, isRetry };
   }
 
   async #send(poll: Poll): Promise<Polled<LeasedJob>> {
@@ -90,12 +114,16 @@ export class PollCalls {
         return await this.#coordinator.call({ timeoutMs, signal }, async (channel, call) => {
           const sentAtMs = clock.monotonicMs();
           const isRetry = tries++ > 0;
-          const response = await channel.rawUnary(QueueService.method.pollJobs, request, call);
+          const waitsLong = poll.maxWaitMs > 0 && this.#isIdle && sentAtMs >= this.#waitsLongFromMs;
+          const response = await (waitsLong
+            ? this.#waitLong(poll, channel)
+            : channel.rawUnary(QueueService.method.pollJobs, request, call));
           const polled = decode(response, queue);
-          // Servers do not watch the connections of a browser, which is the platform without such streams.
-          const heartbeatMs = channel.rawBidi === undefined ? undefined : polled.heartbeatMs;
-          this.#sendsHeartbeats = heartbeatMs !== undefined;
-          return { ...polled, heartbeatMs, sentAtMs, isRetry };
+          // A gateway notices a frozen coordinator, and one that names itself also reports how long a request has waited.
+          this.#isIdle =
+            poll.maxWaitMs > 0 && polled.jobs.length === 0 && metadata.viaGateway && polled.coordinatorId > 0;
+          longPollsOf(this.#options).noteCoordinator(queue, { brokerId: polled.coordinatorId, channel });
+          return this.#accept(polled, Math.min(sentAtMs + polled.waitedMs, clock.monotonicMs()), isRetry);
         });
       } catch (thrown) {
         const error = toClientError(thrown);
@@ -104,6 +132,17 @@ export class PollCalls {
         onOutage(new DomainError(error.code, text, { retriable: true, cause: error }));
         await sleep(Math.min(retryDelayMs(tries, error, random), pauseMsMax), timers, signal);
       }
+    }
+  }
+
+  async #waitLong(poll: Poll, channel: Channel): Promise<Uint8Array> {
+    const { signal, metadata } = this.#options;
+    const request = this.#encode({ ...poll, maxWaitMs: idleWaitMs });
+    try {
+      return await channel.rawUnary(QueueService.method.pollJobs, request, { signal, timeoutMs: idleWaitMs + tryMs });
+    } catch (error) {
+      this.#waitsLongFromMs = metadata.ports.clock.monotonicMs() + idleWaitPauseMs;
+      throw error;
     }
   }
 
@@ -151,7 +190,7 @@ export class PollCalls {
   }
 }
 
-function decode(bytes: Uint8Array, queue: string): Omit<Polled<LeasedJob>, 'sentAtMs' | 'isRetry'> {
+function decode(bytes: Uint8Array, queue: string): Decoded {
   const response = checkBody(fromBinary(PollJobsResponseSchema, bytes), `queue ${queue}`);
   const { jobs, lease, refusedReports, deadReports, cancelledJobs, keepsResults, hasLongDelays, heartbeatInterval } =
     response;
@@ -172,6 +211,8 @@ function decode(bytes: Uint8Array, queue: string): Omit<Polled<LeasedJob>, 'sent
     leaseMs: lease === undefined ? 0 : durationMs(lease),
     heartbeatMs: heartbeatInterval && durationMs(heartbeatInterval),
     allowsPrefetch: response.allowsPrefetch,
+    coordinatorId: response.coordinatorId,
+    waitedMs: response.waited === undefined ? 0 : durationMs(response.waited),
     refusedReports,
     deadReports,
     cancelled: cancelledJobs.map(({ partition, offset }) => ({ partition, offset: toOffset(offset) })),

@@ -2,16 +2,18 @@
  * Waits for all the results that a client wants from one queue in a single request, because a browser has few connections.
  * When a job is added to them, a second request replaces the waiting one. Retriable failures last until the callers time out.
  */
-import type { Job as JobMessage } from '@fleetmq/gen/client/queue';
+import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
+import { type AwaitJobsResponse, type Job as JobMessage, QueueService } from '@fleetmq/gen/client/queue';
 import { DomainError, jobsPerCallMax, pause, randomId } from '@fleetmq/shared';
 import { deferred } from '@fleetmq/shared/internal';
-import { longPoll, type QueueCall, queueCalls } from '../admin/queue-calls.ts';
 import type { JobPosition } from '../admin/queue-types.ts';
 import { toWirePosition } from '../admin/queue-wire.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
-import { toClientError, toDuration } from '../rpc/errors.ts';
+import { CoordinatorCalls } from '../rpc/coordinator.ts';
+import { checkBody, toClientError, toDuration } from '../rpc/errors.ts';
 import { sleep, withDeadline } from '../rpc/retry.ts';
+import { longPollsOf } from './long-polls.ts';
 
 export type ResultDeps = Pick<ProducerDeps, 'metadata' | 'clientId' | 'later' | 'isStrict'>;
 
@@ -26,6 +28,7 @@ const wantedMax = 100_000;
 const polls = { backend: { waitMs: 5_000, timeoutMs: 30_000 }, endUser: { waitMs: 25_000, timeoutMs: 90_000 } };
 /** How long each request waits while the jobs need several, and the least time between fruitless requests. */
 const turnMs = 100;
+const ownCallsMax = 16;
 const waiters = new WeakMap<object, Map<string, ResultWaiter>>();
 
 /** Resolves when the job has ended, or is unknown. */
@@ -43,7 +46,8 @@ export function awaitJob(
 
 class ResultWaiter {
   readonly #deps: ResultDeps;
-  readonly #call: QueueCall;
+  readonly #queue: string;
+  readonly #coordinator: CoordinatorCalls;
   readonly #waiterId: string;
   readonly #onIdle: () => void;
   readonly #wanted = new Map<string, Wanted>();
@@ -53,7 +57,8 @@ class ResultWaiter {
 
   constructor(deps: ResultDeps, queue: string, onIdle: () => void) {
     this.#deps = deps;
-    this.#call = queueCalls(deps.metadata, deps.clientId, queue);
+    this.#queue = queue;
+    this.#coordinator = new CoordinatorCalls(deps.metadata);
     this.#waiterId = randomId(deps.metadata.ports.random, 12);
     this.#onIdle = onIdle;
   }
@@ -104,24 +109,47 @@ class ResultWaiter {
     if (batch.some(({ requests }) => requests === 0)) void this.#request(batch, takesTurns);
   }
 
-  async #request(batch: readonly Wanted[], takesTurns: boolean): Promise<void> {
-    const { metadata } = this.#deps;
+  #send(batch: readonly Wanted[], takesTurns: boolean): Promise<AwaitJobsResponse> {
+    const { metadata, clientId } = this.#deps;
     const { waitMs, timeoutMs } = metadata.isEndUser ? polls.endUser : polls.backend;
     const maxWaitMs = takesTurns ? turnMs : waitMs;
-    const { clock, timers } = metadata.ports;
     const { signal } = this.#abandoned;
-    const request = { jobs: batch.map(({ position }) => toWirePosition(position)), waiterId: this.#waiterId };
+    const queue = this.#queue;
+    const method = QueueService.method.awaitJobs;
+    const longPolls = longPollsOf(this.#deps);
+    const jobs = batch.map(({ position }) => toWirePosition(position));
+    const request = { clientId, queue, jobs, waiterId: this.#waiterId };
     // On the shared stream, a wait needs no connection of its own. Each short one would reopen that stream.
-    const sharesStream = !takesTurns && metadata.ports.sharesStream?.(metadata.anyChannel().address);
-    const send = (mayWait: boolean) => {
-      const maxWait = toDuration(mayWait ? maxWaitMs : 0);
-      return this.#call('awaitJobs', { ...request, maxWait }, { timeoutMs, signal }, sharesStream);
-    };
+    const awaitsJobs = !takesTurns && metadata.ports.sharesStream?.(metadata.anyChannel().address);
+    const send = (mayWait: boolean): Promise<AwaitJobsResponse> =>
+      this.#coordinator.call({ timeoutMs, signal }, async (channel, call) => {
+        const maxWait = toDuration(mayWait ? maxWaitMs : 0);
+        const response = await channel.unary(method, { ...request, maxWait }, { ...call, awaitsJobs });
+        checkBody(response, `queue ${queue}`);
+        if (!awaitsJobs) longPolls.noteCoordinator(queue, { brokerId: response.coordinatorId, channel });
+        return response;
+      });
+    if (awaitsJobs) return send(true);
+    return longPolls.run({
+      queue,
+      signal,
+      // A shared wait would outlast its turn.
+      ownCallsMax: takesTurns ? Number.POSITIVE_INFINITY : ownCallsMax,
+      send,
+      encode: () => ({ case: 'awaitJobs', value: toBinary(method.input, create(method.input, request)) }),
+      decode: ({ response }) => fromBinary(method.output, response),
+      isEmpty: (response) => response.jobs.length === 0,
+    });
+  }
+
+  async #request(batch: readonly Wanted[], takesTurns: boolean): Promise<void> {
+    const { clock, timers } = this.#deps.metadata.ports;
+    const { signal } = this.#abandoned;
     const nextMs = clock.monotonicMs() + turnMs;
     this.#inFlight++;
     for (const wanted of batch) wanted.requests++;
     try {
-      const { jobs } = await (sharesStream ? send(true) : longPoll(metadata, signal, send));
+      const { jobs } = await this.#send(batch, takesTurns);
       for (const job of jobs) this.#wanted.get(keyOf(job))?.resolve(job);
       // A draining server responds at once.
       if (jobs.length === 0 && this.#inFlight === 1)

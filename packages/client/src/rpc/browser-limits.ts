@@ -77,7 +77,7 @@ export function browserLimits(address: string): Interceptor | undefined {
       const tabs = limits.tabs();
       // Hidden tabs end their overdue turns when they receive this.
       if (tabs?.isCrowded()) tabs.announce();
-      const mayWait = method.name === 'PollJobs' || method.name === 'AwaitJobs';
+      const mayWait = ['PollJobs', 'AwaitJobs', 'ShareWaits'].includes(method.name);
       const timer = tabs && !mayWait ? ambientPorts.timers.after(stallMs, warnOfStall) : undefined;
       const ending = untilNetworkChanges(call.signal, () => mayWait || isReadOnly(method));
       return next({ ...request, call: { ...call, signal: ending.signal } }).finally(() => {

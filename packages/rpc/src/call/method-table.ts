@@ -97,6 +97,7 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     setSchedule: queue,
     listSchedules: queue,
     deleteSchedule: queue,
+    shareWaits: unsafe,
   } satisfies ServiceTraits<typeof QueueService>,
   'rustmq.client.BackupService': {
     getBackupStatus: safe,

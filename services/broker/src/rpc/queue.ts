@@ -1,9 +1,15 @@
 /** QueueService, which the queue's coordinator serves, and QueuePeerService, which its partitions' leaders serve. */
 
-import { fromBinary, type MessageShape } from '@bufbuild/protobuf';
+import { create, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import { timestampMs } from '@bufbuild/protobuf/wkt';
-import { QueuePeerService } from '@fleetmq/gen/broker/queue';
 import {
+  QueuePeerService,
+  ReadJobsRequestSchema,
+  ReadJobsResponseSchema,
+  ShareReadsRequestSchema,
+} from '@fleetmq/gen/broker/queue';
+import {
+  type AwaitJobsRequest,
   AwaitJobsRequestSchema,
   type DiscardJobsRequest,
   GetJobRequestSchema,
@@ -13,17 +19,20 @@ import {
   PollJobsRequestSchema,
   QueueService,
   type RetryJobsRequest,
+  ShareWaitsRequestSchema,
   type SubjectJobId,
+  type Wait,
 } from '@fleetmq/gen/client/queue';
 import { applicationsLevel, hasLevel, isQueue, requireLevel } from '@fleetmq/metadata';
 import { jobOptionsLevel, jobUpdatesLevel } from '@fleetmq/metadata/internal';
 import { durationFromProto } from '@fleetmq/metadata/wire';
-import { holdUntilLeft, type RawContext, type ServiceRoutes, serviceRoutes, typedRoutes } from '@fleetmq/rpc';
+import { holdUntilLeft, type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
+import type { Rights } from '@fleetmq/security';
 import { rightsOf } from '@fleetmq/security/gate';
 import { endUserOf, requireJobKeys } from '@fleetmq/security/gate/internal';
 import { scopedId } from '@fleetmq/security/login/internal';
 import { assertMajor, DomainError, toOffset } from '@fleetmq/shared';
-import type { KeySelection } from '@fleetmq/shared/internal';
+import type { KeySelection, WaitResult } from '@fleetmq/shared/internal';
 import { gracePeriods, workerHeartbeatMs } from '../shell/configured-limits.ts';
 import { responseBufferFull } from '../shell/fetch/fetcher.ts';
 import { drainQueue, forgetJobIds } from '../shell/queues/emptying.ts';
@@ -31,8 +40,11 @@ import { awaitJobs, checkDuplicate, type FoundJob, getJob } from '../shell/queue
 import { listCompleted, listJobs } from '../shell/queues/listing.ts';
 import { changeJobs, describeQueue } from '../shell/queues/management.ts';
 import { OwnJobs } from '../shell/queues/own-jobs.ts';
+import type { QueueRunner } from '../shell/queues/queue-runner.ts';
+import { type SharedWait, SharedWaits } from '../shell/queues/shared-waits.ts';
 import {
   assertPerCall,
+  awaitResponse,
   descriptionToProto,
   duplicateResponse,
   listResponse,
@@ -42,16 +54,26 @@ import {
   selectionFromProto,
   statusFromProto,
 } from '../wire/queue.ts';
+import { extentFromProto, readFromProto, resultToProto } from '../wire/queue-reads.ts';
 import type { RpcContext } from './context.ts';
 import { scheduleCalls } from './queue-schedules.ts';
+import { serveWaits } from './queue-waits.ts';
 import { watchDrops } from './suspicion.ts';
 
 const waitMaxMs = 30_000;
+const sharedPollMs = 3_600_000;
 /** A wait ends this long before the call's deadline, so that the response is empty and not a timeout. */
 const deadlineMarginMs = 250;
 const listedDefault = 100;
 
 type RawCall = (bytes: Uint8Array, call: RawContext) => Promise<Uint8Array>;
+
+/** How a request waits, in its own call or in a session. */
+interface Waiting {
+  readonly rights: Rights;
+  readonly maxWaitMs: () => number;
+  readonly signals: () => readonly AbortSignal[];
+}
 
 export function queueRoutes(context: RpcContext): ServiceRoutes {
   const { queues, listener, image, latest, localId, budgets, assertServing } = context;
@@ -89,6 +111,7 @@ export function queueRoutes(context: RpcContext): ServiceRoutes {
       listJobs: held(listCall(context)),
       getJob: held(getCall(context)),
       awaitJobs: held(awaitCall(context)),
+      shareWaits: held(shareCall(context)),
     },
     {
       ...scheduleCalls(context),
@@ -136,28 +159,76 @@ export function queueRoutes(context: RpcContext): ServiceRoutes {
 }
 
 function pollCall(context: RpcContext): RawCall {
-  const { queues, listener, image, metrics } = context;
   const drops = watchDrops(context, 'worker');
-  const heartbeatMs = gracePeriods(context.config).workerMs === undefined ? 0 : workerHeartbeatMs;
   return async (bytes, call) => {
     const request = decode(PollJobsRequestSchema, bytes);
-    const { queue, workerId, requestId, maxJobs, stopWaiting: stopsWaiting } = request;
-    const { features } = image.cluster;
-    const reports = reportsFromProto(
-      request,
-      hasLevel(features, applicationsLevel),
-      hasLevel(features, jobOptionsLevel),
-      hasLevel(features, jobUpdatesLevel),
+    drops?.note(call, request.queue, request.workerId, request.sendsHeartbeats);
+    return (await poll(context, request, waitingOf(request, call))).response;
+  };
+}
+
+async function poll(context: RpcContext, request: PollJobsRequest, waiting: Waiting): Promise<WaitResult> {
+  const { queues, listener, image, metrics, clock, localId, config } = context;
+  const { queue, workerId, requestId, maxJobs, stopWaiting: stopsWaiting } = request;
+  const { features } = image.cluster;
+  const reports = reportsFromProto(
+    request,
+    hasLevel(features, applicationsLevel),
+    hasLevel(features, jobOptionsLevel),
+    hasLevel(features, jobUpdatesLevel),
+  );
+  const runner = await queues.runnerOf(queue, listener);
+  const arrivedAtMs = clock.monotonicMs();
+  let leasedAtMs = arrivedAtMs;
+  const polled = await runner.poll(
+    { workerId, requestId, reports, maxJobs, maxWaitMs: waiting.maxWaitMs(), stopsWaiting },
+    {
+      signals: waiting.signals,
+      isAllowed: () => waiting.rights.allows('READ', 'topic', queue),
+      onLeased(nowMs) {
+        leasedAtMs = nowMs;
+      },
+    },
+  );
+  const response = pollResponse(polled, {
+    heartbeatMs: runner.expiresEarly && gracePeriods(config).workerMs !== undefined ? workerHeartbeatMs : 0,
+    coordinatorId: localId,
+    waitedMs: Math.floor(leasedAtMs - arrivedAtMs),
+  });
+  if (polled.jobs.length > 0) metrics.traffic.onConsumed(queue, polled.jobs.length, response.length);
+  return { response, atMs: leasedAtMs };
+}
+
+function shareCall(context: RpcContext): RawCall {
+  const sessions = new SharedWaits(context);
+  return async (bytes, call) => {
+    const request = decode(ShareWaitsRequestSchema, bytes);
+    context.assertServing();
+    const received = { message: request.call, maxWaitMs: waitMsOf(request, call) };
+    return await serveWaits(sessions, received, call, (wait) =>
+      sharedWait(context, wait, rightsOf(call), request.overQuota),
     );
-    drops?.note(call, queue, workerId, request.sendsHeartbeats);
-    const runner = await queues.runnerOf(queue, listener);
-    const polled = await runner.poll(
-      { workerId, requestId, reports, maxJobs, maxWaitMs: waitMsOf(request, call), stopsWaiting },
-      { signals: () => [call.signal, call.draining], isAllowed: () => rightsOf(call).allows('READ', 'topic', queue) },
-    );
-    const response = pollResponse(polled, runner.expiresEarly ? heartbeatMs : 0);
-    if (polled.jobs.length > 0) metrics.traffic.onConsumed(queue, polled.jobs.length, response.length);
-    return response;
+  };
+}
+
+function sharedWait(context: RpcContext, wait: Wait['request'], rights: Rights, isOverQuota: boolean): SharedWait {
+  if (wait.case !== 'pollJobs' && wait.case !== 'awaitJobs')
+    throw new DomainError('INVALID_REQUEST', 'a wait needs poll_jobs or await_jobs');
+  const request =
+    wait.case === 'pollJobs' ? decode(PollJobsRequestSchema, wait.value) : decode(AwaitJobsRequestSchema, wait.value);
+  if ('reports' in request && request.reports.length > 0)
+    throw new DomainError('INVALID_REQUEST', 'a request with reports cannot wait: send it with PollJobs');
+  return {
+    isAllowed: () => rights.allows('READ', 'topic', request.queue),
+    async run(signal) {
+      if (isOverQuota) throw new DomainError('LIMIT_EXCEEDED', 'the caller is over its consume quota');
+      rights.require('READ', 'topic', request.queue);
+      const waiting = { rights, signals: () => [signal] };
+      if ('reports' in request) return await poll(context, request, { ...waiting, maxWaitMs: () => sharedPollMs });
+      const runner = await runnerWithResults(context, request);
+      const response = await awaitResults(context, runner, request, { ...waiting, maxWaitMs: () => waitMaxMs });
+      return { response, atMs: context.clock.monotonicMs() };
+    },
   };
 }
 
@@ -213,32 +284,54 @@ function scopedIdOf({ subject, id }: SubjectJobId, call: RawContext): string {
   return scopedId({ principal, endUser: { subject, keyGrants: [] } }, id);
 }
 
-function awaitCall({ queues, listener, latest, clock, timers, config }: RpcContext): RawCall {
+function awaitCall(context: RpcContext): RawCall {
   return async (bytes, call) => {
     const request = decode(AwaitJobsRequestSchema, bytes);
-    const { queue, jobs, waiterId } = request;
-    const keys = requireJobKeys(call, 'READ', queue);
-    assertPerCall(jobs.length, 'the number of jobs');
-    assertPerCall(waiterId.length, 'the length of waiter_id');
-    const runner = await queues.runnerOf(queue, listener);
-    // The caller may have just turned results on.
-    if (runner.moment().settings.keepResultsMs === 0) await latest.reach();
-    const [positions, signals] = [jobs.map(positionFromProto), [call.signal, call.draining]];
+    const keys = requireJobKeys(call, 'READ', request.queue);
+    const runner = await runnerWithResults(context, request);
+    if (endUserOf(call) === undefined) return await awaitResults(context, runner, request, waitingOf(request, call));
     // An end user waits at its gateway.
-    if (endUserOf(call) !== undefined)
-      return listResponse(await new OwnJobs(runner, keys, call.signal).ended(positions));
-    const ended = await awaitJobs(runner, {
-      positions,
-      waiterId,
-      isShared: config.security.mode === 'secured' && rightsOf(call).restriction === undefined,
-      maxWaitMs: waitMsOf(request, call),
-      signals,
-      clock,
-      timers,
-    });
-    // An ACL may have been removed during the wait.
-    rightsOf(call).require('READ', 'topic', queue);
-    return listResponse(ended);
+    return listResponse(await new OwnJobs(runner, keys, call.signal).ended(request.jobs.map(positionFromProto)));
+  };
+}
+
+async function runnerWithResults(
+  { queues, listener, latest }: RpcContext,
+  { queue, jobs, waiterId }: AwaitJobsRequest,
+): Promise<QueueRunner> {
+  assertPerCall(jobs.length, 'the number of jobs');
+  assertPerCall(waiterId.length, 'the length of waiter_id');
+  const runner = await queues.runnerOf(queue, listener);
+  // The caller may have just turned results on.
+  if (runner.moment().settings.keepResultsMs === 0) await latest.reach();
+  return runner;
+}
+
+async function awaitResults(
+  { clock, timers, config, localId }: RpcContext,
+  runner: QueueRunner,
+  { queue, jobs, waiterId }: AwaitJobsRequest,
+  { rights, maxWaitMs, signals }: Waiting,
+): Promise<Uint8Array> {
+  const ended = await awaitJobs(runner, {
+    positions: jobs.map(positionFromProto),
+    waiterId,
+    isShared: config.security.mode === 'secured' && rights.restriction === undefined,
+    maxWaitMs: maxWaitMs(),
+    signals: signals(),
+    clock,
+    timers,
+  });
+  // An ACL may have been removed during the wait.
+  rights.require('READ', 'topic', queue);
+  return awaitResponse(ended, localId);
+}
+
+function waitingOf(request: Pick<PollJobsRequest, 'maxWait'>, call: RawContext): Waiting {
+  return {
+    rights: rightsOf(call),
+    maxWaitMs: () => waitMsOf(request, call),
+    signals: () => [call.signal, call.draining],
   };
 }
 
@@ -249,44 +342,55 @@ function waitMsOf(
   return Math.min(durationFromProto(maxWait, 'max_wait') ?? 0, waitMaxMs, deadlineMs - deadlineMarginMs);
 }
 
-export function queuePeerRoutes({ queues: { peers } }: RpcContext): ServiceRoutes {
-  return typedRoutes(QueuePeerService, {
-    async readJobs({ topicId, partition, offset, maxBytes, maxWaitMs, uncommitted }, { signal }) {
-      const read = {
-        topicId,
-        partition,
-        offset: toOffset(offset),
-        maxBytes,
-        uncommitted,
-        maxWaitMs: Math.min(maxWaitMs, waitMaxMs),
-      };
-      const { batches, nextOffset, logStartOffset, lastStableOffset, highWatermark } = await peers.readLocal(read, [
-        signal,
-      ]);
-      return {
-        batches,
-        nextOffset: BigInt(nextOffset),
-        logStartOffset: BigInt(logStartOffset),
-        lastStableOffset: BigInt(lastStableOffset),
-        highWatermark: BigInt(highWatermark),
-      };
+function sharedRead({ queues: { peers }, clock }: RpcContext, wait: Wait['request']): SharedWait {
+  const request = wait.case === 'readJobs' ? decode(ReadJobsRequestSchema, wait.value) : undefined;
+  if (request?.known === undefined) throw new DomainError('INVALID_REQUEST', 'a wait needs read_jobs with known');
+  const read = readFromProto(request);
+  const known = extentFromProto(request.known);
+  return {
+    async run(signal) {
+      const found = create(ReadJobsResponseSchema, resultToProto(await peers.readLocalOnChange(read, known, signal)));
+      return { response: toBinary(ReadJobsResponseSchema, found), atMs: clock.monotonicMs() };
     },
-    retainJobs(request) {
-      peers.retainLocal(request);
-      return {};
-    },
-    async addJob({ topicId, partition, batch }) {
-      await peers.addLocal({ topicId, partition }, new Uint8Array(batch));
-      return {};
-    },
-    async trimJobs({ topicId, partition, beforeOffset }) {
-      await peers.trimLocal({ topicId, partition }, toOffset(beforeOffset));
-      return {};
-    },
-  });
+  };
 }
 
-function decode<Schema extends (typeof QueueService.method)[keyof typeof QueueService.method]['input']>(
+export function queuePeerRoutes(context: RpcContext): ServiceRoutes {
+  const { peers } = context.queues;
+  const sessions = new SharedWaits(context);
+  const shareReads: RawCall = async (bytes, call) => {
+    const request = decode(ShareReadsRequestSchema, bytes);
+    context.assertServing();
+    const received = { message: request.call, maxWaitMs: waitMsOf(request, call) };
+    return await serveWaits(sessions, received, call, (wait) => sharedRead(context, wait));
+  };
+  return serviceRoutes(
+    QueuePeerService,
+    { shareReads },
+    {
+      async readJobs(request, { signal }) {
+        const read = { ...readFromProto(request), maxWaitMs: Math.min(request.maxWaitMs, waitMaxMs) };
+        return resultToProto(await peers.readLocal(read, [signal]));
+      },
+      retainJobs(request) {
+        peers.retainLocal(request);
+        return {};
+      },
+      async addJob({ topicId, partition, batch }) {
+        await peers.addLocal({ topicId, partition }, new Uint8Array(batch));
+        return {};
+      },
+      async trimJobs({ topicId, partition, beforeOffset }) {
+        await peers.trimLocal({ topicId, partition }, toOffset(beforeOffset));
+        return {};
+      },
+    },
+  );
+}
+
+type Methods = typeof QueueService.method & typeof QueuePeerService.method;
+
+function decode<Schema extends Methods[keyof Methods]['input']>(
   schema: Schema,
   bytes: Uint8Array,
 ): MessageShape<Schema> {

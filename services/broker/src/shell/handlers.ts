@@ -198,6 +198,9 @@ function createCoordinators(
   const groups = createGroups(groupLimits(config), barriers, likeGroups);
   const queuePeers = new QueuePeers({
     localId: config.node.id,
+    clock,
+    timers,
+    random,
     brokers,
     partitions,
     fetcher,

@@ -230,7 +230,7 @@ export function descriptionToProto(description: QueueDescription): DescribeQueue
 }
 
 /** Encodes a PollJobsResponse. */
-export function pollResponse(polled: Polled, heartbeatMs = 0): Uint8Array {
+export function pollResponse(polled: Polled, { heartbeatMs = 0, coordinatorId = 0, waitedMs = 0 } = {}): Uint8Array {
   const { jobs, leaseMs, refusedReports, deadReports, cancelled, keepsResults } = polled;
   const writer = writeTime(jobsWriter(jobs), 4, leaseMs);
   // `varintField` would omit the index 0.
@@ -241,10 +241,18 @@ export function pollResponse(polled: Polled, heartbeatMs = 0): Uint8Array {
   for (const index of deadReports) writer.varint(fieldTag(9, wireVarint)).varint(index);
   writer.varintField(10, Number(polled.hasLongDelays === true));
   writer.varintField(11, Number(polled.allowsPrefetch === true));
-  return writer.varintField(12, Number(polled.hasJobUpdates === true)).finish();
+  writer.varintField(12, Number(polled.hasJobUpdates === true));
+  writer.varintField(13, coordinatorId);
+  if (waitedMs > 0) writeTime(writer, 14, waitedMs);
+  return writer.finish();
 }
 
-/** Encodes a ListJobsResponse, an AwaitJobsResponse or a GetJobResponse. */
+/** Encodes an AwaitJobsResponse. */
+export function awaitResponse(jobs: readonly JobView<JobPosition>[], coordinatorId: number): Uint8Array {
+  return jobsWriter(jobs).varintField(4, coordinatorId).finish();
+}
+
+/** Encodes a ListJobsResponse or a GetJobResponse. */
 export function listResponse(jobs: readonly JobView<JobPosition>[], next?: JobPosition, nextMs?: number): Uint8Array {
   const writer = jobsWriter(jobs);
   if (next !== undefined) writer.bytesField(4, positionWriter(next).finish());

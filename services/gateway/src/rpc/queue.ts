@@ -5,14 +5,18 @@ import { QueueService } from '@fleetmq/gen/client/queue';
 import { applicationsLevel, queuesLevel, requireLevel } from '@fleetmq/metadata';
 import { type RawContext, readRequestField, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { endUserOf } from '@fleetmq/security/gate/internal';
-import { readBool, type WireReader } from '@fleetmq/shared';
+import { type BrokerId, DomainError, readBool, readUint53, type WireReader } from '@fleetmq/shared';
+import { leaderOf } from '../domain/locate.ts';
 import { heldAnswer } from '../shell/answers.ts';
 import { type MessageContext, untilDraining } from '../shell/messages/calls.ts';
 import type { GatewayNode } from '../shell/node.ts';
 import { callCoordinator, callerOf } from '../shell/routing/coordinator-calls.ts';
+import { budgetMs, untilLeft } from '../shell/routing/leader-calls.ts';
 import { watchWorkers } from '../shell/routing/suspicions.ts';
+import { forwardedHeaders, type Upstreams } from '../shell/routing/upstreams.ts';
 import type { ConsumerDeps } from './consumer.ts';
 
+const shareDeadlineMs = 35_000;
 const lookups = { ...applicationsLevel, what: 'following a job' };
 const schedules = { ...applicationsLevel, what: 'a schedule' };
 
@@ -56,8 +60,28 @@ export function queueRoutes({
       setSchedule: forward(method.setSchedule, schedules),
       listSchedules: forward(method.listSchedules, schedules),
       deleteSchedule: forward(method.deleteSchedule, schedules),
+      shareWaits: (request, context) =>
+        heldAnswer(answers, context, bounds, () =>
+          untilDraining(context, (inner) => shareWaits(upstreams, request, inner)),
+        ),
     },
     {},
+  );
+}
+
+/** A session exists on one broker only, so the call is not retried. Its client finds the queues' new coordinators. */
+async function shareWaits(upstreams: Upstreams, request: Uint8Array, context: MessageContext): Promise<Uint8Array> {
+  const method = QueueService.method.shareWaits;
+  const read = (reader: WireReader): number => readUint53(reader, 'coordinator_id');
+  const brokerId = readRequestField(method, request, 'coordinatorId', read) ?? 0;
+  if (brokerId === 0) throw new DomainError('INVALID_REQUEST', 'set coordinator_id to that of a PollJobs response');
+  const broker = leaderOf(upstreams.image, brokerId as BrokerId);
+  if (broker === undefined || upstreams.isFenced(broker))
+    throw new DomainError('NOT_AVAILABLE', `broker ${brokerId} is not in service`);
+  const call = { headers: forwardedHeaders(context), timeoutMs: budgetMs(context.deadlineMs, shareDeadlineMs) };
+  const isLeft = (): boolean => upstreams.isFenced(broker);
+  return await untilLeft(upstreams, context.signal, isLeft, (signal) =>
+    upstreams.transportTo(broker).rawUnary(method, request, { ...call, signal }),
   );
 }
 

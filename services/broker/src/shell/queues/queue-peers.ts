@@ -3,8 +3,14 @@
  * because every round trip adds to the time from adding a job to running it.
  */
 
+import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { UnfinishedRuns } from '@fleetmq/coordinator/internal';
-import { QueuePeerService, type RetainJobsRequest } from '@fleetmq/gen/broker/queue';
+import {
+  QueuePeerService,
+  ReadJobsRequestSchema,
+  ReadJobsResponseSchema,
+  type RetainJobsRequest,
+} from '@fleetmq/gen/broker/queue';
 import { apiVersion, isQueue } from '@fleetmq/metadata';
 import { Rights } from '@fleetmq/security';
 import {
@@ -18,16 +24,23 @@ import {
 } from '@fleetmq/shared';
 import { ackLevel } from '../../domain/custom-acks.ts';
 import { releaseAnswers } from '../../wire/fetch.ts';
-import type { BrokerCalls } from '../cluster/broker-calls.ts';
+import {
+  type JobsRead,
+  type LogExtent,
+  type QueuePartition,
+  type ReadResult,
+  readToProto,
+  resultFromProto,
+} from '../../wire/queue-reads.ts';
 import type { Fetcher } from '../fetch/fetcher.ts';
 import type { RemovableEnd } from '../maintenance/log-ages.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Producer } from '../produce/producer.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
+import { RemoteWaits, type RemoteWaitsOptions } from './remote-waits.ts';
 
-export interface QueuePeersOptions {
+export interface QueuePeersOptions extends RemoteWaitsOptions {
   readonly localId: number;
-  readonly brokers: BrokerCalls;
   readonly partitions: Partitions;
   readonly fetcher: Fetcher;
   readonly producer: Pick<Producer, 'appendBatch'>;
@@ -35,37 +48,18 @@ export interface QueuePeersOptions {
   readonly compact: () => void;
 }
 
-interface QueuePartition {
-  readonly topicId: string;
-  readonly partition: number;
-}
+export type { JobsRead, LogExtent, ReadResult };
 
-/** See ReadJobsRequest. */
-export interface JobsRead extends QueuePartition {
-  readonly offset: number;
-  readonly maxBytes: number;
-  readonly maxWaitMs?: number;
-  readonly uncommitted: boolean;
-}
-
-export interface LogExtent {
-  readonly logStartOffset: number;
-  readonly lastStableOffset: number;
-  readonly highWatermark: number;
-}
-
-/** See ReadJobsResponse. */
-export interface ReadResult extends LogExtent {
-  readonly batches: Uint8Array;
-  readonly nextOffset: number;
-}
-
+/** This many reads first wait in calls of their own, which is cheaper for a busy partition. */
+const ownWaitsMax = 16;
 const readWaitMs = 5_000;
 const callTimeoutMs = 5_000;
 const noCodecs: ReadonlySet<number> = new Set();
 
 export class QueuePeers {
   readonly #options: QueuePeersOptions;
+  readonly #remoteWaits = new Map<BrokerId, RemoteWaits>();
+  #ownWaits = 0;
 
   constructor(options: QueuePeersOptions) {
     this.#options = options;
@@ -76,20 +70,10 @@ export class QueuePeers {
     const { localId, brokers } = this.#options;
     const leaderId = brokers.leaderOf(read.topicId as TopicId, read.partition);
     if (leaderId === localId) return await this.readLocal(read, [signal]);
-    const request = { version: apiVersion, ...read, offset: BigInt(read.offset) };
-    const found = await brokers.call(
-      leaderId,
-      QueuePeerService.method.readJobs,
-      request,
-      (read.maxWaitMs ?? 0) + callTimeoutMs,
+    const timeoutMs = (read.maxWaitMs ?? 0) + callTimeoutMs;
+    return resultFromProto(
+      await brokers.call(leaderId, QueuePeerService.method.readJobs, readToProto(read), timeoutMs),
     );
-    return {
-      batches: found.batches,
-      nextOffset: Number(found.nextOffset),
-      logStartOffset: Number(found.logStartOffset),
-      lastStableOffset: Number(found.lastStableOffset),
-      highWatermark: Number(found.highWatermark),
-    };
   }
 
   /** Like `read`, but first waits until the partition differs from `known` or changes its leader. It may return earlier. */
@@ -97,7 +81,24 @@ export class QueuePeers {
     const { localId, brokers } = this.#options;
     const leaderId = brokers.leaderOf(read.topicId as TopicId, read.partition);
     if (leaderId === localId) return await this.readLocalOnChange(read, known, signal);
-    return await this.read({ ...read, maxWaitMs: readWaitMs }, signal);
+    const waits = this.#remoteWaits.get(leaderId) ?? new RemoteWaits(leaderId, this.#options);
+    this.#remoteWaits.set(leaderId, waits);
+    const isLeader = (): boolean =>
+      brokers.image.partition(read.topicId as TopicId, read.partition)?.leaderId === leaderId;
+    if (!waits.isAvailable || (read.maxBytes > 0 && this.#ownWaits < ownWaitsMax)) {
+      const found = await this.#waitAlone(read, signal);
+      if (found.nextOffset !== read.offset || !waits.isAvailable || !isLeader()) return found;
+    }
+    const request = toBinary(ReadJobsRequestSchema, create(ReadJobsRequestSchema, readToProto(read, known)));
+    const response = await waits.wait(request, isLeader, signal);
+    if (response !== undefined) return resultFromProto(fromBinary(ReadJobsResponseSchema, response));
+    signal.throwIfAborted();
+    return await this.#waitAlone(read, signal);
+  }
+
+  #waitAlone(read: JobsRead, signal: AbortSignal): Promise<ReadResult> {
+    this.#ownWaits++;
+    return this.read({ ...read, maxWaitMs: readWaitMs }, signal).finally(() => this.#ownWaits--);
   }
 
   async readLocalOnChange(read: JobsRead, known: LogExtent, signal: AbortSignal): Promise<ReadResult> {

@@ -21,7 +21,6 @@ import { type Entry, expectedDueMs, isStandIn, type MemoryPool } from '@fleetmq/
 import { effectiveQueueConfig, type QueueConfig, type TopicImage } from '@fleetmq/metadata';
 import { DomainError, pause } from '@fleetmq/shared';
 import type { BoundedWall } from '../../domain/bounded-wall.ts';
-import { WorkerSilence } from '../../domain/worker-silence.ts';
 import type { JobView, Polled } from '../../wire/queue.ts';
 import { Alarm } from '../alarm.ts';
 import type { CoordinatorHost } from '../coordinators/coordinator-host.ts';
@@ -33,6 +32,7 @@ import { QueueMaintenance } from './queue-maintenance.ts';
 import { Scheduler } from './scheduler.ts';
 import { withUpdatedValue } from './updated-record.ts';
 import { type Poll, type Poller, WaitingPolls } from './waiting-polls.ts';
+import { WorkerSilence } from './worker-silence.ts';
 
 export type QueueHost = CoordinatorHost<QueueCoordinator, QueueRecord>;
 
