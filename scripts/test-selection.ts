@@ -23,7 +23,7 @@ export const extendedTests: readonly string[] = [
   'test/backup/stores',
   'test/chaos',
   'test/deploy/helm',
-  'test/examples/outbox',
+  'test/examples/outbox{,-table}',
   'test/fleet/disk-full',
   'test/metrics/prometheus',
   'test/shop/server',

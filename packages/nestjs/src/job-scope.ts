@@ -15,15 +15,20 @@ export function perJob<Instance>(processor: Provider): (job: object) => Promise<
   const instances = new WeakMap<object, Promise<Instance>>();
   let hasWarned = false;
 
-  /** A strategy is global, and one that was written for HTTP requests alone must not fail every job. */
+  const separateContext = (reason: string): ContextId => {
+    if (!hasWarned) logger.warn(`a job of ${processor.name} shares no durable providers: ${reason}`);
+    hasWarned = true;
+    return ContextIdFactory.create();
+  };
+
+  /** A strategy is global. One that was written for HTTP requests alone must neither fail every job nor put all into one tenant. */
   const contextOf = (job: object): ContextId => {
     try {
-      return ContextIdFactory.getByRequest(job);
+      const context = ContextIdFactory.getByRequest(job);
+      const isAnonymous = durables.some((provider) => isDefaultTenant(context, provider));
+      return isAnonymous ? separateContext('the ContextIdStrategy found no tenant') : context;
     } catch (error) {
-      const text = `the ContextIdStrategy failed for a job of ${processor.name}, so such jobs share no durable providers`;
-      if (!hasWarned) logger.warn(`${text}: ${String(error)}`);
-      hasWarned = true;
-      return ContextIdFactory.create();
+      return separateContext(`the ContextIdStrategy failed with ${String(error)}`);
     }
   };
 
@@ -41,6 +46,18 @@ export function perJob<Instance>(processor: Provider): (job: object) => Promise<
     instances.set(job, instance);
     return instance;
   };
+}
+
+/** Whether the context has the tenant that the strategy gives to an HTTP request without any headers. */
+function isDefaultTenant(context: ContextId, { token }: Provider): boolean {
+  const host = { token, isTreeDurable: true };
+  const tenant = context.getParent?.(host);
+  try {
+    return tenant !== undefined && tenant === ContextIdFactory.getByRequest({ headers: {} }).getParent?.(host);
+  } catch {
+    // The strategy has found something in the job that such a request lacks.
+    return false;
+  }
 }
 
 /** Nest copies the payload into a request too. A job keeps its own fields, such as `id` and `key`. */

@@ -221,7 +221,17 @@ test('a durable provider is created once for each tenant, and never sees a job',
 });
 
 test('without a strategy that understands jobs, each job has its own durable providers', async () => {
-  const strategies = { none: undefined, http: { attach: (_context, request) => request.get('x-tenant-id') } };
+  const tenants = {};
+  const byHeader = (context, { headers }) => {
+    const tenantId = headers['x-tenant-id'];
+    tenants[tenantId] ??= ContextIdFactory.create();
+    return ({ isTreeDurable }) => (isTreeDurable ? tenants[tenantId] : context);
+  };
+  const strategies = {
+    none: undefined,
+    http: { attach: (_context, request) => request.get('x-tenant-id') },
+    header: { attach: byHeader },
+  };
   for (const [name, strategy] of Object.entries(strategies)) {
     const { pools } = await runTenants(name, strategy);
     assert.deepEqual(
@@ -229,8 +239,9 @@ test('without a strategy that understands jobs, each job has its own durable pro
       ['a', 'a', 'b'],
     );
   }
-  assert.equal(logs.length, 1);
-  assert.match(logs[0], /ContextIdStrategy failed for a job of Invoices.*request.get is not a function/);
+  assert.equal(logs.length, 2);
+  assert.match(logs[0], /a job of Invoices.*request.get is not a function/);
+  assert.match(logs[1], /a job of Invoices.*found no tenant/);
 });
 
 test('workers selects the processors that run, and overrides their options', async () => {
