@@ -6,6 +6,7 @@ import type { AppCase, AppContext, Comparison } from './apps/app-case.ts';
 import { onCluster } from './apps/on-cluster.ts';
 import { loadForeign } from './client/foreign-module.ts';
 import { idleQueues } from './idle-queues.ts';
+import { overdueJobs } from './overdue-jobs.ts';
 import { redisWith } from './peers/redis.ts';
 import { peakMb } from './processes.ts';
 import { quantile } from './statistics.ts';
@@ -169,7 +170,11 @@ const parked: AppCase<Node> = {
 export const queuesSuite: Suite = {
   name: 'queues',
   cases: [onCluster(startSingleNode, bullmq)],
-  extraCases: [onCluster(startSingleNode, parked), onCluster(startSingleNode, idleQueues)],
+  extraCases: [
+    onCluster(startSingleNode, parked),
+    onCluster(startSingleNode, idleQueues),
+    onCluster(startSingleNode, overdueJobs),
+  ],
 };
 
 async function openFleetQueue(
