@@ -62,7 +62,7 @@ export const extendedTests: readonly string[] = [
   'test/kafka/{append-time,closed-connections,fetch,import,protocol,security,topics,transactions}',
   'test/messages/{access,idle,work-access}',
   'test/metrics/{label-limits,usage}',
-  'test/queues/{admin,control,order,security}',
+  'test/queues/{admin,control,costs,order,security}',
   'test/security/{call-stream,login,oidc,partitions,password-rotation,rotation,trusted-proxies}',
   'test/streaming/{events,load,load-grpc,load-security,query-access}',
   'test/tracing',

@@ -1,7 +1,7 @@
 /** Decides how far a queue reads ahead and how many jobs it leases, and says which limit it has reached. It changes no job. */
 import type { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
-import { backlogBytesMax } from './memory.ts';
+import { backlogBytesMax, typicalJobBytes } from './memory.ts';
 import type { QueueMemory } from './queue-memory.ts';
 import type { UpdatedValues } from './updated-values.ts';
 import type { JobPosition, QueueLimits, QueueMoment } from './values.ts';
@@ -78,25 +78,29 @@ export class Capacity {
     );
   }
 
+  /** Jobs that cannot start do not fill the look-ahead, because they would hide those that can. */
   isLookAheadFull(partition: number, partitionCount: number): boolean {
     const { runnableMax, blockedMax } = this.#limits;
-    const granted = this.#memory.grant.lookAheadJobs / 2;
-    return this.#hasAhead(partition, Math.min(runnableMax, granted) / partitionCount, Math.min(blockedMax, granted));
+    const { schedule } = this.#index;
+    const hasEnough =
+      (schedule.runnable[partition]?.size ?? 0) >= runnableMax / partitionCount ||
+      schedule.blockedCount >= blockedMax ||
+      this.#usedOfLookAhead(partition, partitionCount) >= 1 / 2;
+    return hasEnough && schedule.nextFreshOf(partition) !== undefined;
   }
 
   /** Whether the rest of a read must be left unread. A read may exceed the queue's own limits, but not its grant. */
   interruptsRead(partition: number, partitionCount: number): boolean {
-    const { lookAheadJobs } = this.#memory.grant;
     if (this.#memory.isFull) return true;
-    return this.#hasAhead(partition, lookAheadJobs / partitionCount, lookAheadJobs) && !this.readsBacklog;
+    if (this.#usedOfLookAhead(partition, partitionCount) < 1) return false;
+    return this.isLookAheadFull(partition, partitionCount) && !this.readsBacklog;
   }
 
-  /** Jobs that cannot start do not fill the look-ahead, because they would hide those that can. */
-  #hasAhead(partition: number, runnableCount: number, blockedCount: number): boolean {
-    const { schedule } = this.#index;
-    const hasEnough =
-      (schedule.runnable[partition]?.size ?? 0) >= runnableCount || schedule.blockedCount >= blockedCount;
-    return hasEnough && schedule.nextFreshOf(partition) !== undefined;
+  /** Returns the fraction of its granted look-ahead that the partition uses. */
+  #usedOfLookAhead(partition: number, partitionCount: number): number {
+    const { schedule, evictedAheadBytes } = this.#index;
+    const jobs = (schedule.runnable[partition]?.size ?? 0) + (evictedAheadBytes[partition] ?? 0) / typicalJobBytes;
+    return Math.max(jobs * partitionCount, schedule.blockedCount) / this.#memory.grant.lookAheadJobs;
   }
 
   /** Whether the pages of overdue jobs are loaded. Memory alone must not prevent it, because running them frees memory. */

@@ -22,6 +22,7 @@ test('a retry never has longer left than its backoff, whether the clock is corre
     ['failed', {}, 200],
     ['failed', { retryAfterMs: 0 }, 0],
     ['postponed', { retryAfterMs: 7_000, holdsQueue: true }, 7_000],
+    ['failed', { retryAfterMs: 3 * dayMs }, 3 * dayMs],
     ['released', {}, 0],
   ];
   for (const [outcome, more, backoffMs] of ends) {
@@ -39,6 +40,19 @@ test('a retry never has longer left than its backoff, whether the clock is corre
       assertDueIn(here, backoffMs, [0]);
     }
   }
+});
+
+test("a backoff that begins during another job's countdown lasts its own time", () => {
+  const here = upgraded();
+  here.pass(0);
+  here.add();
+  const [receipt] = here.lease();
+  here.add({ addedMs: here.timeMs + dayMs, delay: '1000' });
+  here.pass(0);
+  here.pass(900);
+  here.report(receipt, 'failed', { retryAfterMs: 500 });
+  assertDueIn(here, 100, [1]);
+  assertDueIn(here, 399, [0]);
 });
 
 test('append times that are ahead lengthen no delay and hide no duplicate, and a fixed time stays', () => {

@@ -42,6 +42,8 @@ export class Countdowns {
   readonly #heap = new Heap<Countdown>((left, right) => left.atMs < right.atMs);
   /** By partition: the countdown that was started last for a new job. */
   readonly #newest: Countdown[] = [];
+  /** The offsets of the jobs whose attempts have ended during their pages' countdowns. This clock has dated their waits. */
+  #returned = new WeakMap<TablePage, Set<number>>();
   /** The jobs that have seemed misdated since the last `advance`, which has the current time. */
   #added: Job[] = [];
   /** The latest wall-clock time since all pages were examined. */
@@ -66,6 +68,10 @@ export class Countdowns {
     if (isMisdated(job, this.#latestMs)) this.#added.push(job);
   }
 
+  onReturned(job: Job): void {
+    this.#returned.get(this.#table.pageAt(job) as TablePage)?.add(job.offset);
+  }
+
   /** Call this when a cursor has moved back, because other jobs will get those offsets. */
   reset(): void {
     this.#latestMs = Number.POSITIVE_INFINITY;
@@ -87,6 +93,7 @@ export class Countdowns {
   #restart({ wallMs, nowMs }: QueueMoment): void {
     this.#latestMs = wallMs;
     this.#added = [];
+    this.#returned = new WeakMap();
     for (const countdown of this.#heap.values()) this.#heap.remove(countdown);
     for (const page of this.#table.pages()) {
       const { lastWaitStartMs, shortestWaitMs } = totalsOf(page.jobs, page.summary);
@@ -110,6 +117,7 @@ export class Countdowns {
   #start(page: TablePage, endOffset: number, startMs: number, atMs: number): Countdown {
     const countdown: Countdown = { page, endOffset, startMs, atMs, heap: undefined, heapIndex: 0 };
     this.#heap.push(countdown);
+    if (!this.#returned.has(page)) this.#returned.set(page, new Set());
     return countdown;
   }
 
@@ -117,8 +125,7 @@ export class Countdowns {
     let nextMs = Number.POSITIVE_INFINITY;
     for (const job of page.jobs) {
       if (job.offset >= endOffset || !job.waitMs || job.dueMs <= wallMs) continue;
-      // A backoff that is not misdated may have begun after the countdown did.
-      if (job.attempt > 0 && !isMisdated(job, wallMs)) continue;
+      if (this.#returned.get(page)?.has(job.offset)) continue;
       const atMs = startMs + job.waitMs;
       if (atMs > nowMs) {
         nextMs = Math.min(nextMs, atMs);

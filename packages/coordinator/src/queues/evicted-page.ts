@@ -51,6 +51,8 @@ export interface PageSummary extends Totals {
 
 /** These cover all evicted jobs. */
 interface Totals {
+  /** The jobs that have had to wait for neither a time nor a key. */
+  readonly runnableCount: number;
   readonly deadCount: number;
   readonly rememberedCount: number;
   readonly debouncedCount: number;
@@ -66,6 +68,7 @@ interface Group {
 }
 
 const noTotals: Totals = {
+  runnableCount: 0,
   deadCount: 0,
   rememberedCount: 0,
   debouncedCount: 0,
@@ -106,15 +109,16 @@ export function summaryOf(
 }
 
 export function totalsOf(jobs: readonly Job[], others: Totals = noTotals): Totals {
-  let { deadCount, rememberedCount, debouncedCount, lastWaitStartMs, shortestWaitMs } = others;
+  let { runnableCount, deadCount, rememberedCount, debouncedCount, lastWaitStartMs, shortestWaitMs } = others;
   for (const job of jobs) {
+    if (job.state === 'available' && job.key === 0 && job.dueMs <= job.addedMs) runnableCount++;
     if (job.state === 'archived') deadCount++;
     if (job.state === 'acknowledged') rememberedCount++;
     if (isDebounced(job)) debouncedCount++;
     if (job.waitMs) shortestWaitMs = Math.min(shortestWaitMs, job.waitMs);
     lastWaitStartMs = Math.max(lastWaitStartMs, waitStartOf(job));
   }
-  return { deadCount, rememberedCount, debouncedCount, lastWaitStartMs, shortestWaitMs };
+  return { runnableCount, deadCount, rememberedCount, debouncedCount, lastWaitStartMs, shortestWaitMs };
 }
 
 /** Returns the offset and the state of each evicted job of the page with this number. */

@@ -26,6 +26,8 @@ export class JobIndex {
   deadCount = 0;
   /** The pages that have evicted jobs which are waiting or delayed. */
   pendingPageCount = 0;
+  /** By partition: the estimated heap of the evicted jobs that could start now. */
+  readonly evictedAheadBytes: number[] = [];
   /** The completed jobs that are kept for their IDs. */
   rememberedCount = 0;
   loadedRememberedCount = 0;
@@ -140,6 +142,9 @@ export class JobIndex {
     this.rememberedBytes += sign * rememberedBytes;
     this.unfinishedBytes += sign * (bytes - rememberedBytes);
     if (summary.rememberedCount + summary.deadCount < summary.states.length) this.pendingPageCount += sign;
+    const { partition } = summary.standIns[0] as Entry;
+    const aheadBytes = Math.floor((bytes * summary.runnableCount) / summary.states.length);
+    this.evictedAheadBytes[partition] = (this.evictedAheadBytes[partition] ?? 0) + sign * aheadBytes;
     this.deadCount += sign * summary.deadCount;
     this.rememberedCount += sign * summary.rememberedCount;
     this.debouncedCount += sign * summary.debouncedCount;

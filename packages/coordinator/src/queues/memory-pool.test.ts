@@ -83,6 +83,12 @@ test('the backlogs of many queues leave about half of the budget, although their
   assert.ok(pool.neededBytes < 2_600_000, `${pool.neededBytes} bytes`);
 });
 
+test('a backlog is not read further because it is evicted', () => {
+  const tenant = new Tenant(new MemoryPool({ neededBytesMax: () => 1_000_000, cachedBytesMax: () => 0 }));
+  tenant.read(Infinity, (n) => ({ id: `${n}` }));
+  assert.ok(tenant.neededBytes < 125_000, `${tenant.neededBytes} bytes`);
+});
+
 test('a queue whose IDs or results fill its grant forgets the oldest, and keeps reading', () => {
   for (const settings of [{ deduplicationMs: 1e9 }, { deduplicationMs: 0, keepResultsMs: 1e9 }]) {
     const tenant = new Tenant(poolOf({ bytes: 100_000 }), settings);

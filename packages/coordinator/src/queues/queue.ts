@@ -107,7 +107,10 @@ export class Queue {
       hasJobUpdates: () => this.#moment.hasJobUpdates === true,
       onEvent,
       onProgressDropped: () => this.droppedProgressCount++,
-      onUnfinished: (job) => this.#discardIfReplaced(job),
+      onUnfinished: (job) => {
+        this.countdowns.onReturned(job);
+        this.#discardIfReplaced(job);
+      },
     });
     this.#leasing = new Leasing(this.index, this.values, this.#attempts);
     // A restore or a failover can end the attempt of a replaced job.

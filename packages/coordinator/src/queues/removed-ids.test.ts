@@ -5,10 +5,13 @@ import { Evicting } from '../testing/evicting-harness.ts';
 const first = { partition: 0, offset: 0 };
 const kill = (here) => here.report(here.lease()[0], 'rejected');
 const remove = (here) => assert.ok(here.queue.remove(first, here.moment));
+const endsAt = (offset) => (here) => Object.assign(here, { endOffsets: [offset] });
 const removals = {
   drained: [{}, remove],
   'discarded when dead': [{}, kill, remove],
   'dead for keepDeadMs': [{ keepDeadMs: 1_000 }, kill, (here) => here.pass(1_000)],
+  'expired before the backlog was noticed': [{ keepDeadMs: 1_000 }, kill, endsAt(0), (here) => here.pass(1_000)],
+  'discarded while the log cannot be read': [{}, endsAt(Infinity), (here) => here.pass(1), remove],
   'beyond keepDeadCount': [{ keepDeadCount: 0 }, kill, (here) => here.pass(0)],
 };
 
@@ -21,11 +24,15 @@ for (const [name, [settings, ...steps]] of Object.entries(removals)) {
     here.endOffsets = [11];
     here.readUpToMs = addedMs;
     for (const step of steps) step(here);
+    const removedMs = here.timeMs;
     here.evict();
     here.failOver();
     here.pass(3_600_000);
     assert.deepEqual([here.fate(0).kind, here.counts.dead], ['unknown', 0]);
-    assert.deepEqual([here.add({ id: 'a', addedMs }), here.add({ id: 'a', addedMs })?.offset], [undefined, 11]);
+    assert.deepEqual(
+      [here.add({ id: 'a', addedMs }), here.add({ id: 'a', addedMs: removedMs })?.offset],
+      [undefined, 11],
+    );
   });
 }
 

@@ -30,18 +30,21 @@ export function keepOnlyId(job: Job, finishedMs: number): void {
 /** Removes a job that is not running, and frees its ID for the jobs that are added from now on. */
 export function removeJob(job: Job, table: JobTable, index: JobIndex, moment: QueueMoment): void {
   const { wallMs, settings, endOffsets = [] } = moment;
-  const hasBacklog = endOffsets.some((end, partition) => end > table.cursor(partition));
+  const keptMs = job.state === 'archived' ? settings.keepDeadMs : undefined;
+  const expiryMs = job.dueMs + (keptMs ?? Number.POSITIVE_INFINITY);
+  // For a job that has expired, and while a partition's end is unknown, the append times have to decide.
+  const ends = endOffsets.map((end) => (expiryMs <= wallMs ? Number.POSITIVE_INFINITY : end));
+  const freedMs = Math.min(expiryMs, ends.every(Number.isFinite) ? wallMs + skewMs : wallMs);
+  const hasBacklog = ends.some((end, partition) => table.mayBeRead({ partition, offset: end - 1 }));
   if (job.id === '' || !hasBacklog || !moment.hasChangeRecords) {
     index.delete(job);
     return;
   }
-  const keptMs = job.state === 'archived' ? settings.keepDeadMs : undefined;
-  const freedMs = Math.min(wallMs + skewMs, job.dueMs + (keptMs ?? Number.POSITIVE_INFINITY));
   index.remove(job);
   // Like a completed job's, its ID then expires once the reader has passed `freedMs`.
   keepOnlyId(job, freedMs - settings.deduplicationMs);
   // It is a text because a page stores equal texts once.
-  job.backlog = endOffsets.slice(0, partitionsMax).join();
+  job.backlog = ends.slice(0, partitionsMax).join();
   index.update(job);
 }
 

@@ -218,7 +218,7 @@ export interface QueueMoment {
   readonly hasJobUpdates?: boolean;
   /** Whether it is at metadata.version 22, and so stores changes to pages. */
   readonly hasChangeRecords?: boolean;
-  /** By partition: where the log is known to end. Default: at the cursor. */
+  /** By partition: where the log ends, or infinity if that is unknown. Default: nothing is unread. */
   readonly endOffsets?: readonly number[];
   /** By partition: no job that can be read, but has not been, was appended before this time. Default: there are none. */
   readonly unreadFromMs?: readonly number[];

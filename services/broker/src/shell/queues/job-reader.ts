@@ -4,16 +4,8 @@
  */
 
 import { type Job, jobOfRecord, type NewJob, type Queue } from '@fleetmq/coordinator';
-import { type JobRules, pageOffsets, rankOf } from '@fleetmq/coordinator/internal';
-import {
-  attribute,
-  FrameCursor,
-  isGap,
-  nextValidFrame,
-  openBatch,
-  type RecordView,
-  viewRecords,
-} from '@fleetmq/record';
+import { type JobRules, pageOffsets } from '@fleetmq/coordinator/internal';
+import type { RecordView } from '@fleetmq/record';
 import {
   type Checksum,
   type Clock,
@@ -25,14 +17,11 @@ import {
   type Timers,
 } from '@fleetmq/shared';
 import { SupervisedTask } from '@fleetmq/shared/internal';
-import type { LRUCache } from 'lru-cache';
 import { type KeptKeys, keptKeyOf } from '../../domain/job-keys.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
+import { eachRecord, followersOf, type RecordCache, runsSoon } from './job-records.ts';
 import type { Pager } from './pager.ts';
 import type { JobsRead, LogExtent, QueuePeers, ReadResult } from './queue-peers.ts';
-
-/** The encoded records of jobs that are about to run. All of a broker's queues share it. */
-export type RecordCache = LRUCache<Job, Uint8Array>;
 
 export interface JobReaderOptions {
   readonly topicId: string;
@@ -63,8 +52,6 @@ const scatteredBytes = 4_096;
 /** How often the end of a growing partition is looked up while nothing is read. */
 const idleMs = 1_000;
 const retryMs = 250;
-/** The record of a job that is due later than this is not cached. */
-const soonMs = 10_000;
 
 export interface ReadJob {
   readonly fields: NewJob;
@@ -257,14 +244,14 @@ export class JobReader {
   /** Returns the job's encoded record. If that has been deleted, it drops the job and returns undefined. */
   async recordOf(
     job: Job,
-    isNearby: (other: Job) => boolean = (other) => this.#followsSoon(other, job),
+    isNearby: (other: Job) => boolean = followersOf(job, this.#options.cache, this.#options.clock.wallMs()),
     maxBytes: number = readBytesMax,
   ): Promise<Uint8Array | undefined> {
     const { queue, cache, partition, logger } = this.#options;
     let found = cache.get(job);
     if (found !== undefined) return found;
     const { batches } = await this.#read(job.offset, maxBytes);
-    this.#eachRecord(batches, (record) => {
+    eachRecord(batches, this.#options.checksum, (record) => {
       const other = queue.table.getLoaded({ partition, offset: record.offset });
       if (record.offset === job.offset) found = record.standaloneBytes.slice();
       else if (other !== undefined && isNearby(other) && cache.get(other) === undefined)
@@ -291,7 +278,7 @@ export class JobReader {
       throw notReadable(partition, `offset ${offset} is not readable yet`);
     const jobs: ReadJob[] = [];
     const rules = this.#options.rules?.();
-    this.#eachRecord(batches, (record, addedMs) => {
+    eachRecord(batches, this.#options.checksum, (record, addedMs) => {
       if (record.offset >= Math.max(offset, this.logStartOffset) && wanted?.has(record.offset) !== false)
         jobs.push({ fields: this.#jobOf(record, addedMs, rules), record });
     });
@@ -316,20 +303,20 @@ export class JobReader {
   async #addJobs({ batches, nextOffset }: ReadResult, isStale: () => boolean): Promise<void> {
     const { queue, cache, partition, partitionCount, pager, clock } = this.#options;
     const { capacity, table } = queue;
-    const wallMs = (): number => Math.floor(clock.wallMs());
+    const wallMs = Math.floor(clock.wallMs());
     const rules = this.#options.rules?.();
     // A whole backlog would displace the records that are about to run.
     const caches = !capacity.isLookAheadFull(partition, partitionCount()) || cache.calculatedSize < cache.maxSize / 2;
     const jobs: ReadJob[] = [];
-    this.#eachRecord(batches, (record, addedMs) => {
+    eachRecord(batches, this.#options.checksum, (record, addedMs) => {
       if (record.offset >= this.#cursor) jobs.push({ fields: this.#jobOf(record, addedMs, rules), record });
     });
     const add = ({ fields, record }: ReadJob): void => {
       if (fields.offset < this.#cursor) return;
-      const job = queue.add(fields, wallMs);
+      const job = queue.add(fields, () => wallMs);
       table.setCursor(partition, fields.offset + 1);
       this.readUpToMs = fields.addedMs;
-      if (job !== undefined && caches && this.#runsSoon(job)) cache.set(job, record.standaloneBytes.slice());
+      if (job !== undefined && caches && runsSoon(job, wallMs)) cache.set(job, record.standaloneBytes.slice());
     };
     const stops = (): boolean => isStale() || capacity.interruptsRead(partition, partitionCount());
     const adding = pager.runEach(jobs, (needs, { fields }) => needs.add(fields), add, stops);
@@ -345,21 +332,6 @@ export class JobReader {
     const fields = jobOfRecord(partition, record, addedMs, rules);
     const keyText = fields.key === 0 ? '' : keptKeyOf(record, keptKeys?.() ?? 'none');
     return keyText === '' ? fields : { ...fields, keyText };
-  }
-
-  /**
-   * Whether a job will start after `first`, and before its record would have left the cache. Overdue jobs do not start in the order of
-   * the log, so of those only the top of their heap qualifies.
-   */
-  #followsSoon(job: Job, first: Job): boolean {
-    const { maxSize, calculatedSize, size } = this.#options.cache;
-    const fittingCount = calculatedSize > 0 ? (size * maxSize) / calculatedSize : Number.POSITIVE_INFINITY;
-    const isNearTop = job.dueMs === 0 || job.heapIndex < fittingCount / 2;
-    return isNearTop && rankOf(job) <= rankOf(first) && this.#runsSoon(job);
-  }
-
-  #runsSoon({ state, dueMs }: Job): boolean {
-    return state === 'available' && (dueMs === 0 || dueMs < this.#options.clock.wallMs() + soonMs);
   }
 
   /** Reads from the leader, and drops the jobs that have turned out to be outside the log. */
@@ -432,18 +404,6 @@ export class JobReader {
       logger.warn({ partition, endOffset, jobs }, "the queue's log has lost records; reading from its end");
     };
     await pager.run((needs) => needs.drop(partition, endOffset, Number.POSITIVE_INFINITY), truncate);
-  }
-
-  #eachRecord(batches: Uint8Array, visit: (record: RecordView, appendTimeMs: number) => void): void {
-    // A Buffer's `slice` would not copy.
-    const bytes = new Uint8Array(batches.buffer, batches.byteOffset, batches.length);
-    const cursor = new FrameCursor(bytes);
-    while (nextValidFrame(cursor, this.#options.checksum)) {
-      if (isGap(cursor)) continue;
-      const batch = openBatch(bytes.subarray(cursor.batchStart, cursor.end));
-      if ((batch.header.attributes & attribute.control) !== 0) continue;
-      for (const record of viewRecords(batch)) visit(record, cursor.trailer.appendTimeMs);
-    }
   }
 
   /** Runs a step, and notes the reason if it fails. */

@@ -13,17 +13,18 @@ import {
 } from '@fleetmq/coordinator/internal';
 import { type Clock, type Logger, pause, Semaphore, type Timers } from '@fleetmq/shared';
 import { SupervisedTask } from '@fleetmq/shared/internal';
+import type { RecordCache } from './job-records.ts';
 
 export interface PagerOptions {
   readonly queue: Queue;
   readonly pool: MemoryPool;
+  readonly cache: RecordCache;
   readonly read: ReadValue;
   /** Caches the record of a job that is about to start. */
   readonly readRecord: (job: Job) => Promise<unknown>;
   readonly hasWorkers: () => boolean;
   /** Starts to store the queue's changes. */
   readonly store: () => void;
-  readonly onEvicted: (job: Job) => void;
   /** Called after something was loaded that no step had asked for. */
   readonly onLoaded: () => void;
   readonly clock: Clock;
@@ -39,6 +40,9 @@ type ReadValue = (logOffset: number) => Promise<Uint8Array>;
 export const changedPagesMax = 64;
 /** No step needs more than this many slots at once. One that has more loaded, such as all overdue pages, needs each only briefly. */
 const pinnedMax = 16;
+
+/** How far ahead of the workers pages and records are loaded. */
+const ahead = { jobsPerPage: 8, recordBytes: 1_048_576 };
 
 /** Reads the records one by one, because each read takes a buffer for a whole batch. */
 export async function readBack({ logOffsets }: PendingRead, read: ReadValue): Promise<Uint8Array[]> {
@@ -140,11 +144,11 @@ export class Pager implements PoolMember, Disposable {
   }
 
   shrink(cachedBytesMax: number): void {
-    const { queue, hasWorkers, onEvicted, store } = this.#options;
+    const { queue, hasWorkers, cache, store } = this.#options;
     const { table } = queue;
     const next = hasWorkers() ? queue.schedule.next().map((job) => table.slotOf(job)) : [];
     const pinned = new Set([...next, ...[...this.#pins].flat()]);
-    for (const job of queue.memory.evict(pinned, cachedBytesMax)) onEvicted(job);
+    for (const job of queue.memory.evict(pinned, cachedBytesMax)) cache.delete(job);
     // What is changed, or has to be folded or merged, can be evicted once it is stored.
     if (table.hasChanges && (queue.memory.isOverBudget || this.cachedBytes > cachedBytesMax)) store();
     if (table.unfolded.size > 0) this.#task.tick();
@@ -170,19 +174,28 @@ export class Pager implements PoolMember, Disposable {
 
   /** Due jobs can each be in another page. One at a time, each would also take its own poll and its own commit. */
   async #loadAhead(heap: NonNullable<Entry['heap']>): Promise<void> {
-    const { queue, readRecord } = this.#options;
-    const { table, paging, needs } = queue;
-    const loaded: Entry[] = [];
-    for (const standIn of heap.firsts(Math.max(1, paging.aheadCount)).filter(isStandIn)) {
-      // The first page may have had all the jobs that are next.
-      if (loaded.length === 1 && !heap.firsts(paging.aheadCount).includes(standIn)) break;
+    const { table, paging, needs } = this.#options.queue;
+    const { aheadCount } = paging;
+    const [first, ...others] = heap.firsts(1 + ahead.jobsPerPage * aheadCount).filter(isStandIn);
+    if (first === undefined) return;
+    for (const slot of needs.job(first)) await this.#load(slot);
+    // In a backlog that is in order, the first page has all the jobs that are next.
+    if (!heap.firsts(aheadCount).some(isStandIn)) return;
+    for (const standIn of others.slice(0, aheadCount)) {
       for (const slot of needs.job(standIn)) await this.#load(slot);
-      loaded.push(standIn);
       // Any further page would only displace an earlier one.
-      if (loaded.some((job) => table.getLoaded(job) === undefined)) break;
+      if (table.evictedState(others[0] as Entry) !== undefined) break;
     }
-    for (const job of heap.firsts(paging.aheadCount)) {
-      if (job.heap === heap && !isStandIn(job)) await readRecord(job);
+    await this.#cacheRecords(heap.firsts(ahead.jobsPerPage * aheadCount));
+  }
+
+  async #cacheRecords(jobs: readonly Entry[]): Promise<void> {
+    const { cache, readRecord } = this.#options;
+    let bytes = 0;
+    for (const job of jobs) {
+      if (isStandIn(job) || bytes > ahead.recordBytes) return;
+      if (job.heap !== undefined && job.state === 'available' && !cache.has(job)) await readRecord(job);
+      bytes += cache.get(job)?.length ?? 0;
     }
   }
 

@@ -99,7 +99,6 @@ export class QueueRunner implements Disposable {
       readRecord: (job) => (this.readers[job.partition] as JobReader).cacheRecord(job),
       hasWorkers: () => !this.isUnattended,
       store: () => this.maintenance.store(),
-      onEvicted: (job) => options.cache.delete(job),
       onLoaded: () => this.#onRead(),
     });
     this.scheduler = new Scheduler(this, { ...options, logger, signal: this.#stopping.signal });
@@ -187,7 +186,9 @@ export class QueueRunner implements Disposable {
       wallMs: wall.latestMs(),
       settings: this.#settings,
       readUpToMs,
-      endOffsets: this.readers.map((reader) => reader.highWatermark),
+      endOffsets: this.readers.map(({ problem, highWatermark }) =>
+        problem ? Number.POSITIVE_INFINITY : highWatermark,
+      ),
       unreadFromMs: this.readers.map((reader) => reader.unreadFromMs),
       hasJobOptions: this.#options.hasJobOptions(),
       hasJobUpdates: this.#options.hasJobUpdates(),

@@ -2,7 +2,7 @@
 import { MemoryPool } from '@fleetmq/coordinator/internal';
 import type { MemoryBudget, MemoryShare } from '@fleetmq/shared/internal';
 import { LRUCache } from 'lru-cache';
-import type { RecordCache } from './job-reader.ts';
+import type { RecordCache } from './job-records.ts';
 
 const recordsBytesMax = 32 * 1_048_576;
 /** What a cached record costs in addition to its bytes. */
