@@ -25,13 +25,16 @@ interface FoundQueue {
   isVersioned: boolean;
 }
 
-/** The largest queue state that is stored in the plan itself. */
+/** How much state of all queues together is stored in the plan itself. */
 export const plannedQueueBytesMax = 4 * 1_048_576;
+/** A state of this size is stored in the plan in any case, because the restore reads a large one's whole partition again. */
+const tinyBytes = 8_192;
 
 export class QueueStates {
   readonly #bytesMax: number;
   readonly #small = new QueueCoordinator();
   readonly #queues = new Map<string, FoundQueue>();
+  #smallBytes = 0;
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
@@ -52,15 +55,19 @@ export class QueueStates {
       isVersioned: false,
     };
     this.#queues.set(topicId, queue);
-    queue.bytes += (value?.length ?? 0) - (queue.slots.get(slot)?.length ?? 0);
+    const growth = (value?.length ?? 0) - (queue.slots.get(slot)?.length ?? 0);
+    queue.bytes += growth;
     if (slot === cursorsSlot) queue.cursors = value;
     else queue.isVersioned ||= value !== undefined && isVersioned(value);
     if (value === undefined) queue.slots.delete(slot);
     else queue.slots.set(slot, { offset, length: value.length });
     if (queue.isLarge) return;
     this.#small.apply(record);
-    queue.isLarge = queue.bytes > this.#bytesMax;
-    if (queue.isLarge) for (const tombstone of this.#small.forget(topicId).records) this.#small.apply(tombstone);
+    this.#smallBytes += growth;
+    queue.isLarge = queue.bytes > this.#bytesMax || (this.#smallBytes > this.#bytesMax && queue.bytes > tinyBytes);
+    if (!queue.isLarge) return;
+    this.#smallBytes -= queue.bytes;
+    for (const tombstone of this.#small.forget(topicId).records) this.#small.apply(tombstone);
   }
 
   isVersioned(topicId: string): boolean {

@@ -121,8 +121,10 @@ export class QueueMaintenance {
 
   #logLimits(): void {
     const { logger } = this.#options;
-    const { queue } = this.#runner;
-    const { results, evictedIdCount: ids, droppedProgressCount: reports, limitReached: reason } = queue;
+    const { queue, readers } = this.#runner;
+    const { results, evictedIdCount: ids, droppedProgressCount: reports } = queue;
+    const hasBacklog = readers.some(({ unreadCount }) => unreadCount > 0);
+    const reason = queue.limitReached ?? (hasBacklog ? queue.capacity.backlogLimit : undefined);
     const advice = "raise queues.memory-bytes, or the broker's memory limit if it has one";
     if (results.evictedCount > 0)
       logger.warn({ results: results.evictedCount, advice }, 'dropped results early, at their limit');

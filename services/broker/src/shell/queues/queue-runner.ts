@@ -255,7 +255,7 @@ export class QueueRunner implements Disposable {
     const moment = this.moment();
     const isDispatching = this.hasWaitingPolls && this.queue.readyCount(moment) > 0;
     // Nothing tells a queue when others have freed memory.
-    const lacksMemory = this.queue.memory.isFull || !this.queue.memory.fitsBacklog;
+    const lacksMemory = this.queue.memory.isFull || this.queue.capacity.backlogLimit !== undefined;
     const isBusy = this.queue.index.workers.size > 0 || isDispatching || lacksMemory || this.stall !== undefined;
     const dueMs = Math.min(this.#nextStartMs(moment), this.scheduler.nextMs);
     this.maintenance.tick(moment, isBusy ? moment.wallMs : dueMs - soonMs);

@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { QueueStates } from './queue-states.ts';
+
+test('a plan holds a limited amount of state, however many queues there are', () => {
+  const states = new QueueStates(100_000);
+  const range = { topicId: 'state', partition: 0, generation: 0, startOffset: 0, endOffset: 5 };
+  const sizes = [45_000, 50_000, 45_000, 8_000, 45_000];
+  for (const [offset, size] of sizes.entries()) {
+    const value = new Uint8Array(size).fill(2, 1, 2);
+    states.apply({ topicId: `${offset}`, slot: 1, value }, offset, range);
+  }
+  assert.deepEqual(
+    sizes.map((_, offset) => states.plan(`${offset}`, [0]).storedQueueState?.offsets),
+    [undefined, undefined, [2n], undefined, [4n]],
+  );
+});
