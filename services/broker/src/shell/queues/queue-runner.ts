@@ -427,7 +427,7 @@ export class QueueRunner implements Disposable {
     return Math.min(
       schedule.delayed.first?.dueMs ?? Number.POSITIVE_INFINITY,
       rate.reopensAtMs(moment),
-      moment.wallMs + leftMs,
+      moment.wallMs + Math.ceil(leftMs),
     );
   }
 
