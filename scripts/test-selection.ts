@@ -62,7 +62,7 @@ export const extendedTests: readonly string[] = [
   'test/kafka/{append-time,closed-connections,fetch,import,protocol,security,topics,transactions}',
   'test/messages/{access,idle,work-access}',
   'test/metrics/{label-limits,usage}',
-  'test/queues/{admin,control,costs,order,security}',
+  'test/queues/{admin,control,costs,idle,order,pause,security}',
   'test/security/{call-stream,login,oidc,partitions,password-rotation,rotation,trusted-proxies}',
   'test/streaming/{events,load,load-grpc,load-security,query-access}',
   'test/tracing',
@@ -75,7 +75,7 @@ export const extendedTests: readonly string[] = [
 export const preReleaseTests: readonly string[] = [
   // Older releases, and the ways to install that the README does not show.
   'test/install/{archives,client,git,global,launcher,managers,nestjs,nestjs-versions,outbox-recipes,release,vendored}',
-  'test/releases/{errors,expiry,upgrade-0.{1,2,3,4,5}.0}',
+  'test/releases/{errors,expiry,idle-workers-0.6.0,upgrade-0.{1,2,3,4,5}.0}',
   // The longest fault and load tests.
   'services/broker/src/{catch-up,faults,minimum,named-cases}',
   'services/controller/src/{controller,membership,replacement}',

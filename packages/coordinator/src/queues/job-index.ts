@@ -136,7 +136,7 @@ export class JobIndex {
   }
 
   #countEvicted(summary: PageSummary, sign: number): void {
-    const bytes = bytesOfSummary(summary);
+    const bytes = bytesOfSummary(summary.states.length, summary.idHashes?.length ?? 0, summary.standIns.length);
     const isFinished = summary.rememberedCount === summary.states.length;
     const rememberedBytes = isFinished ? bytes : evictedIdBytes * summary.rememberedCount;
     this.rememberedBytes += sign * rememberedBytes;

@@ -4,7 +4,6 @@
  *
  * Invariant: only unfinished jobs stop the reading. The IDs of completed ones give way, because they expire only as it advances.
  */
-import type { PageSummary } from './evicted-page.ts';
 import type { Job, QueueLimits } from './values.ts';
 
 /** Measured on Node 24: a delayed job takes 188 bytes, and with a key and an ID 273 plus the ID's length. */
@@ -60,16 +59,14 @@ export function bytesOfJobs(jobs: readonly Job[]): number {
   return bytes;
 }
 
-export function bytesOfSummary(summary: PageSummary | undefined): number {
-  if (summary === undefined) return 0;
-  const { states, idHashes, standIns } = summary;
-  const idsBytes = idHashes === undefined ? 0 : jobBytes + evictedIdBytes * idHashes.length;
-  return summaryBytes + 2 * states.length + idsBytes + standIns.length * (jobBytes + optionBytes);
+export function bytesOfSummary(jobCount: number, idCount: number, standInCount: number): number {
+  const idsBytes = idCount === 0 ? 0 : jobBytes + evictedIdBytes * idCount;
+  return summaryBytes + 2 * jobCount + idsBytes + standInCount * (jobBytes + optionBytes);
 }
 
 /** Whether evicting jobs that take this much would free at least a quarter of it. */
 export function isWorthEvicting(bytes: number, standInCount = 1): boolean {
-  return summaryBytes + standInCount * (jobBytes + optionBytes) <= (3 * bytes) / 4;
+  return bytesOfSummary(0, 0, standInCount) <= (3 * bytes) / 4;
 }
 
 export function loadedBytesMax({ loadedBytes, memoryBytes = Number.POSITIVE_INFINITY }: QueueLimits): number {

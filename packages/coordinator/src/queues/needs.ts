@@ -5,21 +5,29 @@
  * What has been loaded can reveal a further need, as a duplicate's result names its original. The caller therefore asks again until
  * nothing is missing.
  */
+import type { Capacity } from './capacity.ts';
+import type { Countdowns } from './countdowns.ts';
 import { isBackdated } from './order.ts';
-import type { Queue } from './queue.ts';
+import type { QueueState } from './queue-memory.ts';
 import { pagesToDropFrom } from './removal.ts';
 import type { ResultBlock } from './result-block.ts';
 import type { SameTimes } from './same-times.ts';
 import type { PendingRead } from './stored-pages.ts';
 import type { TablePage } from './table-page.ts';
-import { createJob, type JobPosition, type NewJob, type QueueMoment } from './values.ts';
+import { createJob, type JobPosition, type NewJob, type QueueMoment, type StandIn } from './values.ts';
+
+interface QueueParts extends QueueState {
+  readonly capacity: Capacity;
+  readonly countdowns: Countdowns;
+  dueStandIns(): StandIn[];
+}
 
 export class Needs {
-  readonly #queue: Queue;
+  readonly #queue: QueueParts;
   readonly #sameTimes: SameTimes;
   readonly #moment: () => QueueMoment;
 
-  constructor(queue: Queue, sameTimes: SameTimes, moment: () => QueueMoment) {
+  constructor(queue: QueueParts, sameTimes: SameTimes, moment: () => QueueMoment) {
     this.#queue = queue;
     this.#sameTimes = sameTimes;
     this.#moment = moment;
@@ -113,8 +121,8 @@ export class Needs {
 
   /** An overdue page may hide the barrier of a backdated job's key. */
   #overduePageFor(fields: NewJob): TablePage | undefined {
-    const { schedule, capacity, table } = this.#queue;
-    const overdue = schedule.overdue.first;
+    const { index, capacity, table } = this.#queue;
+    const overdue = index.schedule.overdue.first;
     if (overdue === undefined || fields.key === 0 || !capacity.loadsOverdue) return undefined;
     return isBackdated(createJob(fields)) ? table.pageAt(overdue) : undefined;
   }

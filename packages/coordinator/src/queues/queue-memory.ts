@@ -3,12 +3,25 @@
  *
  * Invariant: the oldest IDs and results give way before the reading stops, because IDs expire only as it advances.
  */
+import type { JobIndex } from './job-index.ts';
+import type { JobTable } from './job-table.ts';
 import { pageBytes } from './memory.ts';
 import { type Grant, unlimitedGrant } from './memory-pool.ts';
-import type { Queue } from './queue.ts';
+import type { Paging } from './paging.ts';
 import type { Expiry } from './removal.ts';
+import type { Results } from './results.ts';
 import type { SameTimes } from './same-times.ts';
+import type { UpdatedValues } from './updated-values.ts';
 import type { Job, QueueMoment } from './values.ts';
+
+/** The parts of a queue that hold its jobs and results. */
+export interface QueueState {
+  readonly table: JobTable;
+  readonly index: JobIndex;
+  readonly paging: Paging;
+  readonly results: Results;
+  readonly values: UpdatedValues;
+}
 
 /** The fraction of a queue's cache that results may take. */
 const resultsShare = 1 / 4;
@@ -17,12 +30,12 @@ const keptShare = 1 / 16;
 
 export class QueueMemory {
   grant: Grant = unlimitedGrant;
-  readonly #queue: Queue;
+  readonly #queue: QueueState;
   readonly #sameTimes: SameTimes;
   readonly #expiry: Expiry;
   readonly #moment: () => QueueMoment;
 
-  constructor(queue: Queue, sameTimes: SameTimes, expiry: Expiry, moment: () => QueueMoment) {
+  constructor(queue: QueueState, sameTimes: SameTimes, expiry: Expiry, moment: () => QueueMoment) {
     this.#queue = queue;
     this.#sameTimes = sameTimes;
     this.#expiry = expiry;
