@@ -3,7 +3,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { MemoryBudget, MemoryGovernor, memoryReserveOf } from '@fleetmq/shared/internal';
 import { anonymousBytes } from '../memory-guard.ts';
-import { memoryLimitBytes } from '../memory-limit.ts';
+import { memoryLimitBytes, scaleToMemory } from '../memory-limit.ts';
 import { nodeClock } from '../node-clock.ts';
 import type { MetricsRegistry } from '../ops/metrics.ts';
 import { heapLimitBytes } from './host-usage.ts';
@@ -14,8 +14,14 @@ const idleHeapBytes = 64 * 2 ** 20;
 /** The counts are estimates, and V8 spends most of its time collecting once its heap is nearly full. */
 const heapShare = 3 / 4;
 const checkMs = { limited: 100, unlimited: 250 };
+/**
+ * By default, V8 lets its heap grow to four times the live size before a full collection, and a busy process never returns
+ * that memory. Closed HTTP/2 streams live until then (`closed-stream.ts` in `@fleetmq/rpc`), so unary calls fill all of it.
+ * With half as much, the buffers that a burst of load needs after a pause are enough to start a collection.
+ */
+export const heapGrowthFlag: string = `--heap-growing-percent=${scaleToMemory(100, 50)}`;
 
-let gc: (() => void) | undefined;
+let gc: NodeJS.GCFunction | undefined;
 
 /** The budget lasts as long as the process. */
 export function startProcessBudget(isExplicit: (setting: string) => boolean): MemoryBudget {
@@ -28,7 +34,7 @@ export function startProcessBudget(isExplicit: (setting: string) => boolean): Me
     isExplicit,
   });
   const usedBytes = (): number => anonymousBytes(process.pid);
-  const governor = new MemoryGovernor(budget, limitBytes, { clock: nodeClock, usedBytes, collect });
+  const governor = new MemoryGovernor(budget, limitBytes, { clock: nodeClock, usedBytes, saveMemory, collect });
   const check = (): void => {
     if (isLimited) governor.check();
     budget.shrinkCaches();
@@ -44,11 +50,17 @@ export function addBudgetMetric(metrics: MetricsRegistry, budget: MemoryBudget |
   );
 }
 
-/** The flavor `last-resort` would free a little more, but takes several times as long. */
-function collect(): void {
+function saveMemory(isSaving: boolean): void {
+  setFlagsFromString(isSaving ? '--heap-growing-percent=10' : heapGrowthFlag);
+  // This also compacts the pages that are partly empty.
+  setFlagsFromString(isSaving ? '--memory-saver-mode' : '--no-memory-saver-mode');
+}
+
+function collect(isThorough: boolean): void {
   if (gc === undefined) {
     setFlagsFromString('--expose-gc');
-    gc = runInNewContext('gc') as () => void;
+    gc = runInNewContext('gc') as NodeJS.GCFunction;
   }
-  gc();
+  if (isThorough) gc({ type: 'major', execution: 'sync', flavor: 'last-resort' });
+  else gc();
 }

@@ -20,8 +20,8 @@ import type { ConfigSchema } from '../config/config-schema.ts';
 import { splitFlags } from '../config/config-sources.ts';
 import { errnoOf } from '../disk/disk-errors.ts';
 import { openFilesWatch } from '../disk/open-files.ts';
-import { startProcessBudget } from '../host/process-budget.ts';
-import { memoryLimitBytes, scaleToMemory } from '../memory-limit.ts';
+import { heapGrowthFlag, startProcessBudget } from '../host/process-budget.ts';
+import { memoryLimitBytes } from '../memory-limit.ts';
 import { createLogger, describeError, type LeveledLogger, type LogLevel } from './logger.ts';
 import { onStopSignals } from './stop-signals.ts';
 
@@ -60,10 +60,7 @@ export interface ServiceDefinition<Schema extends ConfigSchema, Service extends 
 }
 
 const v8Flags = [
-  // By default, V8 lets its heap grow to four times the live size before a full collection, and a busy process never returns
-  // that memory. Closed HTTP/2 streams live until then (`closed-stream.ts` in `@fleetmq/rpc`), so unary calls fill all of it.
-  // With half as much, the buffers that a burst of load needs after a pause are enough to start a collection.
-  `--heap-growing-percent=${scaleToMemory(100, 50)}`,
+  heapGrowthFlag,
   // After one burst in which a literal's objects survive a collection, V8 would allocate all later ones in the old generation.
   // Each would then keep its whole request alive until a full collection.
   '--no-allocation-site-pretenuring',

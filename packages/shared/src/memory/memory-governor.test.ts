@@ -14,6 +14,7 @@ function simulate() {
   const governor = new MemoryGovernor(budget, 512 * mebibyte, {
     clock: { monotonicMs: () => state.nowMs },
     usedBytes: () => used() * mebibyte,
+    saveMemory: (isSaving) => Object.assign(state, { isSaving }),
     collect() {
       state.garbage = 0;
       state.collections += 1;
@@ -38,6 +39,16 @@ test('far from the limit, nothing is collected or restricted', () => {
   assert.deepEqual([state.collections, share.neededBytesMax()], [0, Infinity]);
 });
 
+test('the collector saves memory only near the limit', () => {
+  const { state, run } = simulate();
+  const modes = [300, 330, 300, 280].map((uncounted) => {
+    state.uncounted = uncounted;
+    run(1);
+    return state.isSaving;
+  });
+  assert.deepEqual(modes, [undefined, true, true, false]);
+});
+
 test('garbage is collected before the limit, and refuses nothing', () => {
   const { state, share, run } = simulate();
   run(1_000, { garbage: 10 });
@@ -60,5 +71,5 @@ test('a process that stays near the limit without growing is rarely collected', 
   const { state, run } = simulate();
   state.uncounted = 480;
   run(1_000);
-  assert.equal(state.collections, 4);
+  assert.equal(state.collections, 6);
 });

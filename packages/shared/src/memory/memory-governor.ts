@@ -11,13 +11,15 @@ export interface GovernorPorts {
   readonly clock: Pick<Clock, 'monotonicMs'>;
   /** The memory that the kernel cannot evict. */
   readonly usedBytes: () => number;
-  /** Runs a full collection, which blocks the event loop. */
-  readonly collect: () => void;
+  /** Makes the collector trade CPU time for a small heap. It rarely returns memory, so this must come before the heap has grown. */
+  readonly saveMemory: (isSaving: boolean) => void;
+  /** Runs a full collection, which blocks the event loop. A thorough one also returns free pages, and takes several times as long. */
+  readonly collect: (isThorough: boolean) => void;
 }
 
 const mebibyte = 2 ** 20;
-/** A process that is near its limit but does not grow is measured this often, as it may have released memory. */
-const remeasureMs = 30_000;
+/** A process that stays near its limit is collected thoroughly after this time, plus this multiple of the last such pause. */
+const thoroughAfter = { ms: 15_000, pauses: 20 };
 /** After a collection, the process runs for at least this many times as long, unless it is using up the reserve. */
 const restRatio = 3;
 
@@ -33,9 +35,10 @@ export class MemoryGovernor {
   readonly #ports: GovernorPorts;
   /** The lowest use since the last collection. */
   #lowestBytes = 0;
-  #collectedAtMs = 0;
+  #thoroughAtMs = 0;
   #restsUntilMs = 0;
   #hasJustCollected = false;
+  #isSaving = false;
 
   constructor(budget: MemoryBudget, limitBytes: number, ports: GovernorPorts) {
     this.#budget = budget;
@@ -48,6 +51,7 @@ export class MemoryGovernor {
   check(): void {
     const budget = this.#budget;
     const usedBytes = this.#ports.usedBytes();
+    this.#chooseMode(usedBytes);
     const totalBytes = budget.heldBytes + this.#limitBytes - this.#reserveBytes - usedBytes;
     // V8 frees memory in the background, so the result of a collection shows at the next check.
     if (this.#hasJustCollected) {
@@ -58,24 +62,37 @@ export class MemoryGovernor {
     }
     this.#lowestBytes = Math.min(this.#lowestBytes, usedBytes);
     budget.totalBytes = Math.max(budget.totalBytes, totalBytes);
-    if (this.#isCollectionDue(usedBytes)) this.#collect();
+    this.#collectIfDue(usedBytes);
   }
 
-  #isCollectionDue(usedBytes: number): boolean {
+  /** The gap between the two thresholds keeps the mode from changing with every collection. */
+  #chooseMode(usedBytes: number): void {
+    const isSaving = this.#limitBytes - usedBytes < (this.#isSaving ? 3.5 : 3) * this.#reserveBytes;
+    if (isSaving !== this.#isSaving) this.#ports.saveMemory(isSaving);
+    this.#isSaving = isSaving;
+  }
+
+  #collectIfDue(usedBytes: number): void {
     const freeBytes = this.#limitBytes - usedBytes;
-    if (freeBytes > 2 * this.#reserveBytes) return false;
     const nowMs = this.#ports.clock.monotonicMs();
-    if (nowMs < this.#restsUntilMs && freeBytes > this.#reserveBytes) return false;
-    const growthBytes = usedBytes - this.#lowestBytes;
-    return growthBytes >= freeBytes / 2 || nowMs >= this.#collectedAtMs + remeasureMs;
+    if (freeBytes > 2 * this.#reserveBytes) {
+      this.#thoroughAtMs = Math.max(this.#thoroughAtMs, nowMs + thoroughAfter.ms);
+      return;
+    }
+    if (nowMs < this.#restsUntilMs && freeBytes > this.#reserveBytes) return;
+    const hasGrown = usedBytes - this.#lowestBytes >= freeBytes / 2;
+    const isThorough = nowMs >= this.#thoroughAtMs;
+    if (hasGrown || isThorough) this.#collect(isThorough);
   }
 
-  #collect(): void {
+  #collect(isThorough: boolean): void {
     const { clock, collect } = this.#ports;
     const startedAtMs = clock.monotonicMs();
-    collect();
-    this.#collectedAtMs = clock.monotonicMs();
-    this.#restsUntilMs = this.#collectedAtMs + restRatio * (this.#collectedAtMs - startedAtMs);
+    collect(isThorough);
+    const nowMs = clock.monotonicMs();
+    const pauseMs = nowMs - startedAtMs;
+    this.#restsUntilMs = nowMs + restRatio * pauseMs;
+    if (isThorough) this.#thoroughAtMs = nowMs + thoroughAfter.ms + thoroughAfter.pauses * pauseMs;
     this.#hasJustCollected = true;
   }
 }
