@@ -51,7 +51,7 @@ export function addBudgetMetric(metrics: MetricsRegistry, budget: MemoryBudget |
 }
 
 function saveMemory(isSaving: boolean): void {
-  setFlagsFromString(isSaving ? '--heap-growing-percent=10' : heapGrowthFlag);
+  setFlagsFromString(isSaving ? '--heap-growing-percent=15' : heapGrowthFlag);
   // This also compacts the pages that are partly empty.
   setFlagsFromString(isSaving ? '--memory-saver-mode' : '--no-memory-saver-mode');
 }

@@ -18,8 +18,8 @@ export interface GovernorPorts {
 }
 
 const mebibyte = 2 ** 20;
-/** A process that stays near its limit is collected thoroughly after this time, plus this multiple of the last such pause. */
-const thoroughAfter = { ms: 15_000, pauses: 20 };
+/** A process that stays near its limit is measured again after this time, plus this multiple of the last such pause. */
+const staleAfter = { ms: 15_000, pauses: 20 };
 /** After a collection, the process runs for at least this many times as long, unless it is using up the reserve. */
 const restRatio = 3;
 
@@ -35,7 +35,7 @@ export class MemoryGovernor {
   readonly #ports: GovernorPorts;
   /** The lowest use since the last collection. */
   #lowestBytes = 0;
-  #thoroughAtMs = 0;
+  #staleAtMs = 0;
   #restsUntilMs = 0;
   #hasJustCollected = false;
   #isSaving = false;
@@ -76,23 +76,19 @@ export class MemoryGovernor {
     const freeBytes = this.#limitBytes - usedBytes;
     const nowMs = this.#ports.clock.monotonicMs();
     if (freeBytes > 2 * this.#reserveBytes) {
-      this.#thoroughAtMs = Math.max(this.#thoroughAtMs, nowMs + thoroughAfter.ms);
+      this.#staleAtMs = Math.max(this.#staleAtMs, nowMs + staleAfter.ms);
       return;
     }
     if (nowMs < this.#restsUntilMs && freeBytes > this.#reserveBytes) return;
     const hasGrown = usedBytes - this.#lowestBytes >= freeBytes / 2;
-    const isThorough = nowMs >= this.#thoroughAtMs;
-    if (hasGrown || isThorough) this.#collect(isThorough);
-  }
-
-  #collect(isThorough: boolean): void {
-    const { clock, collect } = this.#ports;
-    const startedAtMs = clock.monotonicMs();
-    collect(isThorough);
-    const nowMs = clock.monotonicMs();
-    const pauseMs = nowMs - startedAtMs;
-    this.#restsUntilMs = nowMs + restRatio * pauseMs;
-    if (isThorough) this.#thoroughAtMs = nowMs + thoroughAfter.ms + thoroughAfter.pauses * pauseMs;
+    const isStale = nowMs >= this.#staleAtMs;
+    if (!hasGrown && !isStale) return;
+    // Only refusals are worse than the pause of a thorough collection.
+    this.#ports.collect(isStale && freeBytes < this.#reserveBytes);
+    const endMs = this.#ports.clock.monotonicMs();
+    const pauseMs = endMs - nowMs;
+    this.#restsUntilMs = endMs + restRatio * pauseMs;
+    if (isStale) this.#staleAtMs = endMs + staleAfter.ms + staleAfter.pauses * pauseMs;
     this.#hasJustCollected = true;
   }
 }
