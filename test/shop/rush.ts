@@ -11,7 +11,7 @@ import { startProgram } from './application.ts';
 import type { Site } from './site/site.ts';
 
 const mebibyte = 2 ** 20;
-const roundBytes = 10 * mebibyte;
+const roundBytes = 32 * mebibyte;
 /** A machine's disk would not hold the load for a higher limit. */
 const scaleBytesMax = 512 * mebibyte;
 
@@ -23,7 +23,7 @@ export async function rush(site: Site, restart: () => Promise<void>): Promise<vo
   );
 
   const scaleBytes = Math.min(site.limitBytes, scaleBytesMax);
-  const load = startProgram('rush-load', { gatewayUrl: site.url, visitorCount: scaleBytes / (2 * mebibyte) });
+  const load = startProgram('rush-load', { visitorCount: scaleBytes / (4 * mebibyte) });
   let counts = { rounds: 0, writtenBytes: 0, replayedBytes: 0, shown: 0 };
   load.child.on('message', (progress: Progress) => {
     counts = { ...progress, rounds: Math.min(...progress.rounds) };
@@ -37,6 +37,7 @@ export async function rush(site: Site, restart: () => Promise<void>): Promise<vo
     );
   };
 
+  await waitFor('the feeds are open and the bulk writes begin', () => counts.writtenBytes > 0);
   while (counts.rounds * roundBytes < scaleBytes) await advance();
   await restart();
   // The first report may still count work from before the restart.

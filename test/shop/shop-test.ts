@@ -7,8 +7,8 @@ import { testSeed as seed } from '@fleetmq/shared/testing/seed';
 import { launchShop } from './launch.ts';
 import { missingRequirement } from './requirements.ts';
 
-/** Runs each event once, under a light load. */
-export function testShop(name: string, options: { isCluster: boolean }): void {
+/** Runs each of the events once, under a light load. */
+export function testShop(name: string, options: Parameters<typeof launchShop>[1]): void {
   test(`${name}; seed ${seed}`, { skip: missingRequirement() ?? false }, async () => {
     const out = mkdtempSync(join(tmpdir(), 'fleetmq-shop-'));
     assert.ok(await launchShop(out, { ...options, seed, unitsPerSecond: 0.5 }), `the logs are in ${out}`);

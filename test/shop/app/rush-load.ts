@@ -20,7 +20,7 @@ const roomCount = 200;
 const feedsPerVisitor = 20;
 const burst = { records: 2_048, recordBytes: 1_024 };
 
-const { url, gatewayUrl, kafka, passwordFile, visitorCount } = JSON.parse(process.argv[2]);
+const { url, kafka, passwordFile, visitorCount } = JSON.parse(process.argv[2]);
 const ca = readFileSync(process.env['NODE_EXTRA_CA_CERTS'], 'utf8');
 const auth = { username: 'shop', password: readFileSync(passwordFile, 'utf8').trimEnd() };
 const connectBackend = () => connect({ url, tls: { ca }, auth, timeoutMs: 120_000, strict: true });
@@ -28,18 +28,18 @@ const client = await connectBackend();
 const progress: Progress = { rounds: listOf(laneCount, () => 0), writtenBytes: 0, replayedBytes: 0, shown: 0 };
 
 setInterval(() => process.send(progress), 500);
-void post();
+const poster = client.producer({ value: codec.string });
+await Promise.all(listOf(roomCount, post));
+await Promise.all(listOf(laneCount, admitVisitors));
+void keepPosting();
 await Promise.all(listOf(replayCount, replay));
 for (let writer = 0; writer < writerCount; writer++) void writeBulk(writer);
-for (let lane = 0; lane < laneCount; lane++) {
-  void admitVisitors(lane);
-  void growQueues(lane);
-}
+for (let lane = 0; lane < laneCount; lane++) void growQueues(lane);
 
 async function growQueues(lane: number) {
   const names = tenants.filter((_, index) => index % laneCount === lane);
   const queues = names.map((name) => client.queue(name, { value: codec.string }));
-  for (const queue of queues) queue.work(runJob, { concurrency: round.dead + round.results });
+  for (const queue of queues) queue.work(runJob, { concurrency: 5 });
   for (let number = 0; ; number++) {
     const jobs = [
       ...listOf(round.delayed, (n) => ({ value: 'remind', jobId: longId(number, n), delayMs: 86_400_000 })),
@@ -85,15 +85,18 @@ async function replay(group: number) {
     progress.replayedBytes += messages.length * burst.recordBytes;
     if (batch.offsetLag() === '0') consumer.seek({ topic, partition, offset: '0' });
     // A replay at full speed would leave the other uses little CPU time.
-    await sleep(250);
+    await sleep(1_000);
   };
   await consumer.run({ eachBatch, autoCommit: false });
 }
 
-async function post() {
-  const producer = client.producer({ value: codec.string });
+function post(number: number) {
+  return persist(() => poster.send(feedTopic, randomText(1_000), { key: roomOf(number) }));
+}
+
+async function keepPosting() {
   for (let number = 0; ; number++) {
-    await persist(() => producer.send(feedTopic, randomText(1_000), { key: roomOf(number) }));
+    await post(number);
     await sleep(250);
   }
 }
@@ -102,19 +105,24 @@ async function admitVisitors(lane: number) {
   for (let visitor = lane; visitor < visitorCount; visitor += laneCount) await visit(visitor);
 }
 
-/** Visitors bypass the proxy, so that each has its own connections to a gateway. */
+/** Resolves once each of the visitor's feeds has delivered a record. */
 async function visit(visitor: number) {
   const scope = [{ operation: 'READ', resourceType: 'key', resourceName: feedTopic, keyPrefix: 'room-' }];
   const { token } = await persist(() => client.createToken({ subject: `visitor-${visitor}`, scope }));
-  const page = await persist(() => connectPage({ url: gatewayUrl, auth: { token }, timeoutMs: 120_000, strict: true }));
-  for (let feed = 0; feed < feedsPerVisitor; feed++) {
+  const page = await persist(() => connectPage({ url, auth: { token }, timeoutMs: 120_000, strict: true }));
+  const open = (feed: number) => {
     const onlyKeys = [roomOf(visitor * feedsPerVisitor + feed)];
-    void show(page.consumer({ topic: feedTopic, onlyKeys, from: 'earliest', unavailableTimeoutMs: Infinity }));
-  }
+    const records = page.consumer({ topic: feedTopic, onlyKeys, from: 'earliest' });
+    return new Promise((resolve) => void show(records, resolve));
+  };
+  await Promise.all(listOf(feedsPerVisitor, open));
 }
 
-async function show(feed) {
-  for await (const _ of feed) progress.shown += 1;
+async function show(feed, onRecord) {
+  for await (const _ of feed) {
+    progress.shown += 1;
+    onRecord();
+  }
   assert.fail('a feed has ended');
 }
 

@@ -3,8 +3,8 @@ export const tenants = Array.from({ length: 50 }, (_, index) => `tenant-${index}
 export const bulkTopic = 'clicks';
 export const feedTopic = 'offers';
 
-/** What each queue gains in a round. One round of all queues would take about 10 MiB if it stayed in memory. */
-export const round = { delayed: 200, dead: 2, results: 3, resultLength: 32_768, bulkBytes: 8 * 2 ** 20 };
+/** What each queue gains in a round. One round of all queues would take about 32 MiB if it stayed in memory. */
+export const round = { delayed: 300, dead: 1, results: 8, resultLength: 64_000, bulkBytes: 12 * 2 ** 20 };
 
 export interface Progress {
   /** The finished rounds of each group of queues. */

@@ -30,7 +30,7 @@ export class Site {
   /** The memory limit of each service. */
   readonly limitBytes: number;
   /** The operator does not go through the proxy. */
-  readonly url: string;
+  readonly #url: string;
   readonly #certifiedRoles: readonly string[];
 
   constructor({ isCluster, release, group, limitBytes }) {
@@ -40,7 +40,7 @@ export class Site {
     this.release = release;
     this.limitBytes = limitBytes;
     this.#certifiedRoles = isCluster ? roles : ['gateway'];
-    this.url = used.map((host) => `https://${host}:7600`).join();
+    this.#url = used.map((host) => `https://${host}:7600`).join();
     this.machines = used.map((host, index) => {
       const id = index + 1;
       const disk = new Disk(join(tmpdir(), `disk-${id}`));
@@ -87,7 +87,7 @@ export class Site {
     const [program, ...args] = [...commandOf(this.release), ...line.split(' ')];
     const env = {
       ...process.env,
-      FLEETMQ_URL: this.url,
+      FLEETMQ_URL: this.#url,
       FLEETMQ_TLS_CA: 'certs/ca.crt',
       FLEETMQ_USER: administrator.username,
       FLEETMQ_PASSWORD: administrator.password,
@@ -99,7 +99,7 @@ export class Site {
   /** Connects as the administrator. */
   connect(): Promise<Client> {
     const tls = { ca: readFileSync('certs/ca.crt') };
-    return connect({ url: this.url, tls, auth: administrator, timeoutMs: 120_000, strict: true });
+    return connect({ url: this.#url, tls, auth: administrator, timeoutMs: 120_000, strict: true });
   }
 }
 
