@@ -1,7 +1,7 @@
 /** A release's queues of `metadata.version` 21 open intact, at their own level and after an upgrade and a restart. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { codec } from '@fleetmq/client/node';
+import { codec, NonRetriableError } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { storeDirectory } from '../backup/cluster.ts';
 import { age } from './testing/age.ts';
@@ -65,6 +65,21 @@ for (const { version, parked } of releases().filter((release) => 'parked' in rel
       await t.test('parked jobs keep their states, and every ID is remembered', () =>
         assertParked(client, 'parked', parked),
       );
+
+      await t.test("a change to one of the release's pages survives a crash", async () => {
+        const id = parkedValues('dead')[5];
+        await queues.retry('parked', [await client.queue('parked').job(id)]);
+        {
+          await using worker = client.queue('parked').work(() => Promise.reject(new NonRetriableError('again')));
+          await new Promise((resolve) => worker.on('dead', resolve));
+        }
+        await fleet.broker(1).kill();
+        await fleet.broker(1).start();
+        assert.partialDeepStrictEqual(await client.queue('parked').job(id), {
+          state: 'dead',
+          error: 'NonRetriableError: again',
+        });
+      });
 
       await t.test('a stored plan restores them from the backup', async () => {
         await backup.restore(parked.restoreId);

@@ -39,6 +39,8 @@ const waitMs = 10_000;
 const timeoutMs = 15_000;
 /** After a server has refused to share waits, such as a gateway of release 0.6.0, it is not asked again for this long. */
 const refusedMs = 60_000;
+/** This many sessions in a row that cannot even begin count as a refusal, as by a proxy that allows only the older RPCs. */
+const failedStartsMax = 3;
 const routesMax = 100_000;
 const byClient = new WeakMap<object, LongPolls>();
 
@@ -55,6 +57,7 @@ class LongPolls {
   /** By broker ID. */
   readonly #sessions = new Map<number, WaitSession<Wait['request']>>();
   #waitingCalls = 0;
+  #failedStarts = 0;
   #refusedUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor({ metadata, clientId, later }: LongPollDeps) {
@@ -146,12 +149,14 @@ class LongPolls {
       const channel = metadata.viaGateway ? metadata.anyChannel() : route.channel;
       const response = await channel.unary(QueueService.method.shareWaits, request, { timeoutMs, signal });
       const { ended } = checkBody(response, 'waiting for jobs');
+      this.#failedStarts = 0;
       if (!mayWait && ended.length === 0) await sleep(shortPollMs, timers, signal);
       return ended;
     } catch (thrown) {
       const { code, retriable } = toClientError(thrown);
       const isRefusal = code === 'LIMIT_EXCEEDED' ? !retriable : code === 'UNIMPLEMENTED' || code === 'UNAUTHORIZED';
-      if (isRefusal) this.#refusedUntilMs = clock.monotonicMs() + refusedMs;
+      const isBlocked = call.sequence === 1 && !signal.aborted && ++this.#failedStarts >= failedStartsMax;
+      if (isRefusal || isBlocked) this.#refusedUntilMs = clock.monotonicMs() + refusedMs;
       throw thrown;
     }
   }
