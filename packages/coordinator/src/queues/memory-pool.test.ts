@@ -77,6 +77,23 @@ test('a busy queue takes the cache of those that were used before it', () => {
   }
 });
 
+test('members that cannot evict are asked again only once they were used, or the budget has fallen', () => {
+  const budget = { bytes: 4_000_000 };
+  const pool = poolOf(budget);
+  let calls = 0;
+  const members = Array.from({ length: 150 }, () => ({ neededBytes: 0, cachedBytes: 50_000, shrink: () => calls++ }));
+  for (const member of members) pool.update(member);
+  pool.shrink();
+  for (const member of members) {
+    pool.update(member);
+    pool.shrink();
+  }
+  assert.equal(calls, 300);
+  budget.bytes = 1_000_000;
+  pool.shrink();
+  assert.equal(calls, 450);
+});
+
 test('the backlogs of many queues leave about half of the budget, although their keys cannot be evicted', () => {
   const pool = poolOf({ bytes: 4_000_000 });
   for (let count = 0; count < 50; count++) assert.ok(new Tenant(pool).read(5_000, (n) => ({ key: `k${n}` })) >= 24);

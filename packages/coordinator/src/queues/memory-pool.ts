@@ -52,8 +52,15 @@ export class MemoryPool {
   neededBytes = 0;
   cachedBytes = 0;
   readonly #budget: PoolBudget;
-  /** What each member has last reported, least recently used first. */
+  /** What each member has last reported. */
   readonly #members = new Map<PoolMember, { readonly neededBytes: number; readonly cachedBytes: number }>();
+  /**
+   * The members that may have something to evict, least recently used first. What is in use can exceed the budget, and asking all
+   * members again after each one's commit would then take all the time.
+   */
+  readonly #candidates = new Set<PoolMember>();
+  /** The most that a member was allowed to keep when it stopped being a candidate. */
+  #keptBytes = 0;
   #bytesMax = 0;
 
   constructor(budget: PoolBudget) {
@@ -63,6 +70,7 @@ export class MemoryPool {
   /** Notes what a member holds now. Its first call adds it to the pool. */
   update(member: PoolMember): Grant {
     this.leave(member);
+    this.#candidates.add(member);
     this.#count(member);
     // If other uses of the process make the budget fall, the queues keep what they hold, and so forget nothing for that.
     const heldBytes = this.neededBytes + headroom * (this.neededBytes + this.cachedBytes);
@@ -83,6 +91,7 @@ export class MemoryPool {
   leave(member: PoolMember): void {
     this.#uncount(member);
     this.#members.delete(member);
+    this.#candidates.delete(member);
     assert(this.#members.size > 0 || this.neededBytes + this.cachedBytes === 0, 'memory is counted without a queue');
   }
 
@@ -91,13 +100,19 @@ export class MemoryPool {
     const bytesMax = this.#budget.cachedBytesMax();
     if (this.cachedBytes <= bytesMax) return;
     const keptBytes = bytesMax / this.#members.size / 2;
-    for (const [member, { cachedBytes }] of [...this.#members]) {
+    if (keptBytes < this.#keptBytes / 2) {
+      for (const member of this.#members.keys()) this.#candidates.add(member);
+      this.#keptBytes = 0;
+    }
+    this.#keptBytes = Math.max(this.#keptBytes, keptBytes);
+    for (const member of this.#candidates) {
       const excessBytes = this.cachedBytes - shrunkShare * bytesMax;
       if (excessBytes <= 0) return;
-      if (cachedBytes <= keptBytes) continue;
-      member.shrink?.(Math.max(keptBytes, cachedBytes - excessBytes));
+      const targetBytes = Math.max(keptBytes, member.cachedBytes - excessBytes);
+      if (member.cachedBytes > targetBytes) member.shrink?.(targetBytes);
       this.#uncount(member);
       this.#count(member);
+      if (targetBytes === keptBytes || member.cachedBytes > targetBytes) this.#candidates.delete(member);
     }
   }
 

@@ -19,6 +19,8 @@ export interface PagerOptions {
   readonly queue: Queue;
   readonly pool: MemoryPool;
   readonly cache: RecordCache;
+  /** All queues of a broker take turns, so that hundreds of loads cannot fill one turn of the event loop. */
+  readonly loads: Semaphore;
   readonly read: ReadValue;
   /** Caches the record of a job that is about to start. */
   readonly readRecord: (job: Job) => Promise<unknown>;
@@ -54,7 +56,7 @@ export async function readBack({ logOffsets }: PendingRead, read: ReadValue): Pr
 export class Pager implements PoolMember, Disposable {
   readonly #options: PagerOptions;
   readonly #task: SupervisedTask;
-  /** One slot is read at a time, in the order of the requests. */
+  /** One of this queue's slots is read at a time, in the order of the requests. */
   readonly #turns = new Semaphore(1);
   /** For each step that is waiting: the slots that it has asked for. */
   readonly #pins = new Set<number[]>();
@@ -200,7 +202,7 @@ export class Pager implements PoolMember, Disposable {
   }
 
   async #load(slot: number, onLoaded?: () => void): Promise<void> {
-    const { queue, read, timers, signal } = this.#options;
+    const { queue, read, loads, timers, signal } = this.#options;
     const load = async (): Promise<void> => {
       // The log can be read from memory, which would not let the event loop turn.
       await pause(timers, 0, signal);
@@ -213,6 +215,6 @@ export class Pager implements PoolMember, Disposable {
       pending.finish(values);
       onLoaded?.();
     };
-    await this.#turns.run(load, undefined, signal);
+    await this.#turns.run(() => loads.run(load, undefined, signal), undefined, signal);
   }
 }

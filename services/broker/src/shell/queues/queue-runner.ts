@@ -19,7 +19,7 @@ import {
 } from '@fleetmq/coordinator';
 import { type Entry, expectedDueMs, isStandIn, type MemoryPool } from '@fleetmq/coordinator/internal';
 import { effectiveQueueConfig, type QueueConfig, type TopicImage } from '@fleetmq/metadata';
-import { DomainError, pause } from '@fleetmq/shared';
+import { DomainError, pause, type Semaphore } from '@fleetmq/shared';
 import type { BoundedWall } from '../../domain/bounded-wall.ts';
 import type { JobView, Polled } from '../../wire/queue.ts';
 import { Alarm } from '../alarm.ts';
@@ -40,6 +40,7 @@ export interface QueueRunnerOptions
   extends Pick<JobReaderOptions, 'peers' | 'cache' | 'checksum' | 'clock' | 'timers' | 'logger'> {
   readonly limits: QueueLimits;
   readonly pool: MemoryPool;
+  readonly loads: Semaphore;
   readonly wall: BoundedWall;
   /** Whether the cluster is secured, and at the level of end users' tokens. */
   readonly hasEndUsers: () => boolean;

@@ -25,7 +25,7 @@ import {
 } from '@fleetmq/metadata';
 import { endUsersLevel, jobChangesLevel, jobOptionsLevel, jobUpdatesLevel } from '@fleetmq/metadata/internal';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
-import { DomainError, isDomainError, queuesTopic, type TopicId } from '@fleetmq/shared';
+import { DomainError, isDomainError, queuesTopic, Semaphore, type TopicId } from '@fleetmq/shared';
 import type { MemoryBudget } from '@fleetmq/shared/internal';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { locateTopic } from '../../domain/topics.ts';
@@ -49,6 +49,7 @@ export interface QueuesOptions extends CoordinatorsOptions {
 
 /** Loading a page reads its whole batch of the state log. */
 const batchBytes = 32_768;
+const loadsMax = 8;
 /** How often a coordinator whose workers only wait confirms that it has not been replaced. */
 const confirmMs = 10_000;
 
@@ -82,6 +83,7 @@ export class Queues implements Disposable {
       hasChangeRecords: () => hasLevel(options.watch.image.cluster.features, jobChangesLevel),
       wall: new BoundedWall(options.clock),
       cache: this.#memory.records,
+      loads: new Semaphore(loadsMax),
       pool: this.#memory.pool,
     };
     this.coordinators = new Coordinators(
@@ -169,8 +171,9 @@ export class Queues implements Disposable {
   }
 
   async #readIncomplete(host: QueueHost, topicId: string): Promise<void> {
+    const valueAt = (logOffset: number): Promise<Uint8Array> => host.valueAt(logOffset);
     for (const read of host.coordinator.reads(topicId))
-      read.finish(await readBack(read, (logOffset) => host.valueAt(logOffset)));
+      read.finish(await this.#runnerOptions.loads.run(() => readBack(read, valueAt)));
   }
 
   #runnerAt(host: QueueHost, topic: TopicImage): QueueRunner {
