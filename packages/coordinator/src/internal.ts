@@ -1,7 +1,8 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
 
 export { isIdleGroupRecord } from './idle-records.ts';
-export { expectedDueMs } from './queues/countdowns.ts';
+export { foldPage, partNameOf } from './queues/change-codec.ts';
+export { Countdowns, expectedDueMs } from './queues/countdowns.ts';
 export { limitWait } from './queues/delays.ts';
 export { replayedBytesMax } from './queues/memory.ts';
 export { MemoryPool, type PoolMember } from './queues/memory-pool.ts';
@@ -12,6 +13,7 @@ export { allStatuses, hasStatus, jobsWithStatus } from './queues/overview.ts';
 export { cursorsSlot, pageOffsets } from './queues/record-codec.ts';
 export type { ResultBlock } from './queues/result-block.ts';
 export type { JobResult } from './queues/result-codec.ts';
+export { ResultIndex } from './queues/result-index.ts';
 export { newestFirst, type ResultCursor } from './queues/results.ts';
 export { QueueCopy } from './queues/snapshot.ts';
 export type { PendingRead } from './queues/stored-pages.ts';
@@ -19,4 +21,4 @@ export { isVersioned } from './queues/stored-slots.ts';
 export type { Throughput } from './queues/tally.ts';
 export { UnfinishedRuns, unfinishedRunsOf } from './queues/unfinished-runs.ts';
 export { updatedValueOf } from './queues/updated-values.ts';
-export { type Entry, isFinished, isStandIn } from './queues/values.ts';
+export { type Entry, isFinished, isStandIn, isSuspect } from './queues/values.ts';

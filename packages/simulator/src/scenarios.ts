@@ -22,6 +22,7 @@ import type { MutantBase } from './mutants/mutant.ts';
 import { queueFeatureMutants } from './mutants/queue-features.ts';
 import { queueOptionMutants } from './mutants/queue-options.ts';
 import { queueParkingMutants } from './mutants/queue-parking.ts';
+import { queueStorageMutants } from './mutants/queue-storage.ts';
 import { queueMutants } from './mutants/queues.ts';
 import { repairMutants } from './mutants/repair.ts';
 import { roomMutants } from './mutants/rooms.ts';
@@ -47,7 +48,13 @@ export interface Scenario {
   readonly catchMutant: (name: string, options: CatchOptions) => Promise<CatchResult>;
 }
 
-const allQueueMutants = [...queueMutants, ...queueFeatureMutants, ...queueOptionMutants, ...queueParkingMutants];
+const allQueueMutants = [
+  ...queueMutants,
+  ...queueFeatureMutants,
+  ...queueOptionMutants,
+  ...queueParkingMutants,
+  ...queueStorageMutants,
+];
 const allHealthMutants = [...healthMutants, ...repairMutants];
 
 export const scenarios: readonly Scenario[] = [

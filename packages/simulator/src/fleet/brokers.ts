@@ -13,6 +13,7 @@ import {
   createInlineInflater,
 } from '@fleetmq/broker/sim';
 import { AssertionFailure, DomainError, isDomainError, type Logger, type Random } from '@fleetmq/shared';
+import { MemoryBudget } from '@fleetmq/shared/internal';
 import { MetricsRegistry, nodeChecksum } from '@fleetmq/shared/node';
 import type { Reference } from '../controllers/reference.ts';
 import { type CrashKind, type DiskCounters, type DiskState, diskAfterCrash, emptyDisk, SimDisk } from '../disk.ts';
@@ -200,6 +201,7 @@ export class SimBrokers {
       backupStore: this.#store?.portOf(process),
       restoreStore: this.#restoreStore?.portOf(process),
       metrics: new MetricsRegistry(),
+      memoryBudget: this.#world.seed.hasSmallCaches ? smallBudget(process) : undefined,
       poisonBuffers: true,
       onFatal: (error) => this.#ended(seat, life, error),
     };
@@ -237,6 +239,7 @@ export class SimBrokers {
       groupSessionMs,
       journal,
       backup,
+      hasSmallCaches,
       securityMode = 'open',
     } = this.#world.seed;
     return brokerSchema.parse({
@@ -269,11 +272,21 @@ export class SimBrokers {
       },
       replica: { 'lag-time-max-ms': lagTimeMaxMs },
       groups: { partitions: 1, 'session-timeout-ms': groupSessionMs, 'disconnect-grace-ms': graceMs },
+      queues: hasSmallCaches ? { 'memory-bytes': '1 MiB' } : {},
       transactions: { partitions: 1 },
       limits: { 'recovery-bytes-per-log': logSegmentBytes },
       log: {},
     });
   }
+}
+
+/** It has enough for all that a run needs, and nothing to spare for caches. */
+function smallBudget({ timers }: SimProcess): MemoryBudget {
+  const bytes = 64 * 2 ** 20;
+  const budget = new MemoryBudget({ cacheMarginBytes: bytes });
+  budget.totalBytes = bytes;
+  timers.every(1_000, () => budget.shrinkCaches());
+  return budget;
 }
 
 /** Errors from a lost registration response or a duplicate registration. The process exits and is restarted. */

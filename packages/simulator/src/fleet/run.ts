@@ -48,8 +48,8 @@ import { illnessScript } from './illness/trials.ts';
 import { KafkaWorkload } from './kafka/workload.ts';
 import { MoveTrial } from './move-trial.ts';
 import { FleetOperator } from './operator.ts';
-import { limitQueues } from './queues/limits.ts';
 import type { QueuesSeedPart } from './queues/seed.ts';
+import { instrumentQueues, type StorageSeed } from './queues/storage.ts';
 import { countWarnings } from './queues/trials/purge.ts';
 import { QueueWorkload } from './queues/workload.ts';
 import { playRepairTrial } from './repair/trial.ts';
@@ -82,7 +82,10 @@ export interface FleetRunOptions {
           TieringSeedPart &
           BackendsSeedPart &
           HealthSeedPart &
-          RoomsSeedPart
+          RoomsSeedPart & {
+            /** For a script that has its own queue instead of the workload's. */
+            readonly queueStorage: StorageSeed;
+          }
       >
     | undefined;
   /** Replaces the seed's random faults. */
@@ -95,7 +98,7 @@ const topicByMs = 30_000;
 export async function runFleet(options: FleetRunOptions): Promise<RunResult> {
   using _indexes = shrinkKeyIndexes(options.fixed?.rooms);
   const run = new FleetRun(options);
-  using _limits = limitQueues(run.world, options.fixed?.queue);
+  using _queues = run.instrumentQueues(options.fixed?.queue ?? options.fixed?.queueStorage);
   using _warnings = countWarnings(run.world, options.fixed?.queue);
   using _level = startAtLevel(run.world.seed.upgrade);
   return await watchingRejections(run.world, async () => {
@@ -228,6 +231,10 @@ class FleetRun {
     this.#backend = seed.backend && new BackendWorkload(world, seed.backend, this.#invariants, reference);
     this.#health = seed.health && new HealthWorkload(world, seed.health);
     this.#rooms = seed.rooms && new RoomWorkload(world, seed.rooms, { ...targets, ...checks, reference });
+  }
+
+  instrumentQueues(seed: StorageSeed | undefined): Disposable | undefined {
+    return seed && instrumentQueues(this.world, seed, this.#controllerInvariants.reference, this.#brokers.seats);
   }
 
   #newWorld(seed: FleetWorld['seed'], print: FleetRunOptions['print']): FleetWorld {

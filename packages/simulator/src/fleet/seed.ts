@@ -137,6 +137,8 @@ export interface FleetSeed extends ControllersSeed {
   readonly resetsOffsets: boolean;
   /** The cluster starts at this `metadata.version`, and an operator tries to upgrade it this long into the load. */
   readonly upgrade: { readonly fromLevel: number; readonly afterMs: number } | undefined;
+  /** The brokers' memory budget leaves each cache only its minimum, which is 64 KiB for all queues together. */
+  readonly hasSmallCaches?: boolean;
   /** Set only in the "kafka" scenario. */
   readonly kafkaClients?: KafkaClientSeed;
   /** The `group.protocol` of the Kafka clients. By default, odd seeds have `classic` and even ones `consumer`. */

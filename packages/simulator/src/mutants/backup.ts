@@ -15,9 +15,10 @@ import {
   UploadBatch,
   Uploader,
 } from '@fleetmq/broker/sim';
-import { QueueCoordinator } from '@fleetmq/coordinator';
+import { Queue, QueueCoordinator } from '@fleetmq/coordinator';
 import { EvictedIds } from '@fleetmq/coordinator/sim';
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
+import { isChange } from '../fleet/queues/storage-counts.ts';
 import type { BackupSeed, FleetSeedPart } from '../fleet/seed.ts';
 import type { FleetScript } from '../fleet/stage.ts';
 import type { FleetMutant } from './fleet-mutant.ts';
@@ -302,6 +303,29 @@ export const backupMutants: readonly FleetMutant[] = [
     fixed: briefly({ trial: 'queue' }),
     script: restartLeader,
     apply: () => method(QueueCoordinator.prototype, 'snapshot').withAnswer((values) => values.slice(0, -1)),
+  },
+  {
+    name: 'restore-loses-changes',
+    about: "a restore copies a queue's pages without their change records",
+    caughtBy: 'a restored queue has exactly its unfinished jobs',
+    fixed: briefly({ trial: 'queue' }),
+    script: restartLeader,
+    apply: () =>
+      method(QueueCoordinator.prototype, 'snapshot').withAnswer((values) =>
+        values.filter((value, slot) => !isChange(value, slot)),
+      ),
+  },
+  {
+    name: 'interrupted-attempt-fails',
+    about: 'an attempt that ended without a report, as in a restore, counts as a failure',
+    caughtBy: 'an attempt that a restore interrupts is not a failure',
+    fixed: briefly({ trial: 'queue' }),
+    script: restartLeader,
+    apply: () =>
+      method(Queue.prototype, 'lease').withAnswer((jobs) => {
+        for (const job of jobs) job.expirations = 0;
+        return jobs;
+      }),
   },
   {
     name: 'restored-jobs-lose-their-ids',

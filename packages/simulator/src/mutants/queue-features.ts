@@ -134,7 +134,7 @@ export const queueFeatureMutants: readonly FleetMutant[] = [
   },
   {
     name: 'postponing-frees-the-key',
-    seed: 5,
+    seed: 7,
     about: 'a postponed job is treated like one in its initial delay, so later jobs overtake it',
     caughtBy: 'the jobs of a key run in order',
     fixed: withQueue({ keys: 20 }),

@@ -10,7 +10,7 @@ import { method, patch, together } from './mutant.ts';
 import { withQueue } from './queues.ts';
 
 /** A short run with little other load. */
-function light(queue: Partial<QueueSeed>, faultsMs = 15_000): QueuesSeedPart {
+export function light(queue: Partial<QueueSeed>, faultsMs = 15_000): QueuesSeedPart {
   const fleet = { brokers: 3, partitions: 1, consumers: [], upgrade: undefined, faultsMs };
   return { ...withQueue({ partitions: 1, keys: 100, addEveryMs: 1_000, ...queue }), ...fleet };
 }

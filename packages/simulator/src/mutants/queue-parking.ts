@@ -42,7 +42,10 @@ export const queueParkingMutants: readonly FleetMutant[] = [
     about: 'the limits on delayed and dead jobs still apply at metadata.version 21',
     caughtBy: 'parked jobs hold up no other job',
     ...parkedInMemory,
-    apply: () => method(QueueRunner.prototype, 'moment').withAnswer((moment) => ({ ...moment, hasJobUpdates: false })),
+    apply: () =>
+      method(Queue.prototype, 'wantsJobs').withAnswer(
+        (wants, { schedule }) => wants && schedule.delayed.size + schedule.dead.size < 20,
+      ),
   },
   {
     name: 'blocked-jobs-fill-the-look-ahead',
@@ -63,7 +66,8 @@ export const queueParkingMutants: readonly FleetMutant[] = [
     name: 'listing-omits-unread-jobs',
     about: "a listing ends at the coordinator's look-ahead",
     caughtBy: 'a listing has each unfinished job once',
-    ...scripted('listing'),
+    // Evicted jobs would leave room in the look-ahead, so that none stays unread.
+    ...scripted('listing', failOverAt(3_000), Number.POSITIVE_INFINITY),
     apply: () => method(JobReader.prototype, 'peek').withAwaited((peeked) => ({ ...peeked, jobs: [] })),
   },
   {

@@ -50,10 +50,9 @@ function unstored(change: 'add' | 'delete'): () => void {
 export const queueMutants: readonly FleetMutant[] = [
   {
     name: 'polls-leave-suspicion',
-    seed: 5,
     about: "a suspect's leases expire although it has called again",
     caughtBy: 'a job or key has one worker at a time',
-    fixed: suspected({ hasDefaultLease: true }),
+    fixed: suspected({ hasDefaultLease: true, isSteady: true, slowRate: 0.5, keys: 100 }),
     apply: () => patch(Suspicions.prototype, 'clear', () => () => undefined),
   },
   {

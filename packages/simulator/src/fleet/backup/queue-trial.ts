@@ -1,6 +1,6 @@
 /**
  * The history trial that restores a queue with parked jobs, once its pages have been evicted and the backup holds its thinned log.
- * The restored cluster evicts pages too.
+ * The restored cluster evicts pages too. One job is running at the time, and has a single failure left before its last attempt.
  */
 import {
   codec,
@@ -10,9 +10,12 @@ import {
   type Queue,
   type RunningJob,
 } from '@fleetmq/client';
+import { type ClusterImage, MetadataImage } from '@fleetmq/metadata';
+import { jobChangesLevel } from '@fleetmq/metadata/internal';
 import { assert, type Random } from '@fleetmq/shared';
 import { insist } from '../operations.ts';
 import { limitQueues } from '../queues/limits.ts';
+import { countStorage } from '../queues/storage-counts.ts';
 import { ignoreErrors, neverMs } from '../queues/trials/trial.ts';
 import { withoutFrames } from '../queues/workers.ts';
 import { type FleetWorld, partitionName, topicName } from '../world.ts';
@@ -28,7 +31,15 @@ const kinds = [
 ];
 const roundCount = 3;
 const finished = 'finished'.padEnd(300);
+const interrupted = 'interrupted';
 const rule = 'a restored queue has exactly its unfinished jobs';
+
+/** The metadata of an empty cluster that can restore change records. */
+class EmptyTarget extends MetadataImage {
+  override get cluster(): ClusterImage {
+    return { ...super.cluster, features: new Map([[jobChangesLevel.name, jobChangesLevel.level]]) };
+  }
+}
 
 export class QueueTrial {
   step = 'the original parks jobs';
@@ -44,7 +55,8 @@ export class QueueTrial {
     this.#world = world;
     this.#sites = sites;
     this.#random = world.random('queue restore');
-    sites.use(limitQueues(world, { loadedBytes: 0 }));
+    sites.use(limitQueues({ loadedBytes: 0 }));
+    sites.use(countStorage(world));
   }
 
   async run(): Promise<void> {
@@ -66,6 +78,7 @@ export class QueueTrial {
     }
     await this.#addParked(original, roundCount);
     await worker.close();
+    await this.#startInterrupted(original);
     const listed = await this.#list(original);
     await original.sync();
     assert(this.#world.counts.get('jobs: evicted') > 0, 'the original has evicted no page');
@@ -89,6 +102,19 @@ export class QueueTrial {
     }
   }
 
+  /** The job fails once, and its second attempt never ends. */
+  async #startInterrupted(site: Site): Promise<void> {
+    this.#parked.set(interrupted, interrupted);
+    await queueOf(site).add(interrupted, { jobId: interrupted, attempts: 3, backoff: 100 });
+    await new Promise<void>((onStarted) => {
+      queueOf(site).work(({ attempt }) => {
+        if (attempt === 1) throw withoutFrames(new Error('failed'));
+        onStarted();
+        return new Promise<void>(() => undefined);
+      }, ignoreErrors);
+    });
+  }
+
   /** Then waits until only the jobs behind the key are waiting. */
   async #addFinished(site: Site, length: number): Promise<void> {
     const blockedCount = [...this.#parked.values()].filter((value) => value === 'blocked').length;
@@ -104,7 +130,7 @@ export class QueueTrial {
   /** Returns how many of the finished jobs a restore would have records of. */
   async #countBackedUp(site: Site): Promise<number> {
     await site.sync();
-    const restored = await rehearseNewest(this.#objects, site.clusterId, this.#random);
+    const restored = await rehearseNewest(this.#objects, site.clusterId, this.#random, new EmptyTarget());
     const frames = restored?.logs.get(partitionName({ topic: topicName, partition: 0 }))?.frames ?? [];
     return frames.flatMap(({ records }) => records).filter(({ value }) => value?.length === finished.length).length;
   }
@@ -114,7 +140,15 @@ export class QueueTrial {
     await insist(this.#world, async () => {
       for await (const { offset, state, id, attempt, dueAtMs, error, value } of admin.queues.jobs(topicName))
         lines.add(
-          JSON.stringify([offset, state, id, attempt, dueAtMs, error, new TextDecoder().decode(value ?? undefined)]),
+          JSON.stringify([
+            offset,
+            state === 'running' ? 'waiting' : state,
+            id,
+            attempt,
+            dueAtMs,
+            error,
+            new TextDecoder().decode(value ?? undefined),
+          ]),
         );
     });
     return lines;
@@ -129,10 +163,20 @@ export class QueueTrial {
     for await (const job of queues.jobs(topicName, { omitRecords: true })) jobs.push(job);
     await queues.retry(topicName, jobs);
     const ran: string[] = [];
-    queueOf(site).work(({ id, value }) => void ran.push(`${id}: ${value}`), { concurrency: 32, ...ignoreErrors });
+    let hasFailed = false;
+    const handle = ({ id, value }: RunningJob<string, string>): void => {
+      if (id === interrupted && !hasFailed) {
+        hasFailed = true;
+        throw withoutFrames(new Error('failed'));
+      }
+      ran.push(`${id}: ${value}`);
+    };
+    queueOf(site).work(handle, { concurrency: 32, ...ignoreErrors });
     for (let left = 1; left > 0; await this.#world.scheduler.time.pass(500)) {
       const { waiting, delayed, running, dead } = await queues.describe(topicName);
       left = waiting + delayed + running + dead;
+      if (dead > 0 && (await queueOf(site).job(interrupted))?.state === 'dead')
+        return this.#world.fail('safety', 'an attempt that a restore interrupts is not a failure', 'its job is dead');
     }
     const expected = Array.from(this.#parked, ([id, value]) => `${id}: ${value}`);
     const ofKey = (lines: readonly string[]): string => lines.filter((line) => line.startsWith('blocked')).join();

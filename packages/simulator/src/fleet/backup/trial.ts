@@ -19,7 +19,7 @@ interface Script<Name> {
 
 const withinMs = 180_000;
 
-/** A failure and the trace are added to those of the main run. */
+/** A failure, the trace and the counters of jobs are added to those of the main run. */
 export async function playTrial<Name extends string>(
   first: FleetWorld,
   { kind, name, fixed, print }: Trial<Name>,
@@ -41,6 +41,9 @@ export async function playTrial<Name extends string>(
   if (!isOver) world.fail('liveness', `a ${kind} ends within a bounded time`, script.step);
   first.trace.note(`${kind} ${world.trace.hash}`);
   first.counts.add(`${kind}: ${name}`);
+  for (const [counter, count] of world.counts.entries()) {
+    if (counter.startsWith('jobs: ')) first.counts.add(counter, count);
+  }
   const { failure } = world;
   if (failure) first.fail(failure.kind, failure.name, `at ${failure.atMs.toFixed(3)} ms of ${name}: ${failure.text}`);
 }

@@ -3,7 +3,8 @@
  *
  * A request may take effect at any time after it was sent, and a response may be lost or arrive long after its lease
  * has expired. A rule therefore excuses whatever a request that was merely sent would explain, and holds a lease
- * against the queue only if its request was sent after the response that forbids it had arrived.
+ * against the queue only if its request was sent after the response that forbids it had arrived. A completion
+ * is valid after its lease has expired, until the job is leased again.
  */
 import { type JobPosition, queueLeaderLeaseMs } from '@fleetmq/coordinator';
 import type { FleetWorld } from '../world.ts';

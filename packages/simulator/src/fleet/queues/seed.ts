@@ -24,6 +24,10 @@ export interface QueueSeed {
   readonly lookAhead?: number | undefined;
   /** The coordinator evicts pages beyond this estimated heap. */
   readonly loadedBytes?: number | undefined;
+  /** See `tearCommits`. */
+  readonly tearRate?: number;
+  /** The most that reading an evicted record back takes. */
+  readonly loadMaxMs?: number;
   readonly keepsResults?: boolean;
   readonly hasSchedules?: boolean;
   /** Some jobs are delayed or left dead until the end, so that the logs are thinned. */
@@ -55,6 +59,9 @@ const trialNames = [
   'hold',
   'newest',
   'debounce',
+  'urgent',
+  'removed',
+  'results',
 ] as const;
 
 export type TrialName = (typeof trialNames)[number];
@@ -71,6 +78,9 @@ export function queues(seed: number): QueuesSeedPart {
   const random = seededRandom(seed ^ 0x9e0e5);
   const pick = (...values: readonly number[]): number => oneOf(random, values);
   const isAtLevel20 = seed % 3 !== 0;
+  const trials = seed % 3 === 2 ? trialNames.filter((_, index) => (Math.floor(seed / 3) + index) % 3 === 0) : [];
+  const loadedBytes = [undefined, 0, 0, 8_192, 0, undefined, 0][seed % 7];
+  const startsAtLevel21 = seed % 4 === 1 && !trials.includes('removed');
   return {
     queue: {
       partitions: pick(1, 2, 3),
@@ -83,17 +93,22 @@ export function queues(seed: number): QueuesSeedPart {
       hasDefaultLease: seed % 4 === 0,
       cancelRate: pick(0, 0.03, 0.1),
       rateLimit: oneOf(random, [undefined, undefined, { max: 5, perMs: 200 }, { max: 60, perMs: 3_000 }]),
-      lookAhead: oneOf(random, [undefined, 3]),
-      loadedBytes: [undefined, 0, 0, 8_192, 0, undefined, 0][seed % 7],
+      lookAhead: oneOf(random, trials.includes('removed') ? [3] : [undefined, 3]),
+      loadedBytes,
       keepsResults: random.next() < 0.5,
       hasSchedules: random.next() < 0.5,
       parksJobs: seed % 3 === 1,
       hasJobOptions: isAtLevel20,
       runningLimit: seed % 6 === 2 ? 8 : undefined,
       prefetch: seed % 5 < 2 ? 6 : 0,
-      trials: seed % 3 === 2 ? trialNames.filter((_, index) => (Math.floor(seed / 3) + index) % 3 === 0) : [],
+      // At level 21, a page with a running job stays in memory, so the main queue evicts little.
+      trials: startsAtLevel21 && trials.length === 0 ? ['urgent'] : trials,
+      tearRate: pick(0, 0.01, 0.03),
+      loadMaxMs: pick(0, 10, 60),
     },
     ...(isAtLevel20 && { upgrade: undefined }),
+    ...(startsAtLevel21 && { upgrade: { fromLevel: 21, afterMs: pick(5_000, 10_000, 15_000) } }),
+    hasSmallCaches: loadedBytes === undefined && trials.length > 0,
     // Jobs are due by the coordinator's wall clock, so one that jumps runs them early.
     fleetFaults: [...new Set(fleetSeed(seed).fleetFaults.map((kind) => (kind === 'clock-jump' ? 'kill' : kind)))],
     suspectsClients: seed % 2 === 0,

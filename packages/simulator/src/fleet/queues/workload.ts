@@ -36,9 +36,12 @@ import { PendingTrial } from './trials/pending.ts';
 import { ProgressTrial } from './trials/progress.ts';
 import { PurgeTrial } from './trials/purge.ts';
 import { RanksTrial } from './trials/ranks.ts';
+import { RemovedTrial } from './trials/removed.ts';
 import { ReplacedTrial } from './trials/replaced.ts';
+import { ResultsTrial } from './trials/results.ts';
 import { SkippingTrial } from './trials/skipping.ts';
 import { UpdatesTrial } from './trials/updates.ts';
+import { UrgentTrial } from './trials/urgent.ts';
 import { Workers, workerNumbers } from './workers.ts';
 
 export interface QueueParts {
@@ -64,6 +67,9 @@ const trials = {
   hold: HoldTrial,
   newest: NewestTrial,
   debounce: DebounceTrial,
+  urgent: UrgentTrial,
+  removed: RemovedTrial,
+  results: ResultsTrial,
 };
 const bounds = { timeoutMs: 6_000 };
 const thinnedWithinMs = 45_000;

@@ -9,7 +9,8 @@ export class DebounceTrial extends Trial {
   readonly settings: CreateQueueOptions = { partitions: 1 };
 
   protected async round(): Promise<void> {
-    const { ledger } = this.context;
+    const { ledger, world } = this.context;
+    const tornCount = world.counts.get('jobs: commits torn');
     const jobId = this.roundId;
     const options = { jobId, ifPending: 'replace', delayMs: neverMs, maxWaitMs } as const;
     const sentMs = ledger.wallMs;
@@ -23,6 +24,8 @@ export class DebounceTrial extends Trial {
         const { unread } = await this.describe();
         const { offset = -1, dueAtMs = 0 } = (await this.queue.job(jobId)) ?? {};
         if (unread > 0 || offset < added.offset) return false;
+        // A commit that is torn before its cursors has removed the replaced job, and the wait begins again.
+        if (world.counts.get('jobs: commits torn') > tornCount) return true;
         const sinceMs = dueAtMs - wallStartMs - maxWaitMs;
         if (sinceMs < sentMs - ledger.skewMs || sinceMs > addedMs + ledger.skewMs)
           this.fail('a maximum wait counts from the first job', `${jobId} counts from ${sinceMs}, not ${addedMs} ms`);

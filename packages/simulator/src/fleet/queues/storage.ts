@@ -1,0 +1,27 @@
+/** Applies a run's limits, counters, checks and faults to the storage of all queues in this thread. */
+import type { Reference } from '../../controllers/reference.ts';
+import type { BrokerSeat } from '../broker-seat.ts';
+import type { FleetWorld } from '../world.ts';
+import { type LimitsSeed, limitQueues } from './limits.ts';
+import type { QueueSeed } from './seed.ts';
+import { checkStorage } from './storage-checks.ts';
+import { countStorage } from './storage-counts.ts';
+import { slowLoads, tearCommits } from './storage-faults.ts';
+
+export type StorageSeed = LimitsSeed & Pick<QueueSeed, 'tearRate' | 'loadMaxMs'>;
+
+export function instrumentQueues(
+  world: FleetWorld,
+  seed: StorageSeed,
+  reference: Reference,
+  seats: readonly BrokerSeat[],
+): Disposable {
+  // Some of these patch the same methods, so they must be undone in reverse order.
+  const patches = new DisposableStack();
+  patches.use(limitQueues(seed));
+  patches.use(countStorage(world));
+  patches.use(checkStorage(world, reference));
+  if (seed.tearRate) patches.use(tearCommits(world, seed.tearRate));
+  if (seed.loadMaxMs) patches.use(slowLoads(world, seats, seed.loadMaxMs));
+  return patches;
+}

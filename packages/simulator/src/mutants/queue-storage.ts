@@ -1,0 +1,113 @@
+/** Mutants of change records, evicted results, and the other rules of metadata.version 22. */
+import { QueuePeers, QueueRunner } from '@fleetmq/broker/sim';
+import { Queue, QueueCoordinator } from '@fleetmq/coordinator';
+import { Countdowns, cursorsSlot, ResultIndex } from '@fleetmq/coordinator/internal';
+import { JobTable, Schedule } from '@fleetmq/coordinator/sim';
+import { jobPriorityLevelsMax } from '@fleetmq/shared/internal';
+import type { QueueSeed, QueuesSeedPart } from '../fleet/queues/seed.ts';
+import { retryUnderWrongClock, wrongClockSeed } from '../fleet/queues/wrong-clock.ts';
+import type { FleetSeedPart } from '../fleet/seed.ts';
+import type { FleetMutant } from './fleet-mutant.ts';
+import { method, patch, patchGetter, together } from './mutant.ts';
+import { light } from './queue-options.ts';
+import { killQueueCoordinatorAfter } from './scripts/coordinators.ts';
+
+/** The coordinator is killed after `failoverMs`. By default, it evicts all that it can. */
+function scripted(
+  queue: Partial<QueueSeed>,
+  failoverMs = 3_000,
+  fleet: FleetSeedPart = {},
+): Pick<FleetMutant, 'fixed' | 'script'> {
+  const fixed: QueuesSeedPart = { ...light({ loadedBytes: 0, failureRate: 0.05, isSteady: true, ...queue }), ...fleet };
+  return { fixed, script: (stage) => killQueueCoordinatorAfter(stage, failoverMs) };
+}
+
+const removed = scripted({ trials: ['removed'], lookAhead: 3 }, 10_000);
+const wrongClock = { fixed: wrongClockSeed, script: retryUnderWrongClock };
+
+export const queueStorageMutants: readonly FleetMutant[] = [
+  {
+    name: 'changes-stored-below-their-level',
+    about: 'change records are written at metadata.version 21, whose brokers cannot read them',
+    caughtBy: 'a queue stores nothing of level 22 below it',
+    ...scripted({}, 4_000, { upgrade: { fromLevel: 21, afterMs: 3_000 } }),
+    apply: () =>
+      method(QueueRunner.prototype, 'moment').withAnswer((moment) => ({ ...moment, hasChangeRecords: true })),
+  },
+  {
+    name: 'incomplete-pages-not-read',
+    about: 'a queue is opened without reading the pages that changed after the replay had evicted them',
+    caughtBy: { crash: /a queue was opened before its incomplete pages were read/ },
+    ...scripted({ trials: ['urgent', 'updates'] }),
+    apply: () => patch(QueueCoordinator.prototype, 'reads', () => function* () {}),
+  },
+  {
+    name: 'cursor-stored-first',
+    about: 'a commit stores the cursors before the new jobs, so a prefix of it loses them',
+    caughtBy: 'no job is lost',
+    ...scripted({ tearRate: 0.4, addEveryMs: 500, loadedBytes: undefined }, 5_000),
+    // Otherwise the check of trimming would find the lost jobs first.
+    apply: () =>
+      together(
+        method(JobTable.prototype, 'changes').withAnswer((records) =>
+          records.toSorted((left, right) => Number(right.slot === cursorsSlot) - Number(left.slot === cursorsSlot)),
+        ),
+        patch(QueuePeers.prototype, 'trim', () => async () => undefined),
+      ),
+  },
+  {
+    name: 'overdue-pages-hold-up-nothing',
+    about: 'a lower priority starts while the page of a due job is being loaded',
+    caughtBy: 'no job passes a higher priority',
+    ...scripted({ trials: ['urgent'], loadMaxMs: 60 }, 4_000),
+    apply: () => patchGetter(Schedule.prototype, 'rankMax', () => jobPriorityLevelsMax),
+  },
+  {
+    name: 'removal-frees-the-id-at-once',
+    about: "a drain or a discard frees a job's ID for its unread duplicates",
+    caughtBy: 'a duplicate stays one when its original is removed',
+    ...removed,
+    apply: () =>
+      method(Queue.prototype, 'remove').withArguments(([job, moment]) => [job, { ...moment, hasChangeRecords: false }]),
+  },
+  {
+    name: 'expiry-frees-the-id-at-once',
+    about: 'a dead job that expires frees its ID for its unread duplicates',
+    caughtBy: 'a duplicate stays one when its original is removed',
+    ...removed,
+    apply: () =>
+      method(Queue.prototype, 'advance').withArguments(([moment]) => [{ ...moment, hasChangeRecords: false }]),
+  },
+  {
+    name: 'evicted-results-not-found',
+    about: 'only the results in memory are searched',
+    caughtBy: 'evicted results last',
+    ...scripted({ trials: ['results'] }),
+    apply: () => patch(ResultIndex.prototype, 'evictedAt', () => () => undefined),
+  },
+  {
+    name: 'replay-drops-evicted-results',
+    about: 'a new coordinator has only the results that its replay kept in memory',
+    caughtBy: 'evicted results last',
+    ...scripted({ trials: ['results'], loadedBytes: 8_192 }),
+    apply: () =>
+      method(QueueCoordinator.prototype, 'open').withAnswer((table) => {
+        table.evictedResults.length = 0;
+        return table;
+      }),
+  },
+  {
+    name: 'misdated-retry-waits',
+    about: 'a retry keeps the due time that a wrong clock gave it',
+    caughtBy: 'a wrong clock does not outlast its correction',
+    ...wrongClock,
+    apply: () => patch(Countdowns.prototype, 'advance', () => () => undefined),
+  },
+  {
+    name: 'countdown-loads-no-page',
+    about: 'the wait of a misdated retry ends only if its page is in memory',
+    caughtBy: 'a wrong clock does not outlast its correction',
+    ...wrongClock,
+    apply: () => patch(Countdowns.prototype, 'awaitedPage', () => () => undefined),
+  },
+];
