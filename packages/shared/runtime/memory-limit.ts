@@ -22,8 +22,11 @@ export function semiSpaceFlag(): string {
 
 /** Under a tight limit, returns the variables that make glibc give freed buffers back to the kernel, at a cost in CPU time. */
 export function allocatorEnvironment(): Record<string, string> {
-  const isTight = (memoryLimitBytes() ?? ampleBytes) <= ampleBytes / 4;
-  return isTight ? { MALLOC_ARENA_MAX: '2', MALLOC_MMAP_THRESHOLD_: '131072' } : {};
+  const limitBytes = memoryLimitBytes() ?? ampleBytes;
+  if (limitBytes > ampleBytes / 4) return {};
+  // The lower threshold includes the 64 KiB buffers of sockets, which would leave about 15 MiB of gaps.
+  const thresholdBytes = limitBytes <= ampleBytes / 8 ? 32_768 : 131_072;
+  return { MALLOC_ARENA_MAX: '2', MALLOC_MMAP_THRESHOLD_: String(thresholdBytes) };
 }
 
 export function formatMemoryLimit(limitBytes: number): string {

@@ -117,7 +117,7 @@ export const gatewaySchema = z.strictObject({
     /** Partitions per request. */
     'partitions-per-call': count({ default: 1_000, min: 1, max: 10_000 }),
     /** Size of one fetch response, which must fit in a message. */
-    'fetch-bytes': size({ default: '3 MiB', min: '64 KiB', max: '48 MiB' }),
+    'fetch-bytes': size({ default: '3 MiB', shrinksTo: '1 MiB', fullFrom: '512 MiB', min: '64 KiB', max: '48 MiB' }),
     /** The longest that a fetch waits for `min_bytes`. */
     'fetch-wait-ms': duration({ default: '30s', min: 0, max: '5min' }),
     /** Requests in flight on one ProduceStream. */

@@ -114,9 +114,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
   const readiness = new Readiness([metadataKnown]);
   const health = createHealthState();
 
-  const idleBytesMax = config.limits['idle-buffer-bytes'];
-  const buffers = openServerBuffers({ idleBytesMax, allocate: Buffer.allocUnsafeSlow }, nodeTimers, stack);
-  ports.memoryBudget?.join('gateway-buffers', idleBufferUser(buffers, idleBytesMax));
+  const buffers = openBuffers(config, ports, stack);
   const conditions = new Conditions('gateway starting', ports);
   conditions.watch(() => security.findings(conditions.node));
   stack.use(observeProcess(conditions, { metrics, logger }));
@@ -182,6 +180,13 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
     stop,
     [Symbol.asyncDispose]: stop,
   };
+}
+
+function openBuffers(config: GatewayConfig, ports: GatewayPorts, stack: AsyncDisposableStack): BufferPool {
+  const idleBytesMax = config.limits['idle-buffer-bytes'];
+  const buffers = openServerBuffers({ idleBytesMax, allocate: Buffer.allocUnsafeSlow }, nodeTimers, stack);
+  ports.memoryBudget?.join('gateway-buffers', idleBufferUser(buffers, idleBytesMax));
+  return buffers;
 }
 
 /** The readiness of a single-node server is that of its gateway. */

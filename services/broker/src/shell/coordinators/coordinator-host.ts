@@ -10,6 +10,7 @@ import { barrierRecord, type CallMoment, type Decision, type StoredRecord } from
 import type { PartitionLog } from '@fleetmq/log';
 import { BatchBuilder, FrameCursor, isGap, nextValidFrame, openBatch, viewRecords } from '@fleetmq/record';
 import { assert, type Checksum, DomainError, isDomainError, type Offset } from '@fleetmq/shared';
+import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { ackLevel, ackRule } from '../../domain/custom-acks.ts';
 import type { Replica } from '../partitions/replica.ts';
 import type { Producer } from '../produce/producer.ts';
@@ -64,7 +65,8 @@ export interface HostOptions<Machine extends Coordinator<Record>, Record> {
   readonly moment: () => CallMoment;
 }
 
-const readBytesMax = 1_048_576;
+/** All of a broker's coordinators may replay at once, and each copies what it reads. */
+const readBytesMax = scaleToMemory(1024, 128) * 1024;
 /** Upper bounds on the overhead of a batch and of a record, in bytes, in addition to keys and values. */
 const [batchRoom, recordRoom] = [100, 20];
 /** Compaction waits for the backup, so idle records are backed up after all once they have reached this size. */
