@@ -25,7 +25,8 @@ const sharingMethods = new Set<GateCall['method']>([
   ...MetadataService.methods,
 ]);
 
-const feedBytes = 5 * 1024;
+/** The heap of a feed of one key, with its part of a stream that has 20 feeds. */
+const feedBytes = 15 * 1024;
 /** With TLS. */
 const connectionBytes = 150_000;
 
