@@ -7,7 +7,7 @@ import type { Decision } from '../requests.ts';
 import { JobTable } from './job-table.ts';
 import { snapshotOf } from './snapshot.ts';
 import type { PendingRead } from './stored-pages.ts';
-import { StoredSlots } from './stored-slots.ts';
+import { type ReplayOptions, StoredSlots } from './stored-slots.ts';
 import type { QueueRecord } from './values.ts';
 
 export class QueueCoordinator {
@@ -15,7 +15,7 @@ export class QueueCoordinator {
   readonly #stored = new Map<string, StoredSlots>();
   readonly #open = new Map<string, JobTable>();
   readonly #replayedBytesMax: (queueCount: number) => number;
-  readonly #evictsResults: boolean;
+  readonly #options: ReplayOptions;
 
   /**
    * The pages of a queue that is not open are evicted beyond `replayedBytesMax`, which gets the number of such queues. `apply` then
@@ -23,9 +23,9 @@ export class QueueCoordinator {
    */
   constructor(
     replayedBytesMax: (queueCount: number) => number = () => Number.POSITIVE_INFINITY,
-    { evictsResults = false }: { readonly evictsResults?: boolean } = {},
+    options: ReplayOptions = {},
   ) {
-    this.#evictsResults = evictsResults;
+    this.#options = options;
     this.#replayedBytesMax = replayedBytesMax;
   }
 
@@ -36,10 +36,10 @@ export class QueueCoordinator {
       table.onStored(record, logOffset);
       return;
     }
-    const stored = this.#stored.get(topicId) ?? new StoredSlots();
+    const stored = this.#stored.get(topicId) ?? new StoredSlots(this.#options);
     stored.set(slot, value, logOffset);
     this.#stored.set(topicId, stored);
-    stored.evictDownTo(this.#replayedBytesMax(this.#stored.size), this.#evictsResults);
+    stored.evictDownTo(this.#replayedBytesMax(this.#stored.size));
     if (stored.logOffsets.size === 0) this.#stored.delete(topicId);
   }
 

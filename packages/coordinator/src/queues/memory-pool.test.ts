@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { hashOfId } from '@fleetmq/shared/internal';
 import { Evicting } from '../testing/evicting-harness.ts';
 import { EvictedIds } from './evicted-ids.ts';
 import { MemoryPool } from './memory-pool.ts';
-import { hashOfId } from '@fleetmq/shared/internal';
 
 /** A queue that does what the broker's pager does. */
 class Tenant extends Evicting {

@@ -94,11 +94,15 @@ export class Needs {
   }
 
   /** For the work that `Queue.advance` and eviction have had to leave. Each call names only the next pages. */
-  maintenance(): number[] {
-    const { table, results, countdowns } = this.#queue;
+  maintenance(overdueMax = 1): number[] {
+    const { table, index, results, countdowns } = this.#queue;
     const [unfolded] = table.unfolded;
     const [block] = results.awaited;
-    const due = this.#queue.dueStandIns().map((standIn) => table.pageAt(standIn));
+    const { overdue } = index.schedule;
+    const standIns = this.#queue
+      .dueStandIns()
+      .flatMap((each) => (each.heap === overdue ? overdue.firsts(overdueMax) : each));
+    const due = standIns.map((standIn) => table.pageAt(standIn));
     return [...due, countdowns.awaitedPage(this.#moment().nowMs), unfolded, block].flatMap((page) => this.page(page));
   }
 

@@ -54,6 +54,7 @@ test('in any history, a queue that evicts its pages does exactly what one does t
     for (const [index, each] of steps.entries()) {
       // The other queue stays at level 21, and so checks the change records too.
       evicting.settings.hasChangeRecords = index >= upgradeAt;
+      evicting.replaysWithClock = index % 2 === 0;
       const [expected, actual] = [plain, evicting].map((here) => {
         const answer = apply(here, each);
         here.pass(0);
@@ -138,6 +139,17 @@ test('no new job starts while an evicted page may have one that was due before i
     offsetsOf(here.lease(1_000)),
     Array.from({ length: 128 }, (_, n) => 127 - n),
   );
+});
+
+test('a new coordinator loads one page for its first overdue job, and no others', () => {
+  const here = new Evicting();
+  for (let n = 0; n < 1_280; n++) here.add({ delay: String(1 + (n % 128)) });
+  here.store();
+  here.timeMs += 50;
+  here.replaysWithClock = true;
+  here.failOver();
+  here.pass(0);
+  assert.deepEqual([offsetsOf(here.lease(1)), here.loadCount], [[0], 1]);
 });
 
 test('no job passes a higher priority, whatever has yet to be loaded', () => {

@@ -13,7 +13,7 @@ import { isActive, statesOf, summaryOf } from './evicted-page.ts';
 import type { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
 import type { LoadedPages } from './loaded-pages.ts';
-import { bytesOfJob, bytesOfJobs, loadedBytesMax } from './memory.ts';
+import { bytesOfJob, bytesOfJobs, loadedBytesMax, typicalJobBytes } from './memory.ts';
 import { rankOf } from './order.ts';
 import { isSlowToLoad } from './page-records.ts';
 import type { TablePage } from './table-page.ts';
@@ -34,6 +34,8 @@ interface Eviction {
 }
 
 export class Paging {
+  /** False if the last eviction had too little memory for it to be worth loading pages ahead. */
+  keepsNextJobs = true;
   readonly #table: JobTable;
   readonly #index: JobIndex;
   readonly #limits: QueueLimits;
@@ -76,6 +78,7 @@ export class Paging {
     const eviction: Eviction = { pinned, gone: [], foldingBytes: 0 };
     const partialMax = partialShare * bytesMax;
     const keptBytes = storesChanges ? partialMax / (this.#index.pendingPageCount + loaded.size) : 0;
+    this.keepsNextJobs = bytesMax >= aheadPageBytes || keptBytes >= 2 * typicalJobBytes;
     const isOver = (): boolean =>
       this.bytes - eviction.foldingBytes > bytesMax || (this.#hasManyIds && eviction.foldingBytes === 0);
     this.#evictWhile(loaded, isOver, keptBytes, eviction);

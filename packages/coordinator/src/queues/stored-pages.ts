@@ -42,6 +42,7 @@ export interface PendingRead {
 
 /** Keeping a record of this size is cheaper than reading it again. */
 const smallBytes = 256;
+const standInsMax = 16;
 
 export class StoredPages {
   /** It is filled during the replay, because doing so at once would block the event loop for a second per million IDs. */
@@ -50,6 +51,11 @@ export class StoredPages {
   version = 0;
   readonly #parts = new Map<number, Part>();
   readonly #pages = new Map<string, StoredPage>();
+  readonly #wallMs: () => number;
+
+  constructor(wallMs: () => number) {
+    this.#wallMs = wallMs;
+  }
 
   valueAt(slot: number): Uint8Array | undefined {
     return this.#parts.get(slot)?.value;
@@ -130,8 +136,10 @@ export class StoredPages {
     // Only a page that was written at metadata.version 22 may be evicted in part.
     if (jobs.length > 0 && parts.at(-1)?.version === 0) return;
     const gone = all.filter((job) => !isActive(job));
-    // A replay has no clock, so the pages of overdue jobs are loaded once the queue is open.
-    const summary = summaryOf(gone, 0, parts.length - 1);
+    const current = summaryOf(gone, this.#wallMs(), parts.length - 1);
+    // Otherwise its overdue jobs count as delayed, and the open queue loads the page once it has memory for their keys.
+    const isSmall = current !== undefined && current.standIns.length <= standInsMax;
+    const summary = isSmall ? current : summaryOf(gone, 0, parts.length - 1);
     if (summary === undefined) return;
     this.#forgetSummary(page);
     page.evicted = { parts, jobs, summary };

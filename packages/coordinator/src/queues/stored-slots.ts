@@ -10,16 +10,29 @@ import { blockOf, evictBlock, type ResultBlock } from './result-block.ts';
 import { decodeResults } from './result-codec.ts';
 import { type PendingRead, StoredPages } from './stored-pages.ts';
 
+export interface ReplayOptions {
+  /** Default: results stay in memory. */
+  readonly evictsResults?: boolean;
+  /** Default: the pages of overdue jobs are loaded again once their queue is open. */
+  readonly wallMs?: () => number;
+}
+
 export class StoredSlots {
   /** By slot: the record's offset in the state log. */
   readonly logOffsets: Map<number, number> = new Map();
-  readonly pages: StoredPages = new StoredPages();
+  readonly pages: StoredPages;
   /** The cursors and the attachments, by slot. */
   readonly values: Map<number, Uint8Array> = new Map();
   readonly evictedResults: Map<number, ResultBlock> = new Map();
   /** The sizes of the values that may yet be evicted, oldest first. */
   readonly #recent = new Map<number, number>();
   #recentBytes = 0;
+  readonly #evictsResults: boolean;
+
+  constructor({ evictsResults = false, wallMs = () => 0 }: ReplayOptions = {}) {
+    this.#evictsResults = evictsResults;
+    this.pages = new StoredPages(wallMs);
+  }
 
   /** An absent value deletes the slot. */
   set(slot: number, value: Uint8Array | undefined, logOffset: number): void {
@@ -38,13 +51,13 @@ export class StoredSlots {
     this.#recentBytes += value.length;
   }
 
-  evictDownTo(bytesMax: number, evictsResults: boolean): void {
+  evictDownTo(bytesMax: number): void {
     if (this.#recentBytes <= bytesMax) return;
     for (const slot of this.#recent.keys()) {
       // Evicting more than necessary saves starting an iteration for every record.
       if (this.#recentBytes <= bytesMax / 2) return;
       this.#forgetRecent(slot);
-      if (slot !== cursorsSlot) unlessMalformed(() => this.#evict(slot, evictsResults));
+      if (slot !== cursorsSlot) unlessMalformed(() => this.#evict(slot));
     }
   }
 
@@ -54,7 +67,7 @@ export class StoredSlots {
       yield { logOffsets, finish: (values) => unlessMalformed(() => finish(values)) };
   }
 
-  #evict(slot: number, evictsResults: boolean): void {
+  #evict(slot: number): void {
     const value = this.values.get(slot);
     if (value === undefined) {
       this.pages.evict(slot);
@@ -62,7 +75,7 @@ export class StoredSlots {
     }
     const opened = openAttachment(value);
     if (opened?.kind === attachmentKind.updatedValue) this.values.set(slot, value.slice(0, updatedValueHeadBytes));
-    if (opened?.kind !== attachmentKind.results || !evictsResults) return;
+    if (opened?.kind !== attachmentKind.results || !this.#evictsResults) return;
     const block = blockOf(slot, decodeResults(opened.reader));
     evictBlock(block);
     this.evictedResults.set(slot, block);

@@ -17,6 +17,8 @@ export class Harness {
   timeMs = 1_800_000_000_000;
   /** How far the coordinator's wall clock is ahead. */
   clockErrorMs = 0;
+  /** Otherwise a replay treats every page like one with many keys, whose overdue jobs count as delayed. */
+  replaysWithClock = false;
   events = [];
   #requestId = 0;
 
@@ -44,6 +46,7 @@ export class Harness {
   failOver() {
     this.coordinator = new QueueCoordinator(() => replayedBytesMax({ loadedBytes: this.limits.loadedBytes }), {
       evictsResults: true,
+      wallMs: () => (this.replaysWithClock ? this.moment.wallMs : 0),
     });
     for (const [offset, stored] of this.log.entries()) this.coordinator.apply(decodeQueueRecord(stored), offset);
     for (const read of this.coordinator.reads('t')) this.#finish(read);

@@ -5,8 +5,8 @@
 import { create } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { type RestorePlan, RestorePlanSchema } from '@fleetmq/gen/broker/archive';
-import { compareText, hasLevel, isQueue, requireLevel, type TopicImage } from '@fleetmq/metadata';
-import { jobChangesLevel, jobUpdatesLevel } from '@fleetmq/metadata/internal';
+import { compareText, hasLevel, isQueue, type TopicImage } from '@fleetmq/metadata';
+import { jobUpdatesLevel } from '@fleetmq/metadata/internal';
 import { topicStateMessage } from '@fleetmq/metadata/wire';
 import { randomId } from '@fleetmq/shared';
 import { keyOf, type Range } from '../../domain/backup/position.ts';
@@ -64,10 +64,7 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
       ];
     })
     .sort((a, b) => compareText(a.name, b.name));
-  for (const { source } of whole) {
-    const what = `the state of the queue ${source.name} in this backup`;
-    if (queues.isVersioned(source.topicId)) requireLevel(image.cluster.features, { ...jobChangesLevel, what });
-  }
+  for (const { source } of whole) queues.requireLevelOf(source, image);
   const topics = await withinRetention(whole, request, options, notes, reader);
   const borrowed = await chooseBorrowed(topics, options, notes, reader);
   await addMissing(topics, borrowed, problems, reader);

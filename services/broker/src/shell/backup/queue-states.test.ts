@@ -15,3 +15,14 @@ test('a plan holds a limited amount of state, however many queues there are', ()
     [undefined, undefined, [2n], undefined, [4n]],
   );
 });
+
+test('a page that has a version is restored only from metadata.version 22', () => {
+  const states = new QueueStates(100_000);
+  states.apply({ topicId: 'old', slot: 1, value: Uint8Array.of(0x2a, 0) }, 0, {});
+  states.apply({ topicId: 'new', slot: 1, value: Uint8Array.of(0x38, 1, 0x2a, 0) }, 1, {});
+  const check = (topicId, level) =>
+    states.requireLevelOf({ topicId, name: 'q' }, { cluster: { features: new Map([['metadata.version', level]]) } });
+  check('old', 21);
+  check('new', 22);
+  assert.throws(() => check('new', 21), { code: 'UNSUPPORTED_VERSION', message: /queue q .*cluster upgrade/ });
+});

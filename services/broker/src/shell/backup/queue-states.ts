@@ -6,6 +6,8 @@ import type { MessageInitShape } from '@bufbuild/protobuf';
 import { decodeQueueRecord, QueueCoordinator, type QueueRecord } from '@fleetmq/coordinator';
 import { cursorsSlot, isVersioned, QueueCopy } from '@fleetmq/coordinator/internal';
 import type { PlannedTopicSchema, StoredQueueState } from '@fleetmq/gen/broker/archive';
+import { type MetadataImage, requireLevel, type TopicImage } from '@fleetmq/metadata';
+import { jobChangesLevel } from '@fleetmq/metadata/internal';
 import { FrameCursor } from '@fleetmq/record';
 import { DomainError } from '@fleetmq/shared';
 import type { Range } from '../../domain/backup/position.ts';
@@ -70,8 +72,10 @@ export class QueueStates {
     for (const tombstone of this.#small.forget(topicId).records) this.#small.apply(tombstone);
   }
 
-  isVersioned(topicId: string): boolean {
-    return this.#queues.get(topicId)?.isVersioned === true;
+  /** Throws UNSUPPORTED_VERSION if the target may have brokers that cannot read this queue's state. */
+  requireLevelOf({ topicId, name }: TopicImage, target: Pick<MetadataImage, 'cluster'>): void {
+    const what = `the state of the queue ${name} in this backup`;
+    if (this.#queues.get(topicId)?.isVersioned) requireLevel(target.cluster.features, { ...jobChangesLevel, what });
   }
 
   /** Returns the plan's fields for one queue. `endOffsets` says where each of its partitions ends after the restore. */

@@ -9,7 +9,7 @@
 import { barrierRecord, type CallMoment, type Decision, type StoredRecord } from '@fleetmq/coordinator';
 import type { PartitionLog } from '@fleetmq/log';
 import { BatchBuilder, FrameCursor, isGap, nextValidFrame, openBatch, viewRecords } from '@fleetmq/record';
-import { assert, type Checksum, DomainError, isDomainError, type Offset } from '@fleetmq/shared';
+import { assert, type Checksum, DomainError, isDomainError, type Offset, type Semaphore } from '@fleetmq/shared';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { ackLevel, ackRule } from '../../domain/custom-acks.ts';
 import type { Replica } from '../partitions/replica.ts';
@@ -34,6 +34,8 @@ export interface CoordinatorKind<Machine extends Coordinator<Record>, Record> {
   readonly decode: (stored: StoredRecord) => Record | undefined;
   /** A decision is split into batches of at most this size, or one record. Default: the topic's `max.message.bytes`. */
   readonly batchBytes?: number;
+  /** Limits how many partitions read a part of their logs at a time while they are loaded. Default: all. */
+  readonly replayTurns?: Semaphore;
   /**
    * The leader lease. A response that needs no record is sent only if a record appended within this many ms has been
    * committed, which proves that this broker was the leader then. Omit it if such responses are correct regardless of
@@ -65,7 +67,7 @@ export interface HostOptions<Machine extends Coordinator<Record>, Record> {
   readonly moment: () => CallMoment;
 }
 
-/** All of a broker's coordinators may replay at once, and each copies what it reads. */
+/** Many coordinators may replay at once, and each copies what it reads. */
 const readBytesMax = scaleToMemory(1024, 128) * 1024;
 /** Upper bounds on the overhead of a batch and of a record, in bytes, in addition to keys and values. */
 const [batchRoom, recordRoom] = [100, 20];
@@ -103,7 +105,7 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
     const { kind, replica, checksum } = options;
     const coordinator = kind.create();
     try {
-      const endOffset = await replay(replica.openLog(), checksum, (stored, offset) => {
+      const endOffset = await replay(replica.openLog(), checksum, kind.replayTurns, (stored, offset) => {
         const record = kind.decode(stored);
         if (record !== undefined) coordinator.apply(record, offset);
       });
@@ -362,10 +364,17 @@ function batchesOf<Entry extends StoredRecord>(entries: readonly Entry[], bytesM
  * Passes every record of the log to `show` and returns the end offset. Throws NOT_AVAILABLE if a full disk has rolled
  * back the last records in the meantime.
  */
-async function replay(log: PartitionLog, checksum: Checksum, show: ShowRecord): Promise<number> {
+async function replay(
+  log: PartitionLog,
+  checksum: Checksum,
+  turns: Semaphore | undefined,
+  show: ShowRecord,
+): Promise<number> {
   let from: number = log.startOffset;
+  const read = (): Promise<number> =>
+    showRecords(log, { from, upTo: log.endOffset, maxBytes: readBytesMax }, checksum, show);
   while (from < log.endOffset) {
-    const nextOffset = await showRecords(log, { from, upTo: log.endOffset, maxBytes: readBytesMax }, checksum, show);
+    const nextOffset = await (turns?.run(read) ?? read());
     if (nextOffset <= from) {
       assert(log.endOffset <= from, `no batch at offset ${from}, although the log ends at ${log.endOffset}`);
       throw new DomainError('NOT_AVAILABLE', 'the coordinator log was truncated while it was being loaded');

@@ -11,7 +11,7 @@ import {
   type PendingRead,
   type PoolMember,
 } from '@fleetmq/coordinator/internal';
-import { type Clock, type Logger, pause, Semaphore, type Timers } from '@fleetmq/shared';
+import { type Clock, type Logger, chunksOf, pause, type Semaphore, type Timers } from '@fleetmq/shared';
 import { SupervisedTask } from '@fleetmq/shared/internal';
 import type { RecordCache } from './job-records.ts';
 
@@ -43,21 +43,28 @@ export const changedPagesMax = 64;
 /** No step needs more than this many slots at once. One that has more loaded, such as all overdue pages, needs each only briefly. */
 const pinnedMax = 16;
 
+/** A read takes several turns of the event loop, which are long on a busy broker, so this many pages or records are read together. */
+const togetherMax = 8;
 /** How far ahead of the workers pages and records are loaded. */
 const ahead = { jobsPerPage: 8, recordBytes: 1_048_576 };
 
-/** Reads the records one by one, because each read takes a buffer for a whole batch. */
-export async function readBack({ logOffsets }: PendingRead, read: ReadValue): Promise<Uint8Array[]> {
+/** Finishes the reads that precede the opening of one queue. */
+export async function finishReads(reads: Iterable<PendingRead>, read: ReadValue, turns: Semaphore): Promise<void> {
+  const finish = async (pending: PendingRead): Promise<void> => pending.finish(await readBack(pending, read));
+  await Promise.all(Array.from(reads, (pending) => turns.run(() => finish(pending), reads)));
+}
+
+async function readBack({ logOffsets }: PendingRead, read: ReadValue): Promise<Uint8Array[]> {
   const values: Uint8Array[] = [];
-  for (const logOffset of logOffsets) values.push(await read(logOffset));
+  for (const offsets of chunksOf(logOffsets, togetherMax)) values.push(...(await Promise.all(offsets.map(read))));
   return values;
 }
 
 export class Pager implements PoolMember, Disposable {
   readonly #options: PagerOptions;
   readonly #task: SupervisedTask;
-  /** One of this queue's slots is read at a time, in the order of the requests. */
-  readonly #turns = new Semaphore(1);
+  /** By slot. */
+  readonly #loading = new Map<number, Promise<void>>();
   /** For each step that is waiting: the slots that it has asked for. */
   readonly #pins = new Set<number[]>();
   /** The stand-ins that workers were last found to be waiting for. */
@@ -94,7 +101,7 @@ export class Pager implements PoolMember, Disposable {
         pinned.splice(0, pinned.length - pinnedMax);
         pinned.push(...missing);
         this.#pins.add(pinned);
-        for (const slot of missing) await this.#load(slot);
+        await this.#loadAll(missing);
       }
     } finally {
       this.#pins.delete(pinned);
@@ -168,7 +175,7 @@ export class Pager implements PoolMember, Disposable {
         if (heap !== undefined) await this.#loadAhead(heap);
       }
       this.#awaited = [];
-      for (const slot of queue.needs.maintenance()) await this.#load(slot, onLoaded);
+      await this.#loadAll(queue.needs.maintenance(togetherMax), onLoaded);
       onLoaded();
       this.#task.progressed();
     }
@@ -180,11 +187,11 @@ export class Pager implements PoolMember, Disposable {
     const { aheadCount } = paging;
     const [first, ...others] = heap.firsts(1 + ahead.jobsPerPage * aheadCount).filter(isStandIn);
     if (first === undefined) return;
-    for (const slot of needs.job(first)) await this.#load(slot);
+    await this.#loadAll(needs.job(first));
     // In a backlog that is in order, the first page has all the jobs that are next.
-    if (!heap.firsts(aheadCount).some(isStandIn)) return;
-    for (const standIn of others.slice(0, aheadCount)) {
-      for (const slot of needs.job(standIn)) await this.#load(slot);
+    if (!paging.keepsNextJobs || !heap.firsts(aheadCount).some(isStandIn)) return;
+    for (const standIns of chunksOf(others.slice(0, aheadCount), togetherMax)) {
+      await this.#loadAll(standIns.flatMap((standIn) => needs.job(standIn)));
       // Any further page would only displace an earlier one.
       if (table.evictedState(others[0] as Entry) !== undefined) break;
     }
@@ -201,6 +208,15 @@ export class Pager implements PoolMember, Disposable {
     }
   }
 
+  async #loadAll(slots: readonly number[], onLoaded?: () => void): Promise<void> {
+    const start = (slot: number): Promise<void> => {
+      const loading = this.#loading.get(slot) ?? this.#load(slot, onLoaded).finally(() => this.#loading.delete(slot));
+      this.#loading.set(slot, loading);
+      return loading;
+    };
+    await Promise.all(slots.map(start));
+  }
+
   async #load(slot: number, onLoaded?: () => void): Promise<void> {
     const { queue, read, loads, timers, signal } = this.#options;
     const load = async (): Promise<void> => {
@@ -215,6 +231,6 @@ export class Pager implements PoolMember, Disposable {
       pending.finish(values);
       onLoaded?.();
     };
-    await this.#turns.run(() => loads.run(load, undefined, signal), undefined, signal);
+    await loads.run(load, this, signal);
   }
 }

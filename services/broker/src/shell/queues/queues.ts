@@ -31,7 +31,7 @@ import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { locateTopic } from '../../domain/topics.ts';
 import { Coordinators, type CoordinatorsOptions } from '../coordinators/coordinators.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
-import { readBack } from './pager.ts';
+import { finishReads } from './pager.ts';
 import type { QueuePeers } from './queue-peers.ts';
 import { type QueueHost, QueueRunner, type QueueRunnerOptions } from './queue-runner.ts';
 import { QueuesMemory } from './queues-memory.ts';
@@ -49,7 +49,9 @@ export interface QueuesOptions extends CoordinatorsOptions {
 
 /** Loading a page reads its whole batch of the state log. */
 const batchBytes = 32_768;
-const loadsMax = 8;
+const loadsMax = 16;
+/** With all partitions at once, a turn of the event loop would decode so much that heartbeats are late and garbage piles up. */
+const replaysMax = 2;
 /** How often a coordinator whose workers only wait confirms that it has not been replaced. */
 const confirmMs = 10_000;
 
@@ -61,6 +63,8 @@ export class Queues implements Disposable {
   readonly #memory: QueuesMemory;
   /** By host and topic ID: the reads that precede the opening of a queue. */
   readonly #openings = new WeakMap<QueueHost, Map<string, Promise<void>>>();
+  /** They do not compete with the loads of the queues that are already running. */
+  readonly #openingTurns = new Semaphore(loadsMax);
   /** Keyed by topic ID. */
   readonly #runners = new Map<string, QueueRunner>();
   /** The metadata version at which each host's queues were last looked up. */
@@ -92,6 +96,7 @@ export class Queues implements Disposable {
         idField: 'queue',
         create: () => this.#createCoordinator(),
         batchBytes,
+        replayTurns: new Semaphore(replaysMax),
         encode: encodeQueueRecord,
         decode: decodeQueueRecord,
         leaseMs: queueLeaderLeaseMs,
@@ -151,11 +156,11 @@ export class Queues implements Disposable {
   }
 
   #createCoordinator(): QueueCoordinator {
-    const { limits, hasJobUpdates } = this.#runnerOptions;
+    const { limits, hasJobUpdates, wall } = this.#runnerOptions;
     const sharedBytes = replayedBytesMax({ ...limits, loadedBytes: this.#memory.cachedBytesMax() });
     const keptBytes = (queueCount: number): number =>
       hasJobUpdates() ? Math.min(replayedBytesMax(limits), sharedBytes / queueCount) : Number.POSITIVE_INFINITY;
-    return new QueueCoordinator(keptBytes, { evictsResults: true });
+    return new QueueCoordinator(keptBytes, { evictsResults: true, wallMs: () => wall.latestMs() });
   }
 
   async #open(host: QueueHost, { topicId, name }: TopicImage): Promise<QueueRunner> {
@@ -170,10 +175,8 @@ export class Queues implements Disposable {
     return this.#runnerAt(host, topic);
   }
 
-  async #readIncomplete(host: QueueHost, topicId: string): Promise<void> {
-    const valueAt = (logOffset: number): Promise<Uint8Array> => host.valueAt(logOffset);
-    for (const read of host.coordinator.reads(topicId))
-      read.finish(await this.#runnerOptions.loads.run(() => readBack(read, valueAt)));
+  #readIncomplete(host: QueueHost, topicId: string): Promise<void> {
+    return finishReads(host.coordinator.reads(topicId), (logOffset) => host.valueAt(logOffset), this.#openingTurns);
   }
 
   #runnerAt(host: QueueHost, topic: TopicImage): QueueRunner {
@@ -233,7 +236,7 @@ export class Queues implements Disposable {
       if (this.#runners.get(topic.topicId)?.host === host) continue;
       if (partitionOfId(topic.name, partitionCount) !== host.partition) continue;
       this.#open(host, topic).catch((error: unknown) => {
-        onFailure(topic.name)(error);
+        if (host.isCurrent || !isDomainError(error)) onFailure(topic.name)(error);
         if (isDomainError(error) && error.retriable) this.#attended.delete(host);
       });
     }
