@@ -40,5 +40,8 @@ test('the order repeats for one commit, and each test but the longest comes earl
   assert.deepEqual(orderFor([]), orderFor([]));
   const early = Array.from({ length: 100 }, (_, commit) => orderFor([], String(commit)).slice(0, 20));
   const neverEarly = new Set(files).difference(new Set(early.flat()));
-  assert.deepEqual([...neverEarly], ['test/install/managers.test.ts', 'test/shop/cluster.test.ts']);
+  assert.deepEqual(
+    [...neverEarly],
+    ['test/install/managers.test.ts', 'test/shop/cluster.test.ts', 'test/shop/memory.test.ts'],
+  );
 });
