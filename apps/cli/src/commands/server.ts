@@ -7,6 +7,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { type FleetRole, serviceEnvironment, serviceNodeFlags } from '@fleetmq/shared/runtime/fleet';
+import { memoryLimitBytes } from '@fleetmq/shared/runtime/memory-limit';
 import { connectionSettings } from '../connection/settings.ts';
 import { exitCode, UsageError } from '../failure.ts';
 import type { Terminal } from '../terminal.ts';
@@ -28,13 +29,24 @@ export async function server(
   // A flag would override the same flag in NODE_OPTIONS.
   const nodeFlags = serviceNodeFlags.filter((flag) => !env['NODE_OPTIONS']?.includes(flag.replace(/=.*/, '')));
   const inherited = Object.entries(env).filter(([name]) => !clientVariables.includes(name));
-  const args = [...nodeFlags, ...process.execArgv, fileURLToPath(main), ...settings];
+  const args = [...nodeFlags, ...heapFlags(env['NODE_OPTIONS']), ...process.execArgv, fileURLToPath(main), ...settings];
   const variables = { ...serviceEnvironment, ...Object.fromEntries(inherited) };
   if (process.platform === 'win32') return await runAsChild(args, variables);
   if (process.execve === undefined) {
     throw new UsageError('fleetmq server does not run on this system: use the container image, or fleetmq dev');
   }
   process.execve(process.execPath, [process.execPath, ...args], variables);
+}
+
+/**
+ * Node gives its heap half of a memory limit, and at least 256 MiB. Under a small limit, the code and full queues need more than that,
+ * and V8 would abort before the memory budget has anything to refuse.
+ */
+export function heapFlags(nodeOptions = '', limitBytes: number | undefined = memoryLimitBytes()): string[] {
+  const limitMiB = (limitBytes ?? 0) / 2 ** 20;
+  const heapMiB = Math.floor(Math.min((3 * limitMiB) / 4, limitMiB / 2 + 192));
+  const isSet = /--max[-_](old[-_]space|heap)[-_]size/.test(nodeOptions);
+  return isSet || heapMiB <= 256 || limitMiB >= 2_048 ? [] : [`--max-old-space-size=${heapMiB}`];
 }
 
 /** The console delivers Ctrl-C to the child too. If this process is killed, Windows ends the child through Node's job object. */
