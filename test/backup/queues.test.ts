@@ -112,6 +112,30 @@ test('schedules and results are restored', async () => {
   await waitFor('the scheduled job', async () => (await statesOf(client, 'copy')).length === 1);
 });
 
+test('queues whose states are too large for the plan only together each get their own back', async () => {
+  using store = storeDirectory();
+  const options = { broker: { 'groups.partitions': 1 } };
+  const names = ['a', 'b', 'c', 'd'];
+  const ids = Array.from({ length: 45 }, (_, n) => `${n}`);
+  const resultOf = (name, id) => id.padEnd(60_000, name);
+  {
+    await using fleet = await startBackedUp(store.path, options);
+    const { client } = fleet;
+    for (const name of names) {
+      await client.admin.queues.create(name, { keepResultsMs: 3_600_000 });
+      await client.queue(name).addMany(ids.map((jobId) => ({ value: 'x', jobId })));
+    }
+    for (const name of names) client.queue(name).work(({ id }) => resultOf(name, id), { concurrency: 4 });
+    for (const name of names) await fleet.waitForIdleQueue(name);
+    await client.admin.backup.sync();
+  }
+  await using fleet = await startBackedUp(store.path, options);
+  await restore(fleet.client);
+  for (const name of names) {
+    for (const id of ids) assert.ok((await fleet.client.queue(name).result(id)) === resultOf(name, id), name + id);
+  }
+});
+
 test('a state that is too large for the plan is read from the backup, and restored without loading it all', async () => {
   using store = storeDirectory();
   using data = storeDirectory();

@@ -10,7 +10,7 @@ import type { BrokerCalls } from '../cluster/broker-calls.ts';
 import type { Groups } from '../coordinators/groups.ts';
 import type { Queues } from '../queues/queues.ts';
 import type { Archive } from '../store/archive.ts';
-import { readQueueState } from './queue-states.ts';
+import { type QueueValue, readQueueStates } from './queue-states.ts';
 
 export interface CoordinatorStateOptions {
   readonly watch: MetadataWatch;
@@ -20,8 +20,14 @@ export interface CoordinatorStateOptions {
   readonly signal: AbortSignal;
 }
 
+interface Unsent {
+  readonly name: string;
+  readonly values: Uint8Array[];
+  firstSlot: number;
+}
+
 const callTimeoutMs = 30_000;
-/** The approximate size of each request that carries a queue's state. */
+/** The states of queues are sent whenever they have about this size together. */
 const requestBytes = 1_048_576;
 
 export async function restoreOffsets(
@@ -40,37 +46,55 @@ export async function restoreOffsets(
   }
 }
 
-/**
- * Restores a queue's state, and does nothing if the topic is not a queue. `archive` returns the backup to read it from.
- */
-export async function restoreQueue(
-  { topic, queueState, storedQueueState }: PlannedTopic,
+/** Restores the states of the queues among these topics. `archive` returns the backup to read the large ones from. */
+export async function restoreQueues(
+  topics: readonly PlannedTopic[],
   archive: () => Archive,
   options: CoordinatorStateOptions,
 ): Promise<void> {
-  const { watch, brokers, queues, signal } = options;
-  const name = topic?.state?.name ?? '';
-  const topicId = watch.image.topicByName(name)?.topicId;
-  if (topicId === undefined || (queueState.length === 0 && storedQueueState === undefined)) return;
-  const coordinatorOf = await locator(queuesTopic, () => queues.coordinators.hostOf(name, 'internal'), options);
-  const all = storedQueueState
-    ? readQueueState(storedQueueState, { archive: archive(), history: await archive().history(signal), signal })
-    : queueState;
-  let values: Uint8Array[] = [];
-  let [firstSlot, bytes] = [0, 0];
-  const send = async (): Promise<void> => {
-    const request = { version: apiVersion, topicId, firstSlot, values, metadataVersion: BigInt(watch.version) };
-    await brokers.call(coordinatorOf(name), BackupPeerService.method.restoreQueue, request, callTimeoutMs);
-    firstSlot += values.length;
-    values = [];
-    bytes = 0;
-  };
-  for await (const value of all) {
-    values.push(value);
-    bytes += value.length;
-    if (bytes >= requestBytes) await send();
+  const { watch, signal } = options;
+  for (const topic of topics) {
+    const values = topic.queueState.map((value): QueueValue => [0, value]);
+    await sendStates([topic], values, options);
   }
-  if (values.length > 0) await send();
+  const large = topics.filter(
+    ({ topic, storedQueueState }) => storedQueueState && watch.image.topicByName(topic?.state?.name ?? ''),
+  );
+  for (const group of Map.groupBy(large, ({ storedQueueState }) => storedQueueState?.range?.partition).values()) {
+    const states = group.flatMap(({ storedQueueState }) => storedQueueState ?? []);
+    const reader = { archive: archive(), history: await archive().history(signal), signal };
+    await sendStates(group, readQueueStates(states, reader), options);
+  }
+}
+
+/** Each value goes to the next slot of its queue. */
+async function sendStates(
+  topics: readonly PlannedTopic[],
+  values: Iterable<QueueValue> | AsyncIterable<QueueValue>,
+  options: CoordinatorStateOptions,
+): Promise<void> {
+  const unsent = topics.map(({ topic }): Unsent => ({ name: topic?.state?.name ?? '', firstSlot: 0, values: [] }));
+  let bytes = 0;
+  for await (const [queue, value] of values) {
+    unsent[queue]?.values.push(value);
+    bytes += value.length;
+    if (bytes < requestBytes) continue;
+    for (const each of unsent) await send(each, options);
+    bytes = 0;
+  }
+  for (const each of unsent) await send(each, options);
+}
+
+async function send(unsent: Unsent, options: CoordinatorStateOptions): Promise<void> {
+  const { watch, brokers, queues } = options;
+  const { name, firstSlot } = unsent;
+  const values = unsent.values.splice(0);
+  const topicId = watch.image.topicByName(name)?.topicId;
+  if (topicId === undefined || values.length === 0) return;
+  const coordinatorOf = await locator(queuesTopic, () => queues.coordinators.hostOf(name, 'internal'), options);
+  const request = { version: apiVersion, topicId, firstSlot, values, metadataVersion: BigInt(watch.version) };
+  await brokers.call(coordinatorOf(name), BackupPeerService.method.restoreQueue, request, callTimeoutMs);
+  unsent.firstSlot += values.length;
 }
 
 /**

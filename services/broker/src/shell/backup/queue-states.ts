@@ -27,10 +27,11 @@ interface FoundQueue {
   isVersioned: boolean;
 }
 
+/** The value of a slot, after the index of its queue. */
+export type QueueValue = [queue: number, value: Uint8Array];
+
 /** How much state of all queues together is stored in the plan itself. */
 export const plannedQueueBytesMax = 4 * 1_048_576;
-/** A state of this size is stored in the plan in any case, because the restore reads a large one's whole partition again. */
-const tinyBytes = 8_192;
 
 export class QueueStates {
   readonly #bytesMax: number;
@@ -66,7 +67,7 @@ export class QueueStates {
     if (queue.isLarge) return;
     this.#small.apply(record);
     this.#smallBytes += growth;
-    queue.isLarge = queue.bytes > this.#bytesMax || (this.#smallBytes > this.#bytesMax && queue.bytes > tinyBytes);
+    queue.isLarge = this.#smallBytes > this.#bytesMax;
     if (!queue.isLarge) return;
     this.#smallBytes -= queue.bytes;
     for (const tombstone of this.#small.forget(topicId).records) this.#small.apply(tombstone);
@@ -98,30 +99,37 @@ export class QueueStates {
 }
 
 /**
- * Yields the slot values of a large queue's restored state. Every call yields the same values in the same order, so a later
- * coordinator can safely store them again. Throws BACKUP_CORRUPT if the backup has lost one of them.
+ * Yields the slot values of large queues whose states are in one partition, and reads that partition
+ * once. Every call yields a queue's values in the same order, so a later coordinator can safely store them again. Throws
+ * BACKUP_CORRUPT if the backup has lost one of them.
  */
-export async function* readQueueState(stored: StoredQueueState, reader: ReaderOptions): AsyncGenerator<Uint8Array> {
-  const copy = new QueueCopy(stored.cursors, stored.endOffsets.map(Number));
-  yield copy.cursors;
-  const offsets = stored.offsets.map(Number);
-  if (stored.range === undefined || offsets.length === 0) return;
-  const range = { ...rangeFromProto(stored.range), startOffset: offsets[0] as number };
-  let index = 0;
+export async function* readQueueStates(
+  states: readonly StoredQueueState[],
+  reader: ReaderOptions,
+): AsyncGenerator<QueueValue> {
+  const copies = states.map(({ cursors, endOffsets }) => new QueueCopy(cursors, endOffsets.map(Number)));
+  for (const [queue, { cursors }] of copies.entries()) yield [queue, cursors];
+  // The next one is last.
+  const wanted = states
+    .flatMap(({ offsets }, queue) => offsets.map((offset) => ({ queue, offset: Number(offset) })))
+    .sort((left, right) => right.offset - left.offset);
+  let next = wanted.pop();
+  if (states[0]?.range === undefined || next === undefined) return;
+  const range = { ...rangeFromProto(states[0].range), startOffset: next.offset };
   for await (const event of readRanges([range], reader)) {
-    const wanted = offsets[index] as number;
     if (event.missing !== undefined) {
-      if (wanted >= event.missing.endOffset) continue;
+      if (next.offset >= event.missing.endOffset) continue;
       throw new DomainError('BACKUP_CORRUPT', `the backup has lost a queue's state: ${event.missing.reason}`);
     }
     for (const cursor = new FrameCursor(event.frames); cursor.next() === 'frame'; ) {
-      if (cursor.trailer.endOffset <= (offsets[index] as number)) continue;
+      if (cursor.trailer.endOffset <= next.offset) continue;
       for (const [{ value }, offset] of recordsOf(cursor, decodeQueueRecord)) {
-        if (offset !== offsets[index] || value === undefined) continue;
-        yield copy.of(value);
-        if (++index === offsets.length) return;
+        if (offset !== next.offset || value === undefined) continue;
+        yield [next.queue, (copies[next.queue] as QueueCopy).of(value)];
+        next = wanted.pop();
+        if (next === undefined) return;
       }
     }
   }
-  throw new DomainError('BACKUP_CORRUPT', `the backup has lost a queue's state at offset ${offsets[index]}`);
+  throw new DomainError('BACKUP_CORRUPT', `the backup has lost a queue's state at offset ${next.offset}`);
 }

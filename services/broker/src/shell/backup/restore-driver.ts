@@ -27,7 +27,7 @@ import type {
 import { borrowedOffsets, borrowedSpans } from '../../domain/tiering/borrowing.ts';
 import { toPlain } from '../../wire/backup/numbers.ts';
 import type { Archive } from '../store/archive.ts';
-import { type CoordinatorStateOptions, restoreOffsets, restoreQueue } from './coordinator-state.ts';
+import { type CoordinatorStateOptions, restoreOffsets, restoreQueues } from './coordinator-state.ts';
 import type { Identity } from './identity.ts';
 import { problemMessage } from './problems.ts';
 import type { RestorePlans } from './restore-plans.ts';
@@ -159,7 +159,7 @@ export class RestoreDriver {
   async #storeOffsets(): Promise<void> {
     const archive = (): Archive => this.#options.archiveOf(this.plan);
     await restoreOffsets(this.plan.offsets, this.#options);
-    for (const topic of this.plan.topics) await restoreQueue(topic, archive, this.#options);
+    await restoreQueues(this.plan.topics, archive, this.#options);
   }
 
   async #openTopics(signal: AbortSignal): Promise<void> {
