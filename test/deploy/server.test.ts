@@ -154,3 +154,24 @@ test('prints text on a terminal', {
   assert.match(screen, /WARN {2}gateway: security\.mode = open.*is ready at http.*INFO {2}stopped/s);
   assert.doesNotMatch(screen, /"level"|"ready"|state changed/);
 });
+
+/** After SIGUSR2, the bodies of heartbeats are never sent. */
+const lateHeartbeats = `process.on('SIGUSR2', () => {
+  require('node:diagnostics_channel').subscribe('http2.client.stream.created', ({ stream, headers }) => {
+    if (headers[':path'].endsWith('/HeartbeatBroker')) stream.write = stream.end = () => true;
+  });
+});`;
+
+test('a server does not fence its own broker for late heartbeats', async () => {
+  const preload = join(directory, 'late.cjs');
+  writeFileSync(preload, lateHeartbeats);
+  const flags = ['--data.folder', join(directory, 'late'), '--broker.session-timeout-ms=1s'];
+  await using running = fleetmq(['server', '--listen.client.port=0', ...flags], {
+    NODE_OPTIONS: `--require=${preload}`,
+  });
+  await running.ready();
+  process.kill(running.pid, 'SIGUSR2');
+  await waitFor('a heartbeat to time out', () => running.stderr().includes('heartbeat failed'));
+  process.kill(running.pid, 'SIGKILL');
+  assert.doesNotMatch(running.stderr(), /broker fenced/);
+});

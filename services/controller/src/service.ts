@@ -10,7 +10,7 @@ export const controllerService: ServiceDefinition<typeof controllerSchema, Contr
   name: 'controller',
   schema: controllerSchema,
   logLevel: (config) => config.log.level,
-  async start(config, { logger, fail, dataLoss }) {
+  async start(config, { logger, fail, dataLoss, isBrokerRunning }) {
     if (config.quorum.recover) {
       await recoverQuorum(config, logger);
       return undefined;
@@ -18,6 +18,7 @@ export const controllerService: ServiceDefinition<typeof controllerSchema, Contr
     return await createController(config, {
       logger,
       dataLoss,
+      isBrokerRunning,
       onFatal: (error) => fail('the Raft log or the state machine failed', error),
     });
   },

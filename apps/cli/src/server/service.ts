@@ -100,6 +100,7 @@ async function startServices(config: ServerConfig, context: ServiceContext): Pro
         localLanes,
         assertWritable,
         dataLoss,
+        isBrokerRunning: (id) => id === 1 && broker !== undefined,
         logger: context.logger.child({ role }),
       }),
     );

@@ -35,6 +35,8 @@ export interface ServiceContext {
   readonly assertWritable?: (() => void) | undefined;
   /** Shared by the services of one process, and aborted when one of them loses its data directory. */
   readonly dataLoss?: AbortController | undefined;
+  /** Whether this broker runs in the same process. Its late heartbeats then only mean that the process is busy. */
+  readonly isBrokerRunning?: ((brokerId: number) => boolean) | undefined;
   /** Shared by the services of one process. Without it, each use of memory has only its own limit. */
   readonly memoryBudget?: MemoryBudget | undefined;
 }
