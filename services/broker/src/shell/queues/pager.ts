@@ -11,7 +11,7 @@ import {
   type PendingRead,
   type PoolMember,
 } from '@fleetmq/coordinator/internal';
-import { type Clock, type Logger, chunksOf, pause, type Semaphore, type Timers } from '@fleetmq/shared';
+import { type Clock, chunksOf, type Logger, pause, type Semaphore, type Timers } from '@fleetmq/shared';
 import { SupervisedTask } from '@fleetmq/shared/internal';
 import type { RecordCache } from './job-records.ts';
 
