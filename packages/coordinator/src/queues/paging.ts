@@ -34,7 +34,7 @@ interface Eviction {
 }
 
 export class Paging {
-  /** False if the last eviction had too little memory for it to be worth loading pages ahead. */
+  /** False if the last eviction left so little memory that pages which are loaded ahead would displace each other. */
   keepsNextJobs = true;
   readonly #table: JobTable;
   readonly #index: JobIndex;
