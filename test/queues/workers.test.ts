@@ -118,3 +118,19 @@ test('a worker gives up its prefetched jobs when the queue is paused or gets a l
   }
   blocked.resolve();
 });
+
+test('a job that ends after its lease does not run again if no other worker has taken it', async (t) => {
+  const { fleet, queue, describe, idle } = await startQueue(t, { leaseMs: 600_000 });
+  await queue.add(1);
+  const end = Promise.withResolvers();
+  let runs = 0;
+  queue.work(() => ++runs && end.promise, { onError() {} });
+  await waitFor('the job', () => runs === 1);
+  await waitFor('the lease to expire', async () => {
+    fleet.clock.advance(601_000);
+    return (await describe()).waiting === 1;
+  });
+  end.resolve();
+  await idle();
+  assert.equal(runs, 1);
+});

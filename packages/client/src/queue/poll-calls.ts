@@ -176,6 +176,7 @@ export class PollCalls {
           stack,
           progress,
           holdQueue: holdsQueue === true,
+          ranToEnd: outcome === 'completed',
           ...(value !== undefined && { value }),
           ...(result !== undefined && { result }),
           ...(retryAfterMs !== undefined && { retryAfter: toDuration(retryAfterMs) }),

@@ -39,6 +39,8 @@ export interface JobReport extends JobPosition {
   readonly update?: { readonly value: Uint8Array; readonly requestId: number } | undefined;
   /** For a postponed job. */
   readonly holdsQueue?: boolean;
+  /** For a completed job. See `JobReport.ran_to_end`. */
+  readonly ranToEnd?: boolean;
 }
 
 export const jobEvents = [
@@ -95,8 +97,13 @@ export class Attempts {
 
   /** Returns false if the worker does not hold that lease, or the job is cancelled. A completion counts until the next lease. */
   report(job: Job, workerId: string, report: JobReport, moment: QueueMoment): boolean {
-    const lease = report.outcome === 'completed' ? (job.lease ?? job.expiredLease) : job.lease;
+    const lease = job.lease ?? job.expiredLease;
     if (lease?.workerId !== workerId || lease.requestId !== report.leaseRequestId) return false;
+    // A caller of Work skips a job that it is told it has lost, and its next call reports that job as completed.
+    if (job.expiredLease && (report.outcome !== 'completed' || (job.expiredLease.isRefused && !report.ranToEnd))) {
+      job.expiredLease.isRefused = true;
+      return false;
+    }
     if (job.isCancelled) {
       if (report.outcome !== 'running') this.finish(job, moment);
       return false;
@@ -198,7 +205,7 @@ export class Attempts {
     job.error = `the lease expired: worker ${workerId} crashed, lost its connection or blocked its event loop`;
     endWait(job, wallMs);
     if (isSuspect(job) && attemptsOf(job) >= (job.attemptsMax ?? settings.attempts)) this.#archive(job, wallMs);
-    else job.expiredLease = { workerId, requestId };
+    else job.expiredLease = { workerId, requestId, isRefused: false };
     job.expirations++;
     this.#afterAttempt(job);
   }

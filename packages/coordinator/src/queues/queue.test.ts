@@ -102,9 +102,19 @@ test('a late completion counts until the job is leased again', () => {
   const [first, second] = here.lease();
   here.pass(5_000);
   here.report(here.lease(1, 'other')[0], 'released');
-  assert.deepEqual([here.report(first, 'completed'), here.report(second, 'running')], [false, false]);
+  assert.equal(here.report(first, 'completed'), false);
   assert.equal(here.report({ ...second, workerId: 'other' }, 'completed'), false);
   assert.deepEqual([here.report(second, 'completed'), offsetsOf(here.lease())], [true, [0]]);
+});
+
+test('once a worker has been told of its loss, a completion counts only if the job ran to its end', () => {
+  const here = new Harness();
+  here.add();
+  const [receipt] = here.lease();
+  here.pass(5_000);
+  assert.deepEqual([here.report(receipt, 'running'), here.report(receipt, 'completed')], [false, false]);
+  assert.equal(here.counts.waiting, 1);
+  assert.deepEqual([here.report(receipt, 'completed', { ranToEnd: true }), here.counts.waiting], [true, 0]);
 });
 
 test('a queue says when its next dead job, ID or result expires', () => {

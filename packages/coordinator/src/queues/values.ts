@@ -104,7 +104,7 @@ export interface Job extends JobPosition, JobOptions, HeapItem<Entry> {
   /** Present exactly while the job is acquired. */
   lease: Lease | undefined;
   /** The last lease, if it has expired and the job is waiting for the next. It is not stored. */
-  expiredLease?: Lessee | undefined;
+  expiredLease?: (Lessee & { isRefused: boolean }) | undefined;
 }
 
 type OrderFields = Pick<Job, 'key' | 'addedMs' | 'state' | 'dueMs' | 'attempt' | 'expirations'> &

@@ -160,6 +160,7 @@ export function reportsFromProto(
       result: result === undefined || isTooLarge ? undefined : new Uint8Array(result),
       update: value && { value: new Uint8Array(value), requestId },
       holdsQueue: report.holdQueue && hasJobUpdates,
+      ranToEnd: report.ranToEnd,
     };
   });
 }
