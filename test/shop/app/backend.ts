@@ -25,6 +25,10 @@ const scopes = new Map();
 const [origin, browser] = await Promise.all([servePages(), launchChromium()]);
 // Tabs start much faster than separate contexts.
 const tabs = await browser.newContext({ ignoreHTTPSErrors: true });
+const screens = new Map();
+// Playwright can fail to expose a function while another tab opens, so this comes before the first.
+for (const name of ['show', 'hide'])
+  await tabs.exposeBinding(name, ({ page }, ...values) => screens.get(page)[name](...values));
 
 const opened = await Promise.all(features.map(openFeature));
 for (const { submit, report } of opened) playCustomers(submit, report);
@@ -60,7 +64,7 @@ async function visit(user, scope, callbacks = {}) {
   scopes.set(user, scope);
   const page = await tabs.newPage();
   page.on('pageerror', (cause) => void Promise.reject(new Error(`the page of ${user} has failed`, { cause })));
-  for (const [name, callback] of Object.entries(callbacks)) await page.exposeFunction(name, callback);
+  screens.set(page, callbacks);
   page.setDefaultTimeout(0);
   await page.goto(`${origin}/?${new URLSearchParams({ user, url })}`);
   await page.waitForFunction(() => globalThis.shop);
