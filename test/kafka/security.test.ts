@@ -23,6 +23,7 @@ import {
   SaslAuthenticate,
   SaslHandshake,
 } from '@fleetmq/kafka/messages';
+import { deriveCredential, fetchParameters } from '@fleetmq/security/scram';
 import { makeTestCertificate } from '@fleetmq/shared/runtime/testing';
 import kafkajs from 'kafkajs';
 import { grantOf, outcomeOf, partitionOf, recordFor, startAccessCluster } from '../security/testing/access-cluster.ts';
@@ -48,22 +49,23 @@ async function loggedIn(user) {
 const topicsOf = async (client, topics = null) =>
   (await client.call(Metadata, { topics })).topics.map((each) => `${each.name} ${errorOf(each)}`);
 
+async function topics(sasl) {
+  const options = {
+    brokers: [new URL(url).host],
+    ssl: tls,
+    sasl,
+    logLevel: kafkajs.logLevel.NOTHING,
+    retry: { retries: 0 },
+  };
+  const admin = new kafkajs.Kafka(options).admin();
+  return admin
+    .connect()
+    .then(() => admin.listTopics())
+    .finally(() => admin.disconnect());
+}
+
 test('KafkaJS logs in with SCRAM, PLAIN and a token, and not with a wrong password', async () => {
   const { name: username, password, token } = await cluster.user('alice', 'READ topic orders');
-  const topics = async (sasl) => {
-    const options = {
-      brokers: [new URL(url).host],
-      ssl: tls,
-      sasl,
-      logLevel: kafkajs.logLevel.NOTHING,
-      retry: { retries: 0 },
-    };
-    const admin = new kafkajs.Kafka(options).admin();
-    return admin
-      .connect()
-      .then(() => admin.listTopics())
-      .finally(() => admin.disconnect());
-  };
   for (const mechanism of ['scram-sha-256', 'plain', 'plain']) {
     assert.deepEqual(await topics({ mechanism, username, password }), ['orders']);
     await assert.rejects(topics({ mechanism, username, password: 'wrong' }), {
@@ -73,7 +75,41 @@ test('KafkaJS logs in with SCRAM, PLAIN and a token, and not with a wrong passwo
   assert.deepEqual(await topics({ mechanism: 'oauthbearer', oauthBearerProvider: async () => ({ value: token }) }), [
     'orders',
   ]);
-  await assert.rejects(topics({ mechanism: 'scram-sha-512', username, password }), /SASL mechanism/);
+});
+
+const sha512Login = (username: string, password: string) =>
+  topics({ mechanism: 'scram-sha-512', username, password }).then(
+    () => 'OK',
+    ({ message }) => message,
+  );
+
+test('an older password gets the same hint as an unknown user, and works with SCRAM-SHA-512 once it is set again', async () => {
+  const { name, password, gateway } = await cluster.user('veteran');
+  const refusal = await sha512Login(name, password);
+  assert.match(refusal, /fleetmq user set-password/);
+  assert.equal(await sha512Login('nobody', password), refusal);
+  await cluster.fleet.client.admin.users.set(name, password, { iterations: 4_096 });
+  assert.equal(await sha512Login(name, password), 'OK');
+  assert.equal(await sha512Login(name, 'wrong'), refusal);
+  assert.equal((await gateway.auth.whoAmI({})).principal, 'User:veteran');
+  assert.equal(await sha512Login(security.user, security.password), 'OK');
+});
+
+test('SCRAM-SHA-512 follows every change of a password, also by a client that does not know it', async () => {
+  const { users } = cluster.fleet.client.admin;
+  const accepts = async (password: string) => (await sha512Login('mover', password)) === 'OK';
+  const setAsOlderClient = async (password: string) => {
+    const parameters = await fetchParameters('mover', cluster.dial('gateway').auth.authenticate);
+    await cluster.root.admin.upsertScramUser({ name: 'mover', ...(await deriveCredential(password, parameters)) });
+  };
+  await users.set('mover', 'first', { iterations: 4_096 });
+  await users.set('mover', 'second', { keepPreviousMs: 3_600_000 });
+  assert.deepEqual([await accepts('first'), await accepts('second')], [true, true]);
+  await users.revokePreviousPassword('mover');
+  await setAsOlderClient('second');
+  assert.deepEqual([await accepts('first'), await accepts('second')], [false, true]);
+  await setAsOlderClient('third');
+  assert.deepEqual([await accepts('second'), await accepts('third')], [false, false]);
 });
 
 test('nothing is served before a login, and a connection cannot change its user', async () => {

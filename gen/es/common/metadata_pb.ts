@@ -83,7 +83,7 @@ export const TransactionMetadataSchema: GenMessage<TransactionMetadata> = /*@__P
  */
 export type AuthenticationRequest = Message<"rustmq.common.AuthenticationRequest"> & {
   /**
-   * PLAIN or SCRAM-SHA-256.
+   * PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512.
    *
    * @generated from field: string mechanism = 1;
    */

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file controller/security_state.proto.
  */
 export const file_controller_security_state: GenFile = /*@__PURE__*/
-  fileDesc("Ch9jb250cm9sbGVyL3NlY3VyaXR5X3N0YXRlLnByb3RvEhFydXN0bXEuY29udHJvbGxlciKSAwoNU2VjdXJpdHlFbnRyeRIsCgR1c2VyGAEgASgLMhwucnVzdG1xLmNvbnRyb2xsZXIuVXNlclN0YXRlSAASKgoDYWNsGAIgASgLMhsucnVzdG1xLmNvbnRyb2xsZXIuQWNsU3RhdGVIABIuCgVxdW90YRgDIAEoCzIdLnJ1c3RtcS5jb250cm9sbGVyLlF1b3RhU3RhdGVIABI1Cgl0b2tlbl9rZXkYBCABKAsyIC5ydXN0bXEuY29udHJvbGxlci5Ub2tlbktleVN0YXRlSAASOAoKcmV2b2NhdGlvbhgFIAEoCzIiLnJ1c3RtcS5jb250cm9sbGVyLlJldm9jYXRpb25TdGF0ZUgAEjQKDXBhcnRpdGlvbl9hY2wYBiABKAsyGy5ydXN0bXEuY29udHJvbGxlci5BY2xTdGF0ZUgAEkcKEnN1YmplY3RfcmV2b2NhdGlvbhgHIAEoCzIpLnJ1c3RtcS5jb250cm9sbGVyLlN1YmplY3RSZXZvY2F0aW9uU3RhdGVIAEIHCgVlbnRyeSKsAQoJVXNlclN0YXRlEgwKBG5hbWUYASABKAkSEgoKaXRlcmF0aW9ucxgCIAEoDRIMCgRzYWx0GAMgASgMEhIKCnN0b3JlZF9rZXkYBCABKAwSEgoKc2VydmVyX2tleRgFIAEoDBIPCgd2ZXJzaW9uGAYgASgEEjYKBmZvcm1lchgHIAMoCzImLnJ1c3RtcS5jb250cm9sbGVyLkZvcm1lclBhc3N3b3JkU3RhdGUiZQoTRm9ybWVyUGFzc3dvcmRTdGF0ZRISCgpzdG9yZWRfa2V5GAEgASgMEhIKCnNlcnZlcl9rZXkYAiABKAwSDwoHdmVyc2lvbhgDIAEoBBIVCg1leHBpcmVzX2F0X21zGAQgASgEIrMBCghBY2xTdGF0ZRIRCglwcmluY2lwYWwYASABKAkSDAoEaG9zdBgCIAEoCRIRCglvcGVyYXRpb24YAyABKAkSDQoFYWxsb3cYBCABKAgSFQoNcmVzb3VyY2VfdHlwZRgFIAEoCRIVCg1yZXNvdXJjZV9uYW1lGAYgASgJEhAKCHByZWZpeGVkGAcgASgIEhAKCHNlcXVlbmNlGAggASgEEhIKCnBhcnRpdGlvbnMYCSADKA0ikAEKClF1b3RhU3RhdGUSDAoEdXNlchgBIAEoCRIRCgljbGllbnRfaWQYAiABKAkSIAoYcHJvZHVjZV9ieXRlc19wZXJfc2Vjb25kGAMgASgEEiAKGGNvbnN1bWVfYnl0ZXNfcGVyX3NlY29uZBgEIAEoBBIdChVyZXF1ZXN0X21zX3Blcl9zZWNvbmQYBSABKAEiRgoNVG9rZW5LZXlTdGF0ZRIOCgZrZXlfaWQYASABKA0SDgoGc2VjcmV0GAIgASgMEhUKDWNyZWF0ZWRfYXRfbXMYAyABKAQiTwoPUmV2b2NhdGlvblN0YXRlEhIKCnNlc3Npb25faWQYASABKAkSEQoJcHJpbmNpcGFsGAIgASgJEhUKDWV4cGlyZXNfYXRfbXMYAyABKAQiZAoWU3ViamVjdFJldm9jYXRpb25TdGF0ZRIRCglwcmluY2lwYWwYASABKAkSDwoHc3ViamVjdBgCIAEoCRIPCgd2ZXJzaW9uGAMgASgEEhUKDWV4cGlyZXNfYXRfbXMYBCABKAQibwoUQWx0ZXJTZWN1cml0eUNvbW1hbmQSLQoDcHV0GAEgAygLMiAucnVzdG1xLmNvbnRyb2xsZXIuU2VjdXJpdHlFbnRyeRIOCgZyZW1vdmUYAiADKAkSGAoQb25seV9pZl9ub191c2VycxgDIAEoCGIGcHJvdG8z");
+  fileDesc("Ch9jb250cm9sbGVyL3NlY3VyaXR5X3N0YXRlLnByb3RvEhFydXN0bXEuY29udHJvbGxlciKSAwoNU2VjdXJpdHlFbnRyeRIsCgR1c2VyGAEgASgLMhwucnVzdG1xLmNvbnRyb2xsZXIuVXNlclN0YXRlSAASKgoDYWNsGAIgASgLMhsucnVzdG1xLmNvbnRyb2xsZXIuQWNsU3RhdGVIABIuCgVxdW90YRgDIAEoCzIdLnJ1c3RtcS5jb250cm9sbGVyLlF1b3RhU3RhdGVIABI1Cgl0b2tlbl9rZXkYBCABKAsyIC5ydXN0bXEuY29udHJvbGxlci5Ub2tlbktleVN0YXRlSAASOAoKcmV2b2NhdGlvbhgFIAEoCzIiLnJ1c3RtcS5jb250cm9sbGVyLlJldm9jYXRpb25TdGF0ZUgAEjQKDXBhcnRpdGlvbl9hY2wYBiABKAsyGy5ydXN0bXEuY29udHJvbGxlci5BY2xTdGF0ZUgAEkcKEnN1YmplY3RfcmV2b2NhdGlvbhgHIAEoCzIpLnJ1c3RtcS5jb250cm9sbGVyLlN1YmplY3RSZXZvY2F0aW9uU3RhdGVIAEIHCgVlbnRyeSLgAQoJVXNlclN0YXRlEgwKBG5hbWUYASABKAkSEgoKaXRlcmF0aW9ucxgCIAEoDRIMCgRzYWx0GAMgASgMEhIKCnN0b3JlZF9rZXkYBCABKAwSEgoKc2VydmVyX2tleRgFIAEoDBIPCgd2ZXJzaW9uGAYgASgEEjYKBmZvcm1lchgHIAMoCzImLnJ1c3RtcS5jb250cm9sbGVyLkZvcm1lclBhc3N3b3JkU3RhdGUSMgoGc2hhNTEyGAggASgLMiIucnVzdG1xLmNvbnRyb2xsZXIuU2hhNTEyS2V5c1N0YXRlIjkKD1NoYTUxMktleXNTdGF0ZRISCgpzdG9yZWRfa2V5GAEgASgMEhIKCnNlcnZlcl9rZXkYAiABKAwimQEKE0Zvcm1lclBhc3N3b3JkU3RhdGUSEgoKc3RvcmVkX2tleRgBIAEoDBISCgpzZXJ2ZXJfa2V5GAIgASgMEg8KB3ZlcnNpb24YAyABKAQSFQoNZXhwaXJlc19hdF9tcxgEIAEoBBIyCgZzaGE1MTIYBSABKAsyIi5ydXN0bXEuY29udHJvbGxlci5TaGE1MTJLZXlzU3RhdGUiswEKCEFjbFN0YXRlEhEKCXByaW5jaXBhbBgBIAEoCRIMCgRob3N0GAIgASgJEhEKCW9wZXJhdGlvbhgDIAEoCRINCgVhbGxvdxgEIAEoCBIVCg1yZXNvdXJjZV90eXBlGAUgASgJEhUKDXJlc291cmNlX25hbWUYBiABKAkSEAoIcHJlZml4ZWQYByABKAgSEAoIc2VxdWVuY2UYCCABKAQSEgoKcGFydGl0aW9ucxgJIAMoDSKQAQoKUXVvdGFTdGF0ZRIMCgR1c2VyGAEgASgJEhEKCWNsaWVudF9pZBgCIAEoCRIgChhwcm9kdWNlX2J5dGVzX3Blcl9zZWNvbmQYAyABKAQSIAoYY29uc3VtZV9ieXRlc19wZXJfc2Vjb25kGAQgASgEEh0KFXJlcXVlc3RfbXNfcGVyX3NlY29uZBgFIAEoASJGCg1Ub2tlbktleVN0YXRlEg4KBmtleV9pZBgBIAEoDRIOCgZzZWNyZXQYAiABKAwSFQoNY3JlYXRlZF9hdF9tcxgDIAEoBCJPCg9SZXZvY2F0aW9uU3RhdGUSEgoKc2Vzc2lvbl9pZBgBIAEoCRIRCglwcmluY2lwYWwYAiABKAkSFQoNZXhwaXJlc19hdF9tcxgDIAEoBCJkChZTdWJqZWN0UmV2b2NhdGlvblN0YXRlEhEKCXByaW5jaXBhbBgBIAEoCRIPCgdzdWJqZWN0GAIgASgJEg8KB3ZlcnNpb24YAyABKAQSFQoNZXhwaXJlc19hdF9tcxgEIAEoBCJvChRBbHRlclNlY3VyaXR5Q29tbWFuZBItCgNwdXQYASADKAsyIC5ydXN0bXEuY29udHJvbGxlci5TZWN1cml0eUVudHJ5Eg4KBnJlbW92ZRgCIAMoCRIYChBvbmx5X2lmX25vX3VzZXJzGAMgASgIYgZwcm90bzM");
 
 /**
  * One stored security object.
@@ -144,6 +144,13 @@ export type UserState = Message<"rustmq.controller.UserState"> & {
    * @generated from field: repeated rustmq.controller.FormerPasswordState former = 7;
    */
   former: FormerPasswordState[];
+
+  /**
+   * Absent if the password was set without them. Requires metadata.version 22.
+   *
+   * @generated from field: rustmq.controller.Sha512KeysState sha512 = 8;
+   */
+  sha512?: Sha512KeysState | undefined;
 };
 
 /**
@@ -152,6 +159,34 @@ export type UserState = Message<"rustmq.controller.UserState"> & {
  */
 export const UserStateSchema: GenMessage<UserState> = /*@__PURE__*/
   messageDesc(file_controller_security_state, 1);
+
+/**
+ * A password's keys for SCRAM-SHA-512, which has the same salt and iteration count as SCRAM-SHA-256.
+ *
+ * @generated from message rustmq.controller.Sha512KeysState
+ */
+export type Sha512KeysState = Message<"rustmq.controller.Sha512KeysState"> & {
+  /**
+   * StoredKey of RFC 5802.
+   *
+   * @generated from field: bytes stored_key = 1;
+   */
+  storedKey: Uint8Array;
+
+  /**
+   * ServerKey of RFC 5802.
+   *
+   * @generated from field: bytes server_key = 2;
+   */
+  serverKey: Uint8Array;
+};
+
+/**
+ * Describes the message rustmq.controller.Sha512KeysState.
+ * Use `create(Sha512KeysStateSchema)` to create a new message.
+ */
+export const Sha512KeysStateSchema: GenMessage<Sha512KeysState> = /*@__PURE__*/
+  messageDesc(file_controller_security_state, 2);
 
 /**
  * A password that has been replaced.
@@ -186,6 +221,13 @@ export type FormerPasswordState = Message<"rustmq.controller.FormerPasswordState
    * @generated from field: uint64 expires_at_ms = 4;
    */
   expiresAtMs: bigint;
+
+  /**
+   * See UserState.sha512.
+   *
+   * @generated from field: rustmq.controller.Sha512KeysState sha512 = 5;
+   */
+  sha512?: Sha512KeysState | undefined;
 };
 
 /**
@@ -193,7 +235,7 @@ export type FormerPasswordState = Message<"rustmq.controller.FormerPasswordState
  * Use `create(FormerPasswordStateSchema)` to create a new message.
  */
 export const FormerPasswordStateSchema: GenMessage<FormerPasswordState> = /*@__PURE__*/
-  messageDesc(file_controller_security_state, 2);
+  messageDesc(file_controller_security_state, 3);
 
 /**
  * An access rule. Fields 1 to 7 are those of Acl, in canonical form.
@@ -270,7 +312,7 @@ export type AclState = Message<"rustmq.controller.AclState"> & {
  * Use `create(AclStateSchema)` to create a new message.
  */
 export const AclStateSchema: GenMessage<AclState> = /*@__PURE__*/
-  messageDesc(file_controller_security_state, 3);
+  messageDesc(file_controller_security_state, 4);
 
 /**
  * A quota. A limit of 0 means unlimited.
@@ -319,7 +361,7 @@ export type QuotaState = Message<"rustmq.controller.QuotaState"> & {
  * Use `create(QuotaStateSchema)` to create a new message.
  */
 export const QuotaStateSchema: GenMessage<QuotaState> = /*@__PURE__*/
-  messageDesc(file_controller_security_state, 4);
+  messageDesc(file_controller_security_state, 5);
 
 /**
  * A key for signing tokens and sealing SCRAM conversations. The key with the highest ID signs, and all keys verify.
@@ -355,7 +397,7 @@ export type TokenKeyState = Message<"rustmq.controller.TokenKeyState"> & {
  * Use `create(TokenKeyStateSchema)` to create a new message.
  */
 export const TokenKeyStateSchema: GenMessage<TokenKeyState> = /*@__PURE__*/
-  messageDesc(file_controller_security_state, 5);
+  messageDesc(file_controller_security_state, 6);
 
 /**
  * A revoked session. It is kept until its tokens have expired.
@@ -390,7 +432,7 @@ export type RevocationState = Message<"rustmq.controller.RevocationState"> & {
  * Use `create(RevocationStateSchema)` to create a new message.
  */
 export const RevocationStateSchema: GenMessage<RevocationState> = /*@__PURE__*/
-  messageDesc(file_controller_security_state, 6);
+  messageDesc(file_controller_security_state, 7);
 
 /**
  * Revokes the earlier tokens that one principal has created for one end user.
@@ -432,7 +474,7 @@ export type SubjectRevocationState = Message<"rustmq.controller.SubjectRevocatio
  * Use `create(SubjectRevocationStateSchema)` to create a new message.
  */
 export const SubjectRevocationStateSchema: GenMessage<SubjectRevocationState> = /*@__PURE__*/
-  messageDesc(file_controller_security_state, 7);
+  messageDesc(file_controller_security_state, 8);
 
 /**
  * Removes and then stores security objects in one step.
@@ -467,5 +509,5 @@ export type AlterSecurityCommand = Message<"rustmq.controller.AlterSecurityComma
  * Use `create(AlterSecurityCommandSchema)` to create a new message.
  */
 export const AlterSecurityCommandSchema: GenMessage<AlterSecurityCommand> = /*@__PURE__*/
-  messageDesc(file_controller_security_state, 8);
+  messageDesc(file_controller_security_state, 9);
 

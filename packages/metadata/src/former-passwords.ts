@@ -16,8 +16,9 @@ export function keptPassword({ former }: UserEntry, wallMs: number): FormerPassw
 
 /** Returns `user` as the successor of `stored`, which must have the same salt and iterations. */
 export function withFormerPasswords(user: UserEntry, stored: UserEntry, expiresAtMs: number): UserEntry {
-  const { storedKey, serverKey, version, former = [] } = withoutKeptPassword(stored);
-  return { ...user, former: [{ storedKey, serverKey, version, expiresAtMs }, ...former].slice(0, formerPasswordsMax) };
+  const { storedKey, serverKey, sha512, version, former = [] } = withoutKeptPassword(stored);
+  const previous = { storedKey, serverKey, ...(sha512 && { sha512 }), version, expiresAtMs };
+  return { ...user, former: [previous, ...former].slice(0, formerPasswordsMax) };
 }
 
 /** The result keeps its version, and so the tokens of the current password. */

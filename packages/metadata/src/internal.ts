@@ -15,6 +15,7 @@ export {
   membershipLevel,
   restoreOutcomeLevel,
   sessionTimeoutLevel,
+  sha512Level,
   subjectRevocationLevel,
   unchangedKeysLevel,
 } from './features.ts';

@@ -53,12 +53,15 @@ export interface UserEntry {
   readonly salt: Uint8Array;
   readonly storedKey: Uint8Array;
   readonly serverKey: Uint8Array;
+  /** The keys for SCRAM-SHA-512, with the same salt and iterations. Requires `metadata.version` 22. */
+  readonly sha512?: { readonly storedKey: Uint8Array; readonly serverKey: Uint8Array };
   /** The metadata version at which the credential was set. The state machine assigns it. */
   readonly version: number;
   /** The last passwords with the same salt and iterations, newest first. Never empty. Requires `metadata.version` 21. */
   readonly former?: readonly {
     readonly storedKey: Uint8Array;
     readonly serverKey: Uint8Array;
+    readonly sha512?: NonNullable<UserEntry['sha512']>;
     readonly version: number;
     /** It is accepted until this time. It is 0 for all but the first. */
     readonly expiresAtMs: number;

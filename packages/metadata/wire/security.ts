@@ -45,13 +45,20 @@ export function securityEntryToProto(entry: SecurityEntry): EntryMessage {
 export function securityEntryFromProto({ entry }: EntryMessage): SecurityEntry {
   switch (entry.case) {
     case 'user': {
-      const { former: messages, ...fields } = fieldsOf(entry.value);
-      const former = messages.map((each) => ({
+      const { former: messages, sha512, ...fields } = fieldsOf(entry.value);
+      const former = messages.map(({ sha512, ...each }) => ({
         ...fieldsOf(each),
+        ...(sha512 && { sha512: fieldsOf(sha512) }),
         version: Number(each.version),
         expiresAtMs: Number(each.expiresAtMs),
       }));
-      return { kind: 'user', ...fields, version: Number(fields.version), ...(former.length > 0 && { former }) };
+      return {
+        kind: 'user',
+        ...fields,
+        ...(sha512 && { sha512: fieldsOf(sha512) }),
+        version: Number(fields.version),
+        ...(former.length > 0 && { former }),
+      };
     }
     case 'acl':
     case 'partitionAcl': {

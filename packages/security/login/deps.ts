@@ -8,7 +8,7 @@ import type { Clock, Logger, Random, Timers } from '@fleetmq/shared';
 import type { SecuritySettings } from '@fleetmq/shared/node';
 
 /** `token` is a token that this cluster issued, or any credential that cannot be recognized. */
-export type LoginMethod = 'SCRAM-SHA-256' | 'PLAIN' | 'Basic' | 'certificate' | 'oidc' | 'token';
+export type LoginMethod = 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'PLAIN' | 'Basic' | 'certificate' | 'oidc' | 'token';
 
 export type Connection = Pick<PeerConnection, 'address' | 'encrypted' | 'commonName' | 'certificateExpiresAtMs'> &
   Partial<Pick<PeerConnection, 'certificate'>>;

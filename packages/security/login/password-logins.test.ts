@@ -270,7 +270,7 @@ test('an unknown mechanism is refused with the list of known ones', async () => 
   const node = (await TestCluster.start()).addNode();
   await assert.rejects(node.call('authenticate', { mechanism: 'GSSAPI' }), {
     code: 'INVALID_REQUEST',
-    message: 'unknown mechanism "GSSAPI": expected SCRAM-SHA-256 or PLAIN',
+    message: 'unknown mechanism "GSSAPI": expected SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN',
   });
 });
 

@@ -1,5 +1,5 @@
 /**
- * Serves Authenticate: it checks a password with SCRAM-SHA-256 or PLAIN and issues a session token.
+ * Serves Authenticate: it checks a password with SCRAM or PLAIN and issues a session token.
  *
  * The state of a SCRAM conversation is sealed and travels with the client, so any node can finish it.
  */
@@ -12,15 +12,22 @@ import {
 } from '@fleetmq/gen/common/metadata';
 import { ScramConversationSchema } from '@fleetmq/gen/controller/tokens';
 import { durationToProto } from '@fleetmq/metadata/wire';
-import { scramMechanism } from '@fleetmq/security/scram';
 import { DomainError, randomId } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { ClearPasswords } from './clear-passwords.ts';
 import type { LoginDeps } from './deps.ts';
 import type { LoginThrottle } from './login-limits.ts';
 import { type Attempt, refuse } from './refusals.ts';
-import { decodeMessage, parseClientFinal, parseClientFirst, parsePlain, verifyProof } from './sasl.ts';
-import type { Login, StoredPassword, StoredPasswords } from './stored-passwords.ts';
+import {
+  decodeMessage,
+  isScramMechanism,
+  parseClientFinal,
+  parseClientFirst,
+  parsePlain,
+  type ScramMechanism,
+  verifyProof,
+} from './sasl.ts';
+import { keysFor, type Login, type StoredPassword, type StoredPasswords } from './stored-passwords.ts';
 import type { TokenKeys } from './token-keys.ts';
 import { issueToken, passwordIdentity } from './tokens.ts';
 
@@ -61,11 +68,12 @@ export class PasswordLogins {
   async step(request: SaslMessage, host: string, signal: AbortSignal): Promise<AuthenticationResponse> {
     const { mechanism, conversationId } = request;
     const step = { message: decodeMessage(request.authData), host, signal };
-    if (mechanism === scramMechanism) {
-      return await (conversationId.length === 0 ? this.#beginScram(step) : this.#finishScram(step, conversationId));
+    if (isScramMechanism(mechanism)) {
+      if (conversationId.length === 0) return await this.#beginScram(mechanism, step);
+      return await this.#finishScram(mechanism, step, conversationId);
     }
     if (mechanism !== 'PLAIN') {
-      const text = `unknown mechanism ${JSON.stringify(mechanism.slice(0, 40))}: expected ${scramMechanism} or PLAIN`;
+      const text = `unknown mechanism ${JSON.stringify(mechanism.slice(0, 40))}: expected SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN`;
       throw new DomainError('INVALID_REQUEST', text);
     }
     if (conversationId.length > 0) throw new DomainError('INVALID_REQUEST', 'PLAIN does not use a conversation_id');
@@ -81,10 +89,10 @@ export class PasswordLogins {
     return this.#conclude(this.#stored.attemptOf('PLAIN', host, name), login, '');
   }
 
-  async #beginScram({ message, host, signal }: Step): Promise<AuthenticationResponse> {
+  async #beginScram(mechanism: ScramMechanism, { message, host, signal }: Step): Promise<AuthenticationResponse> {
     const { clock, random, watch } = this.#deps;
     const { name, nonce } = parseClientFirst(message);
-    this.#throttle.check(this.#stored.attemptOf(scramMechanism, host, name));
+    this.#throttle.check(this.#stored.attemptOf(mechanism, host, name));
     await this.#stored.catchUp(signal);
     const { salt, iterations } = this.#stored.lookUp(name).credential;
     const serverNonce = randomId(random);
@@ -102,18 +110,22 @@ export class PasswordLogins {
     });
   }
 
-  async #finishScram({ message, host, signal }: Step, sealed: Uint8Array): Promise<AuthenticationResponse> {
+  async #finishScram(
+    mechanism: ScramMechanism,
+    { message, host, signal }: Step,
+    sealed: Uint8Array,
+  ): Promise<AuthenticationResponse> {
     const deps = this.#deps;
-    const final = parseClientFinal(message);
+    const final = parseClientFinal(message, mechanism);
     if (this.#keys.isNewer(sealed)) await this.#stored.catchUp(signal);
     const payload = this.#keys.open('scram', sealed);
-    if (payload === undefined) throw refuse(deps, { method: scramMechanism, host }, 'the conversation ID is invalid');
+    if (payload === undefined) throw refuse(deps, { method: mechanism, host }, 'the conversation ID is invalid');
     const conversation = fromBinary(ScramConversationSchema, payload);
     if (conversation.metadataVersion > deps.watch.image.version) await this.#stored.catchUp(signal);
 
     const { serverFirst, serverNonce } = conversation;
     const first = parseClientFirst(conversation.clientFirst);
-    const attempt = this.#stored.attemptOf(scramMechanism, host, first.name);
+    const attempt = this.#stored.attemptOf(mechanism, host, first.name);
     const expiresAtMs = Number(conversation.expiresAtMs);
     if (deps.clock.wallMs() >= expiresAtMs) throw refuse(deps, attempt, 'the conversation has expired');
     if (this.#finished.has(serverNonce)) throw refuse(deps, attempt, 'the final message was replayed');
@@ -126,7 +138,8 @@ export class PasswordLogins {
     this.#throttle.check(attempt);
     this.#pruneFinished();
     const { user } = this.#stored.lookUp(first.name);
-    const serverFinalOf = (password: StoredPassword) => verifyProof(password, first, serverFirst, final);
+    const serverFinalOf = (password: StoredPassword) =>
+      verifyProof(keysFor(mechanism, password), first, serverFirst, final);
     const match = this.#stored.match(user, (password) => serverFinalOf(password) !== undefined);
     const login = user && match && this.#stored.accept(attempt, user, match.version);
     if (match === undefined) this.#throttle.failed(attempt);

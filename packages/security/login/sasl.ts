@@ -1,10 +1,17 @@
 /**
- * The server's side of the messages of PLAIN (RFC 4616) and SCRAM-SHA-256 (RFC 5802, section 7). The parsers throw
+ * The server's side of the messages of PLAIN (RFC 4616) and SCRAM (RFC 5802, section 7). The parsers throw
  * INVALID_REQUEST and never quote a message, which may contain a password.
  */
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import type { ScramCredential } from '@fleetmq/security/scram';
 import { DomainError } from '@fleetmq/shared';
+
+const hashes = {
+  'SCRAM-SHA-256': { name: 'sha256', bytes: 32 },
+  'SCRAM-SHA-512': { name: 'sha512', bytes: 64 },
+} as const;
+
+export type ScramMechanism = keyof typeof hashes;
 
 export interface ClientFirst {
   /** The GS2 header, which the final message must repeat. */
@@ -16,6 +23,7 @@ export interface ClientFirst {
 }
 
 export interface ClientFinal {
+  readonly mechanism: ScramMechanism;
   /** The GS2 header in base64. */
   readonly binding: string;
   readonly nonce: string;
@@ -27,7 +35,13 @@ const messageBytesMax = 16 * 1024;
 const nonce = '[\\x21-\\x2B\\x2D-\\x7E]+';
 const extensions = '(?:,[A-Za-z]=[^,\\0]+)*';
 const clientFirstPattern = new RegExp(`^([ny],(?:a=([^,]+))?,)(n=([^,]+),r=(${nonce})${extensions})$`);
-const clientFinalPattern = new RegExp(`^(c=([^,]+),r=(${nonce})${extensions}),p=([A-Za-z\\d+/]{43}=)$`);
+const clientFinalPattern = new RegExp(
+  `^(c=([^,]+),r=(${nonce})${extensions}),p=([A-Za-z\\d+/]{43}=|[A-Za-z\\d+/]{86}==)$`,
+);
+
+export function isScramMechanism(name: string): name is ScramMechanism {
+  return Object.hasOwn(hashes, name);
+}
 
 export function decodeMessage(bytes: Uint8Array): string {
   if (bytes.length > messageBytesMax) throw invalid(`auth_data has ${bytes.length} bytes (limit ${messageBytesMax})`);
@@ -55,25 +69,28 @@ export function parseClientFirst(message: string): ClientFirst {
   return { header, bare, nonce, name: checkName(unescapeName(name), actAs && unescapeName(actAs)) };
 }
 
-export function parseClientFinal(message: string): ClientFinal {
+export function parseClientFinal(message: string, mechanism: ScramMechanism = 'SCRAM-SHA-256'): ClientFinal {
   const [, withoutProof, binding, nonce, proof] = clientFinalPattern.exec(message) ?? [];
   if (withoutProof === undefined || binding === undefined || nonce === undefined || proof === undefined) {
     throw invalid('the final SCRAM message must have the form "c=biws,r=NONCE,p=PROOF"');
   }
-  return { binding, nonce, withoutProof, proof: Buffer.from(proof, 'base64') };
+  const { bytes } = hashes[mechanism];
+  if (Buffer.byteLength(proof, 'base64') !== bytes) throw invalid(`a proof of ${mechanism} must have ${bytes} bytes`);
+  return { mechanism, binding, nonce, withoutProof, proof: Buffer.from(proof, 'base64') };
 }
 
-/** Returns the server's final message if the client's proof is correct. */
+/** Returns the server's final message if the client's proof is correct. The keys must be those of its mechanism. */
 export function verifyProof(
   { storedKey, serverKey }: Pick<ScramCredential, 'storedKey' | 'serverKey'>,
   first: ClientFirst,
   serverFirst: string,
   final: ClientFinal,
 ): string | undefined {
+  const hash = hashes[final.mechanism].name;
   const sign = (key: Uint8Array): Buffer =>
-    createHmac('sha256', key).update(`${first.bare},${serverFirst},${final.withoutProof}`).digest();
+    createHmac(hash, key).update(`${first.bare},${serverFirst},${final.withoutProof}`).digest();
   const clientKey = sign(storedKey).map((byte, index) => byte ^ (final.proof[index] as number));
-  const isCorrect = timingSafeEqual(createHash('sha256').update(clientKey).digest(), storedKey);
+  const isCorrect = timingSafeEqual(createHash(hash).update(clientKey).digest(), storedKey);
   return isCorrect ? `v=${sign(serverKey).toString('base64')}` : undefined;
 }
 

@@ -6,15 +6,16 @@
 import type { UserEntry } from '@fleetmq/metadata';
 import { formerPasswordsMax, keptPassword } from '@fleetmq/metadata/internal';
 import { type ScramCredential, scramIterations } from '@fleetmq/security/scram';
-import { type DomainError, pause } from '@fleetmq/shared';
+import { DomainError, pause } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
 import type { LoginDeps } from './deps.ts';
 import { keyOf } from './login-limits.ts';
 import { type Attempt, refuse } from './refusals.ts';
+import type { ScramMechanism } from './sasl.ts';
 import type { TokenKeys } from './token-keys.ts';
 import { resolveUserName } from './user-names.ts';
 
-export type StoredPassword = Pick<UserEntry, 'storedKey' | 'serverKey' | 'version'>;
+export type StoredPassword = Pick<UserEntry, 'storedKey' | 'serverKey' | 'sha512' | 'version'>;
 
 export interface Account {
   readonly user: UserEntry | undefined;
@@ -29,6 +30,17 @@ const catchUpMs = 500;
 const reportEveryMs = 60_000;
 const noKey = new Uint8Array(32);
 const noPassword: StoredPassword = { storedKey: noKey, serverKey: noKey, version: 0 };
+const noSha512Keys = { storedKey: new Uint8Array(64), serverKey: new Uint8Array(64) };
+const sha512Hint =
+  'the SASL mechanism SCRAM-SHA-512 needs a password that was set at metadata.version 22 or later, so set an older one again with "fleetmq user set-password", or use SCRAM-SHA-256';
+
+/** A password without keys for the mechanism gets ones that no proof matches. */
+export function keysFor(
+  mechanism: ScramMechanism,
+  password: StoredPassword,
+): Pick<ScramCredential, 'storedKey' | 'serverKey'> {
+  return mechanism === 'SCRAM-SHA-512' ? (password.sha512 ?? noSha512Keys) : password;
+}
 
 export class StoredPasswords {
   readonly #deps: LoginDeps;
@@ -83,10 +95,10 @@ export class StoredPasswords {
     return { name: user.name, version };
   }
 
-  /** Audits a wrong password, and returns the error for the client. */
+  /** Audits a wrong password, and returns the error for the client, which depends only on the mechanism. */
   refuse(attempt: Attempt, user: UserEntry | undefined, isFormer: boolean): DomainError {
-    const reason = isFormer ? 'the password has been replaced' : 'the password is wrong';
-    return refuse(this.#deps, attempt, user === undefined ? 'the user does not exist' : reason);
+    const error = refuse(this.#deps, attempt, reasonOf(attempt, user, isFormer));
+    return attempt.method === 'SCRAM-SHA-512' ? new DomainError(error.code, `${error.message}; ${sha512Hint}`) : error;
   }
 
   /** Lets a user or password that was just set through another node work at once. */
@@ -96,6 +108,13 @@ export class StoredPasswords {
     const timeout = pause(timers, catchUpMs, AbortSignal.any([signal, done.signal]));
     return Promise.race([latest.reach(), timeout]).finally(() => done.abort());
   }
+}
+
+function reasonOf({ method }: Attempt, user: UserEntry | undefined, isFormer: boolean): string {
+  if (user === undefined) return 'the user does not exist';
+  if (isFormer) return 'the password has been replaced';
+  if (method === 'SCRAM-SHA-512' && user.sha512 === undefined) return 'the password has no keys for SCRAM-SHA-512';
+  return 'the password is wrong';
 }
 
 function mostCommonIterations(users: readonly UserEntry[]): number {

@@ -16,7 +16,7 @@ export const suite: Suite = {
       const login = `org.apache.kafka.common.security.scram.ScramLoginModule required username="${user}" password="${password}";`;
       const lines = [
         'security.protocol=SASL_SSL',
-        'sasl.mechanism=SCRAM-SHA-256',
+        `sasl.mechanism=SCRAM-SHA-${name === 'alice' ? 512 : 256}`,
         `sasl.jaas.config=${login}`,
         'ssl.truststore.type=PEM',
         `ssl.truststore.location=${security.caFile}`,

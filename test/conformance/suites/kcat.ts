@@ -66,11 +66,17 @@ export const suite: Suite = {
       const secured = await startCluster({ secure: true });
       const { caFile, user, password } = secured.fleet.security ?? assert.fail();
       await secured.fleet.client.admin.createTopic('secrets');
-      const login = ['security.protocol=SASL_SSL', `ssl.ca.location=${caFile}`, 'sasl.mechanism=SCRAM-SHA-256'];
-      const kcatWith = (secret) =>
-        kcatAt(secured.address, ...login, `sasl.username=${user}`, `sasl.password=${secret}`);
+      const login = ['security.protocol=SASL_SSL', `ssl.ca.location=${caFile}`];
+      const kcatWith = (secret, bits = 256) =>
+        kcatAt(
+          secured.address,
+          ...login,
+          `sasl.mechanism=SCRAM-SHA-${bits}`,
+          `sasl.username=${user}`,
+          `sasl.password=${secret}`,
+        );
       await kcatWith(password)('-P -t secrets', input);
-      assert.deepEqual(linesOf(await kcatWith(password)('-C -t secrets -e')), lines);
+      assert.deepEqual(linesOf(await kcatWith(password, 512)('-C -t secrets -e')), lines);
       // kcat retries for this many seconds, which must cover its key derivation on a busy machine.
       await assert.rejects(kcatWith('wrong')('-L -m 20'), /SASL authentication error/);
     });

@@ -44,7 +44,8 @@ export class Users {
 
   /**
    * Creates a user, or changes a user's password and thereby revokes the user's tokens, unless `keepPreviousMs` delays that. Setting the same password with
-   * the same `iterations` again changes nothing. A new user can do nothing until an ACL allows it. Kafka:
+   * the same `iterations` again keeps the tokens, and only lets an older password work with SCRAM-SHA-512 too.
+   * A new user can do nothing until an ACL allows it. Kafka:
    * `alterUserScramCredentials`.
    *
    * @throws INVALID_REQUEST for an empty password, or a name that begins with `User:`, `CN=` or `oidc:`.
@@ -68,11 +69,15 @@ export class Users {
     );
     const isRotation = keepPreviousMs > 0;
     const current = await this.#parametersOf(name, bounds, isRotation);
-    const credential = await deriveCredential(password, {
+    const parameters = {
       iterations: iterations ?? (isRotation ? current?.iterations : undefined),
-      salt: current?.salt,
-    });
-    const request = { clientId: this.#calls.clientId, name, ...credential };
+      salt: current?.salt ?? crypto.getRandomValues(new Uint8Array(16)),
+    };
+    const [credential, sha512] = await Promise.all([
+      deriveCredential(password, parameters),
+      deriveCredential(password, { ...parameters, hash: 'SHA-512' }),
+    ]);
+    const request = { clientId: this.#calls.clientId, name, ...credential, sha512 };
     const { rotatePassword, upsertScramUser } = AdminService.method;
     const { metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) => {
       // An older cluster refuses this method, whereas it would ignore a new field and end the previous password.

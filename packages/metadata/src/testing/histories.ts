@@ -201,7 +201,16 @@ function someSecurityEntry(which: number, value: number, index: number): Securit
   const bytes = new Uint8Array(32).fill(value);
   const name = `n${which % 2}`;
   const entries: SecurityEntry[] = [
-    { kind: 'user', name, iterations: 4_096, salt: bytes, storedKey: bytes, serverKey: bytes, version: index },
+    {
+      kind: 'user',
+      name,
+      iterations: 4_096,
+      salt: bytes,
+      storedKey: bytes,
+      serverKey: bytes,
+      version: index,
+      ...(value % 2 === 0 && { sha512: { storedKey: bytes, serverKey: bytes } }),
+    },
     {
       kind: 'acl',
       principal: 'User:*',

@@ -20,6 +20,7 @@ import {
 import {
   borrowingLevel,
   formerPasswordsLevel,
+  sha512Level,
   importIdOf,
   importLevel,
   kafkaAclsLevel,
@@ -108,6 +109,7 @@ function requirementsOf(command: MetadataCommand): readonly Requirement[] {
         { level: 6, what: 'changing users, ACLs or quotas' },
         ...command.put.map(({ kind }) => ({ level: securityEntryLevels[kind], what: `storing a ${kind} entry` })),
         ...(command.put.some((entry) => entry.kind === 'user' && entry.former) ? [formerPasswordsLevel] : []),
+        ...(command.put.some((entry) => entry.kind === 'user' && entry.sha512) ? [sha512Level] : []),
         ...(command.put.some((entry) => entry.kind === 'acl' && entry.partitions) ? [partitionAclsLevel] : []),
         ...command.put.flatMap((entry) =>
           entry.kind === 'acl'

@@ -19,6 +19,7 @@ import { formerPasswordsLevel, withFormerPasswords, withoutKeptPassword } from '
 import { AclIndex, canonicalHost, checkAcl, toWireGrant } from '@fleetmq/security';
 import { certificateNamedBy, hasKafkaRules, requireEffective } from '@fleetmq/security/internal';
 import { type Clock, DomainError } from '@fleetmq/shared';
+import { storableUser } from '../domain/storable-user.ts';
 import type { LeaderView } from '../shell/metadata/leader-view.ts';
 import type { Proposals } from '../shell/raft/propose.ts';
 import {
@@ -35,6 +36,8 @@ export interface SecurityCallsOptions {
   readonly proposals: Pick<Proposals, 'propose'>;
   readonly clock: Clock;
 }
+
+type Keys = Pick<UserEntry, 'storedKey' | 'serverKey'>;
 
 type UserCalls = Pick<
   ServiceImpl<typeof AdminService>,
@@ -60,27 +63,33 @@ function userCalls(options: SecurityCallsOptions): UserCalls {
   const { leader, clock } = options;
   const { alter, confirmed } = securityAccess(options);
   const unchanged = () => ({ metadataVersion: BigInt(leader.image.version) });
+  /** Storing the same password as a new one would revoke the user's tokens, so it can only gain the keys that it lacks. */
+  const setAgain = async ({ former: _, ...stored }: UserEntry, { sha512 }: UserEntry, signal: AbortSignal) =>
+    sha512 !== undefined && stored.sha512 === undefined
+      ? await alter([{ ...stored, sha512 }], [], signal)
+      : unchanged();
   return {
     async upsertScramUser(request, { signal }) {
-      const user = userFromProto(request);
+      const given = userFromProto(request);
       const { security, cluster } = await leader.confirmed(signal);
+      const user = storableUser(given, cluster.features);
       const stored = security.get(user);
       if (stored === undefined || !hasSameSalt(stored, user)) return await alter([user], [], signal);
-      // Storing the same credential again would revoke the user's tokens.
-      if (hasSameKeys(stored, user)) return unchanged();
+      if (hasSamePassword(stored, user)) return await setAgain(stored, user, signal);
       const remembers = hasLevel(cluster.features, formerPasswordsLevel);
       return await alter([remembers ? withFormerPasswords(user, stored, 0) : user], [], signal);
     },
     async rotatePassword(request, { signal }) {
-      const { user, keepMs } = rotationFromProto(request);
+      const { user: given, keepMs } = rotationFromProto(request);
       const { security, cluster } = await leader.confirmed(signal);
       requireLevel(cluster.features, formerPasswordsLevel);
+      const user = storableUser(given, cluster.features);
       const stored = existingUser(security, user.name);
       if (!hasSameSalt(stored, user)) {
         const text = `keeping the previous password needs the user's current salt and its ${stored.iterations} iterations, which a client can read only in secured mode`;
         throw new DomainError('INVALID_REQUEST', text);
       }
-      if (hasSameKeys(stored, user)) return unchanged();
+      if (hasSamePassword(stored, user)) return await setAgain(stored, user, signal);
       return await alter([withFormerPasswords(user, stored, Math.ceil(clock.wallMs() + keepMs))], [], signal);
     },
     async revokePreviousPassword({ name }, { signal }) {
@@ -173,7 +182,14 @@ function hasSameSalt(stored: UserEntry, user: UserEntry): boolean {
   return stored.iterations === user.iterations && Buffer.compare(stored.salt, user.salt) === 0;
 }
 
-function hasSameKeys(stored: UserEntry, user: UserEntry): boolean {
+/** An older client sends no keys for SCRAM-SHA-512, and an older password has none. */
+function hasSamePassword(stored: UserEntry, user: UserEntry): boolean {
+  if (stored.sha512 !== undefined && user.sha512 !== undefined && !hasSameKeys(stored.sha512, user.sha512))
+    return false;
+  return hasSameKeys(stored, user);
+}
+
+function hasSameKeys(stored: Keys, user: Keys): boolean {
   return (
     Buffer.compare(stored.storedKey, user.storedKey) === 0 && Buffer.compare(stored.serverKey, user.serverKey) === 0
   );

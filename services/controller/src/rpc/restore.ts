@@ -7,6 +7,7 @@ import { schemaFromProto, securityEntryFromProto } from '@fleetmq/metadata/wire'
 import { DomainError } from '@fleetmq/shared';
 import { requireTopicByName } from '../domain/planning/plan.ts';
 import { planAddSchemas } from '../domain/planning/plan-schemas.ts';
+import { storableUser } from '../domain/storable-user.ts';
 import type { CapacityGuard } from '../shell/metadata/capacity-guard.ts';
 import type { TopicAdmin } from '../shell/metadata/topic-admin.ts';
 import type { Proposals } from '../shell/raft/propose.ts';
@@ -29,6 +30,7 @@ export function restoreCalls({ image, proposals, capacity, topics }: RestoreCall
       if (restoreId === '') throw new DomainError('INVALID_REQUEST', 'restore_id is required');
       const put = request.security
         .map(securityEntryFromProto)
+        .map((each) => (each.kind === 'user' ? storableUser(each, image().cluster.features) : each))
         .filter((each) => !image().security.has(securityKey(each)));
       const other = put.find(({ kind }) => kind !== 'user' && kind !== 'acl' && kind !== 'quota');
       if (other !== undefined) throw new DomainError('INVALID_REQUEST', `a restore cannot add a ${other.kind} entry`);

@@ -21,6 +21,7 @@ import { DomainError } from '@fleetmq/shared';
 const scramMechanism = 'SCRAM-SHA-256';
 const perRequestMax = 1_000;
 const keyBytes = 32;
+const sha512KeyBytes = 64;
 const keepMaxMs = 30 * 86_400_000;
 
 export function userFromProto(request: Omit<UpsertScramUserRequest, '$typeName'>): UserEntry {
@@ -42,7 +43,12 @@ export function userFromProto(request: Omit<UpsertScramUserRequest, '$typeName'>
     storedKey.length === keyBytes && serverKey.length === keyBytes,
     `stored_key and server_key must have ${keyBytes} bytes`,
   );
-  return { kind: 'user', name, iterations, salt, storedKey, serverKey, version: 0 };
+  const sha512 = request.sha512 && { storedKey: request.sha512.storedKey, serverKey: request.sha512.serverKey };
+  check(
+    sha512 === undefined || (sha512.storedKey.length === sha512KeyBytes && sha512.serverKey.length === sha512KeyBytes),
+    `the keys in sha512 must have ${sha512KeyBytes} bytes`,
+  );
+  return { kind: 'user', name, iterations, salt, storedKey, serverKey, ...(sha512 && { sha512 }), version: 0 };
 }
 
 export function rotationFromProto(request: RotatePasswordRequest): { user: UserEntry; keepMs: number } {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { securityKey } from '@fleetmq/metadata';
 import { Machine } from '../../testing/machine.ts';
+import { storableUser } from '../storable-user.ts';
 
 const bytes = new Uint8Array(32).fill(7);
 const user = (name) => ({
@@ -96,4 +97,29 @@ test('revoked subjects need level 21, pass the limits of logouts, and cannot be 
   machine.do(alter({ remove: [revoked('u0'), revoked('u1')].map(securityKey) }));
   assert.deepEqual([security.get(revoked('u0'))?.version > 0, security.get(revoked('u1'))], [true, undefined]);
   assert.deepEqual([security.revokedSubjects.countOf('User:a'), security.revision], [20_999, revision]);
+});
+
+const sha512 = { storedKey: new Uint8Array(64).fill(1), serverKey: new Uint8Array(64).fill(2) };
+
+test('a new or restored user has keys for SCRAM-SHA-512 only from level 22', () => {
+  assert.equal(machineAt(21).try(alter({ put: [{ ...user('a'), sha512 }] })), 'UNSUPPORTED_VERSION');
+  for (const [level, keys] of [
+    [21, {}],
+    [22, { sha512 }],
+  ]) {
+    const machine = machineAt(level);
+    machine.do(alter({ put: [storableUser({ ...user('a'), sha512, version: 999 }, machine.image.cluster.features)] }));
+    assert.deepEqual(machine.image.security.list('user'), [{ ...user('a'), ...keys, version: machine.index }]);
+  }
+});
+
+test('adding keys for SCRAM-SHA-512 keeps the version, and undoes no concurrent change', () => {
+  const machine = machineAt(22);
+  machine.do(alter({ put: [user('a')] }));
+  const stored = machine.image.security.get(user('a'));
+  const former = [{ storedKey: bytes, serverKey: bytes, version: 1, expiresAtMs: 0 }];
+  for (const change of [{ former }, { sha512 }, { former }]) machine.do(alter({ put: [{ ...stored, ...change }] }));
+  assert.deepEqual(machine.image.security.list('user'), [{ ...stored, former, sha512 }]);
+  machine.do(alter({ put: [user('a')] }));
+  assert.equal(machine.try(alter({ put: [{ ...stored, sha512 }] })), 'NOT_AVAILABLE');
 });

@@ -52,7 +52,7 @@ export function applyAlterSecurity(view: MetadataView, command: AlterSecurity, c
   let sequence = security.list('acl').at(-1)?.sequence ?? 0;
   for (const entry of command.put) {
     const key = securityKey(entry);
-    if (entry.kind === 'user') put.set(key, { ...entry, version: versionOf(entry, security, context) });
+    if (entry.kind === 'user') put.set(key, userToStore(entry, security, context));
     else if (entry.kind === 'subject-revocation')
       put.set(key, { ...entry, version: context.index, expiresAtMs: context.timestampMs + subjectRevocationMs });
     else if (entry.kind !== 'acl') put.set(key, entry);
@@ -68,14 +68,18 @@ export function applyAlterSecurity(view: MetadataView, command: AlterSecurity, c
 }
 
 /**
- * An entry with former passwords was derived from the stored one, and must not undo a change that came in between. If it
- * has a version, it keeps the current password and its tokens.
+ * An entry with former passwords, or with a version and keys for SCRAM-SHA-512, was derived from the stored one, and must
+ * not undo a change that came in between. If it has a version, it keeps the current password and its tokens, and any
+ * field that it leaves out.
  */
-function versionOf(user: UserEntry, security: SecurityView, { index }: ApplyContext): number {
-  if (user.former === undefined) return index;
-  const expected = user.version || user.former[0]?.version;
-  if (security.get(user)?.version === expected) return user.version || index;
-  throw new DomainError('NOT_AVAILABLE', `another call has just changed user ${user.name}: try again`);
+function userToStore(user: UserEntry, security: SecurityView, { index }: ApplyContext): UserEntry {
+  const isDerived = user.former !== undefined || (user.sha512 !== undefined && user.version > 0);
+  if (!isDerived) return { ...user, version: index };
+  const stored = security.get(user);
+  if (stored === undefined || stored.version !== (user.version || user.former?.[0]?.version))
+    throw new DomainError('NOT_AVAILABLE', `another call has just changed user ${user.name}: try again`);
+  if (user.version === 0) return { ...user, version: index };
+  return { ...stored, ...user };
 }
 
 function checkCapacity(

@@ -14,6 +14,7 @@ import { checkAcl } from '@fleetmq/security';
 import { deriveCredential } from '@fleetmq/security/scram';
 import { type Clock, chunksOf, type Logger, type Random, type Timers } from '@fleetmq/shared';
 import { type Conditions, SupervisedTask } from '@fleetmq/shared/internal';
+import { storableUser } from '../../domain/storable-user.ts';
 import { userFromProto } from '../../wire/security.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
 import type { Proposals } from '../raft/propose.ts';
@@ -115,11 +116,17 @@ export class SecurityMaintenance implements Disposable {
 
   /** Stores the user, and ACLs that allow everything. */
   async #put({ name, password }: Administrator, { onlyIfNoUsers }: { onlyIfNoUsers: boolean }): Promise<void> {
-    const { proposals, random } = this.#options;
-    const credential = await deriveCredential(await password(), { salt: random.bytes(16) });
+    const { proposals, random, stateMachine } = this.#options;
+    const secret = await password();
+    const salt = random.bytes(16);
+    const [credential, sha512] = await Promise.all([
+      deriveCredential(secret, { salt }),
+      deriveCredential(secret, { salt, hash: 'SHA-512' }),
+    ]);
+    const user = userFromProto(create(UpsertScramUserRequestSchema, { name, ...credential, sha512 }));
     const principal = `User:${name}`;
     const everything = { principal, host: '*', allow: true, operation: 'ALL', resourceName: '*', prefixed: false };
-    const put: SecurityEntry[] = [userFromProto(create(UpsertScramUserRequestSchema, { name, ...credential }))];
+    const put: SecurityEntry[] = [storableUser(user, stateMachine.image.cluster.features)];
     for (const resourceType of resourceTypes) {
       put.push({ kind: 'acl', ...checkAcl({ ...everything, resourceType }), sequence: 0 });
     }

@@ -9,7 +9,7 @@ import type { Caller } from '@fleetmq/security';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { GatewayNode } from '../node.ts';
 
-const mechanisms = ['SCRAM-SHA-256', 'PLAIN', 'OAUTHBEARER'];
+const mechanisms = ['SCRAM-SHA-256', 'SCRAM-SHA-512', 'PLAIN', 'OAUTHBEARER'];
 const noBytes = new Uint8Array(0);
 const utf8 = new TextDecoder();
 
