@@ -108,6 +108,7 @@ export const preReleaseTests: readonly string[] = [
   'test/end-users/{offline,shared-stream}',
   'test/fleet/{corrupt-batch,migrate,old-generation,slow-broker}',
   'test/foreign/scram',
+  'test/kafka/import-logins',
   'test/queues/{following,options,parked}',
   'packages/schema/src/compatibility/{json-modes,json-schema}',
   'services/broker/src/{shell/tiering/piece-reader,stores/{s3-store,stores}}',

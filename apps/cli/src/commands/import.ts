@@ -7,6 +7,7 @@ import { limitHeapGrowth } from '../import/memory.ts';
 import type { RunOptions } from '../import/run.ts';
 import { topicMatcher } from '../import/selection.ts';
 import { ImportTarget } from '../import/target.ts';
+import { say } from '../output/notices.ts';
 import { listOf } from '../output/words.ts';
 import { sayDone, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
@@ -19,7 +20,8 @@ interface ImportOptions extends RunOptions, ConfirmOptions {
 
 export async function importKafka(terminal: Terminal, options: ImportOptions): Promise<void> {
   if (options.abandon) return await abandon(terminal, options);
-  const config = readClientConfig(options.commandConfig);
+  const config = readClientConfig(options.commandConfig, terminal.env);
+  for (const warning of config.warnings ?? []) await say(terminal, options, `warning: ${warning}`);
   const servers = options.bootstrapServer ?? (config.bootstrapServers ? listItems(config.bootstrapServers) : []);
   if (servers.length === 0) throw new UsageError('--bootstrap-server is required');
   limitHeapGrowth();

@@ -1,12 +1,20 @@
 /**
- * Turns Kafka's client.properties into connection options. A security setting is either applied or refused, and the settings
- * of producers and consumers are ignored. Errors never quote a secret.
+ * Turns Kafka's client.properties into connection options. As in Java, only `security.protocol` and `sasl.mechanism` decide
+ * which properties apply, and all others are ignored. Errors and warnings never quote a secret.
  */
-import { readFileSync } from 'node:fs';
 import { type ConnectionOptions, createSecureContext, type SecureContextOptions } from 'node:tls';
-import { UsageError } from '../failure.ts';
-import { shellWord } from '../output/escape.ts';
-import { decodeProperties, parseJaas, parseProperties } from './properties.ts';
+import type { Terminal } from '../terminal.ts';
+import { withProviders } from './config-providers.ts';
+import { storedIdentity, trustedCertificates } from './key-stores.ts';
+import {
+  clientEntryOf,
+  decodeProperties,
+  invalidProperty,
+  type Properties,
+  parseJaas,
+  parseProperties,
+  readNamedFile,
+} from './properties.ts';
 
 const mechanisms = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
 const protocols = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'];
@@ -17,95 +25,121 @@ export interface ClientConfig {
   readonly clientId?: string | undefined;
   readonly tls?: ConnectionOptions | undefined;
   readonly sasl?: { mechanism: (typeof mechanisms)[number]; username: string; password: string } | undefined;
+  readonly warnings?: readonly string[];
 }
 
-type Properties = ReadonlyMap<string, string>;
+type Env = Terminal['env'];
 
-const securityName = /^(ssl|sasl|security|config\.providers|enable\.ssl)\b/i;
-const supportedName =
-  /^(security\.protocol|sasl\.(mechanisms?|jaas\.config|username|password)|ssl\.(protocol|enabled\.protocols|endpoint\.identification\.algorithm|key\.password|(ca|certificate|key)\.location|truststore\.(type|location|password|certificates)|keystore\.(type|location|password|key|certificate\.chain)))$/;
-const jksMagic = 0xfeed_feed;
+/** Java or librdkafka would apply these to a connection with TLS, so ignoring one gets a warning. */
+const unappliedTlsNames = [
+  'ssl.cipher.suites',
+  'ssl.engine.factory.class',
+  'ssl.crl.location',
+  'enable.ssl.certificate.verification',
+];
 
-export function readClientConfig(path: string | undefined): ClientConfig {
+export function readClientConfig(path: string | undefined, env: Env = {}): ClientConfig {
   if (path === undefined) return {};
-  return clientConfigOf(parseProperties(decodeProperties(readFile('--command-config', path))));
+  return clientConfigOf(parseProperties(decodeProperties(readNamedFile('--command-config', path))), env);
 }
 
-export function clientConfigOf(properties: Properties): ClientConfig {
-  const used = [...properties].filter(([name, value]) => securityName.test(name) && value !== '').map(([name]) => name);
-  const unsupported = used.find((name) => !supportedName.test(name));
-  if (unsupported !== undefined)
-    throw invalid(`${unsupported} is not supported`, 'remove it, and use TLS, PLAIN, SCRAM or a client certificate');
+export function clientConfigOf(written: ReadonlyMap<string, string>, env: Env = {}): ClientConfig {
+  const properties = withProviders(written, env);
   const protocol = properties.get('security.protocol')?.toUpperCase();
-  if (protocol === undefined && used.length > 0)
-    throw invalid(`${used[0]} has no effect without security.protocol`, `set it to one of ${protocols.join(', ')}`);
   if (protocol !== undefined && !protocols.includes(protocol))
-    throw invalid('security.protocol is invalid', `set it to one of ${protocols.join(', ')}`);
+    throw invalidProperty('security.protocol is invalid', `set it to one of ${protocols.join(', ')}`);
   return {
     bootstrapServers: properties.get('bootstrap.servers'),
     clientId: properties.get('client.id'),
     tls: protocol?.endsWith('SSL') ? tlsOf(properties) : undefined,
-    sasl: protocol?.startsWith('SASL') ? saslOf(properties) : undefined,
+    sasl: protocol?.startsWith('SASL') ? saslOf(properties, env) : undefined,
+    warnings: warningsOf(written, protocol),
   };
 }
 
+function warningsOf(written: ReadonlyMap<string, string>, protocol: string | undefined): string[] {
+  const names = [...written.keys()].filter((name) => written.get(name) !== '');
+  if (protocol === undefined && names.some((name) => /\b(ssl|sasl|security)[._]/i.test(name)))
+    return ['--command-config has security settings but no security.protocol, so neither TLS nor a login is used'];
+  if (!protocol?.endsWith('SSL')) return [];
+  return names
+    .filter((name) => unappliedTlsNames.includes(name))
+    .map((name) => `${name} in --command-config is ignored`);
+}
+
+/** Without `sasl.jaas.config`, Kafka's tools read the JAAS file that KAFKA_OPTS names. */
+function jaasTextOf(properties: Properties, env: Env): string | undefined {
+  const inline = properties.get('sasl.jaas.config');
+  if (inline || properties.get('sasl.username')) return inline;
+  const path = /-Djava\.security\.auth\.login\.config==?(\S+)/.exec(env['KAFKA_OPTS'] ?? '')?.[1];
+  return path && clientEntryOf(decodeProperties(readNamedFile('the JAAS file in KAFKA_OPTS', path)));
+}
+
 /** `sasl.mechanisms`, `sasl.username` and `sasl.password` are librdkafka's names. */
-function saslOf(properties: Properties): ClientConfig['sasl'] {
+function saslOf(properties: Properties, env: Env): ClientConfig['sasl'] {
   const wanted = (properties.get('sasl.mechanism') ?? properties.get('sasl.mechanisms'))?.toUpperCase();
   const mechanism = mechanisms.find((each) => each === wanted);
   if (mechanism === undefined)
-    throw invalid('sasl.mechanism is missing or not supported', `set it to one of ${mechanisms.join(', ')}`);
-  const text = properties.get('sasl.jaas.config');
+    throw invalidProperty(
+      'sasl.mechanism is missing or not supported',
+      `use a listener of Kafka's with one of ${mechanisms.join(', ')}, or with client certificates`,
+    );
+  const text = jaasTextOf(properties, env);
   const jaas = text ? parseJaas(text) : undefined;
   if (jaas !== undefined && !/(Plain|Scram)LoginModule$/.test(jaas.loginModule))
-    throw invalid('the login module in sasl.jaas.config is not supported', 'use PlainLoginModule or ScramLoginModule');
+    throw invalidProperty(
+      'the login module in sasl.jaas.config is not supported',
+      'use PlainLoginModule or ScramLoginModule',
+    );
   if (jaas?.options.get('tokenauth')?.toLowerCase() === 'true')
-    throw invalid('delegation tokens are not supported', "use a user's own password");
+    throw invalidProperty('delegation tokens are not supported', "use a user's own password");
   const username = jaas?.options.get('username') ?? properties.get('sasl.username');
   const password = jaas?.options.get('password') ?? properties.get('sasl.password');
-  if (!username || !password) throw invalid('the username or password is missing', 'give both in sasl.jaas.config');
+  if (!username || !password)
+    throw invalidProperty('the username or password is missing', 'give both in sasl.jaas.config');
   return { mechanism, username, password };
 }
 
 function tlsOf(properties: Properties): ConnectionOptions {
   const algorithm = properties.get('ssl.endpoint.identification.algorithm')?.toLowerCase() ?? 'https';
   if (!['https', '', 'none'].includes(algorithm))
-    throw invalid('ssl.endpoint.identification.algorithm is invalid', 'set it to https, or leave its value empty');
+    throw invalidProperty(
+      'ssl.endpoint.identification.algorithm is invalid',
+      'set it to https, or leave its value empty',
+    );
   const options = { ...versionsOf(properties), ...trustOf(properties), ...identityOf(properties) };
   try {
-    const secureContext = createSecureContext(options);
+    // Java trusts every certificate of a truststore, even one that is not a root.
+    const secureContext = createSecureContext({ ...options, allowPartialTrustChain: true });
     return algorithm === 'https' ? { secureContext } : { secureContext, checkServerIdentity: () => undefined };
   } catch (error) {
-    throw invalid(
+    throw invalidProperty(
       `the client certificate cannot be loaded (${(error as Error).message})`,
-      'check ssl.keystore.password and ssl.key.password; convert a PKCS12 file with old ciphers by: openssl pkcs12 -legacy -nodes -in FILE -out client.pem',
+      'check ssl.key.password, and that the key belongs to the certificate',
     );
   }
 }
 
 function versionsOf(properties: Properties): SecureContextOptions {
-  const enabled = properties.get('ssl.enabled.protocols')?.split(/\s*,\s*/) ?? tlsVersions;
+  const enabled: readonly string[] = properties.get('ssl.enabled.protocols')?.match(/[^\s,]+/g) ?? tlsVersions;
   const newest = properties.get('ssl.protocol') === 'TLSv1.2' ? 'TLSv1.2' : 'TLSv1.3';
   const versions = tlsVersions.filter((each) => enabled.includes(each) && each <= newest);
   const [minVersion, maxVersion = minVersion] = versions;
   if (minVersion === undefined || maxVersion === undefined)
-    throw invalid('ssl.enabled.protocols allows no supported version', `include ${tlsVersions.join(' or ')}`);
+    throw invalidProperty('ssl.enabled.protocols allows no supported version', `include ${tlsVersions.join(' or ')}`);
   return { minVersion, maxVersion };
 }
 
-/** Stores are recognized by their content, because a file named .jks is often PKCS12. */
 function trustOf(properties: Properties): SecureContextOptions {
   const inline = properties.get('ssl.truststore.certificates');
   if (inline) return { ca: pemOf(inline, 'CERTIFICATE', 'ssl.truststore.certificates') };
   const name = properties.get('ssl.ca.location') ? 'ssl.ca.location' : 'ssl.truststore.location';
   const path = properties.get(name);
   if (!path) return {};
-  const text = readFile(name, path).toString('latin1');
-  if (text.includes('-----BEGIN')) return { ca: pemOf(text, 'CERTIFICATE', name) };
-  throw invalid(
-    `${name} must be a PEM file`,
-    `convert it with: keytool -list -rfc -keystore ${shellWord(path)} -storepass PASSWORD > ca.pem, and set ${name}=ca.pem`,
-  );
+  const bytes = readNamedFile(name, path);
+  if (bytes.includes('-----BEGIN')) return { ca: pemOf(bytes.toString('latin1'), 'CERTIFICATE', name) };
+  const password = properties.get('ssl.truststore.password') ?? '';
+  return { ca: trustedCertificates({ name: 'ssl.truststore', path, bytes, password }) };
 }
 
 function identityOf(properties: Properties): SecureContextOptions {
@@ -117,7 +151,7 @@ function identityOf(properties: Properties): SecureContextOptions {
   });
   const textOf = (inline: string, location: string): string => {
     const path = properties.get(location);
-    return path ? readFile(location, path).toString('latin1') : (properties.get(inline) ?? '');
+    return path ? readNamedFile(location, path).toString('latin1') : (properties.get(inline) ?? '');
   };
   const key = textOf('ssl.keystore.key', 'ssl.key.location');
   const chain = textOf('ssl.keystore.certificate.chain', 'ssl.certificate.location');
@@ -126,13 +160,22 @@ function identityOf(properties: Properties): SecureContextOptions {
   const name = 'ssl.keystore.location';
   const path = properties.get(name);
   if (!path) return {};
-  const store = readFile(name, path);
+  const store = readNamedFile(name, path);
   if (store.includes('-----BEGIN')) return pemIdentity(store.toString('latin1'), store.toString('latin1'), name);
-  if (store.length >= 4 && store.readUInt32BE(0) === jksMagic) {
-    const command = `keytool -importkeystore -srckeystore ${shellWord(path)} -destkeystore client.p12 -deststoretype PKCS12`;
-    throw invalid(`${name} must be a PEM or PKCS12 file`, `convert it with: ${command}, and set ${name}=client.p12`);
+  const password = properties.get('ssl.keystore.password') ?? keyPassword ?? '';
+  const pkcs12 = { pfx: store, passphrase: password };
+  if (isLoadable(pkcs12)) return pkcs12;
+  return storedIdentity({ name: 'ssl.keystore', path, bytes: store, password }, keyPassword || password) ?? {};
+}
+
+/** OpenSSL knows more of PKCS12's new algorithms than the library does, but refuses the old ones. */
+function isLoadable(options: SecureContextOptions): boolean {
+  try {
+    createSecureContext(options);
+    return true;
+  } catch {
+    return false;
   }
-  return { pfx: store, passphrase: properties.get('ssl.keystore.password') ?? keyPassword ?? '' };
 }
 
 /** A properties file joins the lines of an inline PEM text, and OpenSSL needs them back. */
@@ -144,18 +187,6 @@ function pemOf(text: string, kind: string, name: string): string {
       return `-----BEGIN ${label}-----\n${body.replace(/\s/g, '').replace(/.{1,64}/g, '$&\n')}-----END ${label}-----\n`;
     });
   if (blocks.length === 0)
-    throw invalid(`${name} has no ${kind.toLowerCase()} in PEM format`, 'check its BEGIN and END lines');
+    throw invalidProperty(`${name} has no ${kind.toLowerCase()} in PEM format`, 'check its BEGIN and END lines');
   return blocks.join('');
-}
-
-function readFile(name: string, path: string): Buffer {
-  try {
-    return readFileSync(path);
-  } catch (error) {
-    throw new UsageError(`cannot read ${name}: ${(error as Error).message}`, 'check the path and its permissions');
-  }
-}
-
-function invalid(message: string, advice: string): UsageError {
-  return new UsageError(`in --command-config, ${message}`, advice);
 }

@@ -3,7 +3,10 @@
  *
  * Sources: java.util.Properties.load, and JaasConfig in Kafka, which uses java.io.StreamTokenizer.
  */
+import { readFileSync } from 'node:fs';
 import { UsageError } from '../failure.ts';
+
+export type Properties = Pick<ReadonlyMap<string, string>, 'get'>;
 
 const escapes: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f: '\f' };
 const entryPattern = /^((?:\\.|[^\\=: \t\f])*)[ \t\f]*[=:]?[ \t\f]*(.*)$/s;
@@ -72,9 +75,31 @@ export function parseJaas(text: string): JaasEntry {
   return { loginModule, options };
 }
 
+/** Returns the text of the `KafkaClient` entry of a JAAS file. */
+export function clientEntryOf(file: string): string | undefined {
+  const tokens = [...file.matchAll(jaasToken)]
+    .flatMap(([, token]) => token ?? [])
+    .flatMap((token) => (/^["']/.test(token) ? token : (token.match(/[{}]|[^{}]+/g) ?? [])));
+  const start = tokens.findIndex((token, index) => token === '{' && tokens[index - 1] === 'KafkaClient');
+  return start < 0 ? undefined : tokens.slice(start + 1, tokens.indexOf('}', start)).join(' ');
+}
+
 function unescapeQuoted(text: string): string {
   const named: Readonly<Record<string, string>> = { ...escapes, a: '\x07', b: '\b', v: '\v' };
   return text.replace(/\\([0-3][0-7]{2}|[0-7]{1,2}|.)/gs, (_, code: string) =>
     /^[0-7]/.test(code) ? String.fromCharCode(Number.parseInt(code, 8)) : (named[code] ?? code),
   );
+}
+
+/** `name` is the option or property that has the path. */
+export function readNamedFile(name: string, path: string): Buffer {
+  try {
+    return readFileSync(path);
+  } catch (error) {
+    throw new UsageError(`cannot read ${name}: ${(error as Error).message}`, 'check the path and its permissions');
+  }
+}
+
+export function invalidProperty(message: string, advice: string): UsageError {
+  return new UsageError(`in --command-config, ${message}`, advice);
 }

@@ -36,13 +36,30 @@ test('a JAAS entry may quote and escape its values', () => {
   }
 });
 
+test('leftover properties are ignored, with a warning if the user may rely on them', () => {
+  const cases = [
+    ['security.protocol=PLAINTEXT\nssl.truststore.location=/missing\nsasl.mechanism=GSSAPI\nssl.cipher.suites=x', /^$/],
+    ['security.protocol=SSL\nsasl.jaas.config=broken\nssl.enabled.protocols=\nssl.provider=SunJSSE', /^$/],
+    ['security.protocol=SSL\nssl.cipher.suites=x', /ssl.cipher.suites .* is ignored/],
+    ['sasl.password=secret', /no security.protocol/],
+  ];
+  for (const [text, expected] of cases) assert.match(configOf(text).warnings.join(), expected, text);
+});
+
+test('a placeholder is an error only if it is used, and its provider is declared but has no value', () => {
+  const login = `${sasl}sasl.username=u\nssl.key.password=\${p:unused}\nsasl.password=\${p:KEY}\n`;
+  assert.equal(configOf(login).sasl.password, `\${p:KEY}`);
+  const declared = `${login}config.providers=p\nconfig.providers.p.class=x.`;
+  assert.throws(() => configOf(`${declared}Vault`), /sasl.password needs the config provider p/);
+  assert.throws(() => configOf(`${declared}EnvVarConfigProvider`), /sasl.password refers to .* not set/);
+  assert.equal(clientConfigOf(parseProperties(`${declared}EnvVarConfigProvider`), { KEY: '$&' }).sasl.password, '$&');
+});
+
 test('a security setting that cannot be applied is refused, without showing a secret', () => {
   const cases = [
     [`${sasl}sasl.jaas.config=x.PlainLoginModule required password="secret;`, /malformed/],
     [`${sasl}sasl.jaas.config=x.Krb5LoginModule required password="secret";`, /login module/],
-    [`${sasl}sasl.kerberos.service.name=secret`, /sasl.kerberos.service.name is not supported/],
     [`${sasl}sasl.password=secret`, /username or password is missing/],
-    ['sasl.password=secret', /no effect without security.protocol/],
     ['security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER', /sasl.mechanism/],
     ['security.protocol=SSL\nssl.keystore.key=secret', /no private key/],
     [`security.protocol=SSL\nssl.truststore.location=${import.meta.dirname}/selection.ts`, /must be a PEM file/],
