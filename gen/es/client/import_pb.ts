@@ -14,10 +14,11 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file client/import.proto.
  */
 export const file_client_import: GenFile = /*@__PURE__*/
-  fileDesc("ChNjbGllbnQvaW1wb3J0LnByb3RvEg1ydXN0bXEuY2xpZW50IjgKCUltcG9ydFJlZhIRCglpbXBvcnRfaWQYASABKAkSGAoQbWV0YWRhdGFfdmVyc2lvbhgCIAEoBCJTChJMaXN0SW1wb3J0c1JlcXVlc3QSEQoJY2xpZW50X2lkGAEgASgJEioKB3ZlcnNpb24YAiABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24iWgoLSW1wb3J0VG9waWMSDAoEbmFtZRgBIAEoCRIRCglpbXBvcnRfaWQYAiABKAkSEQoJc291cmNlX2lkGAMgASgJEhcKD3BhcnRpdGlvbl9jb3VudBgEIAEoDSJbChNMaXN0SW1wb3J0c1Jlc3BvbnNlEioKBnRvcGljcxgBIAMoCzIaLnJ1c3RtcS5jbGllbnQuSW1wb3J0VG9waWMSGAoQbWV0YWRhdGFfdmVyc2lvbhgCIAEoBCK3AgoYQ3JlYXRlSW1wb3J0VG9waWNSZXF1ZXN0EiUKA3JlZhgBIAEoCzIYLnJ1c3RtcS5jbGllbnQuSW1wb3J0UmVmEgwKBG5hbWUYAiABKAkSEQoJc291cmNlX2lkGAMgASgJEhcKD3BhcnRpdGlvbl9jb3VudBgEIAEoDRIaChJyZXBsaWNhdGlvbl9mYWN0b3IYBSABKA0SQwoGY29uZmlnGAYgAygLMjMucnVzdG1xLmNsaWVudC5DcmVhdGVJbXBvcnRUb3BpY1JlcXVlc3QuQ29uZmlnRW50cnkSKgoHdmVyc2lvbhgHIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhotCgtDb25maWdFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIjUKGUNyZWF0ZUltcG9ydFRvcGljUmVzcG9uc2USGAoQbWV0YWRhdGFfdmVyc2lvbhgBIAEoBCK0AQoRU3luY0ltcG9ydFJlcXVlc3QSJQoDcmVmGAEgASgLMhgucnVzdG1xLmNsaWVudC5JbXBvcnRSZWYSNgoPdG9waWNfcGFydGl0aW9uGAIgASgLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbhIUCgxzdGFydF9vZmZzZXQYAyABKAQSKgoHdmVyc2lvbhgEIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbiJ9ChJTeW5jSW1wb3J0UmVzcG9uc2USFAoMc3RhcnRfb2Zmc2V0GAEgASgEEhIKCmVuZF9vZmZzZXQYAiABKAQSEwoLdGFpbF9vZmZzZXQYAyABKAQSEgoKc2l6ZV9ieXRlcxgEIAEoBBIUCgxleGNlc3NfYnl0ZXMYBSABKAQimQEKC0ltcG9ydEJhdGNoEhMKC2Jhc2Vfb2Zmc2V0GAEgASgEEhIKCmVuZF9vZmZzZXQYAiABKAQSGAoQY29tcHJlc3Npb25fdHlwZRgDIAEoDRIPCgdyZWNvcmRzGAQgASgMEh8KEmxvZ19hcHBlbmRfdGltZV9tcxgFIAEoBEgAiAEBQhUKE19sb2dfYXBwZW5kX3RpbWVfbXMiNwoNUmVjb3Jkc0RpZ2VzdBIUCgxyZWNvcmRfY291bnQYASABKAQSEAoIY2hlY2tzdW0YAiABKAcizgIKE0FwcGVuZEltcG9ydFJlcXVlc3QSJQoDcmVmGAEgASgLMhgucnVzdG1xLmNsaWVudC5JbXBvcnRSZWYSNgoPdG9waWNfcGFydGl0aW9uGAIgASgLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbhITCgtmcm9tX29mZnNldBgDIAEoBBIRCgl0b19vZmZzZXQYBCABKAQSKwoHYmF0Y2hlcxgFIAMoCzIaLnJ1c3RtcS5jbGllbnQuSW1wb3J0QmF0Y2gSLAoGZGlnZXN0GAYgASgLMhwucnVzdG1xLmNsaWVudC5SZWNvcmRzRGlnZXN0EhMKC2dhcF90aW1lX21zGAcgASgEEhQKDGNvbXBhcmVfb25seRgIIAEoCBIqCgd2ZXJzaW9uGAkgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uIkQKFEFwcGVuZEltcG9ydFJlc3BvbnNlEiwKBnN0b3JlZBgBIAEoCzIcLnJ1c3RtcS5jbGllbnQuUmVjb3Jkc0RpZ2VzdCJUCg5JbXBvcnRlZE9mZnNldBINCgV0b3BpYxgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SDgoGb2Zmc2V0GAMgASgEEhAKCG1ldGFkYXRhGAQgASgJIqsBChRJbXBvcnRPZmZzZXRzUmVxdWVzdBIlCgNyZWYYASABKAsyGC5ydXN0bXEuY2xpZW50LkltcG9ydFJlZhIQCghncm91cF9pZBgCIAEoCRIuCgdvZmZzZXRzGAMgAygLMh0ucnVzdG1xLmNsaWVudC5JbXBvcnRlZE9mZnNldBIqCgd2ZXJzaW9uGAQgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uIhcKFUltcG9ydE9mZnNldHNSZXNwb25zZSJ4ChNGaW5pc2hJbXBvcnRSZXF1ZXN0EiUKA3JlZhgBIAEoCzIYLnJ1c3RtcS5jbGllbnQuSW1wb3J0UmVmEg4KBnRvcGljcxgCIAMoCRIqCgd2ZXJzaW9uGAMgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uIjAKFEZpbmlzaEltcG9ydFJlc3BvbnNlEhgKEG1ldGFkYXRhX3ZlcnNpb24YASABKAQyzAQKDUltcG9ydFNlcnZpY2USWQoLTGlzdEltcG9ydHMSIS5ydXN0bXEuY2xpZW50Lkxpc3RJbXBvcnRzUmVxdWVzdBoiLnJ1c3RtcS5jbGllbnQuTGlzdEltcG9ydHNSZXNwb25zZSIDkAIBEmsKEUNyZWF0ZUltcG9ydFRvcGljEicucnVzdG1xLmNsaWVudC5DcmVhdGVJbXBvcnRUb3BpY1JlcXVlc3QaKC5ydXN0bXEuY2xpZW50LkNyZWF0ZUltcG9ydFRvcGljUmVzcG9uc2UiA5ACAhJWCgpTeW5jSW1wb3J0EiAucnVzdG1xLmNsaWVudC5TeW5jSW1wb3J0UmVxdWVzdBohLnJ1c3RtcS5jbGllbnQuU3luY0ltcG9ydFJlc3BvbnNlIgOQAgISXAoMQXBwZW5kSW1wb3J0EiIucnVzdG1xLmNsaWVudC5BcHBlbmRJbXBvcnRSZXF1ZXN0GiMucnVzdG1xLmNsaWVudC5BcHBlbmRJbXBvcnRSZXNwb25zZSIDkAICEl8KDUltcG9ydE9mZnNldHMSIy5ydXN0bXEuY2xpZW50LkltcG9ydE9mZnNldHNSZXF1ZXN0GiQucnVzdG1xLmNsaWVudC5JbXBvcnRPZmZzZXRzUmVzcG9uc2UiA5ACAhJcCgxGaW5pc2hJbXBvcnQSIi5ydXN0bXEuY2xpZW50LkZpbmlzaEltcG9ydFJlcXVlc3QaIy5ydXN0bXEuY2xpZW50LkZpbmlzaEltcG9ydFJlc3BvbnNlIgOQAgJiBnByb3RvMw", [file_common_types]);
+  fileDesc("ChNjbGllbnQvaW1wb3J0LnByb3RvEg1ydXN0bXEuY2xpZW50IjgKCUltcG9ydFJlZhIRCglpbXBvcnRfaWQYASABKAkSGAoQbWV0YWRhdGFfdmVyc2lvbhgCIAEoBCKEAQoSTGlzdEltcG9ydHNSZXF1ZXN0EhEKCWNsaWVudF9pZBgBIAEoCRIqCgd2ZXJzaW9uGAIgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhgKEGluY2x1ZGVfZmluaXNoZWQYAyABKAgSFQoNaW5jbHVkZV9zcGFjZRgEIAEoCCJsCgtJbXBvcnRUb3BpYxIMCgRuYW1lGAEgASgJEhEKCWltcG9ydF9pZBgCIAEoCRIRCglzb3VyY2VfaWQYAyABKAkSFwoPcGFydGl0aW9uX2NvdW50GAQgASgNEhAKCGhhc19lbmRzGAUgASgIIrsBChNMaXN0SW1wb3J0c1Jlc3BvbnNlEioKBnRvcGljcxgBIAMoCzIaLnJ1c3RtcS5jbGllbnQuSW1wb3J0VG9waWMSGAoQbWV0YWRhdGFfdmVyc2lvbhgCIAEoBBIzCg9maW5pc2hlZF90b3BpY3MYAyADKAsyGi5ydXN0bXEuY2xpZW50LkltcG9ydFRvcGljEikKBXNwYWNlGAQgAygLMhoucnVzdG1xLmNsaWVudC5JbXBvcnRTcGFjZSK3AgoYQ3JlYXRlSW1wb3J0VG9waWNSZXF1ZXN0EiUKA3JlZhgBIAEoCzIYLnJ1c3RtcS5jbGllbnQuSW1wb3J0UmVmEgwKBG5hbWUYAiABKAkSEQoJc291cmNlX2lkGAMgASgJEhcKD3BhcnRpdGlvbl9jb3VudBgEIAEoDRIaChJyZXBsaWNhdGlvbl9mYWN0b3IYBSABKA0SQwoGY29uZmlnGAYgAygLMjMucnVzdG1xLmNsaWVudC5DcmVhdGVJbXBvcnRUb3BpY1JlcXVlc3QuQ29uZmlnRW50cnkSKgoHdmVyc2lvbhgHIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhotCgtDb25maWdFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIjUKGUNyZWF0ZUltcG9ydFRvcGljUmVzcG9uc2USGAoQbWV0YWRhdGFfdmVyc2lvbhgBIAEoBCLeAQoRU3luY0ltcG9ydFJlcXVlc3QSJQoDcmVmGAEgASgLMhgucnVzdG1xLmNsaWVudC5JbXBvcnRSZWYSNgoPdG9waWNfcGFydGl0aW9uGAIgASgLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbhIUCgxzdGFydF9vZmZzZXQYAyABKAQSKgoHdmVyc2lvbhgEIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIaChJjb21wYWN0YWJsZV9vZmZzZXQYBSABKAQSDAoEbGF0ZRgGIAEoCCKZAQoSU3luY0ltcG9ydFJlc3BvbnNlEhQKDHN0YXJ0X29mZnNldBgBIAEoBBISCgplbmRfb2Zmc2V0GAIgASgEEhMKC3RhaWxfb2Zmc2V0GAMgASgEEhIKCnNpemVfYnl0ZXMYBCABKAQSFAoMZXhjZXNzX2J5dGVzGAUgASgEEhoKEmNvbXBhY3RhYmxlX29mZnNldBgGIAEoBCKZAQoLSW1wb3J0QmF0Y2gSEwoLYmFzZV9vZmZzZXQYASABKAQSEgoKZW5kX29mZnNldBgCIAEoBBIYChBjb21wcmVzc2lvbl90eXBlGAMgASgNEg8KB3JlY29yZHMYBCABKAwSHwoSbG9nX2FwcGVuZF90aW1lX21zGAUgASgESACIAQFCFQoTX2xvZ19hcHBlbmRfdGltZV9tcyI3Cg1SZWNvcmRzRGlnZXN0EhQKDHJlY29yZF9jb3VudBgBIAEoBBIQCghjaGVja3N1bRgCIAEoByLcAgoTQXBwZW5kSW1wb3J0UmVxdWVzdBIlCgNyZWYYASABKAsyGC5ydXN0bXEuY2xpZW50LkltcG9ydFJlZhI2Cg90b3BpY19wYXJ0aXRpb24YAiABKAsyHS5ydXN0bXEuY29tbW9uLlRvcGljUGFydGl0aW9uEhMKC2Zyb21fb2Zmc2V0GAMgASgEEhEKCXRvX29mZnNldBgEIAEoBBIrCgdiYXRjaGVzGAUgAygLMhoucnVzdG1xLmNsaWVudC5JbXBvcnRCYXRjaBIsCgZkaWdlc3QYBiABKAsyHC5ydXN0bXEuY2xpZW50LlJlY29yZHNEaWdlc3QSEwoLZ2FwX3RpbWVfbXMYByABKAQSFAoMY29tcGFyZV9vbmx5GAggASgIEioKB3ZlcnNpb24YCSABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SDAoEbGF0ZRgKIAEoCCJEChRBcHBlbmRJbXBvcnRSZXNwb25zZRIsCgZzdG9yZWQYASABKAsyHC5ydXN0bXEuY2xpZW50LlJlY29yZHNEaWdlc3QiVAoOSW1wb3J0ZWRPZmZzZXQSDQoFdG9waWMYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEg4KBm9mZnNldBgDIAEoBBIQCghtZXRhZGF0YRgEIAEoCSKrAQoUSW1wb3J0T2Zmc2V0c1JlcXVlc3QSJQoDcmVmGAEgASgLMhgucnVzdG1xLmNsaWVudC5JbXBvcnRSZWYSEAoIZ3JvdXBfaWQYAiABKAkSLgoHb2Zmc2V0cxgDIAMoCzIdLnJ1c3RtcS5jbGllbnQuSW1wb3J0ZWRPZmZzZXQSKgoHdmVyc2lvbhgEIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbiIXChVJbXBvcnRPZmZzZXRzUmVzcG9uc2UioQEKE0ZpbmlzaEltcG9ydFJlcXVlc3QSJQoDcmVmGAEgASgLMhgucnVzdG1xLmNsaWVudC5JbXBvcnRSZWYSDgoGdG9waWNzGAIgAygJEioKB3ZlcnNpb24YAyABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SJwoEZW5kcxgEIAMoCzIZLnJ1c3RtcS5jbGllbnQuSW1wb3J0RW5kcyIwChRGaW5pc2hJbXBvcnRSZXNwb25zZRIYChBtZXRhZGF0YV92ZXJzaW9uGAEgASgEIiwKCkltcG9ydEVuZHMSDQoFdG9waWMYASABKAkSDwoHb2Zmc2V0cxgCIAMoBCJICgtJbXBvcnRTcGFjZRIRCglicm9rZXJfaWQYASABKA0SEgoKZnJlZV9ieXRlcxgCIAEoBBISCgp1c2VkX2J5dGVzGAMgASgEMswECg1JbXBvcnRTZXJ2aWNlElkKC0xpc3RJbXBvcnRzEiEucnVzdG1xLmNsaWVudC5MaXN0SW1wb3J0c1JlcXVlc3QaIi5ydXN0bXEuY2xpZW50Lkxpc3RJbXBvcnRzUmVzcG9uc2UiA5ACARJrChFDcmVhdGVJbXBvcnRUb3BpYxInLnJ1c3RtcS5jbGllbnQuQ3JlYXRlSW1wb3J0VG9waWNSZXF1ZXN0GigucnVzdG1xLmNsaWVudC5DcmVhdGVJbXBvcnRUb3BpY1Jlc3BvbnNlIgOQAgISVgoKU3luY0ltcG9ydBIgLnJ1c3RtcS5jbGllbnQuU3luY0ltcG9ydFJlcXVlc3QaIS5ydXN0bXEuY2xpZW50LlN5bmNJbXBvcnRSZXNwb25zZSIDkAICElwKDEFwcGVuZEltcG9ydBIiLnJ1c3RtcS5jbGllbnQuQXBwZW5kSW1wb3J0UmVxdWVzdBojLnJ1c3RtcS5jbGllbnQuQXBwZW5kSW1wb3J0UmVzcG9uc2UiA5ACAhJfCg1JbXBvcnRPZmZzZXRzEiMucnVzdG1xLmNsaWVudC5JbXBvcnRPZmZzZXRzUmVxdWVzdBokLnJ1c3RtcS5jbGllbnQuSW1wb3J0T2Zmc2V0c1Jlc3BvbnNlIgOQAgISXAoMRmluaXNoSW1wb3J0EiIucnVzdG1xLmNsaWVudC5GaW5pc2hJbXBvcnRSZXF1ZXN0GiMucnVzdG1xLmNsaWVudC5GaW5pc2hJbXBvcnRSZXNwb25zZSIDkAICYgZwcm90bzM", [file_common_types]);
 
 /**
- * Identifies an import. A call fails with TOPIC_NOT_FOUND for a topic that this import does not keep closed.
+ * Identifies an import. A call fails with TOPIC_NOT_FOUND for a topic that this import does not keep closed,
+ * unless it sets `late`.
  *
  * @generated from message rustmq.client.ImportRef
  */
@@ -63,6 +64,20 @@ export type ListImportsRequest = Message<"rustmq.client.ListImportsRequest"> & {
    * @generated from field: rustmq.common.ApiVersion version = 2;
    */
   version?: ApiVersion | undefined;
+
+  /**
+   * Whether to fill finished_topics.
+   *
+   * @generated from field: bool include_finished = 3;
+   */
+  includeFinished: boolean;
+
+  /**
+   * Whether to fill space.
+   *
+   * @generated from field: bool include_space = 4;
+   */
+  includeSpace: boolean;
 };
 
 /**
@@ -73,7 +88,7 @@ export const ListImportsRequestSchema: GenMessage<ListImportsRequest> = /*@__PUR
   messageDesc(file_client_import, 1);
 
 /**
- * A topic that an import keeps closed.
+ * A topic of an import.
  *
  * @generated from message rustmq.client.ImportTopic
  */
@@ -105,6 +120,13 @@ export type ImportTopic = Message<"rustmq.client.ImportTopic"> & {
    * @generated from field: uint32 partition_count = 4;
    */
   partitionCount: number;
+
+  /**
+   * Whether the import has finished and recorded where its copy ended, which the calls with `late` need.
+   *
+   * @generated from field: bool has_ends = 5;
+   */
+  hasEnds: boolean;
 };
 
 /**
@@ -133,6 +155,20 @@ export type ListImportsResponse = Message<"rustmq.client.ListImportsResponse"> &
    * @generated from field: uint64 metadata_version = 2;
    */
   metadataVersion: bigint;
+
+  /**
+   * The topics that an import has opened, ordered by name.
+   *
+   * @generated from field: repeated rustmq.client.ImportTopic finished_topics = 3;
+   */
+  finishedTopics: ImportTopic[];
+
+  /**
+   * The brokers that are in service and have reported their space.
+   *
+   * @generated from field: repeated rustmq.client.ImportSpace space = 4;
+   */
+  space: ImportSpace[];
 };
 
 /**
@@ -259,6 +295,22 @@ export type SyncImportRequest = Message<"rustmq.client.SyncImportRequest"> & {
    * @generated from field: rustmq.common.ApiVersion version = 4;
    */
   version?: ApiVersion | undefined;
+
+  /**
+   * Allows a compacted topic to be compacted below this offset, which the client has verified. The range from tail_offset
+   * and all tombstones are kept. Ignored below metadata.version 22.
+   *
+   * @generated from field: uint64 compactable_offset = 5;
+   */
+  compactableOffset: bigint;
+
+  /**
+   * Asks about a topic that the import has opened. Only end_offset is returned, and is the source's first offset that has
+   * not been copied.
+   *
+   * @generated from field: bool late = 6;
+   */
+  late: boolean;
 };
 
 /**
@@ -308,6 +360,13 @@ export type SyncImportResponse = Message<"rustmq.client.SyncImportResponse"> & {
    * @generated from field: uint64 excess_bytes = 5;
    */
   excessBytes: bigint;
+
+  /**
+   * Compaction may have removed records below this offset.
+   *
+   * @generated from field: uint64 compactable_offset = 6;
+   */
+  compactableOffset: bigint;
 };
 
 /**
@@ -463,6 +522,14 @@ export type AppendImportRequest = Message<"rustmq.client.AppendImportRequest"> &
    * @generated from field: rustmq.common.ApiVersion version = 9;
    */
   version?: ApiVersion | undefined;
+
+  /**
+   * Appends the records at the end of a topic that the import has opened, with new offsets. Fails with OFFSET_CONFLICT
+   * unless from_offset is the source's first offset that has not been copied. The response has no digest.
+   *
+   * @generated from field: bool late = 10;
+   */
+  late: boolean;
 };
 
 /**
@@ -619,6 +686,13 @@ export type FinishImportRequest = Message<"rustmq.client.FinishImportRequest"> &
    * @generated from field: rustmq.common.ApiVersion version = 3;
    */
   version?: ApiVersion | undefined;
+
+  /**
+   * Where the copies of those topics end. A repeated call can raise the ends. Ignored below metadata.version 22.
+   *
+   * @generated from field: repeated rustmq.client.ImportEnds ends = 4;
+   */
+  ends: ImportEnds[];
 };
 
 /**
@@ -648,6 +722,69 @@ export type FinishImportResponse = Message<"rustmq.client.FinishImportResponse">
  */
 export const FinishImportResponseSchema: GenMessage<FinishImportResponse> = /*@__PURE__*/
   messageDesc(file_client_import, 16);
+
+/**
+ * Where the copy of a topic ends.
+ *
+ * @generated from message rustmq.client.ImportEnds
+ */
+export type ImportEnds = Message<"rustmq.client.ImportEnds"> & {
+  /**
+   * The topic's name.
+   *
+   * @generated from field: string topic = 1;
+   */
+  topic: string;
+
+  /**
+   * The end offset of each partition, in order.
+   *
+   * @generated from field: repeated uint64 offsets = 2;
+   */
+  offsets: bigint[];
+};
+
+/**
+ * Describes the message rustmq.client.ImportEnds.
+ * Use `create(ImportEndsSchema)` to create a new message.
+ */
+export const ImportEndsSchema: GenMessage<ImportEnds> = /*@__PURE__*/
+  messageDesc(file_client_import, 17);
+
+/**
+ * The disk space that a broker has for imports.
+ *
+ * @generated from message rustmq.client.ImportSpace
+ */
+export type ImportSpace = Message<"rustmq.client.ImportSpace"> & {
+  /**
+   * The broker ID.
+   *
+   * @generated from field: uint32 broker_id = 1;
+   */
+  brokerId: number;
+
+  /**
+   * What imports may still write, which is less than the free space, so that other topics can still be written.
+   *
+   * @generated from field: uint64 free_bytes = 2;
+   */
+  freeBytes: bigint;
+
+  /**
+   * What the topics of unfinished imports take.
+   *
+   * @generated from field: uint64 used_bytes = 3;
+   */
+  usedBytes: bigint;
+};
+
+/**
+ * Describes the message rustmq.client.ImportSpace.
+ * Use `create(ImportSpaceSchema)` to create a new message.
+ */
+export const ImportSpaceSchema: GenMessage<ImportSpace> = /*@__PURE__*/
+  messageDesc(file_client_import, 18);
 
 /**
  * The calls of `fleetmq import`. An import creates closed topics, appends to them and then opens them all at once. Its
@@ -689,7 +826,8 @@ export const ImportService: GenService<{
   },
   /**
    * Appends a range of offsets, unless the log has it already. Once that is committed, it reads the range from the disk
-   * and returns its digest. Fails with OFFSET_CONFLICT if the log neither ends at from_offset nor has the whole range.
+   * and returns its digest. Fails with OFFSET_CONFLICT if the log neither ends at from_offset nor has the whole range,
+   * and with DISK_FULL if a replica's broker has no space left for imports.
    *
    * @generated from rpc rustmq.client.ImportService.AppendImport
    */

@@ -6,10 +6,21 @@
  *     restoredBy   import-START-RANDOM/SOURCE/OPENED     afterwards
  *
  * START and OPENED are milliseconds since 1970, and SOURCE identifies the original topic.
+ *
+ * `importPositions` says how much of the source each partition has. While the topic is closed, compaction stays below that
+ * offset. Once it is open, the source's records from that offset on are late.
  */
 
 /** An older broker would take an import for a restore whose plan is lost. */
 export const importLevel = { name: 'metadata.version', level: 21, what: 'importing topics' } as const;
+
+export const importPositionsLevel = { name: 'metadata.version', level: 22, what: "an import's positions" } as const;
+
+/** See `ImportPosition` in proto/controller/metadata_log.proto. */
+export interface ImportPosition {
+  readonly offset: number;
+  readonly pendingFrom?: number;
+}
 
 export interface ImportMark {
   readonly importId: string;
@@ -61,4 +72,34 @@ export function describeClosedTopic(name: string, isImport: boolean): string {
 export function holdsExpiry(topic: MarkedTopic | undefined, retentionMs: number, nowMs: number): boolean {
   const openedAtMs = parseImportMark(topic?.restoredBy)?.openedAtMs;
   return openedAtMs !== undefined && nowMs < openedAtMs + Math.min(retentionMs, expiryHoldMaxMs);
+}
+
+/** Whether tombstones must stay. The consumers of an imported topic get the whole grace period after it has opened. */
+export function holdsTombstones(topic: MarkedTopic | undefined, deleteRetentionMs: number, nowMs: number): boolean {
+  if (importIdOf(topic) !== undefined) return true;
+  const openedAtMs = parseImportMark(topic?.restoredBy)?.openedAtMs;
+  return openedAtMs !== undefined && nowMs < openedAtMs + deleteRetentionMs;
+}
+
+/** Returns the later position of each partition, so that updates may be repeated or arrive in any order. */
+export function laterPositions(left: readonly ImportPosition[], right: readonly ImportPosition[]): ImportPosition[] {
+  return Array.from({ length: Math.max(left.length, right.length) }, (_, partition) => {
+    const one = left[partition] ?? { offset: 0 };
+    const other = right[partition] ?? { offset: 0 };
+    const order = one.offset - other.offset || (one.pendingFrom ?? -1) - (other.pendingFrom ?? -1);
+    return order >= 0 ? one : other;
+  });
+}
+
+interface StoredPosition {
+  readonly offset: bigint;
+  readonly pendingFrom?: bigint | undefined;
+}
+
+export function importPositionToProto({ offset, pendingFrom }: ImportPosition): StoredPosition {
+  return { offset: BigInt(offset), ...(pendingFrom !== undefined && { pendingFrom: BigInt(pendingFrom) }) };
+}
+
+export function importPositionFromProto({ offset, pendingFrom }: StoredPosition): ImportPosition {
+  return { offset: Number(offset), ...(pendingFrom !== undefined && { pendingFrom: Number(pendingFrom) }) };
 }

@@ -10,6 +10,7 @@
  *   (KIP-455).
  */
 
+import type { ImportPosition } from './imports.ts';
 import {
   type BrokerEpoch,
   type BrokerId,
@@ -87,6 +88,8 @@ export interface TopicImage {
   readonly restoreId?: string;
   /** The restore that has filled and opened the topic. Requires metadata.version 20. */
   readonly restoredBy?: string;
+  /** By partition, for an imported topic (imports.ts). Requires metadata.version 22. */
+  readonly importPositions?: readonly ImportPosition[];
   /** Oldest first. Absent if the topic has no schema. Requires metadata.version 12. */
   readonly schemas?: readonly SchemaVersion[];
   /** The highest schema version that the topic has ever had, so that no number is reused. */

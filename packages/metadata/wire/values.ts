@@ -4,6 +4,7 @@
  * Whether a change is allowed is decided elsewhere.
  */
 
+import { importPositionFromProto, importPositionToProto } from '../src/imports.ts';
 import { create } from '@bufbuild/protobuf';
 import {
   type Endpoint,
@@ -137,6 +138,7 @@ export function topicStateMessage(topic: TopicImage): TopicState {
   return create(TopicStateSchema, {
     ...topic,
     config: Object.fromEntries(topic.config),
+    importPositions: topic.importPositions?.map(importPositionToProto) ?? [],
     schemas: topic.schemas?.map(schemaToProto) ?? [],
   });
 }
@@ -150,6 +152,7 @@ export function topicFromMessage(message: TopicState): TopicImage {
     partitionCount: message.partitionCount,
     ...(message.restoreId !== '' && { restoreId: message.restoreId }),
     ...(message.restoredBy !== '' && { restoredBy: message.restoredBy }),
+    ...(message.importPositions.length > 0 && { importPositions: message.importPositions.map(importPositionFromProto) }),
     ...(message.schemas.length > 0 && { schemas: message.schemas.map(schemaFromProto) }),
     ...(message.lastSchemaVersion > 0 && { lastSchemaVersion: message.lastSchemaVersion }),
   };

@@ -43,6 +43,7 @@ export async function checkImportedBatch(
   batch: ImportedBatch,
   digest: DigestBuilder,
   { codecs, checksum }: { readonly codecs: Codecs; readonly checksum: Checksum },
+  idempotencyKey = '',
 ): Promise<CheckedImport> {
   const { baseOffset, endOffset, compressionType, records, logAppendTimeMs } = batch;
   const plain = await plainRecords(batch, codecs);
@@ -87,7 +88,7 @@ export async function checkImportedBatch(
     producerEpoch: 0,
     baseSequence: 0,
     attributes: 0,
-    idempotencyKey: '',
+    idempotencyKey,
   });
   const lead = new WireWriter(16);
   if (compressionType !== codecId.none) lead.bytesHeader(batchField.compressedRecords, records.length);

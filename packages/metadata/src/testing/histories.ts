@@ -140,7 +140,7 @@ function newTopic(image: MetadataImage, name: string, index: number, value: numb
     config: new Map([['retention.ms', String(value)]]),
     internal: value % 5 === 0,
     partitionCount: (value % 3) + 1,
-    ...(value % 4 === 0 && { restoredBy: 'r' }),
+    ...(value % 4 === 0 && { restoredBy: 'r', importPositions: [{ offset: 0 }, { offset: 7, pendingFrom: 0 }] }),
   };
   const partitions = Array.from({ length: topic.partitionCount }, (_, number) => somePartition(topicId, number, value));
   return [

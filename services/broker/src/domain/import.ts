@@ -1,6 +1,6 @@
 /** The rules for an import's appends: which requests are valid, what a log does with one, and the frames that it gets. */
 import type { MetadataImage, TopicImage } from '@fleetmq/metadata';
-import { importIdOf } from '@fleetmq/metadata/internal';
+import { importIdOf, parseImportMark } from '@fleetmq/metadata/internal';
 import { sealFrame } from '@fleetmq/record';
 import type { CheckedImport, Digest, ImportedBatch } from '@fleetmq/record/internal';
 import { type Checksum, concatBytes, DomainError, type TopicPartitionName } from '@fleetmq/shared';
@@ -26,6 +26,8 @@ const offsetMax = 2 ** 48;
 /** Kafka's clients get a batch's offset deltas as 32-bit numbers. */
 const batchOffsetsMax = 2 ** 31 - 1;
 const offsetsPerCallMax = 1_000;
+const reserveBytesMin = 8 * 1024 ** 2;
+const reserveBytesMax = 4 * 1024 ** 3;
 const metadataMax = 4_096;
 const timestampMaxMs = 253_402_300_799_999;
 
@@ -33,6 +35,43 @@ const timestampMaxMs = 253_402_300_799_999;
 export function requireImportTopic(importId: string, name: string, topic: TopicImage | undefined): TopicImage {
   if (topic !== undefined && importIdOf(topic) === importId) return topic;
   throw new DomainError('TOPIC_NOT_FOUND', `import ${importId} has no closed topic ${name.slice(0, 260)}`);
+}
+
+/** Throws TOPIC_NOT_FOUND unless the import has opened the topic, and has recorded where its copy ended. */
+export function requireOpenedTopic(importId: string, name: string, topic: TopicImage | undefined): TopicImage {
+  if (topic?.importPositions !== undefined && parseImportMark(topic.restoredBy)?.importId === importId) return topic;
+  throw new DomainError('TOPIC_NOT_FOUND', `import ${importId} has recorded no ends for topic ${name.slice(0, 260)}`);
+}
+
+/**
+ * Returns what imports may still write to a disk on which producers may write `spareBytes` more, and imports take `usedBytes`.
+ * They leave a tenth of both to the other topics. Tiered logs are offloaded when a quarter is left, and so before this is 0.
+ */
+export function importFreeBytes(spareBytes: number, usedBytes: number): number {
+  const reserveBytes = Math.min(Math.max((spareBytes + usedBytes) / 10, reserveBytesMin), reserveBytesMax);
+  return Math.max(0, Math.floor(spareBytes - reserveBytes));
+}
+
+/** The idempotency key of a late batch, which stores in the log itself up to which offset the source has been copied. */
+export function formatLateKey(importId: string, sourceOffset: number): string {
+  return `${importId}/late/${sourceOffset}`;
+}
+
+/** Returns the source's offset, or undefined for any other key. */
+export function parseLateKey(importId: string, key: string): number | undefined {
+  const [, id, offset] = /^(.+)\/late\/(\d{1,15})$/.exec(key) ?? [];
+  return id === importId ? Number(offset) : undefined;
+}
+
+/** Returns the range with its batches directly after each other, from `fromOffset` on. */
+export function movedRange(range: ImportRange, fromOffset: number): ImportRange {
+  let toOffset = fromOffset;
+  const batches = range.batches.map((batch) => {
+    const baseOffset = toOffset;
+    toOffset += batch.endOffset - batch.baseOffset;
+    return { ...batch, baseOffset, endOffset: toOffset };
+  });
+  return { ...range, fromOffset, toOffset, batches };
 }
 
 /** Throws INVALID_REQUEST. */

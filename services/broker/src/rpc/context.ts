@@ -31,6 +31,7 @@ import type { Queues } from '../shell/queues/queues.ts';
 import type { Repairs } from '../shell/repair/repairs.ts';
 import type { ReplicationReceiver } from '../shell/replication/follower.ts';
 import type { Replicator } from '../shell/replication/replicator.ts';
+import type { ImportSpace } from '../shell/import/import-space.ts';
 import type { DiskPressure } from '../shell/tiering/disk-pressure.ts';
 import type { RemoteReader } from '../shell/tiering/remote-reader.ts';
 import type { Tiering } from '../shell/tiering/tiering.ts';
@@ -87,6 +88,7 @@ export interface RpcContext {
   readonly tiering: Tiering;
   readonly remoteReader: RemoteReader;
   readonly pressure: DiskPressure;
+  readonly importSpace: ImportSpace;
   readonly repairs: Repairs;
   readonly config: BrokerConfig;
   readonly random: Random;

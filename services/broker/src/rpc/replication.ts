@@ -38,7 +38,7 @@ export function replicationRoutes(context: RpcContext): ServiceRoutes {
       },
     },
     {
-      sendHeartbeat(request) {
+      async sendHeartbeat(request) {
         requireAddressee(request, image.cluster.clusterId, localId);
         const known = image.broker(request.brokerId as BrokerId)?.brokerEpoch ?? 0;
         if (request.brokerEpoch < BigInt(known)) {
@@ -46,7 +46,8 @@ export function replicationRoutes(context: RpcContext): ServiceRoutes {
           throw new DomainError('STALE_BROKER_EPOCH', text);
         }
         const answer = { brokerEpoch: BigInt(link.brokerEpoch), metadataVersion: BigInt(watch.version) };
-        return create(HeartbeatResponseSchema, { ...answer, shortOfSpace: context.pressure.isShort });
+        const space = request.includeImportSpace ? await context.importSpace.of(localId) : undefined;
+        return create(HeartbeatResponseSchema, { ...answer, shortOfSpace: context.pressure.isShort, ...(space && { importFreeBytes: BigInt(space.freeBytes), importUsedBytes: BigInt(space.usedBytes) }) });
       },
       getLeaderEpoch(request) {
         const replica = partitions.find(request.topicId, request.partition);

@@ -44,6 +44,7 @@ import type { ReplicationReceiver } from './replication/follower.ts';
 import type { IsrProposer } from './replication/isr-proposer.ts';
 import type { MoveProgress } from './replication/move-progress.ts';
 import type { Replicator } from './replication/replicator.ts';
+import type { ImportSpace } from './import/import-space.ts';
 import type { DiskPressure } from './tiering/disk-pressure.ts';
 import type { RemoteReader } from './tiering/remote-reader.ts';
 import type { Tiering } from './tiering/tiering.ts';
@@ -92,6 +93,7 @@ export interface Core extends Handlers, Maintenance, ServingChecks {
   readonly tiering: Tiering;
   readonly remoteReader: RemoteReader;
   readonly pressure: DiskPressure;
+  readonly importSpace: ImportSpace;
   readonly repairs: Repairs;
   /** Returns the progress of the reassignments of the partitions that this broker leads. */
   readonly moves: () => MoveProgress[];

@@ -44,6 +44,8 @@ import { Repairs } from './repair/repairs.ts';
 import { IsrProposer } from './replication/isr-proposer.ts';
 import { type MoveProgress, moveLimit, moveProgress } from './replication/move-progress.ts';
 import { Replicator } from './replication/replicator.ts';
+import type { BrokerId } from '@fleetmq/shared';
+import { ImportSpace, type ImportSpaceOptions } from './import/import-space.ts';
 import { DiskPressure } from './tiering/disk-pressure.ts';
 import { RemoteReader } from './tiering/remote-reader.ts';
 import { Tiering, type TieringOptions } from './tiering/tiering.ts';
@@ -57,7 +59,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
   const isDeletionPaused = (): boolean => options.deletionGuard.problem !== undefined;
   const headroomBytes = config.limits['disk-headroom-bytes'];
   const pressure = new DiskPressure({ ...options, localId, headroomBytes, partitions: () => partitions });
-  const { peers, meter } = createProbes(options, () => link, pressure, life.signal);
+  const { peers, meter, askPeer } = createProbes(options, () => link, pressure, life.signal);
   const link: ControllerLink = createLink(options, {
     peers,
     meter,
@@ -116,6 +118,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     tiering,
     remoteReader: reader,
     pressure,
+    importSpace: new ImportSpace({ ...options, localId, image, partitions, disk: budgets.disk, headroomBytes, askPeer }),
     ...maintenance,
     ...handlers,
     ...serving,
@@ -271,7 +274,7 @@ function createProbes(
   link: () => ControllerLink,
   pressure: DiskPressure,
   stopping: AbortSignal,
-): { readonly peers: PeerProbes; readonly meter: SpeedMeter } {
+): { readonly peers: PeerProbes; readonly meter: SpeedMeter } & Pick<ImportSpaceOptions, 'askPeer'> {
   const {
     config,
     watch: { image },
@@ -280,26 +283,25 @@ function createProbes(
   } = options;
   const shared = { ...options, image, localId: config.node.id };
   const brokers = new BrokerCalls(image, transportAt, stopping);
+  const sendHeartbeat = (targetId: BrokerId, includeImportSpace: boolean) => {
+    const sender = { clusterId: image.cluster.clusterId, brokerId: config.node.id, brokerEpoch: BigInt(link().brokerEpoch) };
+    const request = { version: apiVersion, ...sender, targetId, includeImportSpace };
+    return brokers.call(targetId, BrokerReplicationService.method.sendHeartbeat, request, pingTimeoutMs);
+  };
+  const askPeer: ImportSpaceOptions['askPeer'] = async (brokerId) => {
+    const { importFreeBytes, importUsedBytes } = await sendHeartbeat(brokerId, true);
+    if (importFreeBytes === undefined) return undefined;
+    return { freeBytes: Number(importFreeBytes), usedBytes: Number(importUsedBytes) };
+  };
   const peers = new PeerProbes({
     ...shared,
-    async ping({ brokerId: targetId }) {
-      const sender = {
-        clusterId: image.cluster.clusterId,
-        brokerId: config.node.id,
-        brokerEpoch: BigInt(link().brokerEpoch),
-      };
-      const { shortOfSpace } = await brokers.call(
-        targetId,
-        BrokerReplicationService.method.sendHeartbeat,
-        { version: apiVersion, ...sender, targetId },
-        pingTimeoutMs,
-      );
-      pressure.onPeer(targetId, shortOfSpace);
+    async ping({ brokerId }) {
+      pressure.onPeer(brokerId, (await sendHeartbeat(brokerId, false)).shortOfSpace);
     },
     onClosed: () => link().beatSoon(),
     stopping,
   });
-  return { peers, meter: new SpeedMeter({ ...shared, peers, fetchedBytes: () => metrics.traffic.sentBytes }) };
+  return { peers, askPeer, meter: new SpeedMeter({ ...shared, peers, fetchedBytes: () => metrics.traffic.sentBytes }) };
 }
 
 /** How often rebuilds are retried while there are failed logs. */

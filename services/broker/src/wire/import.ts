@@ -1,5 +1,5 @@
 /** Converts the requests of ImportService. An offset that is not a safe integer is refused. */
-import type { AppendImportRequest, ImportOffsetsRequest } from '@fleetmq/gen/client/import';
+import type { AppendImportRequest, FinishImportRequest, ImportOffsetsRequest } from '@fleetmq/gen/client/import';
 import { type TopicPartitionName, toOffset } from '@fleetmq/shared';
 import type { ImportedOffset, ImportRange } from '../domain/import.ts';
 
@@ -31,4 +31,8 @@ export function importedOffsetsOf({ offsets }: ImportOffsetsRequest): ImportedOf
     offset: toOffset(offset),
     metadata,
   }));
+}
+
+export function importEndsOf({ ends }: FinishImportRequest): Map<string, number[]> {
+  return new Map(ends.map(({ topic, offsets }) => [topic, offsets.map((offset) => toOffset(offset))]));
 }

@@ -23,6 +23,7 @@ import {
   sha512Level,
   importIdOf,
   importLevel,
+  importPositionsLevel,
   kafkaAclsLevel,
   kafkaOperations,
   subjectRevocationLevel,
@@ -73,7 +74,7 @@ function requirementsOf(command: MetadataCommand): readonly Requirement[] {
         ...when(command.name === queuesTopic, 11, 'a queue'),
       ];
     case 'finish-restore':
-      return [{ level: 10, what: 'a restore' }];
+      return [command.imported === undefined ? { level: 10, what: 'a restore' } : importPositionsLevel];
     case 'alter-remote-log':
       return [
         tieringLevel,

@@ -6,6 +6,7 @@
  * command carries everything that depended on randomness or a clock when it was proposed, such as IDs and assignments,
  * so that every node reaches the same result.
  */
+import type { ImportPosition } from '@fleetmq/metadata/internal';
 import type {
   ClusterOrigin,
   EndpointImage,
@@ -98,6 +99,8 @@ export interface FinishRestore {
   readonly restoreId: string;
   /** Ignored below metadata.version 20. */
   readonly origin?: ClusterOrigin;
+  /** With an empty `restoreId`, the command only advances these positions. */
+  readonly imported?: readonly { readonly topicId: TopicId; readonly positions: readonly ImportPosition[] }[];
 }
 
 /** Has no effect unless `remote` has the next revision. */

@@ -23,7 +23,7 @@ import {
 import type { AlterRemoteLogCommand } from '@fleetmq/gen/controller/remote_log';
 import type { AlterSecurityCommand } from '@fleetmq/gen/controller/security_state';
 import { compareText } from '@fleetmq/metadata';
-import { copyOrigin } from '@fleetmq/metadata/internal';
+import { copyOrigin, importPositionFromProto, importPositionToProto } from '@fleetmq/metadata/internal';
 import {
   brokerIdFromProto,
   endpointFromProto,
@@ -95,7 +95,7 @@ function commandCase(command: MetadataCommand): CommandCase {
     case 'finish-restore':
       return {
         case: 'finishRestore',
-        value: { restoreId: command.restoreId, ...(command.origin && { origin: command.origin }) },
+        value: { restoreId: command.restoreId, ...(command.origin && { origin: command.origin }), imported: (command.imported ?? []).map(({ topicId, positions }) => ({ topicId, positions: positions.map(importPositionToProto) })) },
       };
     case 'delete-topic':
       return { case: 'deleteTopic', value: { topicId: command.topicId } };
@@ -239,8 +239,10 @@ function commandFromProto(message: CommandMessage): MetadataCommand {
 export function finishRestoreFromProto({
   restoreId,
   origin,
-}: Pick<FinishRestoreCommand, 'restoreId' | 'origin'>): FinishRestore {
-  return { kind: 'finish-restore', restoreId, ...(origin && { origin: copyOrigin(origin) }) };
+  imported: progress,
+}: Pick<FinishRestoreCommand, 'restoreId' | 'origin' | 'imported'>): FinishRestore {
+  const imported = progress.map(({ topicId, positions }) => ({ topicId: topicIdFromProto(topicId), positions: positions.map(importPositionFromProto) }));
+  return { kind: 'finish-restore', restoreId, ...(origin && { origin: copyOrigin(origin) }), ...(imported.length > 0 && { imported }) };
 }
 
 function createTopicToProto({ name, topicId, assignments, config, internal, restoreId = '' }: CreateTopic) {

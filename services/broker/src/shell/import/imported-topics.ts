@@ -1,7 +1,7 @@
 /** Creates, lists and opens the topics of imports, through the controllers' calls for restores. Any broker can do this. */
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
-import { compareText, isInternalTopic } from '@fleetmq/metadata';
-import { formatImportMark, importIdOf, parseImportMark } from '@fleetmq/metadata/internal';
+import { compareText, hasLevel, isInternalTopic } from '@fleetmq/metadata';
+import { formatImportMark, type ImportPosition, importIdOf, importPositionsLevel, importPositionToProto, parseImportMark } from '@fleetmq/metadata/internal';
 import type { ControllerCalls, LatestMetadata, MetadataWatch } from '@fleetmq/metadata/link';
 import { apiVersion, DomainError } from '@fleetmq/shared';
 
@@ -19,8 +19,9 @@ export interface NewImportTopic {
   readonly config: Record<string, string>;
 }
 
-export interface ClosedTopic extends Pick<NewImportTopic, 'name' | 'sourceId' | 'partitionCount'> {
+export interface ListedTopic extends Pick<NewImportTopic, 'name' | 'sourceId' | 'partitionCount'> {
   readonly importId: string;
+  readonly hasEnds: boolean;
 }
 
 const controllerCall = { timeoutMs: 30_000, idempotent: true };
@@ -32,11 +33,17 @@ export class ImportedTopics {
     this.#options = options;
   }
 
-  async list(): Promise<ClosedTopic[]> {
-    await this.#catchUp();
-    const topics = this.#options.watch.image.topics().flatMap(({ name, partitionCount, restoreId }) => {
-      const mark = parseImportMark(restoreId);
-      return mark === undefined ? [] : { name, partitionCount, importId: mark.importId, sourceId: mark.sourceId };
+  get keepsPositions(): boolean {
+    return hasLevel(this.#options.watch.image.cluster.features, importPositionsLevel);
+  }
+
+  /** Call `catchUp` first. */
+  list(state: 'closed' | 'opened'): ListedTopic[] {
+    const topics = this.#options.watch.image.topics().flatMap((topic) => {
+      const { name, partitionCount } = topic;
+      const mark = parseImportMark(state === 'closed' ? topic.restoreId : topic.restoredBy);
+      const hasEnds = state === 'opened' && topic.importPositions !== undefined;
+      return mark === undefined ? [] : { name, partitionCount, importId: mark.importId, sourceId: mark.sourceId, hasEnds };
     });
     return topics.sort((left, right) => compareText(left.name, right.name));
   }
@@ -61,11 +68,11 @@ export class ImportedTopics {
     return (await this.#options.calls.unary(restoreMetadata, request, { ...controllerCall, signal })).metadataVersion;
   }
 
-  /** Returns a metadata version in which the topics are open. */
-  async finish(importId: string, names: readonly string[], signal: AbortSignal): Promise<bigint> {
+  /** Returns a metadata version in which the topics are open. `ends` has the partitions' end offsets by topic name. */
+  async finish(importId: string, names: readonly string[], ends: ReadonlyMap<string, readonly number[]>, signal: AbortSignal): Promise<bigint> {
     const { watch, calls } = this.#options;
     if (names.length === 0) throw new DomainError('INVALID_REQUEST', 'topics is required');
-    await this.#catchUp();
+    await this.catchUp();
     for (const name of names) {
       const topic = watch.image.topicByName(name);
       if (parseImportMark(topic?.restoreId ?? topic?.restoredBy)?.importId !== importId)
@@ -78,12 +85,27 @@ export class ImportedTopics {
         'INVALID_REQUEST',
         `import ${importId} also has topic ${other.name}, which was not verified`,
       );
-    const request = { version: apiVersion, restoreId: importId };
+    const imported = [...ends].map(([name, offsets]) => {
+      const topic = watch.image.topicByName(name);
+      if (topic === undefined || !verified.has(name) || offsets.length === 0 || offsets.length > topic.partitionCount)
+        throw new DomainError('INVALID_REQUEST', `${name.slice(0, 260)} is not a verified topic with ${offsets.length} partitions`);
+      return { topicId: topic.topicId, positions: offsets.map((offset) => importPositionToProto({ offset })) };
+    });
+    const request = { version: apiVersion, restoreId: importId, imported: this.keepsPositions ? imported : [] };
     const { finishRestore } = ControllerBrokerService.method;
     return (await calls.unary(finishRestore, request, { ...controllerCall, signal })).metadataVersion;
   }
 
-  async #catchUp(): Promise<void> {
+  /** Stores a partition's position, unless it has a later one. */
+  async advance({ topicId, partition }: { readonly topicId: string; readonly partition: number }, position: ImportPosition): Promise<void> {
+    const unchanged = Array.from({ length: partition }, () => ({ offset: 0 }));
+    const imported = [{ topicId, positions: [...unchanged, position].map(importPositionToProto) }];
+    const { finishRestore } = ControllerBrokerService.method;
+    await this.#options.calls.unary(finishRestore, { version: apiVersion, imported }, controllerCall);
+  }
+
+  /** Resolves once this broker has every change of the metadata that preceded the call. */
+  async catchUp(): Promise<void> {
     if (await this.#options.latest.reach()) return;
     throw new DomainError('NOT_AVAILABLE', 'the broker cannot reach the controllers', { retryAfterMs: 500 });
   }

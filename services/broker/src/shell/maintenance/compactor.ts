@@ -45,7 +45,10 @@ export class Compactor {
   constructor(options: CompactorOptions) {
     this.#options = options;
     this.#task = new SupervisedTask({ ...options, name: 'log compaction' }, () => this.#round());
-    this.#ages = new LogAges(options.clock, options.removableEnd);
+    // The backup skips a topic that is being imported, whose records may be removed once the import has verified them.
+    this.#ages = new LogAges(options.clock, (replica) =>
+      replica.isImporting ? replica.importPosition.offset : (options.removableEnd?.(replica) ?? Number.POSITIVE_INFINITY),
+    );
   }
 
   start(): void {
@@ -67,7 +70,7 @@ export class Compactor {
     const { config, isDeletionPaused } = this.#options;
     if (config.broker['compaction-bytes-per-second'] === 0 || isDeletionPaused()) return;
     const replicas = [...this.#options.partitions.all()].filter(
-      ({ config, neededJobs, isImporting }) => !isImporting && (config.compacts || config.isErasable || neededJobs),
+      ({ config, neededJobs, isImporting }) => config.compacts || (!isImporting && (config.isErasable || neededJobs)),
     );
     await this.#task.forEach(replicas, async (replica) => {
       try {
@@ -160,7 +163,7 @@ export class Compactor {
     return log.compact({
       ...age,
       highWatermark: Math.min(age.highWatermark, endOffset) as Offset,
-      deleteRetentionMs: tombstonesStayMs(replica),
+      deleteRetentionMs: replica.holdsTombstones(age.nowMs) ? Number.POSITIVE_INFINITY : tombstonesStayMs(replica),
       minLagMs: config.minCompactionLagMs,
       maxLagMs: config.maxCompactionLagMs,
       keyBytesMax: this.#options.config.broker['compaction-key-bytes'],

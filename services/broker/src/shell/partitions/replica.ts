@@ -17,7 +17,7 @@ import {
   type UncleanElection,
   wholeLogStart,
 } from '@fleetmq/metadata';
-import { holdsExpiry, importIdOf } from '@fleetmq/metadata/internal';
+import { holdsExpiry, holdsTombstones, type ImportPosition, importIdOf } from '@fleetmq/metadata/internal';
 import { UnreadableFrameError } from '@fleetmq/record';
 import { assert, DomainError, formatTopicPartition, isDomainError, type LeaderEpoch } from '@fleetmq/shared';
 import { Exposure } from '../../domain/exposure.ts';
@@ -138,9 +138,17 @@ export class Replica {
     );
   }
 
-  /** Whether an import keeps the topic closed. Its log must stay as it was copied, so it is not trimmed or compacted. */
+  /** Whether an import keeps the topic closed. Only the import then decides what is trimmed or compacted. */
   get isImporting(): boolean {
     return importIdOf(this.#options.topicImage?.()) !== undefined;
+  }
+
+  get importPosition(): ImportPosition {
+    return this.#options.topicImage?.()?.importPositions?.[this.partition] ?? { offset: 0 };
+  }
+
+  holdsTombstones(nowMs: number): boolean {
+    return holdsTombstones(this.#options.topicImage?.(), this.config.deleteRetentionMs, nowMs);
   }
 
   /** Whether the topic was imported so recently that its records must not expire by age. */

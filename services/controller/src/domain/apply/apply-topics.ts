@@ -16,7 +16,7 @@ import {
   type PartitionImage,
   type TopicImage,
 } from '@fleetmq/metadata';
-import { parseImportMark, restoreOutcomeLevel } from '@fleetmq/metadata/internal';
+import { type ImportPosition, importIdOf, laterPositions, parseImportMark, restoreOutcomeLevel } from '@fleetmq/metadata/internal';
 import {
   type BrokerId,
   DomainError,
@@ -72,14 +72,21 @@ export function applyCreateTopic(view: MetadataView, command: CreateTopic): Appl
 /** The outcome is stored by the step that opens the topics, so that every later backup coordinator knows it. */
 export function applyFinishRestore(
   view: MetadataView,
-  { restoreId, origin }: FinishRestore,
+  { restoreId, origin, imported = [] }: FinishRestore,
   { timestampMs }: ApplyContext,
 ): Applied<undefined> {
   const { cluster } = view;
   const keepsOutcome = hasLevel(cluster.features, restoreOutcomeLevel);
-  const events = view.topics().flatMap(({ restoreId: closedBy, ...topic }): MetadataEvent[] => {
-    if (parseImportMark(closedBy)?.importId === restoreId)
-      return [{ kind: 'topic-changed', topic: { ...topic, restoredBy: `${closedBy}/${Math.floor(timestampMs)}` } }];
+  const progress = new Map(imported.map(({ topicId, positions }) => [topicId, positions]));
+  const events = view.topics().flatMap((before): MetadataEvent[] => {
+    // The positions of a closed topic lag behind its logs, so they must not be taken for the ends of the copy.
+    const { restoreId: closedBy, importPositions: _lagging, ...topic } = before;
+    const importPositions = progress.get(topic.topicId);
+    if (parseImportMark(closedBy)?.importId === restoreId) {
+      const restoredBy = `${closedBy}/${Math.floor(timestampMs)}`;
+      return [{ kind: 'topic-changed', topic: { ...topic, restoredBy, ...(importPositions && { importPositions }) } }];
+    }
+    if (importPositions !== undefined) return advanceImport(before, importPositions);
     if (closedBy !== restoreId) return [];
     return [{ kind: 'topic-changed', topic: keepsOutcome ? { ...topic, restoredBy: restoreId } : topic }];
   });
@@ -87,6 +94,14 @@ export function applyFinishRestore(
   if (keepsOutcome && origin !== undefined && origin.restoreId > (cluster.origin?.restoreId ?? ''))
     events.push({ kind: 'cluster-changed', cluster: { ...cluster, origin } });
   return { events, result: undefined };
+}
+
+/** A topic that was opened without positions never gets any. */
+function advanceImport(topic: TopicImage, positions: readonly ImportPosition[]): MetadataEvent[] {
+  if (importIdOf(topic) === undefined && topic.importPositions === undefined) return [];
+  const importPositions = laterPositions(topic.importPositions ?? [], positions);
+  if (equalValues(importPositions, topic.importPositions)) return [];
+  return [{ kind: 'topic-changed', topic: { ...topic, importPositions } }];
 }
 
 /** Any partitions of the topic that are being reassigned count as canceled. */
