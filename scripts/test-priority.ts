@@ -23,7 +23,7 @@ export const subjects: Readonly<Record<string, RegExp>> = {
   groups: /group|consum|liveness|transaction|recreated-topic/,
   health: /conditions|health|monitoring|runbooks/,
   installs: /install(?!.*(nestjs|outbox))|^scripts\/(package|prepare)|^apps\/cli\/bin\//,
-  kafka: /kafka/,
+  kafka: /kafka|\/import\//,
   nestjs: /nestjs/,
   'other languages': /languages|foreign|\/messages\/|examples\/(backlog|curl|go|java|python|workers)/,
   outbox: /\/outbox/,

@@ -114,7 +114,7 @@ export const preReleaseTests: readonly string[] = [
   'services/broker/src/{shell/tiering/piece-reader,stores/{s3-store,stores}}',
   'test/fleet/{group-run,partition-limits,recreated-topic}',
   'test/health/{console,host,nodes,queues}',
-  'test/kafka/{gateways,monitoring,read-ahead}',
+  'test/kafka/{gateways,import-cutover,import-space,monitoring,read-ahead}',
   'test/security/{client,nodes,quota,streams}',
   'test/streaming/{browser,query-follow}',
   'test/tracing/servers',

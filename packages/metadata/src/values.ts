@@ -10,7 +10,6 @@
  *   (KIP-455).
  */
 
-import type { ImportPosition } from './imports.ts';
 import {
   type BrokerEpoch,
   type BrokerId,
@@ -21,6 +20,7 @@ import {
   type PartitionId,
   type TopicId,
 } from '@fleetmq/shared';
+import type { ImportPosition } from './imports.ts';
 import { describeClosedTopic, importIdOf } from './imports.ts';
 import type { RemoteLog } from './remote-log.ts';
 import type { SecurityEntry } from './security.ts';

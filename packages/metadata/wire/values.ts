@@ -4,7 +4,6 @@
  * Whether a change is allowed is decided elsewhere.
  */
 
-import { importPositionFromProto, importPositionToProto } from '../src/imports.ts';
 import { create } from '@bufbuild/protobuf';
 import {
   type Endpoint,
@@ -40,7 +39,7 @@ import {
   type TopicImage,
   type UncleanElection,
 } from '@fleetmq/metadata';
-import { copyOrigin } from '@fleetmq/metadata/internal';
+import { copyOrigin, importPositionFromProto, importPositionToProto } from '@fleetmq/metadata/internal';
 import {
   type BrokerEpoch,
   type BrokerId,
@@ -152,7 +151,9 @@ export function topicFromMessage(message: TopicState): TopicImage {
     partitionCount: message.partitionCount,
     ...(message.restoreId !== '' && { restoreId: message.restoreId }),
     ...(message.restoredBy !== '' && { restoredBy: message.restoredBy }),
-    ...(message.importPositions.length > 0 && { importPositions: message.importPositions.map(importPositionFromProto) }),
+    ...(message.importPositions.length > 0 && {
+      importPositions: message.importPositions.map(importPositionFromProto),
+    }),
     ...(message.schemas.length > 0 && { schemas: message.schemas.map(schemaFromProto) }),
     ...(message.lastSchemaVersion > 0 && { lastSchemaVersion: message.lastSchemaVersion }),
   };

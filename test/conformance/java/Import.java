@@ -1,5 +1,6 @@
 // The applications of suites/import.ts. "write DIRECTORY KAFKA" writes until the file "stop" exists, and creates the file "ready"
-// once there is something to import. "verify DIRECTORY KAFKA FLEETMQ" compares the two clusters.
+// once there is something to import. "verify DIRECTORY KAFKA FLEETMQ" compares the two clusters. "late DIRECTORY KAFKA"
+// writes more, and "verify-late DIRECTORY KAFKA FLEETMQ" compares the clusters without their offsets.
 import java.nio.file.*;
 import java.util.*;
 import java.util.concurrent.*;
@@ -25,6 +26,8 @@ public class Import extends Checks {
     try {
       connect(args[2]);
       if (args[0].equals("write")) write();
+      else if (args[0].equals("late")) writeLate();
+      else if (args[0].equals("verify-late")) verifyLate(args[2], args[3]);
       else verify(args[2], args[3]);
     } catch (Exception | AssertionError error) {
       error.printStackTrace();
@@ -109,6 +112,35 @@ public class Import extends Checks {
     consumed.addAll(consumePart());
     Files.write(directory.resolve("consumed"), consumed);
     waitFor("the last marker", () -> extent("transactional", "read_committed").equals(extent("transactional", "read_uncommitted")));
+  }
+
+  static void writeLate() throws Exception {
+    try (var plain = producer("acks=all"); var producer = producer("transactional.id=writer", "max.block.ms=120000")) {
+      send(plain, "plain", 0, 2 * backlog);
+      producer.initTransactions();
+      for (int n = 0; n < 4; n++) {
+        producer.beginTransaction();
+        send(producer, "transactional", 100 * n, 100 * n + 100);
+        if (n % 2 == 0) producer.commitTransaction();
+        else producer.abortTransaction();
+      }
+    }
+    waitFor("the last marker", () -> extent("transactional", "read_committed").equals(extent("transactional", "read_uncommitted")));
+  }
+
+  static List<String> withoutOffsets(List<String> rows) {
+    return rows.stream().map(row -> row.replaceFirst("^(\\S+ \\d+) \\d+", "$1")).toList();
+  }
+
+  static void verifyLate(String kafka, String fleet) throws Exception {
+    for (var topic : List.of("plain", "transactional")) {
+      servers = kafka;
+      var records = withoutOffsets(contents(topic, "read_committed"));
+      servers = fleet;
+      check(topic + ": all " + records.size() + " records are there once and in order after --append-late", () -> {
+        assertSame(withoutOffsets(contents(topic, "read_uncommitted")), records);
+      });
+    }
   }
 
   /** Each line of the cleaner's checkpoint has a topic, a partition and the first offset that it has not cleaned. */

@@ -53,6 +53,29 @@ async function startBrokers(directory: string, stack: AsyncDisposableStack) {
   };
 }
 
+/** Writes to Kafka after the finish, and kills the first command that appends those records. */
+async function appendLate(
+  { directory, check },
+  servers: string,
+  admin,
+  startImport: (...flags: string[]) => ImportCommand,
+) {
+  assert.ifError((await runJava(directory, 'Import', ['late', directory, servers], 'clients')).failure);
+  await check('a run after the finish counts the late records', () => {
+    const again = startImport();
+    return again.until('the count', () => /received 60,?600 records/.test(again.notices));
+  });
+  const partitions = [0, 1, 2].map((partition) => ({ topic: 'plain', partition }));
+  const sumOfEnds = async () =>
+    (await admin.listOffsets(partitions, 'latest')).reduce((sum, { offset }) => sum + Number(offset), 0);
+  const before = await sumOfEnds();
+  const killed = startImport('--append-late');
+  await waitFor('the first late records', async () => (await sumOfEnds()) > before, { timeoutMs: 180_000 });
+  await killed[Symbol.asyncDispose]();
+  console.log(`  --append-late was killed after ${(await sumOfEnds()) - before} of 60000 records`);
+  await startImport('--append-late').untilSuccess();
+}
+
 export const suite: Suite = {
   client: '`fleetmq import kafka`',
   covers:
@@ -115,7 +138,7 @@ export const suite: Suite = {
     writeFileSync(join(directory, 'stop'), '');
     assert.ifError(await writers);
     const stoppedAtMs = performance.now();
-    await startImport().untilSuccess();
+    await startImport('--quiet-for', '3s').untilSuccess();
     const seconds = ((performance.now() - stoppedAtMs) / 1_000).toFixed(1);
     await check(`the topics open ${seconds} s after the writers have stopped, and --follow then ends`, () =>
       follower.untilSuccess(),
@@ -124,6 +147,9 @@ export const suite: Suite = {
     await check(`the command's peak memory is ${peakMb} MB`, () =>
       assert.ok(peakMb > 0 && peakMb < peakMaxMb, `the limit is ${peakMaxMb} MB`),
     );
-    await runChecks(context, 'Import', ['verify', directory, kafka.plain.slice(1).join(), address]);
+    const survivors = kafka.plain.slice(1).join();
+    await runChecks(context, 'Import', ['verify', directory, survivors, address]);
+    await appendLate(context, survivors, fleet.client.admin, startImport);
+    await runChecks(context, 'Import', ['verify-late', directory, survivors, address]);
   },
 };

@@ -1,12 +1,13 @@
 /** The options and help of `fleetmq import`. */
 import { type Command, Option } from 'commander';
-import { collectNames, parsePositive } from '../arguments/parse.ts';
+import { collectNames, parseDelay, parsePositive } from '../arguments/parse.ts';
 import type { Terminal } from '../terminal.ts';
 import { checked, clusterCommand, durationOption, examples, lazyActions, onlyWith, repeatable } from './options.ts';
 
 const steps = `
 The topics stay closed until the copy has been verified. Run the same command again to resume it. To finish --follow,
-stop the applications and press Enter, or run the command without --follow from any machine.
+stop the applications, and run the command with --quiet-for instead, from any machine. Pressing Enter finishes without
+that wait. A run after the finish names the records that have reached Kafka since.
 `;
 
 export function addImport(program: Command, terminal: Terminal): void {
@@ -22,6 +23,17 @@ export function addImport(program: Command, terminal: Terminal): void {
     .option('-r, --replication-factor <count>', 'replicas per partition (default: as in Kafka)', checked(parsePositive))
     .addOption(new Option('--follow', 'keep copying new records until you finish the import').conflicts('dryRun'))
     .addOption(durationOption('--settle', 'how long Kafka must be unchanged before the topics open', '3s'))
+    .addOption(
+      new Option('--quiet-for <duration>', 'finish once Kafka has had no group members or writes for this long')
+        .argParser(checked(parseDelay))
+        .conflicts('abandon'),
+    )
+    .addOption(
+      new Option('--append-late', 'copy what Kafka has received since the import finished, to new offsets').conflicts([
+        'follow',
+        'abandon',
+      ]),
+    )
     .option('--skip-unstorable', 'leave a gap for each record that cannot be stored, instead of stopping')
     .option('--dry-run', 'show what would be copied and what would differ, and change nothing')
     .addOption(new Option('--abandon', 'delete the closed topics of unfinished imports').conflicts('follow'))
@@ -33,6 +45,7 @@ export function addImport(program: Command, terminal: Terminal): void {
         examples(
           'fleetmq import kafka --bootstrap-server kafka:9092 --dry-run',
           'fleetmq import kafka --bootstrap-server kafka:9093 --command-config client.properties --topic orders --follow',
+          'fleetmq import kafka --bootstrap-server kafka:9092 --quiet-for 2min',
           'fleetmq import kafka --abandon',
         ),
     )

@@ -1,5 +1,5 @@
 /** Sorts an import's failures into those that pass, such as a leader change, and those that need the user. */
-import { errorCodes } from '@fleetmq/kafka';
+import { errorCodes, KafkaError } from '@fleetmq/kafka';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { CommandError, exitCode } from '../failure.ts';
 
@@ -12,11 +12,18 @@ const errorNames = new Map<number, string>([
 ]);
 
 export function isTransient(error: unknown): error is DomainError {
-  return isDomainError(error) && (error.retriable || error.code === 'TIMEOUT' || error.code === 'OFFSET_CONFLICT');
+  return isDomainError(error) && (error.retriable || ['TIMEOUT', 'OFFSET_CONFLICT', 'DISK_FULL'].includes(error.code));
 }
 
 export function refusal(code: string, message: string, advice: string): CommandError {
   return new CommandError({ exitCode: exitCode.failed, code, message, advice });
+}
+
+/** Explains a failure of `readRanges`. */
+export function unreadable(error: unknown, partition: string, offset: number, alternative: string): unknown {
+  if (!isDomainError(error) && !(error instanceof KafkaError)) return error;
+  const advice = `delete these records in Kafka with kafka-delete-records.sh, or ${alternative}`;
+  return refusal(error.code, `${partition} cannot be read from offset ${offset}: ${error.message}`, advice);
 }
 
 export function isDenial(error: unknown): error is CommandError {

@@ -34,7 +34,8 @@ export function planGroups(all: readonly SourceGroup[], { extents, existing }: G
     if (isLong) findings.push([`commit metadata above ${metadataMax} characters is left out`, subject]);
     return [{ ...offset, offset: Math.min(offset.offset, extent.endOffset), metadata: isLong ? '' : offset.metadata }];
   };
-  const groups = all.flatMap(({ groupId, hasMembers, offsets }) => {
+  const groups = all.flatMap(({ groupId, hasMembers, offsets, isUnstable }) => {
+    if (offsets.length === 0 && !isUnstable) return [];
     if (groupId.length === 0 || groupId.length > groupIdMax) {
       findings.push([
         `groups whose IDs do not have 1 to ${groupIdMax} characters are left out`,

@@ -21,6 +21,14 @@ export interface SourcePartition extends TopicPartitionName {
   readonly leaderEpoch: number;
 }
 
+interface TimedPartition extends SourcePartition {
+  readonly timestamp: bigint;
+}
+
+export interface SourceRecords extends FetchedRecords {
+  readonly isThrottled: boolean;
+}
+
 export interface SourceTopic {
   readonly name: string;
   /** Kafka's topic ID. Before Kafka 2.8 there is none, and this identifies only the cluster. */
@@ -136,23 +144,12 @@ export class KafkaSource {
 
   /** The partitions must have this leader. A partition that it cannot serve gets an error in place of its extent. */
   async extents(leaderId: number, partitions: readonly SourcePartition[]): Promise<(Extent | DomainError)[]> {
-    const list = async (timestamp: bigint, isolationLevel: number) => {
-      const topics = byTopic(partitions).map(([name, all]) => ({
-        name,
-        partitions: all.map((each) => ({
-          partitionIndex: each.partition,
-          currentLeaderEpoch: each.leaderEpoch,
-          timestamp,
-        })),
-      }));
-      const response = await this.callBroker(leaderId, ListOffsets, {
-        replicaId: -1,
+    const list = (timestamp: bigint, isolationLevel: number) =>
+      this.#listOffsets(
+        leaderId,
+        partitions.map((each) => ({ ...each, timestamp })),
         isolationLevel,
-        topics,
-        timeoutMs: 10_000,
-      });
-      return indexResults(response.topics.map(({ name, partitions }) => [name, partitions]));
-    };
+      );
     const starts = await list(positions.earliest, isolation.uncommitted);
     const stables = await list(positions.latest, isolation.committed);
     const ends = await list(positions.latest, isolation.uncommitted);
@@ -165,12 +162,32 @@ export class KafkaSource {
     );
   }
 
+  /** Returns the offset of each partition's first committed record that is not older than its timestamp, or -1. */
+  async offsetsAt(leaderId: number, wanted: readonly TimedPartition[]): Promise<(number | DomainError)[]> {
+    const results = await this.#listOffsets(leaderId, wanted, isolation.committed);
+    return wanted.map((target) => orTransient(() => Number(resultFor(results, target).offset)));
+  }
+
+  async #listOffsets(leaderId: number, wanted: readonly TimedPartition[], isolationLevel: number) {
+    const topics = byTopic(wanted).map(([name, all]) => ({
+      name,
+      partitions: all.map(({ partition, leaderEpoch, timestamp }) => ({
+        partitionIndex: partition,
+        currentLeaderEpoch: leaderEpoch,
+        timestamp,
+      })),
+    }));
+    const request = { replicaId: -1, isolationLevel, topics, timeoutMs: 10_000 };
+    const response = await this.callBroker(leaderId, ListOffsets, request);
+    return indexResults(response.topics.map(({ name, partitions }) => [name, partitions]));
+  }
+
   /** Reads committed records. The first partition that has any gets at least one whole batch. */
   async fetch(
     leaderId: number,
     wanted: readonly (SourcePartition & { readonly offset: number; readonly maxBytes?: number | undefined })[],
     maxWaitMs = 500,
-  ): Promise<(FetchedRecords | DomainError)[]> {
+  ): Promise<(SourceRecords | DomainError)[]> {
     const topics = byTopic(wanted).map(([topic, all]) => ({
       topic,
       partitions: all.map(({ partition, leaderEpoch, offset, maxBytes = fetchBytes }) => ({
@@ -184,10 +201,11 @@ export class KafkaSource {
     const { errorCode, responses, throttleTimeMs } = await this.callBroker(leaderId, Fetch, request);
     checkKafka(errorCode, 'serve a fetch', 'Read');
     // A broker responds without partitions to a client that has exceeded its quota.
-    if (responses.length === 0 && throttleTimeMs > 0)
-      return wanted.map(() => ({ records: null, abortedTransactions: null }));
+    const isThrottled = throttleTimeMs > 0;
+    if (responses.length === 0 && isThrottled)
+      return wanted.map(() => ({ records: null, abortedTransactions: null, isThrottled }));
     const results = indexResults(responses.map(({ topic, partitions }) => [topic, partitions]));
-    return wanted.map((target) => orTransient(() => resultFor(results, target)));
+    return wanted.map((target) => orTransient(() => ({ ...resultFor(results, target), isThrottled })));
   }
 
   /** Returns the bytes of each topic at its leaders. */

@@ -7,7 +7,14 @@ import type { CommandError } from '../failure.ts';
 import { listOf } from '../output/words.ts';
 import { refusal } from './failures.ts';
 import type { KafkaSource, SourceTopic } from './kafka-source.ts';
-import { importToResume, isImportable, isPattern, type Selection, topicMatcher } from './selection.ts';
+import {
+  importToResume,
+  isImportable,
+  isPattern,
+  mayBeOfApplication,
+  type Selection,
+  topicMatcher,
+} from './selection.ts';
 import { settingsFor } from './settings.ts';
 import type { ImportTarget, NewTopic } from './target.ts';
 
@@ -71,10 +78,15 @@ export async function planImport(
     .filter((name) => wanted.has(name) && !own.has(name));
   if (existing.length > 0) problems.push(alreadyExists(existing));
 
-  const internal = selected.map(({ name }) => name).filter((name) => !wanted.has(name));
+  const leftOut = selected.filter(({ name }) => !wanted.has(name));
+  const internal = leftOut.filter((each) => !mayBeOfApplication(each)).map(({ name }) => name);
+  const unnamed = leftOut.filter(mayBeOfApplication).map(({ name }) => name);
   const unselected = [...own.keys()].filter((name) => !wanted.has(name));
   const notes = [
     ...(internal.length > 0 ? [`internal topics are left out: ${listOf(internal)}`] : []),
+    ...(unnamed.length > 0
+      ? [`topics that start with __ are left out unless --topic names them, as '*,__*' does: ${listOf(unnamed)}`]
+      : []),
     ...(unselected.length > 0
       ? [`the unfinished import also has ${listOf(unselected)}; to leave a topic out, delete its copy`]
       : []),

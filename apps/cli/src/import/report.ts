@@ -5,6 +5,7 @@ import { countOf, formatBytes } from '../output/words.ts';
 import type { Finished } from './finish.ts';
 import type { GroupPlan } from './group-rules.ts';
 import type { SourceAcl } from './kafka-source.ts';
+import type { LatePartition } from './late.ts';
 import type { PartitionCopy } from './partition-copy.ts';
 import type { Plan, PlannedTopic } from './plan.ts';
 import type { RunningImport } from './running-import.ts';
@@ -117,6 +118,17 @@ export function formatReport({ topics, groups, acls = [], notes, problems = [] }
   return sections
     .filter(({ length }) => length > 0)
     .flatMap((section, index) => (index === 0 ? section : ['', ...section]));
+}
+
+const lateColumns: Column<LatePartition>[] = [
+  { title: 'TOPIC', value: ({ topic }) => topic },
+  { title: 'PARTITION', value: ({ partition }) => partition, align: 'right' },
+  { title: 'OFFSETS IN KAFKA', value: ({ fromOffset, toOffset }) => `${fromOffset} to ${toOffset - 1n}` },
+  { title: 'LATE RECORDS', value: ({ recordCount }) => recordCount, align: 'right' },
+];
+
+export function formatLate(partitions: readonly LatePartition[]): Block[] {
+  return partitions.length > 0 ? [table(partitions, lateColumns)] : [];
 }
 
 /** `share` is from 0 to 1. */

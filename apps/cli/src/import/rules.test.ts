@@ -146,6 +146,24 @@ test('selection takes patterns, leaves out internal topics, and continues only o
   assert.throws(() => importToResume(closed, new Set(['a', 'b'])), /1 has a; 2 has b/);
 });
 
+test("a pattern takes the topics with two underscores that it names, but not the brokers' own", () => {
+  const names = [
+    '__amazon_msk_connect_offsets_a',
+    '__debezium-heartbeat.a',
+    '__amazon_msk_canary',
+    '__consumer_offsets',
+  ];
+  for (const [pattern, count] of [
+    ['*', 0],
+    ['__amazon_*', 1],
+    ['*offsets*', 1],
+    ['__*', 2],
+  ]) {
+    const taken = names.filter((name) => isImportable({ name, isInternal: false }, { topic: ['*', pattern] }));
+    assert.deepEqual(taken, names.slice(0, count), pattern);
+  }
+});
+
 test("a group's offset past the end is lowered, and what may surprise gets a note", () => {
   const offsets = [1, 5, 12].map((offset) => ({
     topic: 't',

@@ -5,6 +5,7 @@ import { DomainError, isDomainError } from '@fleetmq/shared';
 import { mapConcurrently } from '@fleetmq/shared/internal';
 import { concurrentCalls, copyPass } from './copier.ts';
 import { isTransient, refusal } from './failures.ts';
+import type { GroupReader } from './kafka-groups.ts';
 import type { KafkaSource, SourceTopic } from './kafka-source.ts';
 import { type CopyContext, PartitionCopy } from './partition-copy.ts';
 import { alreadyExists, type PlannedTopic, type PlanOptions, planTopics, replacement, topicNotes } from './plan.ts';
@@ -19,6 +20,9 @@ export interface ImportContext extends CopyContext {
   /** How long transient failures may prevent all progress. */
   readonly stallMs: number;
   readonly say: (text: string) => void;
+  readonly groups: GroupReader;
+  /** Whether the topics may stay closed for so long that they must be compacted meanwhile. */
+  readonly isFollowing: boolean;
 }
 
 export interface TopicCopy {
@@ -27,6 +31,8 @@ export interface TopicCopy {
 }
 
 const retryPauseMs = 500;
+const fullPauseMs = 2_000;
+const compactionCheckMs = 3_000;
 const recopiesMax = 5;
 /** A broker that is starting can serve outdated metadata, so a topic must be missing for this long. */
 const missingMaxMs = 5_000;
@@ -47,10 +53,12 @@ export async function persist<Result>(
       const isRepeated = failingSinceMs !== undefined;
       failingSinceMs ??= performance.now();
       if (performance.now() - failingSinceMs > stallMs) throw error;
-      if (isRepeated && error.message !== reported) say(`retrying: ${error.message}`);
+      const isFull = error.code === 'DISK_FULL';
+      if (isRepeated && error.message !== reported)
+        say(isFull ? `paused until there is more disk space: ${error.message}` : `retrying: ${error.message}`);
       if (isRepeated) reported = error.message;
+      await sleep(isFull && isRepeated ? fullPauseMs : retryPauseMs, undefined, { signal });
     }
-    await sleep(retryPauseMs, undefined, { signal });
   }
 }
 
@@ -59,6 +67,7 @@ export class RunningImport {
   readonly topics: Map<string, TopicCopy> = new Map();
   readonly #recopies = new Map<string, number>();
   #missingSinceMs: number | undefined;
+  #compactionCheckAtMs = 0;
 
   constructor(context: ImportContext) {
     this.context = context;
@@ -82,9 +91,44 @@ export class RunningImport {
         const { hasProgressed, problem } = await copyPass(this.context.source, this.partitions, this.context.signal);
         if (hasProgressed) onProgress();
         await this.#recopyOutdated();
+        await this.#allowCompaction();
         if (problem !== undefined) throw problem;
       } while (!this.partitions.every(({ isCaughtUp }) => isCaughtUp));
     });
+  }
+
+  /** Opens the topics and records where their copies end. If they are already open, it can only raise those ends. */
+  async open(): Promise<void> {
+    const ends = new Map(
+      [...this.topics].map(([name, { partitions }]) => [name, partitions.map(({ storedEnd }) => storedEnd)]),
+    );
+    await persist(this.context, () => this.context.target.finish([...ends.keys()], ends));
+  }
+
+  /**
+   * Starts a new copy of each topic that was compacted here although Kafka has stopped compacting it, and so keeps records that the
+   * copy lacks. Returns the partitions of the topics that Kafka still compacts.
+   */
+  async checkCompacted(): Promise<PartitionCopy[]> {
+    const { source, target, options, say } = this.context;
+    const isThinned = ({ partitions }: TopicCopy): boolean => partitions.some((each) => each.isThinned);
+    const topics = [...this.topics.values()].filter((each) => each.plan.tombstoneMs !== undefined || isThinned(each));
+    if (topics.length === 0) return [];
+    const compacted: PartitionCopy[] = [];
+    for (const plan of await planTopics(
+      source,
+      target,
+      topics.map(({ plan }) => plan.source),
+      options,
+    )) {
+      const topic = this.topics.get(plan.name) as TopicCopy;
+      if (plan.tombstoneMs !== undefined) compacted.push(...topic.partitions);
+      else if (isThinned(topic)) {
+        say(`Kafka no longer compacts ${plan.name}, whose copy has been compacted, so the topic is copied again`);
+        await this.#recopy({ ...topic, plan });
+      }
+    }
+    return compacted;
   }
 
   /** Throws TOPIC_NOT_FOUND if another command has finished or abandoned the import. */
@@ -164,8 +208,14 @@ export class RunningImport {
     this.#addCopies(topic, source, source.partitions.length);
   }
 
+  async #allowCompaction(): Promise<void> {
+    if (!this.context.isFollowing || performance.now() < this.#compactionCheckAtMs) return;
+    this.#compactionCheckAtMs = performance.now() + compactionCheckMs;
+    await mapConcurrently(await this.checkCompacted(), concurrentCalls, (copy) => copy.allowCompaction());
+  }
+
   async #recopyOutdated(): Promise<void> {
-    const { target, say } = this.context;
+    const { say } = this.context;
     for (const [name, { plan, partitions }] of this.topics) {
       if (!partitions.some(({ isOutdated }) => isOutdated)) continue;
       const count = (this.#recopies.get(name) ?? 0) + 1;
@@ -175,9 +225,13 @@ export class RunningImport {
       }
       this.#recopies.set(name, count);
       say(`Kafka has compacted records of ${name} that were copied earlier, so the topic is copied again`);
-      await persist(this.context, () => target.discard(name));
-      const source = { ...plan.source, partitions: partitions.map(({ source }) => source) };
-      await this.add([{ ...plan, source, partitionCount: partitions.length, storedPartitionCount: 0 }]);
+      await this.#recopy({ plan, partitions });
     }
+  }
+
+  async #recopy({ plan, partitions }: TopicCopy): Promise<void> {
+    await persist(this.context, () => this.context.target.discard(plan.name));
+    const source = { ...plan.source, partitions: partitions.map(({ source }) => source) };
+    await this.add([{ ...plan, source, partitionCount: partitions.length, storedPartitionCount: 0 }]);
   }
 }

@@ -24,14 +24,27 @@ export function topicMatcher({ topic = ['*'], excludeTopic = [] }: Selection): (
   return (name) => isIncluded(name) && !isExcluded(name);
 }
 
-/** A name that starts with two underscores usually belongs to the brokers, so it is taken only if it is given exactly. */
+/** These belong to the brokers, although not every source marks them as internal. */
+const isOfBrokers = matcher([
+  '__consumer_offsets',
+  '__transaction_state',
+  '__share_group_state',
+  '__remote_log_metadata',
+  '__amazon_msk_canary*',
+  '__redpanda*',
+]);
+
+/** A name that starts with two underscores may belong to the brokers, so a pattern as general as `*` or `_*` does not take it. */
 export function isImportable(
   topic: { readonly name: string; readonly isInternal: boolean },
   selection: Selection,
 ): boolean {
   const { name, isInternal } = topic;
   if (isInternal || isInternalTopic(name)) return false;
-  return !name.startsWith('__') || selection.topic?.includes(name) === true;
+  const given = selection.topic ?? [];
+  if (!name.startsWith('__') || given.includes(name)) return true;
+  const specific = given.filter((pattern) => !/^\**_?\**$/.test(pattern));
+  return !isOfBrokers(name) && matcher(specific)(name);
 }
 
 /** Returns the ID of the unfinished import that has any of these topics. Throws if there are several. */
@@ -52,4 +65,9 @@ export function importToResume(
     `the topics belong to several unfinished imports: ${described.join('; ')}`,
     'resume one at a time with --topic',
   );
+}
+
+/** Whether a pattern could select the topic. */
+export function mayBeOfApplication(topic: { readonly name: string; readonly isInternal: boolean }): boolean {
+  return isImportable(topic, { topic: ['__*'] });
 }

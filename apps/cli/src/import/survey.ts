@@ -7,7 +7,7 @@ import { countOf, listOf } from '../output/words.ts';
 import { concurrentCalls } from './copier.ts';
 import { isDenial, isTransient, refusal } from './failures.ts';
 import { type GroupPlan, planGroups } from './group-rules.ts';
-import { readGroups, type SourceGroup } from './kafka-groups.ts';
+import type { GroupReader, SourceGroup } from './kafka-groups.ts';
 import type { Extent, KafkaSource, SourceAcl, SourcePartition } from './kafka-source.ts';
 import { type Plan, type PlanOptions, topicNotes } from './plan.ts';
 import { matcher } from './selection.ts';
@@ -35,6 +35,7 @@ export async function surveyImport(
   target: ImportTarget,
   plan: Plan,
   options: PlanOptions,
+  groupReader: GroupReader,
 ): Promise<Survey> {
   const partitions = plan.topics.flatMap(({ source }) => source.partitions);
   const extents = await readExtents(source, partitions);
@@ -48,7 +49,7 @@ export async function surveyImport(
     notes.push(`a record above 3.9 MiB would stop the import: ${listOf(large.map(({ name }) => name))}`);
 
   const existing = new Set((await target.admin.groups.list(target.bounds)).map(({ groupId }) => groupId));
-  const inKafka = await readGroups(source, options.group, new Set(plan.topics.map(({ name }) => name)));
+  const inKafka = await groupReader.read(new Set(plan.topics.map(({ name }) => name)));
   const { groups, notes: groupNotes } = planGroups(inKafka, { extents, existing });
   notes.push(...groupNotes);
 
@@ -117,7 +118,10 @@ export async function creationProblems({ admin, bounds }: ImportTarget, { topics
 }
 
 /** It also fetches from each topic, because reading extents does not need the permission to read records. */
-async function readExtents(source: KafkaSource, partitions: readonly SourcePartition[]): Promise<Map<string, Extent>> {
+export async function readExtents(
+  source: KafkaSource,
+  partitions: readonly SourcePartition[],
+): Promise<Map<string, Extent>> {
   const extents = new Map<string, Extent>();
   for (const [leaderId, led] of Map.groupBy(partitions, ({ leaderId }) => leaderId)) {
     if (leaderId < 0) throw new DomainError('NOT_AVAILABLE', `a partition of ${led[0]?.topic} has no leader in Kafka`);

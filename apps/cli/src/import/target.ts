@@ -1,14 +1,14 @@
 /** An import's calls to FleetMQ. Each carries the newest metadata version seen, so no server acts on an older state. */
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import type { Admin } from '@fleetmq/client';
-import { ImportService, type ImportTopic } from '@fleetmq/gen/client/import';
+import { ImportService, type ImportSpace, type ImportTopic } from '@fleetmq/gen/client/import';
 import type { CopiedRange } from '@fleetmq/kafka/internal';
 import type { Digest } from '@fleetmq/record/internal';
 import { chunksOf, type TopicPartitionName } from '@fleetmq/shared';
 import type { GroupOffset } from './kafka-groups.ts';
 
 export type StoredExtent = Readonly<
-  Record<'startOffset' | 'endOffset' | 'tailOffset' | 'sizeBytes' | 'excessBytes', number>
+  Record<'startOffset' | 'endOffset' | 'tailOffset' | 'sizeBytes' | 'excessBytes' | 'compactableOffset', number>
 >;
 
 export interface NewTopic {
@@ -38,6 +38,15 @@ export class ImportTarget {
     return this.#noteVersion(await this.#call(method.listImports, {})).topics;
   }
 
+  /** Returns the topics that an import has opened. */
+  async finishedTopics(): Promise<ImportTopic[]> {
+    return this.#noteVersion(await this.#call(method.listImports, { includeFinished: true })).finishedTopics;
+  }
+
+  async space(): Promise<ImportSpace[]> {
+    return (await this.#call(method.listImports, { includeSpace: true })).space;
+  }
+
   async create(topic: NewTopic): Promise<void> {
     this.#noteVersion(await this.#call(method.createImportTopic, { ...topic, ref: this.#ref }));
   }
@@ -48,15 +57,21 @@ export class ImportTarget {
     if (isOwn) await this.admin.deleteTopic(name, this.bounds);
   }
 
-  /** Deletes the records below `startOffset`, and returns what is stored. */
-  async sync({ topic, partition }: TopicPartitionName, startOffset = 0): Promise<StoredExtent> {
-    const request = { ref: this.#ref, topicPartition: { topic, partition }, startOffset: BigInt(startOffset) };
+  /** Deletes the records below `startOffset`, allows compaction below `compactableOffset`, and returns what is stored. */
+  async sync({ topic, partition }: TopicPartitionName, startOffset = 0, compactableOffset = 0): Promise<StoredExtent> {
+    const request = {
+      ref: this.#ref,
+      topicPartition: { topic, partition },
+      startOffset: BigInt(startOffset),
+      compactableOffset: BigInt(compactableOffset),
+    };
     const response = await this.#call(method.syncImport, request);
     return {
       startOffset: Number(response.startOffset),
       endOffset: Number(response.endOffset),
       tailOffset: Number(response.tailOffset),
       sizeBytes: Number(response.sizeBytes),
+      compactableOffset: Number(response.compactableOffset),
       excessBytes: Number(response.excessBytes),
     };
   }
@@ -70,19 +85,23 @@ export class ImportTarget {
     const { stored } = await this.#call(method.appendImport, {
       ref: this.#ref,
       topicPartition: { topic, partition },
-      fromOffset: BigInt(range.fromOffset),
-      toOffset: BigInt(range.toOffset),
-      batches: range.batches.map(({ baseOffset, endOffset, logAppendTimeMs, ...content }) => ({
-        ...content,
-        baseOffset: BigInt(baseOffset),
-        endOffset: BigInt(endOffset),
-        ...(logAppendTimeMs !== undefined && { logAppendTimeMs: BigInt(logAppendTimeMs) }),
-      })),
-      digest: { ...range.digest, recordCount: BigInt(range.digest.recordCount) },
+      ...rangeFields(range),
       gapTimeMs: BigInt(gapTimeMs),
       compareOnly,
     });
     return { recordCount: Number(stored?.recordCount ?? -1), checksum: stored?.checksum ?? 0 };
+  }
+
+  /** Returns Kafka's first offset that a finished import has not copied. */
+  async lateOffset(importId: string, { topic, partition }: TopicPartitionName): Promise<number> {
+    const request = { ref: { ...this.#ref, importId }, topicPartition: { topic, partition }, late: true };
+    return Number((await this.#call(method.syncImport, request)).endOffset);
+  }
+
+  /** Rejects with OFFSET_CONFLICT unless the range starts at `lateOffset`. */
+  async appendLate(importId: string, { topic, partition }: TopicPartitionName, range: CopiedRange): Promise<void> {
+    const request = { ref: { ...this.#ref, importId }, topicPartition: { topic, partition }, late: true };
+    await this.#call(method.appendImport, { ...request, ...rangeFields(range) });
   }
 
   async setOffsets(groupId: string, all: readonly GroupOffset[]): Promise<void> {
@@ -93,8 +112,13 @@ export class ImportTarget {
     }
   }
 
-  async finish(topics: readonly string[]): Promise<void> {
-    this.#noteVersion(await this.#call(method.finishImport, { ref: this.#ref, topics: [...topics] }));
+  /** `endOffsets` has those of each topic's partitions. */
+  async finish(
+    topics: readonly string[],
+    endOffsets: ReadonlyMap<string, readonly number[]> = new Map(),
+  ): Promise<void> {
+    const ends = [...endOffsets].map(([topic, offsets]) => ({ topic, offsets: offsets.map(BigInt) }));
+    this.#noteVersion(await this.#call(method.finishImport, { ref: this.#ref, topics: [...topics], ends }));
   }
 
   get #ref() {
@@ -112,4 +136,18 @@ export class ImportTarget {
   ): Promise<MessageShape<Output>> {
     return this.admin.callIdempotent(called, request, this.bounds);
   }
+}
+
+function rangeFields(range: CopiedRange) {
+  return {
+    fromOffset: BigInt(range.fromOffset),
+    toOffset: BigInt(range.toOffset),
+    batches: range.batches.map(({ baseOffset, endOffset, logAppendTimeMs, ...content }) => ({
+      ...content,
+      baseOffset: BigInt(baseOffset),
+      endOffset: BigInt(endOffset),
+      ...(logAppendTimeMs !== undefined && { logAppendTimeMs: BigInt(logAppendTimeMs) }),
+    })),
+    digest: { ...range.digest, recordCount: BigInt(range.digest.recordCount) },
+  };
 }

@@ -35,15 +35,19 @@ export function importRoutes(context: RpcContext): ServiceRoutes {
     async syncImport(request, { signal }) {
       const target = { ...importTargetOf(request), importId: await admit(request.ref, signal), signal };
       if (request.late) return { endOffset: BigInt(await lateAppends.position(target)) };
-      const extent = await importedPartitions.sync(target, toOffset(request.startOffset), toOffset(request.compactableOffset));
+      const extent = await importedPartitions.sync(
+        target,
+        toOffset(request.startOffset),
+        toOffset(request.compactableOffset),
+      );
       return Object.fromEntries(Object.entries(extent).map(([name, value]) => [name, BigInt(value)]));
     },
     async appendImport(request, { signal }) {
       const target = { ...importTargetOf(request), importId: await admit(request.ref, signal), signal };
       if (request.late) {
-await lateAppends.append(target, importRangeOf(request));
-return {};
-}
+        await lateAppends.append(target, importRangeOf(request));
+        return {};
+      }
       const { recordCount, checksum } = await importedPartitions.append(target, importRangeOf(request));
       return { stored: { recordCount: BigInt(recordCount), checksum } };
     },
@@ -67,7 +71,9 @@ async function listSpace({ image, importSpace }: RpcContext): Promise<Omit<Impor
   const active = image.brokers().filter(({ state }) => state === 'active');
   const reports = active.map(async ({ brokerId }) => {
     const space = await importSpace.of(brokerId);
-    return space === undefined ? [] : [{ brokerId, freeBytes: BigInt(space.freeBytes), usedBytes: BigInt(space.usedBytes) }];
+    return space === undefined
+      ? []
+      : [{ brokerId, freeBytes: BigInt(space.freeBytes), usedBytes: BigInt(space.usedBytes) }];
   });
   return (await Promise.all(reports)).flat();
 }

@@ -47,7 +47,11 @@ export function replicationRoutes(context: RpcContext): ServiceRoutes {
         }
         const answer = { brokerEpoch: BigInt(link.brokerEpoch), metadataVersion: BigInt(watch.version) };
         const space = request.includeImportSpace ? await context.importSpace.of(localId) : undefined;
-        return create(HeartbeatResponseSchema, { ...answer, shortOfSpace: context.pressure.isShort, ...(space && { importFreeBytes: BigInt(space.freeBytes), importUsedBytes: BigInt(space.usedBytes) }) });
+        return create(HeartbeatResponseSchema, {
+          ...answer,
+          shortOfSpace: context.pressure.isShort,
+          ...(space && { importFreeBytes: BigInt(space.freeBytes), importUsedBytes: BigInt(space.usedBytes) }),
+        });
       },
       getLeaderEpoch(request) {
         const replica = partitions.find(request.topicId, request.partition);

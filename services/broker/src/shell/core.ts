@@ -31,6 +31,7 @@ import { linkLimits, partitionLimits } from './configured-limits.ts';
 import type { Budgets, Core, CoreOptions, Maintenance, ServingChecks } from './core-types.ts';
 import { DiskHeadroom } from './disk-headroom.ts';
 import { createHandlers, type HandlerDependencies } from './handlers.ts';
+import { ImportSpace, type ImportSpaceOptions } from './import/import-space.ts';
 import { KeyIndexes } from './keys/key-indexes.ts';
 import { Compactor } from './maintenance/compactor.ts';
 import type { RemovableEnd } from './maintenance/log-ages.ts';
@@ -44,8 +45,6 @@ import { Repairs } from './repair/repairs.ts';
 import { IsrProposer } from './replication/isr-proposer.ts';
 import { type MoveProgress, moveLimit, moveProgress } from './replication/move-progress.ts';
 import { Replicator } from './replication/replicator.ts';
-import type { BrokerId } from '@fleetmq/shared';
-import { ImportSpace, type ImportSpaceOptions } from './import/import-space.ts';
 import { DiskPressure } from './tiering/disk-pressure.ts';
 import { RemoteReader } from './tiering/remote-reader.ts';
 import { Tiering, type TieringOptions } from './tiering/tiering.ts';
@@ -118,7 +117,15 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     tiering,
     remoteReader: reader,
     pressure,
-    importSpace: new ImportSpace({ ...options, localId, image, partitions, disk: budgets.disk, headroomBytes, askPeer }),
+    importSpace: new ImportSpace({
+      ...options,
+      localId,
+      image,
+      partitions,
+      disk: budgets.disk,
+      headroomBytes,
+      askPeer,
+    }),
     ...maintenance,
     ...handlers,
     ...serving,
@@ -284,7 +291,11 @@ function createProbes(
   const shared = { ...options, image, localId: config.node.id };
   const brokers = new BrokerCalls(image, transportAt, stopping);
   const sendHeartbeat = (targetId: BrokerId, includeImportSpace: boolean) => {
-    const sender = { clusterId: image.cluster.clusterId, brokerId: config.node.id, brokerEpoch: BigInt(link().brokerEpoch) };
+    const sender = {
+      clusterId: image.cluster.clusterId,
+      brokerId: config.node.id,
+      brokerEpoch: BigInt(link().brokerEpoch),
+    };
     const request = { version: apiVersion, ...sender, targetId, includeImportSpace };
     return brokers.call(targetId, BrokerReplicationService.method.sendHeartbeat, request, pingTimeoutMs);
   };

@@ -6,7 +6,7 @@
  * command carries everything that depended on randomness or a clock when it was proposed, such as IDs and assignments,
  * so that every node reaches the same result.
  */
-import type { ImportPosition } from '@fleetmq/metadata/internal';
+
 import type {
   ClusterOrigin,
   EndpointImage,
@@ -17,6 +17,7 @@ import type {
   SecurityEntry,
   SlowPart,
 } from '@fleetmq/metadata';
+import type { ImportPosition } from '@fleetmq/metadata/internal';
 import type {
   BrokerEpoch,
   BrokerId,

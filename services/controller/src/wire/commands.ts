@@ -95,7 +95,14 @@ function commandCase(command: MetadataCommand): CommandCase {
     case 'finish-restore':
       return {
         case: 'finishRestore',
-        value: { restoreId: command.restoreId, ...(command.origin && { origin: command.origin }), imported: (command.imported ?? []).map(({ topicId, positions }) => ({ topicId, positions: positions.map(importPositionToProto) })) },
+        value: {
+          restoreId: command.restoreId,
+          ...(command.origin && { origin: command.origin }),
+          imported: (command.imported ?? []).map(({ topicId, positions }) => ({
+            topicId,
+            positions: positions.map(importPositionToProto),
+          })),
+        },
       };
     case 'delete-topic':
       return { case: 'deleteTopic', value: { topicId: command.topicId } };
@@ -241,8 +248,16 @@ export function finishRestoreFromProto({
   origin,
   imported: progress,
 }: Pick<FinishRestoreCommand, 'restoreId' | 'origin' | 'imported'>): FinishRestore {
-  const imported = progress.map(({ topicId, positions }) => ({ topicId: topicIdFromProto(topicId), positions: positions.map(importPositionFromProto) }));
-  return { kind: 'finish-restore', restoreId, ...(origin && { origin: copyOrigin(origin) }), ...(imported.length > 0 && { imported }) };
+  const imported = progress.map(({ topicId, positions }) => ({
+    topicId: topicIdFromProto(topicId),
+    positions: positions.map(importPositionFromProto),
+  }));
+  return {
+    kind: 'finish-restore',
+    restoreId,
+    ...(origin && { origin: copyOrigin(origin) }),
+    ...(imported.length > 0 && { imported }),
+  };
 }
 
 function createTopicToProto({ name, topicId, assignments, config, internal, restoreId = '' }: CreateTopic) {

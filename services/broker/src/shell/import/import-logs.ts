@@ -108,7 +108,6 @@ export class ImportLogs {
     if (error !== undefined) throw error;
   }
 
-
   /** Returns at least the frame that has the offset. */
   async read(replica: Replica, from: number, signal?: AbortSignal): Promise<FrameCursor> {
     const upTo = replica.state.highWatermark as Offset;

@@ -48,7 +48,10 @@ export class ImportedPartitions {
     const digest = await this.#digest(replica, range, target.signal);
     if (range.compareOnly || range.fromOffset >= replica.importPosition.offset) return digest;
     // The range may have been compacted, so its digest would look like a change of the source.
-    throw new DomainError('OFFSET_CONFLICT', `another command has copied ${replica.name} past offset ${range.fromOffset}`);
+    throw new DomainError(
+      'OFFSET_CONFLICT',
+      `another command has copied ${replica.name} past offset ${range.fromOffset}`,
+    );
   }
 
   async sync(target: ImportTarget, startOffset: number, compactableOffset: number): Promise<ImportedExtent> {

@@ -1,7 +1,14 @@
 /** Creates, lists and opens the topics of imports, through the controllers' calls for restores. Any broker can do this. */
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { compareText, hasLevel, isInternalTopic } from '@fleetmq/metadata';
-import { formatImportMark, type ImportPosition, importIdOf, importPositionsLevel, importPositionToProto, parseImportMark } from '@fleetmq/metadata/internal';
+import {
+  formatImportMark,
+  type ImportPosition,
+  importIdOf,
+  importPositionsLevel,
+  importPositionToProto,
+  parseImportMark,
+} from '@fleetmq/metadata/internal';
 import type { ControllerCalls, LatestMetadata, MetadataWatch } from '@fleetmq/metadata/link';
 import { apiVersion, DomainError } from '@fleetmq/shared';
 
@@ -43,7 +50,9 @@ export class ImportedTopics {
       const { name, partitionCount } = topic;
       const mark = parseImportMark(state === 'closed' ? topic.restoreId : topic.restoredBy);
       const hasEnds = state === 'opened' && topic.importPositions !== undefined;
-      return mark === undefined ? [] : { name, partitionCount, importId: mark.importId, sourceId: mark.sourceId, hasEnds };
+      return mark === undefined
+        ? []
+        : { name, partitionCount, importId: mark.importId, sourceId: mark.sourceId, hasEnds };
     });
     return topics.sort((left, right) => compareText(left.name, right.name));
   }
@@ -69,7 +78,12 @@ export class ImportedTopics {
   }
 
   /** Returns a metadata version in which the topics are open. `ends` has the partitions' end offsets by topic name. */
-  async finish(importId: string, names: readonly string[], ends: ReadonlyMap<string, readonly number[]>, signal: AbortSignal): Promise<bigint> {
+  async finish(
+    importId: string,
+    names: readonly string[],
+    ends: ReadonlyMap<string, readonly number[]>,
+    signal: AbortSignal,
+  ): Promise<bigint> {
     const { watch, calls } = this.#options;
     if (names.length === 0) throw new DomainError('INVALID_REQUEST', 'topics is required');
     await this.catchUp();
@@ -88,7 +102,10 @@ export class ImportedTopics {
     const imported = [...ends].map(([name, offsets]) => {
       const topic = watch.image.topicByName(name);
       if (topic === undefined || !verified.has(name) || offsets.length === 0 || offsets.length > topic.partitionCount)
-        throw new DomainError('INVALID_REQUEST', `${name.slice(0, 260)} is not a verified topic with ${offsets.length} partitions`);
+        throw new DomainError(
+          'INVALID_REQUEST',
+          `${name.slice(0, 260)} is not a verified topic with ${offsets.length} partitions`,
+        );
       return { topicId: topic.topicId, positions: offsets.map((offset) => importPositionToProto({ offset })) };
     });
     const request = { version: apiVersion, restoreId: importId, imported: this.keepsPositions ? imported : [] };
@@ -97,7 +114,10 @@ export class ImportedTopics {
   }
 
   /** Stores a partition's position, unless it has a later one. */
-  async advance({ topicId, partition }: { readonly topicId: string; readonly partition: number }, position: ImportPosition): Promise<void> {
+  async advance(
+    { topicId, partition }: { readonly topicId: string; readonly partition: number },
+    position: ImportPosition,
+  ): Promise<void> {
     const unchanged = Array.from({ length: partition }, () => ({ offset: 0 }));
     const imported = [{ topicId, positions: [...unchanged, position].map(importPositionToProto) }];
     const { finishRestore } = ControllerBrokerService.method;

@@ -9,7 +9,14 @@
  */
 import { nextValidFrame, readBatchHeader } from '@fleetmq/record';
 import { DomainError, formatTopicPartition } from '@fleetmq/shared';
-import { checkImportRange, formatLateKey, type ImportRange, movedRange, parseLateKey, requireOpenedTopic } from '../../domain/import.ts';
+import {
+  checkImportRange,
+  formatLateKey,
+  type ImportRange,
+  movedRange,
+  parseLateKey,
+  requireOpenedTopic,
+} from '../../domain/import.ts';
 import { ImportLogs, type ImportLogsOptions, type ImportTarget, type LedLog } from './import-logs.ts';
 import type { ImportSpace } from './import-space.ts';
 import type { ImportedTopics } from './imported-topics.ts';
@@ -46,11 +53,17 @@ export class LateAppends {
     const { replica } = led;
     const { leaderEpoch } = led.leader;
     if (replica.config.enforcesSchema)
-      throw new DomainError('INVALID_REQUEST', `late records are not checked against a schema, so ${replica.topic} needs schema.enforce=false`);
+      throw new DomainError(
+        'INVALID_REQUEST',
+        `late records are not checked against a schema, so ${replica.topic} needs schema.enforce=false`,
+      );
     const checked = await this.#logs.check(range, (endOffset) => formatLateKey(target.importId, endOffset));
     const offset = await this.#recover(target, led);
     if (range.fromOffset !== offset)
-      throw new DomainError('OFFSET_CONFLICT', `${replica.name} has the source's records up to offset ${offset}, not ${range.fromOffset}`);
+      throw new DomainError(
+        'OFFSET_CONFLICT',
+        `${replica.name} has the source's records up to offset ${offset}, not ${range.fromOffset}`,
+      );
 
     if (checked.length > 0) {
       using _space = await importSpace.reserve(replica, range);

@@ -47,7 +47,9 @@ export class Compactor {
     this.#task = new SupervisedTask({ ...options, name: 'log compaction' }, () => this.#round());
     // The backup skips a topic that is being imported, whose records may be removed once the import has verified them.
     this.#ages = new LogAges(options.clock, (replica) =>
-      replica.isImporting ? replica.importPosition.offset : (options.removableEnd?.(replica) ?? Number.POSITIVE_INFINITY),
+      replica.isImporting
+        ? replica.importPosition.offset
+        : (options.removableEnd?.(replica) ?? Number.POSITIVE_INFINITY),
     );
   }
 

@@ -16,7 +16,13 @@ import {
   type PartitionImage,
   type TopicImage,
 } from '@fleetmq/metadata';
-import { type ImportPosition, importIdOf, laterPositions, parseImportMark, restoreOutcomeLevel } from '@fleetmq/metadata/internal';
+import {
+  type ImportPosition,
+  importIdOf,
+  laterPositions,
+  parseImportMark,
+  restoreOutcomeLevel,
+} from '@fleetmq/metadata/internal';
 import {
   type BrokerId,
   DomainError,
