@@ -21,6 +21,7 @@ after(async () => {
   await cluster[Symbol.asyncDispose]();
 });
 const { url, security, client } = cluster.fleet;
+const target = ['--url', url, '--tls-ca', security.caFile, '--user', 'operator', '--password-file', `${cwd}/password`];
 const write = (name: string, content: string | Buffer) => writeFileSync(join(cwd, name), content);
 const run = (tool: string, line: string) => promisify(execFile)(tool, line.split(' '), { cwd });
 const store = (kind: 'trust' | 'key', file: string, password = 'st0re-secret') =>
@@ -61,16 +62,6 @@ before(async () => {
 
 function dryRun(properties: string, env = {}) {
   write('client.properties', `bootstrap.servers=${new URL(url).host}\n${properties}`);
-  const target = [
-    '--url',
-    url,
-    '--tls-ca',
-    security.caFile,
-    '--user',
-    'operator',
-    '--password-file',
-    `${cwd}/password`,
-  ];
   return execute(['import', 'kafka', '--dry-run', '--command-config', `${cwd}/client.properties`, ...target], { env });
 }
 
@@ -154,4 +145,30 @@ test('a wrong store or password is named, without showing a secret', { skip }, a
     assert.match(err, expected);
     assert.doesNotMatch(err, /secret/);
   }
+});
+
+test('the script of --print-acls passes through a shell, and creates the same rules', { skip }, async () => {
+  const { acls } = client.admin;
+  const principal = "User:CN=o'neil $HOME,O=A\\, B";
+  const rule = { principal, host: '*', allow: true, operation: 'ALL', resourceType: 'group', prefixed: false };
+  await acls.create([
+    ...['a,b', ' padded ', '--yes', '$(echo x) `echo y` "z"; é', '*'].map((resourceName) => ({
+      ...rule,
+      resourceName,
+    })),
+    { ...rule, resourceType: 'transactional_id', resourceName: 'pay-', prefixed: true, host: '::1' },
+    { ...rule, resourceType: 'topic', resourceName: 'orders', operation: 'ALTER_CONFIGS', allow: false },
+  ]);
+  const original = await acls.list({ principal });
+  const login = 'sasl.mechanism=PLAIN\nsasl.username=operator\nsasl.password=operator-secret';
+  write('admin.properties', `security.protocol=SASL_SSL\n${store('trust', 'trust.jks')}${login}`);
+  const source = ['--bootstrap-server', new URL(url).host, '--command-config', `${cwd}/admin.properties`];
+  const script = await execute(['import', 'kafka', '--print-acls', ...source]);
+  await acls.delete(original);
+  write('acls.sh', `fleetmq() { printf '%s\\t' "$@"; echo; }\n${script.out}`);
+  for (const line of (await run('sh', 'acls.sh')).stdout.split('\t\n').slice(0, -1)) {
+    const { code, err } = await execute([...line.split('\t'), ...target]);
+    assert.equal(code, 0, err);
+  }
+  assert.deepEqual(new Set(await acls.list({ principal })), new Set(original));
 });

@@ -15,6 +15,7 @@ import type { Terminal } from '../terminal.ts';
 interface ImportOptions extends RunOptions, ConfirmOptions {
   readonly bootstrapServer?: readonly string[];
   readonly commandConfig?: string;
+  readonly printAcls?: boolean;
   readonly abandon?: boolean;
 }
 
@@ -24,6 +25,10 @@ export async function importKafka(terminal: Terminal, options: ImportOptions): P
   for (const warning of config.warnings ?? []) await say(terminal, options, `warning: ${warning}`);
   const servers = options.bootstrapServer ?? (config.bootstrapServers ? listItems(config.bootstrapServers) : []);
   if (servers.length === 0) throw new UsageError('--bootstrap-server is required');
+  if (options.printAcls) {
+    const { printAcls } = await import('../import/print-acls.ts');
+    return await printAcls(terminal, options, config, servers);
+  }
   limitHeapGrowth();
   const { runImport } = await import('../import/run.ts');
   await runImport(terminal, options, config, servers);

@@ -36,6 +36,14 @@ export function addImport(program: Command, terminal: Terminal): void {
     )
     .option('--skip-unstorable', 'leave a gap for each record that cannot be stored, instead of stopping')
     .option('--dry-run', 'show what would be copied and what would differ, and change nothing')
+    .addOption(
+      new Option('--print-acls', "only print all of Kafka's ACLs as fleetmq acl commands, for review").conflicts([
+        'follow',
+        'abandon',
+        'quietFor',
+        'appendLate',
+      ]),
+    )
     .addOption(new Option('--abandon', 'delete the closed topics of unfinished imports').conflicts('follow'))
     .option('--yes', 'do not ask before abandoning')
     .hook('preAction', onlyWith('--yes', '--abandon'))

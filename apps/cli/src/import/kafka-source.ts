@@ -51,6 +51,10 @@ export interface SourceAcl {
   readonly operation: string;
   readonly resource: string;
   readonly host: string;
+  /** The parts of `resource`, in which a final `*` is ambiguous. */
+  readonly resourceType: string;
+  readonly resourceName: string;
+  readonly patternType: 'literal' | 'prefixed' | 'unknown';
 }
 
 const resourceTypes = { topic: 2, broker: 4 };
@@ -59,6 +63,7 @@ const isolation = { uncommitted: 0, committed: 1 };
 const positions = { latest: -1n, earliest: -2n };
 const fetchBytes = 4 * 1024 * 1024;
 const aclResources = ['', '', 'topic', 'group', 'cluster', 'transactional_id', 'token', 'user'];
+const aclPatterns: Readonly<Record<number, SourceAcl['patternType']>> = { 3: 'literal', 4: 'prefixed' };
 const aclOperations =
   ',,All,Read,Write,Create,Delete,Alter,Describe,ClusterAction,DescribeConfigs,AlterConfigs,IdempotentWrite'.split(',');
 
@@ -243,6 +248,9 @@ export class KafkaSource {
         operation: aclOperations[operation] ?? String(operation),
         resource: `${aclResources[resourceType] ?? resourceType}:${resourceName}${patternType === prefixed ? '*' : ''}`,
         host,
+        resourceType: aclResources[resourceType] ?? String(resourceType),
+        resourceName,
+        patternType: aclPatterns[patternType] ?? 'unknown',
       })),
     );
   }

@@ -5,6 +5,7 @@ import { BrokerState } from '@fleetmq/gen/common/metadata';
 import { compareText } from '@fleetmq/metadata';
 import type { CommandError } from '../failure.ts';
 import { listOf } from '../output/words.ts';
+import { type Difference, differenceNotes, mergeDifferences } from './differences.ts';
 import { refusal } from './failures.ts';
 import type { KafkaSource, SourceTopic } from './kafka-source.ts';
 import {
@@ -15,7 +16,7 @@ import {
   type Selection,
   topicMatcher,
 } from './selection.ts';
-import { settingsFor } from './settings.ts';
+import { settingsFor, tombstoneMsOf } from './settings.ts';
 import type { ImportTarget, NewTopic } from './target.ts';
 
 export interface PlanOptions extends Selection {
@@ -29,7 +30,7 @@ export interface PlannedTopic extends NewTopic {
   readonly storedPartitionCount: number;
   /** `delete.retention.ms`, if Kafka compacts the topic. */
   readonly tombstoneMs: number | undefined;
-  readonly notes: readonly string[];
+  readonly differences: readonly Difference[];
 }
 
 export interface Plan {
@@ -109,10 +110,15 @@ export async function planTopics(
     const { name, sourceId, partitions } = topic;
     const own = settings.get(name) ?? [];
     const replicationFactor = options.replicationFactor ?? Math.min(topic.replicationFactor, brokerCount);
-    const { config, notes } = settingsFor(own, replicationFactor, defaults);
+    const { config, differences } = settingsFor(own, replicationFactor, defaults);
     const isLowered = options.replicationFactor === undefined && replicationFactor < topic.replicationFactor;
-    const lowered = `the replication factor is ${replicationFactor}, the number of brokers, instead of ${topic.replicationFactor}`;
-    const tombstoneMs = Number(own.find(({ name }) => name === 'delete.retention.ms')?.value ?? 0);
+    const lowered: Difference = {
+      scope: 'topic',
+      kind: 'different',
+      setting: 'the replication factor',
+      consequence: `is ${replicationFactor}, the number of brokers, instead of ${topic.replicationFactor}`,
+      remedy: 'to keep it, add brokers before the import',
+    };
     return {
       name,
       sourceId,
@@ -121,8 +127,8 @@ export async function planTopics(
       storedPartitionCount: stored.get(name)?.partitionCount ?? 0,
       replicationFactor,
       config,
-      tombstoneMs: config['cleanup.policy']?.includes('compact') ? tombstoneMs : undefined,
-      notes: isLowered ? [lowered, ...notes] : notes,
+      tombstoneMs: config['cleanup.policy']?.includes('compact') ? tombstoneMsOf(own) : undefined,
+      differences: (isLowered ? [lowered, ...differences] : differences).map((each) => ({ ...each, subjects: [name] })),
     };
   });
   return planned.sort((left, right) => compareText(left.name, right.name));
@@ -153,10 +159,5 @@ export function alreadyExists(names: readonly string[]): CommandError {
 
 /** Returns each distinct note once, with the topics that it applies to. */
 export function topicNotes(topics: readonly PlannedTopic[]): string[] {
-  const all = topics.flatMap(({ name, notes }) => notes.map((note) => ({ name, note })));
-  return [...Map.groupBy(all, ({ note }) => note)].map(([note, which]) => {
-    const subject =
-      which.length === topics.length && topics.length > 1 ? 'all topics' : listOf(which.map(({ name }) => name));
-    return `${subject}: ${note}`;
-  });
+  return differenceNotes(mergeDifferences(topics.flatMap(({ differences }) => differences)), topics.length);
 }

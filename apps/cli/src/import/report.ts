@@ -2,6 +2,7 @@
 import { formatTopicPartition } from '@fleetmq/shared';
 import { type Block, type Column, table } from '../output/print.ts';
 import { countOf, formatBytes } from '../output/words.ts';
+import { type Difference, lossPrefix } from './differences.ts';
 import type { Finished } from './finish.ts';
 import type { GroupPlan } from './group-rules.ts';
 import type { SourceAcl } from './kafka-source.ts';
@@ -27,6 +28,8 @@ export interface Report {
   readonly topics: readonly TopicReport[];
   readonly groups: readonly { readonly groupId: string; readonly partitionCount: number }[];
   readonly notes: readonly string[];
+  /** What the notes say about settings and kinds of groups, with complete lists. */
+  readonly differences?: readonly Difference[];
   readonly acls?: readonly SourceAcl[];
   readonly problems?: readonly string[];
   /** By this run. */
@@ -45,6 +48,7 @@ export function planReport({ importId, topics }: Plan, survey: Survey): Report {
     ),
     groups: groupReports(survey),
     notes: survey.notes,
+    differences: survey.differences,
   };
 }
 
@@ -109,11 +113,15 @@ const aclColumns = (['principal', 'permission', 'operation', 'resource', 'host']
 );
 
 export function formatReport({ topics, groups, acls = [], notes, problems = [] }: Report): Block[] {
+  const { losses = [], others = [] } = Object.groupBy(notes, (note) =>
+    note.startsWith(lossPrefix) ? 'losses' : 'others',
+  );
   const sections: Block[][] = [
+    losses,
     topics.length > 0 ? [table(topics, topicColumns)] : [],
     groups.length > 0 ? [table(groups, groupColumns)] : [],
     acls.length > 0 ? [table(acls, aclColumns)] : [],
-    [...notes.map((note) => `note: ${note}`), ...problems.map((problem) => `problem: ${problem}`)],
+    [...others.map((note) => `note: ${note}`), ...problems.map((problem) => `problem: ${problem}`)],
   ];
   return sections
     .filter(({ length }) => length > 0)

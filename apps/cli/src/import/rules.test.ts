@@ -4,7 +4,7 @@ import { clientConfigOf } from './client-config.ts';
 import { planGroups } from './group-rules.ts';
 import { decodeProperties, parseProperties } from './properties.ts';
 import { importToResume, isImportable, topicMatcher } from './selection.ts';
-import { raisedRetention, settingsFor } from './settings.ts';
+import { raisedRetention, translateSettings } from './settings.ts';
 
 const configOf = (text) => clientConfigOf(parseProperties(text));
 const sasl = 'security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n';
@@ -87,7 +87,7 @@ test("a topic gets Kafka's effective settings, or the nearest that FleetMQ has",
       'LogAppendTime',
       'broker',
       { 'message.timestamp.type': 'LogAppendTime' },
-      /brokers' default/,
+      /becomes a topic setting/,
     ],
     ['max.message.bytes', '9000000', 'broker', { 'max.message.bytes': '3145728' }, /becomes 3145728/],
     ['min.insync.replicas', '3', 'broker', { 'min.insync.replicas': '1' }, /becomes 1/],
@@ -106,13 +106,12 @@ test("a topic gets Kafka's effective settings, or the nearest that FleetMQ has",
       /left out/,
     ],
     ['compression.type', 'zstd', 'topic', { 'compression.type': 'zstd' }],
-    ['unclean.leader.election.enable', 'true', 'broker', {}, /left out/],
-    ['confluent.placement.constraints', '{}', 'topic', {}, /left out/],
+    ['unclean.leader.election.enable', 'true', 'topic', {}, /left out/],
   ];
   for (const [name, value, source, expected, note = /^$/] of cases) {
-    const { config, notes } = settingsFor([{ name, value, source }], 1, new Map());
+    const { config, effects } = translateSettings([{ name, value, source }], 1, new Map());
     assert.deepEqual(config, expected, name);
-    assert.match(notes.join(), note, name);
+    assert.match(effects.get(name)?.consequence ?? '', note, name);
   }
 });
 

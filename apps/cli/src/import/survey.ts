@@ -1,16 +1,20 @@
 /** Describes a planned import before it starts: its sizes, its groups, and what stays behind in Kafka. */
 
+import { ListGroups } from '@fleetmq/kafka/messages';
 import { DomainError, formatTopicPartition, isDomainError } from '@fleetmq/shared';
 import { mapConcurrently } from '@fleetmq/shared/internal';
 import { CommandError } from '../failure.ts';
 import { countOf, listOf } from '../output/words.ts';
+import { brokerDifferences } from './broker-settings.ts';
 import { concurrentCalls } from './copier.ts';
-import { isDenial, isTransient, refusal } from './failures.ts';
+import { type Difference, differenceNotes, groupDifferences, mergeDifferences } from './differences.ts';
+import { checkKafka, isDenial, isTransient, refusal } from './failures.ts';
 import { type GroupPlan, planGroups } from './group-rules.ts';
 import type { GroupReader, SourceGroup } from './kafka-groups.ts';
 import type { Extent, KafkaSource, SourceAcl, SourcePartition } from './kafka-source.ts';
-import { type Plan, type PlanOptions, topicNotes } from './plan.ts';
+import type { Plan, PlanOptions } from './plan.ts';
 import { matcher } from './selection.ts';
+import type { SourceSetting } from './settings.ts';
 import type { ImportTarget } from './target.ts';
 
 export interface Survey extends GroupPlan {
@@ -19,16 +23,9 @@ export interface Survey extends GroupPlan {
   /** By topic name. Undefined if Kafka does not report them to this user. */
   readonly sizes: ReadonlyMap<string, number> | undefined;
   readonly acls: readonly SourceAcl[];
+  readonly differences: readonly Difference[];
   readonly problems: readonly CommandError[];
 }
-
-/** Kafka's broker settings that applications notice, and what corresponds to each. */
-const counterparts: Readonly<Record<string, string>> = {
-  'auto.create.topics.enable': "the gateway's kafka.auto-create-topics",
-  'num.partitions': "the gateway's kafka.num-partitions",
-  'offsets.retention.minutes': "the broker's groups.offsets-retention-ms",
-  'transaction.max.timeout.ms': "the broker's transactions.timeout-max-ms",
-};
 
 export async function surveyImport(
   source: KafkaSource,
@@ -39,14 +36,9 @@ export async function surveyImport(
 ): Promise<Survey> {
   const partitions = plan.topics.flatMap(({ source }) => source.partitions);
   const extents = await readExtents(source, partitions);
-  const notes = [...plan.notes, ...topicNotes(plan.topics)];
+  const notes = [...plan.notes];
   const open = [...extents].filter(([, { stableOffset, endOffset }]) => stableOffset < endOffset).map(([name]) => name);
   if (open.length > 0) notes.push(`transactions are open, and must end before the import can finish: ${listOf(open)}`);
-  const large = plan.topics.filter(({ notes }) =>
-    notes.some((note) => /^max\.message\.bytes=.* becomes \d/.test(note)),
-  );
-  if (large.length > 0)
-    notes.push(`a record above 3.9 MiB would stop the import: ${listOf(large.map(({ name }) => name))}`);
 
   const existing = new Set((await target.admin.groups.list(target.bounds)).map(({ groupId }) => groupId));
   const inKafka = await groupReader.read(new Set(plan.topics.map(({ name }) => name)));
@@ -59,20 +51,39 @@ export async function surveyImport(
     return [];
   });
   if (acls.length > 0)
-    notes.push(`${countOf(acls.length, 'ACL')}, and all users and quotas, are not imported; --dry-run lists the ACLs`);
+    notes.push(
+      `${countOf(acls.length, 'ACL')}, and all users and quotas, are not imported; --print-acls writes commands for the ACLs`,
+    );
   const brokerSettings = await source.brokerSettings().catch((error: unknown) => {
     notes.push(`the brokers' own settings are not listed: ${optionalFailure(error)}`);
     return [];
   });
-  for (const { name, value, source } of brokerSettings) {
-    if (source !== 'default' && Object.hasOwn(counterparts, name))
-      notes.push(`the brokers' ${name}=${value} is not imported; see ${counterparts[name]}`);
-  }
+  const differences = await readDifferences(source, target, plan, options, brokerSettings);
+  notes.unshift(...differenceNotes(differences, plan.topics.length));
   const sizes = await source.sizes(partitions).catch((error: unknown) => {
     notes.push(`sizes are not listed: ${optionalFailure(error)}`);
     return undefined;
   });
-  return { extents, sizes, groups, acls, notes, problems: missingGroups(options.group ?? [], inKafka) };
+  return { extents, sizes, groups, acls, notes, differences, problems: missingGroups(options.group ?? [], inKafka) };
+}
+
+async function readDifferences(
+  source: KafkaSource,
+  { admin, bounds }: ImportTarget,
+  plan: Plan,
+  options: PlanOptions,
+  brokerSettings: readonly SourceSetting[],
+): Promise<Difference[]> {
+  const isSelected = matcher(options.group ?? ['*']);
+  const found = plan.topics.map(({ differences }) => differences);
+  for (const brokerId of source.brokerIds) {
+    const { errorCode, groups } = await source.callBroker(brokerId, ListGroups, {});
+    checkKafka(errorCode, 'list the groups', 'Describe');
+    found.push(groups.filter(({ groupId }) => isSelected(groupId)).flatMap(groupDifferences));
+  }
+  const { config } = await admin.clusterConfig.describe(bounds);
+  found.push(brokerDifferences(brokerSettings, new Map(config.map(({ name, value }) => [name, value]))));
+  return mergeDifferences(found.flat());
 }
 
 /** A misspelled name must not pass, because offsets cannot be imported once the topics are open. */
