@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file client/calls.proto.
  */
 export const file_client_calls: GenFile = /*@__PURE__*/
-  fileDesc("ChJjbGllbnQvY2FsbHMucHJvdG8SDXJ1c3RtcS5jbGllbnQixgEKElN0cmVhbUNhbGxzUmVxdWVzdBIKCgJpZBgBIAEoBBIOCgZtZXRob2QYAiABKAkSEgoKdGltZW91dF9tcxgDIAEoDRI/CgdoZWFkZXJzGAQgAygLMi4ucnVzdG1xLmNsaWVudC5TdHJlYW1DYWxsc1JlcXVlc3QuSGVhZGVyc0VudHJ5Eg8KB21lc3NhZ2UYBSABKAwaLgoMSGVhZGVyc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiXwoTU3RyZWFtQ2FsbHNSZXNwb25zZRIKCgJpZBgBIAEoBBIPCgdtZXNzYWdlGAIgASgMEisKBWVycm9yGAMgASgLMhwucnVzdG1xLmNvbW1vbi5FcnJvclJlc3BvbnNlMmcKC0NhbGxTZXJ2aWNlElgKC1N0cmVhbUNhbGxzEiEucnVzdG1xLmNsaWVudC5TdHJlYW1DYWxsc1JlcXVlc3QaIi5ydXN0bXEuY2xpZW50LlN0cmVhbUNhbGxzUmVzcG9uc2UoATABYgZwcm90bzM", [file_common_errors]);
+  fileDesc("ChJjbGllbnQvY2FsbHMucHJvdG8SDXJ1c3RtcS5jbGllbnQi1gEKElN0cmVhbUNhbGxzUmVxdWVzdBIKCgJpZBgBIAEoBBIOCgZtZXRob2QYAiABKAkSEgoKdGltZW91dF9tcxgDIAEoDRI/CgdoZWFkZXJzGAQgAygLMi4ucnVzdG1xLmNsaWVudC5TdHJlYW1DYWxsc1JlcXVlc3QuSGVhZGVyc0VudHJ5Eg8KB21lc3NhZ2UYBSABKAwSDgoGY2FuY2VsGAYgASgIGi4KDEhlYWRlcnNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBInkKE1N0cmVhbUNhbGxzUmVzcG9uc2USCgoCaWQYASABKAQSDwoHbWVzc2FnZRgCIAEoDBIrCgVlcnJvchgDIAEoCzIcLnJ1c3RtcS5jb21tb24uRXJyb3JSZXNwb25zZRIYChB0YWtlc19sb25nX3BvbGxzGAQgASgIMmcKC0NhbGxTZXJ2aWNlElgKC1N0cmVhbUNhbGxzEiEucnVzdG1xLmNsaWVudC5TdHJlYW1DYWxsc1JlcXVlc3QaIi5ydXN0bXEuY2xpZW50LlN0cmVhbUNhbGxzUmVzcG9uc2UoATABYgZwcm90bzM", [file_common_errors]);
 
 /**
  * One call.
@@ -56,6 +56,13 @@ export type StreamCallsRequest = Message<"rustmq.client.StreamCallsRequest"> & {
    * @generated from field: bytes message = 5;
    */
   message: Uint8Array;
+
+  /**
+   * Cancels the call with this ID instead of starting one. That call still gets a response. It needs takes_long_polls.
+   *
+   * @generated from field: bool cancel = 6;
+   */
+  cancel: boolean;
 };
 
 /**
@@ -91,6 +98,13 @@ export type StreamCallsResponse = Message<"rustmq.client.StreamCallsResponse"> &
    * @generated from field: rustmq.common.ErrorResponse error = 3;
    */
   error?: ErrorResponse | undefined;
+
+  /**
+   * In the first response: calls may wait on this stream, and can be canceled. Releases before 0.7.0 never set it.
+   *
+   * @generated from field: bool takes_long_polls = 4;
+   */
+  takesLongPolls: boolean;
 };
 
 /**
@@ -109,8 +123,8 @@ export const StreamCallsResponseSchema: GenMessage<StreamCallsResponse> = /*@__P
 export const CallService: GenService<{
   /**
    * Carries calls of ProducerService.ProduceBatch and Append, ConsumerService.CommitOffsets, and QueueService.PollJobs
-   * without max_wait. Each is authenticated, authorized and metered as if it had been made on its own, so the stream
-   * itself needs no credentials.
+   * without max_wait. With takes_long_polls, it also carries any PollJobs, AwaitJobs and ShareWaits call. Each is
+   * authenticated, authorized and metered as if it had been made on its own, so the stream itself needs no credentials.
    * The first response has ID 0 and says that the server is ready. The others come in any order. At most 64 calls run
    * at a time. If the stream ends with OK, the calls that have no response were not started.
    * The server ends it that way when it shuts down, and after `limits.request-ms`.

@@ -53,7 +53,7 @@ export interface BatchHeader {
   unknownFields: number;
 }
 
-function emptyHeader(): BatchHeader {
+export function emptyHeader(): BatchHeader {
   return {
     magic: 0,
     compressionType: 0,

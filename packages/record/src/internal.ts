@@ -3,5 +3,6 @@
 export { type Digest, DigestBuilder, isSameDigest } from './digest.ts';
 export { type Erasure, erases, erasureOf, isErasureMarker } from './erasure.ts';
 export { erasureBatch } from './erasure-marker.ts';
+export { decodeText, emptyHeader } from './header.ts';
 export { type CheckedImport, checkImportedBatch, digestStoredBatch, type ImportedBatch } from './imported.ts';
 export { type SingleRecord, singleRecordsOf } from './single-records.ts';

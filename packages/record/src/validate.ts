@@ -49,20 +49,26 @@ export interface ValidatedBatch {
 const combinedFrom = 16_384;
 
 /**
- * Validates the RecordBatch in `bytes`. It throws:
+ * Validates the RecordBatch in `bytes`. A caller that has just written its header can pass what `readBatchHeader` would return.
+ * It throws:
  * - RECORD_TOO_LARGE if the size or record count exceeds its limit.
  * - UNSUPPORTED_VERSION for an unknown magic, or UNSUPPORTED_CODEC for an unknown compression type.
  * - CORRUPT_BATCH if the batch is malformed or its header does not match its records.
  * - INVALID_REQUEST if it is empty, has contradictory fields, or has fields that only a leader sets.
  */
-export function validateProduced(bytes: Uint8Array, limits: BatchLimits, checksum: Checksum): ValidatedBatch {
+export function validateProduced(
+  bytes: Uint8Array,
+  limits: BatchLimits,
+  checksum: Checksum,
+  knownHeader?: BatchHeader,
+): ValidatedBatch {
   if (bytes.length > limits.batchBytesMax) {
     throw new DomainError(
       'RECORD_TOO_LARGE',
       `the batch of ${bytes.length} bytes exceeds max.message.bytes (${limits.batchBytesMax})`,
     );
   }
-  const header = readBatchHeader(bytes);
+  const header = knownHeader ?? readBatchHeader(bytes);
   checkOrigin(header, limits);
   checkForm(header);
   const recordCount = checkCount(bytes, header, limits);

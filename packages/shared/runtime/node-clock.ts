@@ -16,7 +16,7 @@ export const nodeClock: Clock = {
 export const nodeTimers: Timers = {
   after(delayMs: number, callback: () => void): Timer {
     assert(delayMs >= 0, () => `a delay is 0 or more, not ${delayMs}`);
-    return new NodeTimer(performance.now() + delayMs, callback);
+    return new NodeTimer(delayMs, callback);
   },
 
   every(periodMs: number, callback: () => void): Timer {
@@ -31,10 +31,10 @@ class NodeTimer implements Timer {
   readonly #callback: () => void;
   #timeout: NodeJS.Timeout | undefined;
 
-  constructor(deadline: number, callback: () => void) {
-    this.#deadline = deadline;
+  constructor(delayMs: number, callback: () => void) {
+    this.#deadline = performance.now() + delayMs;
     this.#callback = callback;
-    this.#arm(deadline - performance.now());
+    this.#arm(delayMs);
   }
 
   cancel(): void {

@@ -22,13 +22,33 @@ export class Semaphore {
     try {
       return await job();
     } finally {
-      this.#give();
+      this.release();
     }
+  }
+
+  /** For a hot path that cannot afford `run`. Returns undefined if it has the permit at once. The caller must `release` it. */
+  acquire(owner: object = this): Promise<void> | undefined {
+    if (this.#free === 0) return this.#take(owner);
+    this.#free--;
+    return undefined;
+  }
+
+  release(): void {
+    const [turn] = this.#waiting;
+    if (turn === undefined) {
+      this.#free++;
+      return;
+    }
+    const [owner, starts] = turn;
+    const start = starts.shift();
+    this.#waiting.delete(owner);
+    if (starts.length > 0) this.#waiting.set(owner, starts);
+    start?.();
   }
 
   /** Lets a job that holds a permit release it while `part` runs, and then reacquires it. */
   async lend<Result>(part: () => Promise<Result>, owner: object = this): Promise<Result> {
-    this.#give();
+    this.release();
     try {
       return await part();
     } finally {
@@ -60,18 +80,5 @@ export class Semaphore {
         });
       starts.push(start);
     });
-  }
-
-  #give(): void {
-    const [turn] = this.#waiting;
-    if (turn === undefined) {
-      this.#free++;
-      return;
-    }
-    const [owner, starts] = turn;
-    const start = starts.shift();
-    this.#waiting.delete(owner);
-    if (starts.length > 0) this.#waiting.set(owner, starts);
-    start?.();
   }
 }

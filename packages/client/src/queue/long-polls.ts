@@ -34,6 +34,7 @@ interface Route {
 
 /** A gateway allows 128 calls per connection by default. If waiting requests took them all, no lease could be extended. */
 const waitingCallsMax = 64;
+const lingeringCallsMax = 16;
 const shortPollMs = 1_000;
 const waitMs = 10_000;
 const timeoutMs = 15_000;
@@ -57,6 +58,7 @@ class LongPolls {
   /** By broker ID. */
   readonly #sessions = new Map<number, WaitSession<Wait['request']>>();
   #waitingCalls = 0;
+  #lingeringCalls = 0;
   #failedStarts = 0;
   #refusedUntilMs = Number.NEGATIVE_INFINITY;
 
@@ -88,6 +90,17 @@ class LongPolls {
     const leftMs = nextMs - clock.monotonicMs();
     if (isEmpty(response) && leftMs > 0) await sleep(leftMs, timers, signal);
     return response;
+  }
+
+  /** Sends a request that would save the next one by waiting for a moment, and tells it whether the client has a call to spare. */
+  async linger<Response>(send: (mayLinger: boolean) => Promise<Response>): Promise<Response> {
+    if (this.#lingeringCalls === lingeringCallsMax || this.#tabs !== undefined) return await send(false);
+    this.#lingeringCalls++;
+    try {
+      return await send(true);
+    } finally {
+      this.#lingeringCalls--;
+    }
   }
 
   /** Present in a browser that has only six connections for all its tabs. */

@@ -62,6 +62,8 @@ const triesPerRound = 3;
 /** A quota's `retry_after` can be hours, and would keep the worker idle after the quota has been raised. */
 const pauseMsMax = 5_000;
 const ownCallsMax = 4;
+/** Short, because the worker does not know meanwhile that its reports have arrived. */
+const lingerMs = 100;
 /** After a fruitless wait, the next is this long. A proxy may not allow that, so after a failure it is not tried for a while. */
 const idleWaitMs = 25_000;
 const idleWaitPauseMs = 600_000;
@@ -83,6 +85,8 @@ export class PollCalls {
 
   /** Rejects with an error that is not retriable, or with CANCELLED. */
   async poll(poll: Poll): Promise<Polled<LeasedJob>> {
+    if (poll.mayLinger)
+      return await longPollsOf(this.#options).linger((mayLinger) => this.#send({ ...poll, mayLinger }));
     if (poll.maxWaitMs === 0) return await this.#send(poll);
     const { queue, signal } = this.#options;
     return await longPollsOf(this.#options).run({
@@ -146,7 +150,7 @@ export class PollCalls {
     }
   }
 
-  #encode({ requestId, reports, maxJobs, maxWaitMs, stopsWaiting }: Poll): Uint8Array {
+  #encode({ requestId, reports, maxJobs, maxWaitMs, stopsWaiting, mayLinger }: Poll): Uint8Array {
     const { clientId, queue } = this.#options;
     const request = create(PollJobsRequestSchema, {
       clientId,
@@ -184,6 +188,7 @@ export class PollCalls {
       ),
       maxJobs,
       ...(maxWaitMs > 0 && { maxWait: toDuration(maxWaitMs) }),
+      lingerMs: mayLinger ? lingerMs : 0,
       stopWaiting: stopsWaiting,
       sendsHeartbeats: this.#sendsHeartbeats,
     });

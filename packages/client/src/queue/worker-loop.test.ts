@@ -413,3 +413,27 @@ test('a job that holds the queue keeps the prefetched jobs, and those on their w
   await worker.respond(5, [4]);
   assert.deepEqual([...worker.running.keys()], [1, 4]);
 });
+
+test('only the last completion lingers, and only if nothing awaits its confirmation', async () => {
+  const lingers = async (outcome, ...offsets) => {
+    const worker = await start(2);
+    await worker.respond(1, [1, 2]);
+    await worker.finish(outcome, ...offsets);
+    return worker.calls.at(-1).request.mayLinger;
+  };
+  assert.equal(await lingers('completed', 1, 2), true);
+  assert.equal(await lingers('completed', 1), false);
+  assert.equal(await lingers('failed', 1, 2), false);
+  assert.equal(await lingers({ outcome: 'completed', onConfirmed() {} }, 1, 2), false);
+});
+
+test('stopping interrupts a lingering report, and waits for its confirmation', async () => {
+  const worker = await start(1);
+  await worker.respond(1, [1]);
+  await worker.finish('completed', 1);
+  worker.loop.stop();
+  await worker.time.pass(0);
+  assert.deepEqual([worker.sent(), worker.ends], [['wait 1', '1 completed, take 1', 'stop'], []]);
+  await worker.respond(2);
+  assert.deepEqual(worker.ends, [undefined]);
+});

@@ -48,6 +48,8 @@ export interface Poll {
   readonly maxJobs: number;
   readonly maxWaitMs: number;
   readonly stopsWaiting: boolean;
+  /** Whether a request with reports may wait a moment for the next job. */
+  readonly mayLinger?: boolean;
 }
 
 export interface Polled<Job> {
@@ -278,7 +280,20 @@ export class WorkerLoop<Job extends JobPlace> {
     }
     this.#reportCalls++;
     const reports = this.#reports.splice(0, count);
-    this.#call(reports, { maxJobs: this.#takeSlots(), maxWaitMs: 0, stopsWaiting: false }, () => this.#reportCalls--);
+    const maxJobs = this.#takeSlots();
+    const mayLinger = maxJobs > 0 && this.#isIdleAfter(reports);
+    if (mayLinger) this.#isWaiting = true;
+    this.#call(reports, { maxJobs, maxWaitMs: 0, stopsWaiting: false, mayLinger }, () => {
+      this.#reportCalls--;
+      if (mayLinger) this.#isWaiting = false;
+    });
+  }
+
+  /** Whether the worker's next request could only be one that waits, and nothing awaits the confirmation of these reports. */
+  #isIdleAfter(reports: readonly LeaseReport<Job>[]): boolean {
+    const hasOtherWork = this.#leases.size > 0 || this.#reports.length > 0 || this.#freeSlots > 0;
+    if (hasOtherWork || this.#isWaiting || this.#reportCalls > 1) return false;
+    return reports.every(({ outcome, onConfirmed }) => outcome === 'completed' && onConfirmed === undefined);
   }
 
   #takeSlots(): number {

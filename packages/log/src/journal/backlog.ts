@@ -109,9 +109,9 @@ export class Backlog {
   }
 }
 
-export async function writeDurably(file: DiskFile, buffers: readonly Uint8Array[], position: number): Promise<void> {
-  await file.write(buffers, position);
-  if (file.writesAreDurable !== true) await syncOrFail(() => file.sync(), file.path);
+export function writeDurably(file: DiskFile, buffers: readonly Uint8Array[], position: number): Promise<void> {
+  const written = file.write(buffers, position);
+  return file.writesAreDurable === true ? written : written.then(() => syncOrFail(() => file.sync(), file.path));
 }
 
 export function folderOf(path: string): string {

@@ -144,7 +144,6 @@ async function rewriteData(disk: Disk): Promise<boolean> {
 export class Journal {
   readonly backlogs: Backlogs;
   readonly #options: JournalOptions;
-  readonly #blocks = new Serial();
   readonly #saves = new Serial();
   /** Each log is here at most once. */
   readonly #queue: JournalWriter[] = [];
@@ -161,6 +160,7 @@ export class Journal {
   /** The data files that the next checkpoints must empty, as bits like `#files`. */
   #filesToScrub = 0;
   #isWriting = false;
+  #lastBlock: Promise<void> | undefined;
   #isClosed = false;
   #nextSave: Promise<void> | undefined;
   #checkpointing: Promise<boolean> | undefined;
@@ -287,10 +287,8 @@ export class Journal {
   #writeLater(): void {
     this.#isWriting = true;
     const { timers, later = (run) => timers.after(0, run) } = this.#options;
-    later(async () => {
-      await this.#blocks.run(() => this.#writeBlock());
-      this.#isWriting = false;
-      if (this.#queue.length > 0) this.#writeLater();
+    later(() => {
+      this.#lastBlock = this.#writeBlock();
     });
   }
 
@@ -298,11 +296,14 @@ export class Journal {
   async #writeBlock(): Promise<void> {
     const generation = this.#current;
     const entries = this.#takeEntries();
-    if (entries.length === 0) return;
-    const error = await this.#store(generation, entries);
-    if (error === undefined) for (const { writer } of entries) writer.onJournaled(true);
-    else await this.#recover(generation, entries, error);
-    this.#checkpointWhenDue();
+    if (entries.length > 0) {
+      const error = await this.#store(generation, entries);
+      if (error === undefined) for (const { writer } of entries) writer.onJournaled(true);
+      else await this.#recover(generation, entries, error);
+      this.#checkpointWhenDue();
+    }
+    this.#isWriting = false;
+    if (this.#queue.length > 0) this.#writeLater();
   }
 
   #takeEntries(): BlockEntry[] {
@@ -395,7 +396,7 @@ export class Journal {
     this.#timer = undefined;
     return this.#attempt('a journal checkpoint failed and will be retried', async () => {
       // This waits for the last block of the previous generation.
-      await this.#blocks.run(async () => undefined);
+      await this.#lastBlock;
       await previous.file?.close();
       const { admit } = this.#options;
       const turns = new Semaphore(writeBacksMax);

@@ -18,6 +18,8 @@ import { methodPath, type RawContext } from './routes.ts';
 /** What a transport provides for one call. */
 export interface CallSource extends Pick<RawContext, 'connection' | 'header' | 'onClose' | 'giveUp'> {
   readonly values?: ContextValues;
+  /** Returns what a step rejects with when the call has failed. Default: the error itself. */
+  errorFor?(error: DomainError): unknown;
   /** Called once, when the outcome is decided. */
   onEnd?(error: DomainError | undefined): void;
 }
@@ -54,7 +56,7 @@ export class Call implements RawContext {
   #admission: Promise<void> | undefined;
   #controller: AbortController | undefined;
   #responses: AsyncIterator<unknown> | undefined;
-  #rejectStep: ((error: DomainError) => void) | undefined;
+  #rejectStep: ((error: unknown) => void) | undefined;
   #isOver = false;
   #error: DomainError | undefined;
   #thrown: unknown;
@@ -124,9 +126,19 @@ export class Call implements RawContext {
     finish: (value: Value) => Result = unchanged,
   ): Promise<Result> {
     return new Promise((resolve, reject) => {
-      if (this.#error !== undefined) return reject(this.#error);
+      if (this.#error !== undefined) return reject(this.#reported(this.#error));
       this.#rejectStep = reject;
-      void this.#run(work, finish, resolve);
+      const onValue = (value: Value): void => {
+        if (this.#error !== undefined) return;
+        try {
+          resolve(finish(value));
+          // The promise holds the result, which may be a large message.
+          this.#rejectStep = undefined;
+        } catch (error) {
+          this.fail(error);
+        }
+      };
+      this.#start(work).then(onValue, (error: unknown) => this.fail(error));
     });
   }
 
@@ -145,10 +157,7 @@ export class Call implements RawContext {
     handle: () => AsyncIterable<Value>,
     encode: (response: Value) => Result = unchanged,
   ): AsyncIterableIterator<Result> {
-    const pull = (): Promise<IteratorResult<Value>> => {
-      this.#responses ??= handle()[Symbol.asyncIterator]();
-      return this.#responses.next() as Promise<IteratorResult<Value>>;
-    };
+    const pull = this.#puller(handle);
     const finish = (next: IteratorResult<Value>): IteratorResult<Result> =>
       next.done === true ? this.#succeed(done) : { done: false, value: encode(next.value) };
     const responses: AsyncIterableIterator<Result> = {
@@ -160,6 +169,31 @@ export class Call implements RawContext {
       [Symbol.asyncIterator]: () => responses,
     };
     return responses;
+  }
+
+  /**
+   * Like `stream`, for a transport that learns of a failure from `onEnd`, and therefore needs no promise for each response. `send` calls
+   * `resume` to request the next one.
+   */
+  pipe<Value>(
+    handle: () => AsyncIterable<Value>,
+    send: (response: Value, resume: () => void) => void,
+    onSuccess: () => void,
+  ): void {
+    const pull = this.#puller(handle);
+    const fail = (error: unknown): void => this.fail(error);
+    const resume = (): void => void this.#start(pull).then(onNext, fail);
+    const onNext = (next: IteratorResult<Value>): void => {
+      if (this.#isOver) return;
+      try {
+        if (next.done !== true) return send(next.value, resume);
+        this.#end(undefined);
+        onSuccess();
+      } catch (error) {
+        fail(error);
+      }
+    };
+    resume();
   }
 
   /** Returns the response, or throws REQUEST_TOO_LARGE. */
@@ -179,30 +213,37 @@ export class Call implements RawContext {
     if (error.code === 'LIMIT_EXCEEDED') onLimit?.(error);
     this.#thrown = thrown;
     this.#end(error);
-    this.#rejectStep?.(error);
+    this.#rejectStep?.(this.#reported(error));
     this.#controller?.abort(error);
     this.#responses?.return?.().catch((err: unknown) => {
       logger.warn({ err, method: methodPath(this.method) }, 'a handler failed during cancellation');
     });
   }
 
-  async #run<Value, Result>(
-    work: () => Value | Promise<Value>,
-    finish: (value: Value) => Result,
-    resolve: (result: Result) => void,
-  ): Promise<void> {
+  /** Runs `work` once the call is admitted, unless it has failed by then. */
+  #start<Value>(work: () => Value | Promise<Value>): Promise<Value> {
+    const admission = this.#admission;
+    this.#admission = undefined;
+    if (admission !== undefined) return admission.then(() => this.#start(work));
+    if (this.#error !== undefined) return Promise.reject(this.#error);
     try {
-      if (this.#admission !== undefined) await this.#admission;
-      this.#admission = undefined;
-      if (this.#error !== undefined) return;
-      const value = await work();
-      if (this.#error !== undefined) return;
-      resolve(finish(value));
-      // The promise holds the result, which may be a large message.
-      this.#rejectStep = undefined;
+      return Promise.resolve(work());
     } catch (error) {
       this.fail(error);
+      return Promise.reject(this.#error);
     }
+  }
+
+  /** The handler starts when its first response is requested. */
+  #puller<Value>(handle: () => AsyncIterable<Value>): () => Promise<IteratorResult<Value>> {
+    return () => {
+      this.#responses ??= handle()[Symbol.asyncIterator]();
+      return this.#responses.next() as Promise<IteratorResult<Value>>;
+    };
+  }
+
+  #reported(error: DomainError): unknown {
+    return this.#source.errorFor?.(error) ?? error;
   }
 
   #startDeadline(requestedMs: number, name: string): void {

@@ -33,8 +33,8 @@ export interface MethodTraits<Field = string> {
   /** The field that names the calling member or worker, whose connection a gateway watches. */
   readonly caller?: Field;
   /**
-   * The call may use CallService.StreamCalls, which cannot cancel it, so it must not be a long poll. Its response must be
-   * small, unless its handler accounts for the memory.
+   * The call may use CallService.StreamCalls, so its response must be small, unless its handler accounts for the memory.
+   * With the field `unlessSet`, it is a long poll, which only a stream that can cancel it takes.
    */
   readonly sharesStream?: true | { readonly unlessSet: Field };
 }
@@ -49,6 +49,7 @@ const write = { retry: 'per-request', sharesStream: true } as const;
 const group = { ...safe, coordinator: { of: 'group', key: 'groupId' } } as const;
 const transaction = { ...safe, coordinator: { of: 'transaction', key: 'transactionalId' } } as const;
 const queue = { ...safe, coordinator: { of: 'queue', key: 'queue' } } as const;
+const longPoll = { sharesStream: { unlessSet: 'maxWait' } } as const;
 
 export const methodTable: Readonly<Record<string, Readonly<Record<string, MethodTraits>>>> = {
   'rustmq.client.ProducerService': {
@@ -84,7 +85,7 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     listGroups: safe,
   } satisfies ServiceTraits<typeof ConsumerService>,
   'rustmq.client.QueueService': {
-    pollJobs: { ...queue, caller: 'workerId', sharesStream: { unlessSet: 'maxWait' } },
+    pollJobs: { ...queue, ...longPoll, caller: 'workerId' },
     listQueues: safe,
     describeQueue: queue,
     listJobs: queue,
@@ -93,11 +94,11 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     drainQueue: queue,
     forgetJobIds: queue,
     getJob: queue,
-    awaitJobs: queue,
+    awaitJobs: { ...queue, ...longPoll },
     setSchedule: queue,
     listSchedules: queue,
     deleteSchedule: queue,
-    shareWaits: unsafe,
+    shareWaits: { ...unsafe, ...longPoll },
   } satisfies ServiceTraits<typeof QueueService>,
   'rustmq.client.BackupService': {
     getBackupStatus: safe,

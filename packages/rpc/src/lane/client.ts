@@ -27,7 +27,7 @@ import { type BufferPool, DomainError, isDomainError } from '@fleetmq/shared';
 import { BusySet } from '@fleetmq/shared/internal';
 import { methodPath } from '../call/routes.ts';
 import { CallStreamClient } from '../multiplexer/client.ts';
-import { mayBeStreamed, streamedCallBytesMax } from '../multiplexer/messages.ts';
+import { isLongPoll, mayBeStreamed, streamedCallBytesMax } from '../multiplexer/messages.ts';
 import { BodyTurns, longBodyBytes } from './body-turns.ts';
 import { ClientCall, type RawBidiCall, type Receiver } from './client-call.ts';
 import { headerSizeError, plainHeaders, pushHeaders, webHeaders } from './client-headers.ts';
@@ -285,9 +285,13 @@ class LaneClient implements LaneTransport {
     const timeoutMs = options.timeoutMs ?? this.#limits.defaultTimeoutMs;
     const startedAt = performance.now();
     const path = methodPath(method);
-    if (messageLength(message) < streamedCallBytesMax && mayBeStreamed(method, message)) {
+    if (messageLength(message) < streamedCallBytesMax && mayBeStreamed(method)) {
       const headers = { ...this.#callHeaders?.(method), ...options.headers };
-      const response = await this.#callStream.send({ path, timeoutMs, headers, message }, options.signal);
+      const response = await this.#callStream.send(
+        { path, timeoutMs, headers, message },
+        isLongPoll(method, message),
+        options.signal,
+      );
       if (response !== undefined) return { message: response };
     }
     for (let attempt = 1; ; attempt++) {

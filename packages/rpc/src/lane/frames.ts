@@ -23,6 +23,8 @@ export interface OwnedMessage {
    * It is never called while the bytes may still be in flight, or for a failed request, which the caller may retry.
    */
   readonly release: () => void;
+  /** Receives the copy that a service of the same process gets instead of the message. See `Summarizer`. */
+  readonly onCopied?: (copy: Uint8Array) => void;
 }
 
 const headerLength = 5;
@@ -222,6 +224,14 @@ export function joinPieces(message: RawMessage): Uint8Array {
   return joined;
 }
 
+export function copyPieces(message: RawMessage, target: Uint8Array, position: number): void {
+  let at = position;
+  for (const piece of piecesOf(message)) {
+    target.set(piece, at);
+    at += piece.length;
+  }
+}
+
 function writeHeader(target: Uint8Array, length: number): void {
   target[0] = 0;
   target[1] = length >>> 24;
@@ -233,15 +243,7 @@ function writeHeader(target: Uint8Array, length: number): void {
 function joinedFrame(message: RawMessage, length: number): Buffer {
   const frame = Buffer.allocUnsafe(headerLength + length);
   writeHeader(frame, length);
-  if (message instanceof Uint8Array) {
-    frame.set(message, headerLength);
-    return frame;
-  }
-  let at = headerLength;
-  for (const piece of piecesOf(message)) {
-    frame.set(piece, at);
-    at += piece.length;
-  }
+  copyPieces(message, frame, headerLength);
   if ('release' in message) message.release();
   return frame;
 }

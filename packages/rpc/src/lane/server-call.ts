@@ -195,33 +195,35 @@ export class ServerCall implements CallSource {
         if (route.kind === 'bidi_streaming') setImmediate(() => call.isOver || this.#sendHeaders());
         return route.handler(input, call);
       };
-      await this.#sendAll(handle);
+      this.#sendAll(handle);
     } catch (error) {
       call.fail(error);
     }
   }
 
-  async #sendAll(handle: () => AsyncIterable<RawMessage>): Promise<void> {
+  #sendAll(handle: () => AsyncIterable<RawMessage>): void {
     const [call, stream] = [this.#call, this.#stream];
     const send = this.#web !== undefined && this.connection.encrypted ? writeFrameInSlices : writeFrame;
     const pauses = this.#route.kind === 'server_streaming' && this.#web === undefined;
-    const write = (response: RawMessage): boolean => {
+    const write = (response: RawMessage, resume: () => void): void => {
       call.checkSize(response);
-      return this.#sendHeaders() && send(stream, response, messageLength(response), this.connection);
+      const hasCapacity = this.#sendHeaders() && send(stream, response, messageLength(response), this.connection);
+      if (call.isOver) return;
+      if (!hasCapacity) this.#whenDrained(resume);
+      else if (pauses && !this.#hasJustPaused) this.#whenSent(resume);
+      else resume();
     };
-    for await (const hasCapacity of call.stream(handle, write)) {
-      if (!hasCapacity && !call.isOver) await this.#drained();
-      else if (pauses && !this.#hasJustPaused) await this.#pauseUntilSent();
-    }
-    this.#sendStatus(undefined);
+    call.pipe(handle, write, () => this.#sendStatus(undefined));
   }
 
   /** Lets a live record be sent before its subscription prepares the next. A backlog of responses is sent without pauses. */
-  async #pauseUntilSent(): Promise<void> {
-    await new Promise<void>(afterPoll);
-    this.#hasJustPaused = true;
+  #whenSent(resume: () => void): void {
     afterPoll(() => {
-      this.#hasJustPaused = false;
+      this.#hasJustPaused = true;
+      afterPoll(() => {
+        this.#hasJustPaused = false;
+      });
+      resume();
     });
   }
 
@@ -237,7 +239,7 @@ export class ServerCall implements CallSource {
     return true;
   }
 
-  #drained(): Promise<void> {
+  #whenDrained(resume: () => void): void {
     const { stallMs } = this.#environment.limits;
     this.#limitWait(stallMs, () => {
       this.giveUp(
@@ -247,15 +249,13 @@ export class ServerCall implements CallSource {
         }),
       );
     });
-    return new Promise((resolve) => {
-      // The function is named before it is assigned: see closed-stream.ts.
-      const wake = (): void => {
-        this.#wake = undefined;
-        this.#timer?.cancel();
-        resolve();
-      };
-      this.#wake = wake;
-    });
+    // The function is named before it is assigned: see closed-stream.ts.
+    const wake = (): void => {
+      this.#wake = undefined;
+      this.#timer?.cancel();
+      resume();
+    };
+    this.#wake = wake;
   }
 
   #limitWait(limitMs: number, onLimit: () => void): void {

@@ -1,14 +1,14 @@
 /**
  * Calls a lane in the same process without a socket, as the gateway of `fleetmq server` calls its broker. The calls carry
  * the same encoded messages, pass the same gate and end with the same errors as over HTTP/2. Messages are copied, because
- * each side reuses its memory.
+ * each side reuses its memory. A sender can spare the receiver parsing the copy (`OwnedMessage.onCopied`).
  *
  * Typed calls, calls to routes that the lane lacks, and all calls once the listener is closing, use the socket.
  * The listener's drain does not wait for these calls, so the caller must stop first.
  */
 
 import type { DescMethod } from '@bufbuild/protobuf';
-import { type BufferPool, DomainError, fromErrorResponse, WireWriter, whenAborted } from '@fleetmq/shared';
+import { type BufferPool, DomainError, fromErrorResponse, transientBytes, whenAborted } from '@fleetmq/shared';
 import { BusySet } from '@fleetmq/shared/internal';
 import type { NodeIdentity } from '@fleetmq/shared/runtime/identity';
 import { Call } from '../call/call.ts';
@@ -16,7 +16,7 @@ import { toErrorResponse } from '../call/errors.ts';
 import { headerReader, methodPath, type RawRoute } from '../call/routes.ts';
 import type { LaneTransport, RawBidiCall, RawCallOptions } from '../lane/client.ts';
 import { cancellation } from '../lane/client-errors.ts';
-import { messageLength, piecesOf, type RawMessage } from '../lane/frames.ts';
+import { copyPieces, messageLength, type RawMessage } from '../lane/frames.ts';
 import type { Lane } from '../lane/server.ts';
 import { type PeerConnection, unknownConnection } from '../server/connection.ts';
 import { RequestQueue } from './request-queue.ts';
@@ -72,11 +72,7 @@ class LocalTransport implements LaneTransport {
     if (route?.kind !== 'unary') return await this.#caller.socket().rawUnary(method, message, options);
     const call = this.#open(method, options);
     const request = this.#copyRequest(call, message);
-    try {
-      return await call.respond(() => route.handler(request, call), this.#receiver(call, options));
-    } catch (error) {
-      throw asReceived(error, options);
-    }
+    return await call.respond(() => route.handler(request, call), this.#receiver(call, options));
   }
 
   rawServerStream(
@@ -88,7 +84,7 @@ class LocalTransport implements LaneTransport {
     if (route?.kind !== 'server_streaming') return this.#caller.socket().rawServerStream(method, message, options);
     const call = this.#open(method, options);
     const request = this.#copyRequest(call, message);
-    return this.#responses(call, options, () => route.handler(request, call));
+    return call.stream(() => route.handler(request, call), this.#receiver(call, options));
   }
 
   rawBidi(method: DescMethod, options: RawCallOptions = {}): RawBidiCall {
@@ -100,7 +96,7 @@ class LocalTransport implements LaneTransport {
       send: (message) => requests.push(this.#copyRequest(call, message)),
       drained: () => requests.drained(),
       end: () => requests.end(),
-      responses: this.#responses(call, options, () => route.handler(requests, call)),
+      responses: call.stream(() => route.handler(requests, call), this.#receiver(call, options)),
       close: () => call.fail(new DomainError('CANCELLED', 'the call was closed')),
     };
   }
@@ -130,23 +126,12 @@ class LocalTransport implements LaneTransport {
       stopListening?.();
       requests?.fail(error ?? new DomainError('CANCELLED', 'the call has ended'));
     };
-    const source = { connection: this.#connection, header: headerReader(headers), giveUp, onEnd };
+    const errorFor = (error: DomainError): DomainError => asReceived(error, signal);
+    const source = { connection: this.#connection, header: headerReader(headers), giveUp, onEnd, errorFor };
     const call = new Call(method, source, this.#lane.environment);
     this.#calls.add(call);
     if (signal?.aborted === true) cancel();
     return call.admit(timeoutMs);
-  }
-
-  /** The handler starts when the first response is requested. */
-  #responses(
-    call: Call,
-    options: RawCallOptions,
-    handle: () => AsyncIterable<RawMessage>,
-  ): AsyncIterableIterator<Uint8Array> {
-    const responses = call.stream(handle, this.#receiver(call, options));
-    const { next } = responses;
-    responses.next = () => next().catch((error: unknown) => Promise.reject(asReceived(error, options)));
-    return responses;
   }
 
   #receiver(call: Call, { onData }: RawCallOptions): (response: RawMessage) => Uint8Array {
@@ -170,15 +155,14 @@ class LocalTransport implements LaneTransport {
 }
 
 /** An error of the server keeps only what a status carries. The caller's own reason stays as it is. */
-function asReceived(error: unknown, { signal }: RawCallOptions): unknown {
-  return error === signal?.reason ? error : fromErrorResponse(toErrorResponse(error as DomainError));
+function asReceived(error: DomainError, signal: AbortSignal | undefined): DomainError {
+  return error === signal?.reason ? error : fromErrorResponse(toErrorResponse(error));
 }
 
 function copy(message: RawMessage, buffers: BufferPool | undefined): Uint8Array {
   const length = messageLength(message);
-  const leased = buffers?.take(length)?.bytes;
-  const writer = leased === undefined ? WireWriter.transient(length) : new WireWriter(leased);
-  for (const piece of piecesOf(message)) writer.raw(piece);
-  // A pool finds a lease by the identity of its view.
-  return leased ?? writer.finish();
+  const bytes = buffers?.take(length)?.bytes ?? transientBytes(length);
+  copyPieces(message, bytes, 0);
+  if ('onCopied' in message) message.onCopied?.(bytes);
+  return bytes;
 }

@@ -3,7 +3,7 @@
  * said that it is ready, so calls stay unary with an older server, or behind a proxy that blocks or buffers it.
  *
  * A stream takes calls for two seconds and is then replaced. That ends an idle one, and lets calls follow a new
- * certificate or a load balancer as unary calls do.
+ * certificate or a load balancer as unary calls do. It stays open for as long as it has long polls, so that it can cancel them.
  */
 import { DomainError, isDomainError, whenAborted } from '@fleetmq/shared';
 import { ForeignError } from '@fleetmq/shared/internal';
@@ -11,7 +11,15 @@ import type { RawBidiCall } from '../lane/client-call.ts';
 import { cancellation, timeout } from '../lane/client-errors.ts';
 import { messageLength, type RawMessage } from '../lane/frames.ts';
 import { timerMsMax } from '../lane/timeout.ts';
-import { decodeResult, encodeCall, type StreamedCall, streamedCallBytesMax, streamedCallsMax } from './messages.ts';
+import {
+  decodeResult,
+  encodeCall,
+  encodeCancellation,
+  readTakesLongPolls,
+  type StreamedCall,
+  streamedCallBytesMax,
+  streamedCallsMax,
+} from './messages.ts';
 
 /** Undefined means that the server has certainly not started the call. */
 type Result = Uint8Array | DomainError | undefined;
@@ -26,6 +34,9 @@ interface Stream extends OpenedStream {
   /** The calls without a response. One that its caller has abandoned still takes a slot at the server. */
   readonly waiters: Map<number, (result: Result) => void>;
   state: 'opening' | 'ready' | 'ending';
+  takesLongPolls: boolean;
+  /** The long polls whose callers are still waiting. */
+  longPolls: number;
 }
 
 const lifetimeMs = 2_000;
@@ -33,6 +44,8 @@ const lifetimeMs = 2_000;
 const callsToOpen = 8;
 /** After a stream was refused or never became ready, no other is tried for this long. */
 const refusedMs = 60_000;
+/** Long polls leave the other slots to calls that finish soon. */
+const longPollsMax = streamedCallsMax / 2;
 
 export class CallStreamClient {
   readonly #open: () => OpenedStream | undefined;
@@ -50,10 +63,12 @@ export class CallStreamClient {
   /** Resolves with undefined if the caller must make the call on its own. Rejects as a unary call would. */
   async send(
     call: Omit<StreamedCall<RawMessage>, 'id'>,
+    isLongPoll: boolean,
     signal: AbortSignal | undefined,
   ): Promise<Uint8Array | undefined> {
     const stream = this.#readyStream();
     if (stream === undefined || signal?.aborted === true) return undefined;
+    if (isLongPoll && (!stream.takesLongPolls || stream.longPolls === longPollsMax)) return undefined;
     const { path, timeoutMs, headers, message } = call;
     for (const name in stream.headers) if (headers[name] !== stream.headers[name]) return undefined;
     const id = this.#nextId++;
@@ -61,11 +76,14 @@ export class CallStreamClient {
     if (messageLength(request) > streamedCallBytesMax || !trySend(stream.call, request)) return undefined;
     const { promise, resolve } = Promise.withResolvers<Result>();
     stream.waiters.set(id, resolve);
+    if (isLongPoll) stream.longPolls++;
     const timer = setTimeout(() => resolve(timeout(path, timeoutMs)), Math.min(Math.max(0, timeoutMs), timerMsMax));
     const stopListening = signal && whenAborted(signal, () => resolve(cancellation(signal.reason)));
     const result = await promise;
     clearTimeout(timer);
     stopListening?.();
+    if (stream.takesLongPolls && stream.waiters.has(id)) trySend(stream.call, encodeCancellation(id));
+    if (isLongPoll && --stream.longPolls === 0 && stream.state === 'ending') stream.call.end();
     if (isDomainError(result)) throw result;
     return result;
   }
@@ -78,7 +96,8 @@ export class CallStreamClient {
     const nowMs = performance.now();
     if (nowMs - this.#countedSinceMs > lifetimeMs) [this.#countedSinceMs, this.#recentCalls] = [nowMs, 0];
     const opened = ++this.#recentCalls >= callsToOpen && nowMs >= this.#refusedUntilMs ? this.#open() : undefined;
-    if (opened !== undefined) void this.#run({ ...opened, waiters: new Map(), state: 'opening' });
+    if (opened !== undefined)
+      void this.#run({ ...opened, waiters: new Map(), state: 'opening', takesLongPolls: false, longPolls: 0 });
     return undefined;
   }
 
@@ -89,7 +108,7 @@ export class CallStreamClient {
       if (stream.state === 'ending') return;
       if (stream.state === 'opening') this.#refusedUntilMs = performance.now() + pauseMs;
       if (stream.state === 'opening') call.close();
-      else call.end();
+      else if (stream.longPolls === 0) call.end();
       stream.state = 'ending';
       this.#stream = undefined;
     };
@@ -100,7 +119,10 @@ export class CallStreamClient {
     try {
       for await (const response of call.responses) {
         const decoded = decodeResult(response);
-        if (stream.state === 'opening') stream.state = 'ready';
+        if (stream.state === 'opening') {
+          stream.state = 'ready';
+          stream.takesLongPolls = readTakesLongPolls(response);
+        }
         waiters.get(decoded.id)?.(decoded.result);
         waiters.delete(decoded.id);
       }

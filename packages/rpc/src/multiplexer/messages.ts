@@ -5,6 +5,7 @@ import { type ErrorResponse, ErrorResponseSchema } from '@fleetmq/gen/common/err
 import {
   DomainError,
   fromErrorResponse,
+  readBool,
   readBytes,
   readMessage,
   readText,
@@ -16,6 +17,7 @@ import {
 } from '@fleetmq/shared';
 import { readRequestField, traitsOf } from '../call/method-table.ts';
 import { joinedMax, messageLength, piecesOf, type RawMessage } from '../lane/frames.ts';
+import { StreamCallsResponseSchema } from '@fleetmq/gen/client/calls';
 
 export const streamedCallsMax = 64;
 export const streamedCallBytesMax = 64 * 1024;
@@ -28,10 +30,29 @@ export interface StreamedCall<Message> {
   readonly message: Message;
 }
 
-export function mayBeStreamed(method: DescMethod, message: RawMessage): boolean {
-  const { sharesStream = false } = traitsOf(method);
-  if (typeof sharesStream === 'boolean') return sharesStream;
-  return message instanceof Uint8Array && !readRequestField(method, message, sharesStream.unlessSet, () => true);
+export function mayBeStreamed(method: DescMethod): boolean {
+  return traitsOf(method).sharesStream !== undefined;
+}
+
+/** Whether the call needs a stream that takes long polls. Of the methods that can wait, other streams know only PollJobs. */
+export function isLongPoll(method: DescMethod, message: RawMessage): boolean {
+  const { sharesStream } = traitsOf(method);
+  if (typeof sharesStream !== 'object') return false;
+  if (method.localName !== 'pollJobs' || !(message instanceof Uint8Array)) return true;
+  return readRequestField(method, message, sharesStream.unlessSet, () => true) ?? false;
+}
+
+export function encodeCancellation(id: number): Uint8Array {
+  return WireWriter.transient(32).varintField(1, id).varintField(6, 1).finish();
+}
+
+/** Encodes the first response. */
+export function encodeReady(takesLongPolls: boolean): Uint8Array {
+  return WireWriter.transient(32).varintField(4, Number(takesLongPolls)).finish();
+}
+
+export function readTakesLongPolls(ready: Uint8Array): boolean {
+  return fromBinary(StreamCallsResponseSchema, ready).takesLongPolls;
 }
 
 export function encodeCall({ id, path, timeoutMs, headers, message }: StreamedCall<RawMessage>): Uint8Array[] {
@@ -47,19 +68,20 @@ export function encodeCall({ id, path, timeoutMs, headers, message }: StreamedCa
 }
 
 /** Throws INVALID_REQUEST or REQUEST_TOO_LARGE. */
-export function decodeCall(bytes: Uint8Array): StreamedCall<Uint8Array> {
+export function decodeCall(bytes: Uint8Array): StreamedCall<Uint8Array> & { readonly isCancellation: boolean } {
   if (bytes.length > streamedCallBytesMax) {
     const text = `a streamed call of ${bytes.length} bytes is over the limit of ${streamedCallBytesMax} bytes`;
     throw new DomainError('REQUEST_TOO_LARGE', text);
   }
   const headers: Record<string, string> = Object.create(null);
-  const call = { id: 0, path: '', timeoutMs: 0, headers, message: bytes.subarray(0, 0) };
+  const call = { id: 0, path: '', timeoutMs: 0, headers, message: bytes.subarray(0, 0), isCancellation: false };
   visitFields(new WireReader(bytes), (field, reader) => {
     if (field === 1) call.id = readUint53(reader, 'id');
     else if (field === 2) call.path = readText(reader, 'method', 256);
     else if (field === 3) call.timeoutMs = readUint32(reader, 'timeout_ms');
     else if (field === 4) readHeader(readMessage(reader, 'headers'), headers);
     else if (field === 5) call.message = readBytes(reader, 'message');
+    else if (field === 6) call.isCancellation = readBool(reader, 'cancel');
   });
   if (call.id === 0) throw new DomainError('INVALID_REQUEST', 'the id of a streamed call must not be 0');
   return call;

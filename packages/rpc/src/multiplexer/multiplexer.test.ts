@@ -12,7 +12,15 @@ import { toErrorResponse } from '../call/errors.ts';
 import { methodPath, rawUnary } from '../call/routes.ts';
 import { bytesOf, connect, failsWith, textOf } from '../lane/testing/lane.ts';
 import { startRpcServer } from '../server/rpc-server.ts';
-import { decodeCall, decodeResult, encodeCall, encodeResult, mayBeStreamed, streamedCallsMax } from './messages.ts';
+import {
+  decodeCall,
+  decodeResult,
+  encodeCall,
+  encodeCancellation,
+  encodeResult,
+  streamedCallsMax,
+} from './messages.ts';
+import { once, setMaxListeners } from 'node:events';
 
 const { initTransaction, produceBatch } = ProducerService.method;
 const { streamCalls } = CallService.method;
@@ -71,13 +79,53 @@ async function exchange(client, requests) {
   }
 }
 
-test('a poll for jobs is streamed only if it does not wait', () => {
-  const isStreamed = (request) =>
-    mayBeStreamed(
-      QueueService.method.pollJobs,
-      toBinary(PollJobsRequestSchema, create(PollJobsRequestSchema, request)),
-    );
-  assert.deepEqual([isStreamed({ maxJobs: 1 }), isStreamed({ maxJobs: 1, maxWait: { seconds: 1n } })], [true, false]);
+/** Its PollJobs handler waits until the call ends, if the request has `max_wait`. */
+async function startPolls(serverOptions = {}) {
+  const { pollJobs } = QueueService.method;
+  const polls = [];
+  const handler = async (request, { header, signal }) => {
+    polls.push({ isStreamed: header(':path') === methodPath(streamCalls), signal });
+    if (fromBinary(PollJobsRequestSchema, request).maxWait) await once(signal, 'abort');
+    return request;
+  };
+  const services = [
+    { service: { ...QueueService, methods: [pollJobs] }, typed: {}, raw: [rawUnary(pollJobs, handler)] },
+  ];
+  const rig = await start({ services, ...serverOptions });
+  const poll = (request, signal) =>
+    rig.client.rawUnary(pollJobs, toBinary(PollJobsRequestSchema, create(PollJobsRequestSchema, request)), {
+      signal,
+      timeoutMs: 600_000,
+    });
+  const warmUp = () =>
+    waitFor('a streamed poll', async () => (await poll({})) && polls.pop().isStreamed, { intervalMs: 1 });
+  const wait = (signal) => poll({ maxWait: { seconds: 1n } }, signal).catch(({ code }) => code);
+  return { ...rig, polls, warmUp, wait };
+}
+
+test('long polls take at most half of a stream, and can be canceled after it has been replaced', async (t) => {
+  await using rig = await startPolls();
+  const abort = new AbortController();
+  setMaxListeners(0, abort.signal);
+  const timers = t.mock.method(globalThis, 'setTimeout');
+  await rig.warmUp();
+  const ended = Array.from({ length: 40 }, () => rig.wait(abort.signal));
+  const [retire] = timers.mock.calls.findLast((call) => call.arguments[1] === 2_000).arguments;
+  retire();
+  await waitFor('all polls', () => rig.polls.length === 40);
+  assert.equal(rig.polls.filter(({ isStreamed }) => isStreamed).length, 32);
+  abort.abort();
+  assert.deepEqual(new Set(await Promise.all(ended)), new Set(['CANCELLED']));
+  await waitFor('the server to end them', () => rig.polls.every(({ signal }) => signal.reason?.code === 'CANCELLED'));
+  await waitFor('the stream to end', () => rig.client.openCalls === 0);
+});
+
+test('a long poll has its own stream unless the server offers to take it', async () => {
+  await using rig = await startPolls({ limits: { requestTimeoutMs: 9_000 } });
+  await rig.warmUp();
+  void rig.wait();
+  await waitFor('the poll', () => rig.polls.length === 1);
+  assert.equal(rig.polls[0].isStreamed, false);
 });
 
 test('a handler learns when its response has been sent, and when the stream has ended without it', async () => {
@@ -240,7 +288,11 @@ test('the messages match the generated schema', () => {
   });
   assert.deepEqual(fromBinary(StreamCallsRequestSchema, new Uint8Array(Buffer.concat(encodeCall(call)))), request);
   const decoded = decodeCall(toBinary(StreamCallsRequestSchema, request));
-  assert.deepEqual({ ...decoded, headers: { ...decoded.headers } }, call);
+  assert.deepEqual({ ...decoded, headers: { ...decoded.headers } }, { ...call, isCancellation: false });
+  assert.deepEqual(
+    fromBinary(StreamCallsRequestSchema, encodeCancellation(7)),
+    create(StreamCallsRequestSchema, { id: 7n, cancel: true }),
+  );
 
   const error = toErrorResponse(new DomainError('NOT_LEADER', 'ask another'));
   for (const [result, fields] of [

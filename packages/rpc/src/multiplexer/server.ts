@@ -5,12 +5,20 @@
  */
 import { CallService } from '@fleetmq/gen/client/calls';
 import { DomainError, Ring, whenAborted } from '@fleetmq/shared';
-import { Call } from '../call/call.ts';
+import { Call, cancelledByClient } from '../call/call.ts';
 import { toDomainError, toErrorResponse } from '../call/errors.ts';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '../call/routes.ts';
 import { joinPieces, type RawMessage } from '../lane/frames.ts';
 import type { Lane } from '../lane/server.ts';
-import { decodeCall, encodeResult, mayBeStreamed, type StreamedCall, streamedCallsMax } from './messages.ts';
+import {
+  decodeCall,
+  encodeReady,
+  encodeResult,
+  mayBeStreamed,
+  type StreamedCall,
+  streamedCallsMax,
+} from './messages.ts';
+import { BusyMap, endOfStream, type PolledSource, PolledStream } from '@fleetmq/shared/internal';
 
 /** `lane` returns the lane that these routes are mounted on. */
 export function callStreamRoutes(lane: () => Lane): ServiceRoutes {
@@ -29,16 +37,28 @@ interface Reply {
   wasReset?: boolean;
 }
 
-class CallStream {
+/**
+ * A call that arrives after the stream's lifetime learns that it was not started only when the others have ended. With long polls,
+ * that would take too long, so the lifetime must be well above the two seconds for which our client uses a stream.
+ */
+const lifetimeForLongPollsMs = 10_000;
+
+/** Every call that was started gets its response before the stream ends, even if it ends with an error. */
+class CallStream implements PolledSource<RawMessage> {
+  readonly #responses = new PolledStream<RawMessage>(this);
   readonly #lane: Lane;
   readonly #context: RawContext;
   readonly #replies = new Ring<Reply>(streamedCallsMax);
-  /** The calls whose responses have not been sent. */
+  /** The running calls, and their IDs. */
+  readonly #running = new BusyMap<Call, number>();
+  readonly #cleanup = new DisposableStack();
+  /** The reply that the stream has taken last, until it asks for the next. */
+  #sending: Reply | undefined;
+  /** The responses that have not been sent, including those of running calls. */
   #open = 0;
   #isEnding = false;
   #isClosed = false;
   #failure: unknown;
-  #wakeWriter: (() => void) | undefined;
   #wakeReader: (() => void) | undefined;
 
   constructor(lane: Lane, context: RawContext) {
@@ -46,51 +66,59 @@ class CallStream {
     this.#context = context;
   }
 
-  /** Every call that was started gets its response before the stream ends, even if it ends with an error. */
-  async *serve(requests: AsyncIterable<Uint8Array>): AsyncGenerator<RawMessage> {
+  serve(requests: AsyncIterable<Uint8Array>): AsyncIterable<RawMessage> {
     const { draining } = this.#context;
-    const stopListening = whenAborted(draining, () => this.#end());
     const { timers, limits } = this.#lane.environment;
     const lifetime = timers.after(limits.requestTimeoutMs, () => this.#end());
-    let reply: Reply | undefined;
-    try {
-      if (draining.aborted) return;
-      void this.#read(requests);
-      yield new Uint8Array(0);
-      while (!this.#isEnding || this.#open > 0) {
-        reply = this.#replies.shift();
-        if (reply === undefined) {
-          await new Promise<void>((resolve) => {
-            this.#wakeWriter = resolve;
-          });
-          continue;
-        }
-        this.#open--;
-        this.#wakeReader?.();
-        yield reply.result;
-        close(reply, false);
-        reply = undefined;
-      }
-      if (this.#failure !== undefined) throw this.#failure;
-    } finally {
-      this.#isClosed = true;
-      for (reply ??= this.#replies.shift(); reply !== undefined; reply = this.#replies.shift()) close(reply, true);
-      lifetime.cancel();
-      stopListening();
+    this.#cleanup.defer(() => lifetime.cancel());
+    this.#cleanup.defer(whenAborted(draining, () => this.#end()));
+    if (draining.aborted) {
       this.#end();
+    } else {
+      this.#open++;
+      this.#replies.push({ result: encodeReady(limits.requestTimeoutMs >= lifetimeForLongPollsMs), onClose: [] });
+      void this.#read(requests);
     }
+    return this.#responses;
   }
 
+  take(): RawMessage | typeof endOfStream | undefined {
+    if (this.#sending !== undefined) close(this.#sending, false);
+    this.#sending = this.#replies.shift();
+    if (this.#sending !== undefined) {
+      this.#open--;
+      this.#wakeReader?.();
+      return this.#sending.result;
+    }
+    if (!this.#isEnding || this.#open > 0) return undefined;
+    if (this.#failure !== undefined) throw this.#failure;
+    return endOfStream;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const call of this.#running.keys()) call.fail(this.#context.signal.reason ?? cancelledByClient);
+    if (this.#sending !== undefined) close(this.#sending, true);
+    for (let reply = this.#replies.shift(); reply !== undefined; reply = this.#replies.shift()) close(reply, true);
+    this.#cleanup.dispose();
+    this.#end();
+  }
+
+  /** A stream that is ending starts no more calls, but still cancels them. */
   async #read(requests: AsyncIterable<Uint8Array>): Promise<void> {
     try {
-      for await (const request of requests) {
+      for await (const bytes of requests) {
+        const request = decodeCall(bytes);
+        if (request.isCancellation) {
+          for (const [call, id] of this.#running) if (id === request.id) call.fail(cancelledByClient);
+          continue;
+        }
         while (this.#open === streamedCallsMax && !this.#isEnding) {
           await new Promise<void>((resolve) => {
             this.#wakeReader = resolve;
           });
         }
-        if (this.#isEnding) break;
-        void this.#run(decodeCall(request));
+        if (!this.#isEnding) void this.#run(request);
       }
     } catch (error) {
       this.#failure = error;
@@ -100,25 +128,26 @@ class CallStream {
 
   async #run({ id, path, timeoutMs, headers, message }: StreamedCall<Uint8Array>): Promise<void> {
     const { environment } = this.#lane;
-    const { connection, signal, header, giveUp } = this.#context;
+    const { connection, header, giveUp } = this.#context;
     const reply: Reply = { result: [], onClose: [] };
     this.#open++;
     try {
       const route = this.#lane.routeAt(path);
-      if (route?.kind !== 'unary' || !mayBeStreamed(route.method, message))
+      if (route?.kind !== 'unary' || !mayBeStreamed(route.method))
         throw new DomainError('UNIMPLEMENTED', `${path} cannot be called on this stream`);
-      signal.throwIfAborted();
       const source = {
         connection,
         giveUp,
-        onEnd: whenAborted(signal, () => call.fail(signal.reason)),
+        onEnd: () => void this.#running.delete(call),
         header: (name: string) => header(name) ?? headers[name],
         onClose: (callback: CloseCallback) => {
           if (reply.wasReset === undefined) reply.onClose.push(callback);
           else callback(reply.wasReset);
         },
       };
-      const call: Call = new Call(route.method, source, environment).admit(timeoutMs || undefined);
+      const call: Call = new Call(route.method, source, environment);
+      this.#running.set(call, id);
+      call.admit(timeoutMs || undefined);
       reply.result = await call.respond(
         () => route.handler(message, call),
         (response) => encodeResult(id, joinPieces(call.checkSize(response))),
@@ -128,12 +157,12 @@ class CallStream {
     }
     if (this.#isClosed) close(reply, true);
     else this.#replies.push(reply);
-    this.#wakeWriter?.();
+    this.#responses.wake();
   }
 
   #end(): void {
     this.#isEnding = true;
-    this.#wakeWriter?.();
+    this.#responses.wake();
     this.#wakeReader?.();
   }
 }

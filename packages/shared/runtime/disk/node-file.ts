@@ -42,7 +42,13 @@ export class NodeFile implements DiskFile {
     let rest = buffers;
     let at = position;
     for (let left = totalLength(buffers); left > 0; ) {
-      const written = await this.#writeSome(rest, at);
+      let written: number;
+      try {
+        written = await this.#writeSome(rest, at);
+      } catch (error) {
+        if (this.writesAreDurable && isDomainError(error) && error.code !== 'DISK_FULL') this.#syncFailure ??= error;
+        throw error;
+      }
       if (written === 0) throw new DomainError('STORAGE_FAILED', `cannot write ${this.path}: the system wrote 0 bytes`);
       left -= written;
       at += written;
@@ -112,17 +118,12 @@ export class NodeFile implements DiskFile {
     });
   }
 
-  async #writeSome(buffers: readonly Uint8Array[], position: number): Promise<number> {
+  #writeSome(buffers: readonly Uint8Array[], position: number): Promise<number> {
     const first = buffers[0] as Uint8Array;
-    try {
-      return await this.#run<number>('write', (done) => {
-        if (buffers.length === 1) write(this.#fd, first, 0, first.length, position, done);
-        else writev(this.#fd, buffers, position, done);
-      });
-    } catch (error) {
-      if (this.writesAreDurable && isDomainError(error) && error.code !== 'DISK_FULL') this.#syncFailure ??= error;
-      throw error;
-    }
+    return this.#run<number>('write', (done) => {
+      if (buffers.length === 1) write(this.#fd, first, 0, first.length, position, done);
+      else writev(this.#fd, buffers, position, done);
+    });
   }
 
   #run<Result>(operation: string, call: (done: Done<Result>) => void): Promise<Result> {

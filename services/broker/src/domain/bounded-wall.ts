@@ -14,6 +14,12 @@ const slewRatio = 0.05;
 /** A smaller step is treated as drift. */
 const jumpMinMs = 1_000;
 
+export interface WallReading {
+  readonly monotonicMs: number;
+  readonly earliestMs: number;
+  readonly latestMs: number;
+}
+
 /** All times are whole milliseconds since 1970-01-01 UTC. */
 export class BoundedWall {
   readonly #clock: Clock;
@@ -30,14 +36,20 @@ export class BoundedWall {
     this.#steadyMs = this.#wallMs;
   }
 
-  earliestMs(): number {
+  /** Reads both clocks once, for a step that needs several of these. */
+  now(): WallReading {
     this.#read();
-    return Math.floor(Math.min(this.#wallMs, this.#steadyMs));
+    const earliestMs = Math.floor(Math.min(this.#wallMs, this.#steadyMs));
+    const latestMs = Math.floor(Math.max(this.#wallMs, this.#steadyMs));
+    return { monotonicMs: this.#readAtMs, earliestMs, latestMs };
+  }
+
+  earliestMs(): number {
+    return this.now().earliestMs;
   }
 
   latestMs(): number {
-    this.#read();
-    return Math.floor(Math.max(this.#wallMs, this.#steadyMs));
+    return this.now().latestMs;
   }
 
   /** The monotonic time of the last reading at which the wall clock had jumped forward. */

@@ -5,8 +5,10 @@
  * 7), so building the batch is one copy with a different tag byte per record. Only timestamps are read, because the
  * batch header holds the largest. Malformed records are caught afterwards, when the batch is validated.
  */
-import { attribute, looseRecordTag, recordTag } from '@fleetmq/record';
-import { DomainError, encodeMs, transientBytes, type WireReader, WireWriter } from '@fleetmq/shared';
+import { attribute, type BatchHeader, looseRecordTag, recordTag } from '@fleetmq/record';
+import { DomainError, encodeMs, transientBytes, WireReader, WireWriter, writeText } from '@fleetmq/shared';
+import type { Span } from '@fleetmq/shared/internal';
+import { decodeText, emptyHeader } from '@fleetmq/record/internal';
 
 export interface ProduceBounds {
   /** Applies when a request specifies no timeout. Default 30 s. */
@@ -92,6 +94,7 @@ const timestampTag = 0x22;
 
 /** Summarizes the unbatched records of a request. `entries` is their number. */
 export interface LooseRecords {
+  readonly span: Span;
   readonly entries: number;
   /** The size of all entries, including their tags and lengths. */
   readonly bytes: number;
@@ -102,43 +105,92 @@ export interface LooseRecords {
   readonly hasUndated: boolean;
 }
 
-/**
- * Builds a RecordBatch from the records in field 4 of `reader`'s message. `records` describes them, and `nowMs` is the
- * append time.
- */
+/** Reads the sizes and timestamps of the records in this part of a request. Throws INVALID_REQUEST. */
+export function findLooseRecords(request: Uint8Array, span: Span): LooseRecords {
+  const records = { span, entries: 0, bytes: 0, firstTimestampMs: 0, maxTimestampMs: 0, hasUndated: false };
+  const reader = new WireReader(request, span.start, span.end);
+  while (!reader.done) {
+    const start = reader.position;
+    const tag = reader.varint();
+    if (tag !== looseRecordTag) {
+      reader.skip(tag & 7);
+      continue;
+    }
+    const length = reader.varint();
+    const timestampMs = peekTimestampMs(reader, reader.position + length);
+    if (records.entries === 0) records.firstTimestampMs = timestampMs;
+    if (timestampMs > records.maxTimestampMs) records.maxTimestampMs = timestampMs;
+    if (timestampMs === 0) records.hasUndated = true;
+    records.entries++;
+    records.bytes += reader.position - start;
+  }
+  return records;
+}
+
+export interface UncheckedBatch {
+  readonly bytes: Uint8Array;
+  /** Present if this broker has written the header, and need not read it back. */
+  readonly header?: BatchHeader;
+}
+
+/** Builds a RecordBatch from a request's unbatched records. `nowMs` is the append time. Throws CORRUPT_BATCH for an invalid key. */
 export function buildLooseBatch(
-  reader: WireReader,
+  request: Uint8Array,
   records: LooseRecords,
   fields: LooseBatchFields,
   nowMs: number,
-): Uint8Array {
-  const header = encodeBatchHeader(records, fields, nowMs);
-  const batch = transientBytes(header.length + records.bytes);
-  batch.set(header);
-  copyRetagged(reader, batch, header.length);
-  return batch;
+): UncheckedBatch {
+  const header = headerOf(records, fields, nowMs);
+  const encoded = encodeBatchHeader(header);
+  const bytes = transientBytes(encoded.length + records.bytes);
+  bytes.set(encoded);
+  copyRetagged(new WireReader(request, records.span.start, records.span.end), bytes, encoded.length);
+  if (records.entries > 0) {
+    header.recordsStart = encoded.length;
+    header.recordsEnd = bytes.length;
+  }
+  return { bytes, header };
 }
 
-function encodeBatchHeader(records: LooseRecords, fields: LooseBatchFields, nowMs: number): Uint8Array {
+function headerOf(records: LooseRecords, fields: LooseBatchFields, nowMs: number): BatchHeader {
   const { maxTimestampMs, hasUndated } = records;
+  const header = emptyHeader();
+  header.magic = 1;
+  header.firstTimestampMs = records.firstTimestampMs;
+  header.maxTimestampMs = maxTimestampMs > 0 && hasUndated ? Math.max(maxTimestampMs, nowMs) : maxTimestampMs;
+  header.recordCount = records.entries;
+  header.recordEntries = records.entries;
+  header.recordsBytes = records.bytes;
+  header.producerId = fields.producerId;
+  header.producerEpoch = fields.producerEpoch;
+  header.baseSequence = fields.baseSequence;
+  if (fields.transactional) header.attributes = attribute.transactional;
+  if (fields.idempotencyKey !== undefined) header.idempotencyKey = decodeText(fields.idempotencyKey);
+  return header;
+}
+
+function encodeBatchHeader(header: BatchHeader): Uint8Array {
+  const { firstTimestampMs, maxTimestampMs } = header;
   const writer = WireWriter.transient(128);
-  writer.varintField(1, 1);
-  if (records.firstTimestampMs > 0) writer.bytesField(5, encodeMs(records.firstTimestampMs));
-  if (maxTimestampMs > 0) writer.bytesField(6, encodeMs(hasUndated ? Math.max(maxTimestampMs, nowMs) : maxTimestampMs));
-  writer.varintField(10, records.entries);
-  writer.varint64Field(11, fields.producerId);
-  writer.varintField(12, fields.producerEpoch);
-  writer.varintField(13, fields.baseSequence);
-  if (fields.transactional) writer.varintField(14, attribute.transactional);
-  if (fields.idempotencyKey !== undefined) writer.bytesField(15, fields.idempotencyKey);
-  return writer.finish();
+  writer.varintField(1, header.magic);
+  if (maxTimestampMs > 0) {
+    const max = encodeMs(maxTimestampMs);
+    if (firstTimestampMs > 0)
+      writer.bytesField(5, firstTimestampMs === maxTimestampMs ? max : encodeMs(firstTimestampMs));
+    writer.bytesField(6, max);
+  }
+  writer.varintField(10, header.recordCount);
+  writer.varint64Field(11, header.producerId);
+  writer.varintField(12, header.producerEpoch);
+  writer.varintField(13, header.baseSequence);
+  writer.varintField(14, header.attributes);
+  return writeText(writer, 15, header.idempotencyKey).finish();
 }
 
 /** Copies each entry and replaces its tag. The entries need not be adjacent. */
 function copyRetagged(reader: WireReader, target: Uint8Array, position: number): void {
   const { bytes } = reader;
   let at = position;
-  reader.position = 0;
   while (!reader.done) {
     const start = reader.position;
     const tag = reader.varint();
@@ -154,7 +206,7 @@ function copyRetagged(reader: WireReader, target: Uint8Array, position: number):
  * Returns the timestamp of the record between the reader's position and `end`, or 0 if it has none. Leaves the reader
  * at `end`.
  */
-export function peekTimestampMs(reader: WireReader, end: number): number {
+function peekTimestampMs(reader: WireReader, end: number): number {
   let timestampMs = 0;
   while (reader.position < end) {
     const tag = reader.varint();

@@ -6,7 +6,7 @@ import { create } from '@bufbuild/protobuf';
 import type { ServiceImpl } from '@connectrpc/connect';
 import { ConsumerService, DeleteRecordsResponseSchema, ListOffsetsResponseSchema } from '@fleetmq/gen/client/consumer';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
-import { holdUntilLeft, type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
+import { holdUntilLeft, type RawContext, type RawMessage, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { isScoped, withReserve } from '@fleetmq/security/internal';
 import { DomainError, isDomainError } from '@fleetmq/shared';
@@ -25,7 +25,7 @@ import { groupCalls } from './groups.ts';
 const deleteTimeoutMs = 29_000;
 
 export function consumerRoutes(context: RpcContext): ServiceRoutes {
-  const { fetcher, listener, fetchBounds, subscriptions, streams, metrics } = context;
+  const { fetcher, listener, fetchBounds, metrics } = context;
   const onSent = (answers: readonly PartitionAnswer[]): void => metrics.traffic.onSent(answers);
   const assertCount = (count: number): void => assertPartitionCount(count, fetchBounds.partitionsMax);
   /**
@@ -56,28 +56,39 @@ export function consumerRoutes(context: RpcContext): ServiceRoutes {
         holdUntilLeft(answer.held, call);
         return answer.message;
       },
-      async *subscribe(bytes: Uint8Array, call: RawContext) {
+      subscribe(bytes: Uint8Array, call: RawContext) {
         const request = decodeSubscribe(bytes, assertCount);
         if (request.groupId !== '') throw membersElsewhere();
-        const reserve = isScoped(rightsOf(call)) ? 0 : 1;
-        if (subscriptions.count >= withReserve(streams.subscriptionsMax, context.config.security, reserve)) {
-          const text = 'too many open subscriptions (see limits.subscriptions)';
-          throw context.limitLog.refusal(
-            text,
-            { retryAfterMs: 1_000, setting: 'limits.subscriptions', isFull: true },
-            { subscriptions: subscriptions.count },
-          );
-        }
-        subscriptions.count++;
-        try {
-          yield* reading.subscribe(request, call);
-        } finally {
-          subscriptions.count--;
-        }
+        const responses = reading.subscribe(request, call);
+        return request.replacesFetch && listener === 'internal' ? responses : counted(context, call, responses);
       },
     },
     { ...offsetCalls(context, assertCount), ...groupCalls(context) },
   );
+}
+
+/** Applies `limits.subscriptions`. */
+async function* counted(
+  context: RpcContext,
+  call: RawContext,
+  responses: AsyncIterable<RawMessage>,
+): AsyncGenerator<RawMessage> {
+  const { subscriptions, streams } = context;
+  const reserve = isScoped(rightsOf(call)) ? 0 : 1;
+  if (subscriptions.count >= withReserve(streams.subscriptionsMax, context.config.security, reserve)) {
+    const text = 'too many open subscriptions (see limits.subscriptions)';
+    throw context.limitLog.refusal(
+      text,
+      { retryAfterMs: 1_000, setting: 'limits.subscriptions', isFull: true },
+      { subscriptions: subscriptions.count },
+    );
+  }
+  subscriptions.count++;
+  try {
+    yield* responses;
+  } finally {
+    subscriptions.count--;
+  }
 }
 
 type OffsetCalls = Pick<

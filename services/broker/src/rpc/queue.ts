@@ -61,6 +61,7 @@ import { serveWaits } from './queue-waits.ts';
 import { watchDrops } from './suspicion.ts';
 
 const waitMaxMs = 30_000;
+const lingerMaxMs = 1_000;
 const sharedPollMs = 3_600_000;
 /** A wait ends this long before the call's deadline, so that the response is empty and not a timeout. */
 const deadlineMarginMs = 250;
@@ -177,11 +178,12 @@ async function poll(context: RpcContext, request: PollJobsRequest, waiting: Wait
     hasLevel(features, jobOptionsLevel),
     hasLevel(features, jobUpdatesLevel),
   );
+  const lingerMs = Math.min(request.lingerMs, lingerMaxMs);
   const runner = await queues.runnerOf(queue, listener);
   const arrivedAtMs = clock.monotonicMs();
   let leasedAtMs = arrivedAtMs;
   const polled = await runner.poll(
-    { workerId, requestId, reports, maxJobs, maxWaitMs: waiting.maxWaitMs(), stopsWaiting },
+    { workerId, requestId, reports, maxJobs, maxWaitMs: waiting.maxWaitMs(), lingerMs, stopsWaiting },
     {
       signals: waiting.signals,
       isAllowed: () => waiting.rights.allows('READ', 'topic', queue),

@@ -11,6 +11,7 @@ import {
   type Lease,
   noTopicPartition,
   property,
+  readBool,
   readBytes,
   readDurationMs,
   readField,
@@ -30,7 +31,7 @@ import {
   wireBytes,
   writeError,
 } from '@fleetmq/shared';
-import { headFields } from './head.ts';
+import { fetchResponses, headFields, type PartitionSummary, type SummarizedMessage } from '@fleetmq/shared/internal';
 
 const cursorBytesMax = 256 * 1024;
 /** The limit for a topic or group name. It exceeds any valid name, so that later validation gives a specific error. */
@@ -194,6 +195,7 @@ export interface SubscribeRequest {
   readonly heartbeatMs: number | undefined;
   readonly maxAgeMs: number | undefined;
   readonly groupId: string;
+  readonly replacesFetch: boolean;
 }
 
 const subscribeFields: FieldTable<SubscribeRequest> = {
@@ -205,6 +207,7 @@ const subscribeFields: FieldTable<SubscribeRequest> = {
   8: property('heartbeatMs', 'heartbeat_interval', readDurationMs),
   9: property('maxAgeMs', 'max_age', readDurationMs),
   10: property('groupId', 'group_id', text(nameBytesMax)),
+  17: property('replacesFetch', 'replaces_fetch', readBool),
 };
 
 /** A request that names a group does not have to list any partitions. */
@@ -219,6 +222,7 @@ export function decodeSubscribe(bytes: Uint8Array, assertCount: AssertCount): Su
     heartbeatMs: undefined,
     maxAgeMs: undefined,
     groupId: '',
+    replacesFetch: false,
   };
   const reader = new WireReader(bytes);
   while (!reader.done) {
@@ -290,27 +294,57 @@ export function releaseAnswers(answers: readonly PartitionAnswer[]): void {
   for (const { lease } of answers) lease?.release();
 }
 
-/** Builds the response (see `encodeFetchAnswer`). The memory of its batches is released once they have been sent. */
-export function fetchMessage(answers: readonly PartitionAnswer[], cursor?: Uint8Array) {
-  return { pieces: encodeFetchAnswer(answers, cursor), release: () => releaseAnswers(answers) };
-}
-
-/** Encodes a FetchResponse or FetchBatchResponse, which have the same fields. An undefined `cursor` is omitted. */
-export function encodeFetchAnswer(partitions: readonly PartitionAnswer[], cursor?: Uint8Array): Uint8Array[] {
-  const capacity = partitions.reduce((sum, { target }) => sum + partitionOverhead(target), (cursor?.length ?? 0) + 16);
+/**
+ * Encodes a FetchResponse or FetchBatchResponse, which have the same fields. An undefined `cursor` is omitted. The memory of the
+ * batches is released once they have been sent.
+ */
+export function fetchMessage(
+  answers: readonly PartitionAnswer[],
+  cursor?: Uint8Array,
+): Pick<SummarizedMessage, 'pieces' | 'release'> {
+  const capacity = answers.reduce((sum, { target }) => sum + partitionOverhead(target), (cursor?.length ?? 0) + 16);
   const writer = WireWriter.transient(capacity);
   const pieces: Uint8Array[] = [];
-  let start = 0;
-  for (const partition of partitions) {
-    const header = encodePartitionHeader(partition);
-    writer.bytesHeader(3, header.length + partition.batches.length).raw(header);
-    if (partition.batches.length === 0) continue;
-    pieces.push(writer.finish().subarray(start), partition.batches);
-    start = writer.length;
+  const results: PartitionSummary[] = [];
+  let pieceStart = 0;
+  let batchBytes = 0;
+  for (const answer of answers) {
+    const { batches } = answer;
+    const start = writer.length + batchBytes;
+    const header = encodePartitionHeader(answer);
+    const { length } = writer.bytesHeader(3, header.length + batches.length).raw(header);
+    if (answer.error === undefined) results.push(summaryOf(answer, start, length + batchBytes));
+    if (batches.length === 0) continue;
+    pieces.push(writer.finish().subarray(pieceStart), batches);
+    pieceStart = length;
+    batchBytes += batches.length;
   }
   if (cursor !== undefined) writer.bytesField(4, cursor);
-  if (writer.length > start) pieces.push(writer.finish().subarray(start));
-  return pieces;
+  const headers = writer.finish();
+  if (headers.length > pieceStart) pieces.push(headers.subarray(pieceStart));
+  const release = (): void => releaseAnswers(answers);
+  // A gateway parses errors itself, which are rare, and uses summaries only for subscriptions, which have cursors.
+  if (results.length < answers.length || cursor === undefined) return { pieces, release };
+  const end = headers.length + batchBytes;
+  return fetchResponses.attach({ results, cursor: { start: end - cursor.length, end } }, pieces, release);
+}
+
+function summaryOf(answer: PartitionAnswer, start: number, batchesAt: number): PartitionSummary {
+  const { target, nextOffset, highWatermark, lastStableOffset, logStartOffset } = answer;
+  const { topic, partition } = target;
+  const span = { start, end: batchesAt + answer.batches.length };
+  return {
+    topic,
+    partition,
+    code: 'OK',
+    message: '',
+    nextOffset,
+    highWatermark,
+    lastStableOffset,
+    logStartOffset,
+    span,
+    batchesAt,
+  };
 }
 
 const headerMemory = new Uint8Array(512);

@@ -2,16 +2,13 @@
  * Decodes ProduceRequest and ProduceBatchRequest and encodes their responses (client/producer.proto), field by field.
  * Batches remain views of the request. For unbatched records, only the sizes and timestamps are read.
  */
-import { looseRecordTag } from '@fleetmq/record';
 import {
-  assertWireType,
   DomainError,
   encodeMs,
   type FieldTable,
   InvalidRecords,
   noTopicPartition,
   property,
-  readBool,
   readBytes,
   readDurationMs,
   readField,
@@ -24,88 +21,42 @@ import {
   visitFields,
   WireReader,
   WireWriter,
-  wireBytes,
   writeError,
   writeText,
 } from '@fleetmq/shared';
 import type { AppendCondition } from '../domain/append-condition.ts';
-import { type LooseRecords, peekTimestampMs } from '../domain/produce.ts';
-import { headFields } from './head.ts';
+import { findLooseRecords, type LooseRecords } from '../domain/produce.ts';
+import {
+  headFields,
+  type ProduceSummary,
+  produceRequests,
+  produceResponses,
+  type SummarizedMessage,
+  transactionalIdBytesMax,
+  viewAt,
+} from '@fleetmq/shared/internal';
 
-export interface ProduceParams {
-  readonly target: TopicPartitionName;
+export interface ProduceParams extends Omit<ProduceSummary, 'records' | 'batch' | 'idempotencyKey'> {
   /** The encoded request, from which the unbatched records are copied. */
   readonly request: Uint8Array;
   readonly records: LooseRecords;
-  /** A prebuilt RecordBatch, which replaces `records` and the producer's fields. */
   readonly batch: Uint8Array | undefined;
-  readonly acks: number;
-  readonly customAckCount: number;
-  /** Undefined if the request specifies none. */
-  readonly timeoutMs: number | undefined;
   readonly idempotencyKey: Uint8Array | undefined;
-  readonly correlationId: bigint;
-  readonly producerId: bigint;
-  readonly producerEpoch: number;
-  readonly baseSequence: number;
-  readonly resumesSequence: boolean;
-  readonly transactional: boolean;
-  /** Empty unless the producer is transactional. */
-  readonly transactionalId: string;
   /** Present only in an Append. */
   readonly condition?: AppendCondition;
 }
 
-/** This exceeds any valid ID, so that the coordinator can give a specific error. */
-const transactionalIdBytesMax = 1_024;
-
-type Mutable<Type> = { -readonly [Key in keyof Type]: Type[Key] };
-
-const produceFields: FieldTable<ProduceParams> = {
-  ...headFields,
-  3: property('target', 'topic_partition', readTopicPartition),
-  5: property('acks', 'acks', readUint32),
-  6: property('customAckCount', 'custom_ack_count', readUint32),
-  7: property('timeoutMs', 'timeout', readDurationMs),
-  8: property('idempotencyKey', 'idempotency_key', readBytes),
-  9: property('correlationId', 'correlation_id', readUint64),
-  10: property('producerId', 'producer_id', readUint64),
-  11: property('producerEpoch', 'producer_epoch', readUint32),
-  12: property('baseSequence', 'base_sequence', readUint32),
-  13: property('transactional', 'transactional', readBool),
-  14: property('transactionalId', 'transactional_id', text(transactionalIdBytesMax)),
-  17: property('batch', 'batch', readBytes),
-  18: property('resumesSequence', 'resumes_sequence', readBool),
-};
-
 /** Throws INVALID_REQUEST for a malformed ProduceRequest, or UNSUPPORTED_VERSION. */
 export function decodeProduce(request: Uint8Array): ProduceParams {
-  const records = { entries: 0, bytes: 0, firstTimestampMs: 0, maxTimestampMs: 0, hasUndated: false };
+  const summary = produceRequests.read(request);
   const ask: ProduceParams = {
-    target: noTopicPartition,
+    ...summary,
     request,
-    records,
-    batch: undefined,
-    acks: 0,
-    customAckCount: 0,
-    timeoutMs: undefined,
-    idempotencyKey: undefined,
-    correlationId: 0n,
-    producerId: 0n,
-    producerEpoch: 0,
-    baseSequence: 0,
-    resumesSequence: false,
-    transactional: false,
-    transactionalId: '',
+    records: findLooseRecords(request, summary.records),
+    batch: summary.batch && viewAt(request, summary.batch),
+    idempotencyKey: summary.idempotencyKey && viewAt(request, summary.idempotencyKey),
   };
-  const reader = new WireReader(request);
-  while (!reader.done) {
-    const start = reader.position;
-    const field = reader.next();
-    if (field === looseRecordTag >>> 3) noteRecord(reader, start, records);
-    else readField(reader, field, produceFields, ask);
-  }
-  if (ask.batch !== undefined && (records.entries > 0 || ask.idempotencyKey?.length || ask.transactional)) {
+  if (ask.batch !== undefined && (ask.records.entries > 0 || ask.idempotencyKey?.length || ask.transactional)) {
     throw new DomainError(
       'INVALID_REQUEST',
       'a request with a batch cannot have records, idempotency_key or transactional',
@@ -121,21 +72,6 @@ export function readCorrelationId(request: Uint8Array): bigint {
     if (field === 9) correlationId = readUint64(reader, 'correlation_id');
   });
   return correlationId;
-}
-
-function noteRecord(reader: WireReader, start: number, records: Mutable<LooseRecords>): void {
-  assertWireType(reader, wireBytes, 'records');
-  // The tag is later overwritten in place, which would corrupt a padded one. Padding is legal, but no encoder uses it.
-  if (reader.bytes[start] !== looseRecordTag) throw new DomainError('INVALID_REQUEST', 'a record has a padded tag');
-  const length = reader.varint();
-  const end = reader.position + length;
-  if (end > reader.end) reader.skip(9); // throws the reader's own error: the message ends inside a field
-  const timestampMs = peekTimestampMs(reader, end);
-  if (records.entries === 0) records.firstTimestampMs = timestampMs;
-  if (timestampMs > records.maxTimestampMs) records.maxTimestampMs = timestampMs;
-  if (timestampMs === 0) records.hasUndated = true;
-  records.entries++;
-  records.bytes += end - start;
 }
 
 export interface ProduceBatchEntry {
@@ -224,6 +160,15 @@ export function encodeProduceAnswer(outcome: ProduceOutcome, correlationId: bigi
     writer.varintField(12, outcome.logStartOffset);
   }
   return writer.varint64Field(7, correlationId).finish();
+}
+
+/** Adds the summary to the result of `encodeProduceAnswer`. A gateway parses errors itself, which are rare. */
+export function withSummary(
+  response: Uint8Array,
+  outcome: ProduceOutcome,
+  correlationId: bigint,
+): Uint8Array | SummarizedMessage {
+  return isError(outcome) ? response : produceResponses.attach({ code: 'OK', message: '', correlationId }, [response]);
 }
 
 /** Encodes a ProduceBatchResponse with one outcome per entry, in order. */

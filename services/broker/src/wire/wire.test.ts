@@ -16,11 +16,17 @@ import {
   ProduceResponseSchema,
 } from '@fleetmq/gen/client/producer';
 import { type AcknowledgmentLevel, type CompressionType, RecordBatchSchema } from '@fleetmq/gen/common/types';
-import { DomainError, errorNumber, isDomainError, WireReader } from '@fleetmq/shared';
+import { DomainError, errorNumber, isDomainError, WireWriter } from '@fleetmq/shared';
 import fc from 'fast-check';
 import { buildLooseBatch } from '../domain/produce.ts';
-import { decodeFetch, decodeFetchBatch, decodeSubscribe, encodeFetchAnswer } from './fetch.ts';
-import { decodeProduce, decodeProduceBatch, encodeProduceAnswer, encodeProduceBatchAnswer } from './produce.ts';
+import { decodeFetch, decodeFetchBatch, decodeSubscribe, fetchMessage } from './fetch.ts';
+import {
+  decodeProduce,
+  decodeProduceBatch,
+  encodeProduceAnswer,
+  encodeProduceBatchAnswer,
+  withSummary,
+} from './produce.ts';
 import {
   decodeReplicate,
   decodeReplicateAnswers,
@@ -29,6 +35,8 @@ import {
   encodeReplicateAnswers,
   encodeReplicateGroup,
 } from './replicate.ts';
+import { readBatchHeader } from '@fleetmq/record';
+import { fetchResponses, produceResponses } from '@fleetmq/shared/internal';
 
 const anyCount = (): void => undefined;
 const topic = fc.stringMatching(/^[a-zA-Z0-9._-]{1,20}$/);
@@ -75,7 +83,9 @@ test('a Produce request from the generated code is decoded, and its records are 
       assert.equal(ask.producerId, fields.producerId);
       assert.equal(ask.transactional, fields.transactional);
       assert.equal(ask.records.entries, fields.records.length);
-      const batch = fromBinary(RecordBatchSchema, buildLooseBatch(new WireReader(ask.request), ask.records, ask, 0));
+      const built = buildLooseBatch(ask.request, ask.records, ask, 0);
+      assert.deepEqual(built.header, readBatchHeader(built.bytes));
+      const batch = fromBinary(RecordBatchSchema, built.bytes);
       assert.deepEqual(batch.records, message.records);
       assert.equal(batch.recordCount, fields.records.length);
       assert.equal(batch.producerId, fields.producerId);
@@ -214,7 +224,7 @@ test('the generated code decodes read responses, including the embedded stored b
     { ...rest, target: { topic: 'b', partition: 1 }, error, batches: new Uint8Array(0) },
     { ...rest, target: { topic: 'c', partition: 2 }, error: undefined, batches: frames },
   ];
-  const message = fromBinary(FetchResponseSchema, join(encodeFetchAnswer(answers, Uint8Array.of(1, 2))));
+  const message = fromBinary(FetchResponseSchema, join(fetchMessage(answers, Uint8Array.of(1, 2)).pieces));
   assert.deepEqual(
     message.partitions.map((each) => [each.topicPartition?.topic, each.batches.length, each.errorCode]),
     [
@@ -229,7 +239,7 @@ test('the generated code decodes read responses, including the embedded stored b
   assert.deepEqual([transaction?.producerId, transaction?.firstOffset], [2n ** 60n, 8n]);
   assert.deepEqual([first?.logStartOffset, first?.leaderEpoch], [3n, 4]);
   assert.deepEqual([...message.cursor], [1, 2]);
-  assert.deepEqual(fromBinary(FetchResponseSchema, join(encodeFetchAnswer([]))).partitions, []);
+  assert.deepEqual(fromBinary(FetchResponseSchema, join(fetchMessage([]).pieces)).partitions, []);
 });
 
 test('replication messages match the contract in both directions', () => {
@@ -319,5 +329,52 @@ test('arbitrary bytes either decode as a request or fail with a DomainError', ()
       }
     }),
     { numRuns: 3_000 },
+  );
+});
+
+/** Returns what a receiver in the same process reads, and what one behind a socket does. */
+function readBothWays(summarizer, message) {
+  const copy = join(message.pieces);
+  message.onCopied(copy);
+  assert.equal(summarizer.read(copy), summarizer.read(copy), 'the copy was parsed');
+  return [summarizer.read(copy), summarizer.read(join(message.pieces))];
+}
+
+test("a response's summary equals what parsing it returns", () => {
+  const frames = fc
+    .array(fc.uint8Array({ maxLength: 300, size: 'max' }), { maxLength: 3 })
+    .map((all) => join(all.map((batch) => new WireWriter().bytesField(6, batch).finish())));
+  const position = fc.maxSafeNat();
+  const answer = fc.record({
+    target,
+    batches: frames,
+    highWatermark: position,
+    lastStableOffset: position,
+    logStartOffset: position,
+    nextOffset: position,
+    leaderEpoch: uint32,
+    aborted: fc.array(fc.record({ producerId: fc.constant(2n ** 60n), firstOffset: position }), { maxLength: 2 }),
+  });
+  fc.assert(
+    fc.property(fc.array(answer, { maxLength: 4 }), bytes, (answers, cursor) => {
+      assert.deepEqual(...readBothWays(fetchResponses, fetchMessage(answers, cursor)));
+    }),
+  );
+  const written = { offset: 5, appendTimeMs: 1_700_000_000_123, logStartOffset: 1, leaderId: 3 };
+  for (const id of [0n, 2n ** 64n - 1n])
+    assert.deepEqual(...readBothWays(produceResponses, withSummary(encodeProduceAnswer(written, id), written, id)));
+});
+
+test('records that other fields separate become one batch', () => {
+  const part = (fields) => toBinary(ProduceRequestSchema, create(ProduceRequestSchema, fields));
+  const [first, second] = [{ value: Uint8Array.of(1) }, { value: Uint8Array.of(2) }];
+  const ask = decodeProduce(
+    join([part({ records: [first], idempotencyKey: 'k' }), part({ clientId: 'c', records: [second] })]),
+  );
+  const built = buildLooseBatch(ask.request, ask.records, ask, 0);
+  assert.deepEqual(built.header, readBatchHeader(built.bytes));
+  assert.deepEqual(
+    fromBinary(RecordBatchSchema, built.bytes).records.map(({ value }) => value[0]),
+    [1, 2],
   );
 });

@@ -5,12 +5,13 @@
  * `delete.retention.ms` after removing that value, so copies are used for half of that time, and the reader has the other half.
  * A copy from before an erasure has the erased record, so it is used no longer than the log may keep that.
  */
-import { effectiveTopicConfig, type MetadataImage } from '@fleetmq/metadata';
+import type { MetadataImage } from '@fleetmq/metadata';
+import { configOf } from './topic-config.ts';
 
 /** Returns Infinity unless the topic is compacted or erasable. */
 export function cacheAgeMaxMs(image: MetadataImage, topic: string): number {
   const found = image.topicByName(topic);
-  const config = found && effectiveTopicConfig(found, image.cluster, 1);
+  const config = found && configOf(found, image.cluster);
   const compactedMs = config?.compacts ? config.deleteRetentionMs / 2 : Number.POSITIVE_INFINITY;
   return config?.isErasable ? Math.min(compactedMs, config.maxCompactionLagMs ?? compactedMs) : compactedMs;
 }
@@ -26,5 +27,5 @@ export function valueAgeMaxMs(image: MetadataImage, topic: string): number {
 
 export function isErasable(image: MetadataImage, topic: string): boolean {
   const found = image.topicByName(topic);
-  return found !== undefined && effectiveTopicConfig(found, image.cluster, 1).isErasable === true;
+  return found !== undefined && configOf(found, image.cluster).isErasable === true;
 }

@@ -9,10 +9,13 @@
  */
 import { assert, type DomainError, type TopicPartitionName } from '@fleetmq/shared';
 import { type Failure, isFinal, isOpen, type RetryStep, stepAtLeader, unansweredError, unknownError } from './retry.ts';
+import type { ProduceSummary } from '@fleetmq/shared/internal';
 
 /** An encoded ProduceRequest, with the fields that the gateway needs to route and retry it. */
 export interface ProduceHead extends TopicPartitionName {
   readonly request: Uint8Array;
+  /** What was read of `request`, for a broker in the same process. */
+  readonly summary?: ProduceSummary;
   readonly timeoutMs: number;
   readonly correlationId: bigint;
   readonly isSafe: boolean;

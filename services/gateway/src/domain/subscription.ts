@@ -120,7 +120,7 @@ export class SubscriptionState {
     return [...(this.#byOwner.get(upstream) ?? [])];
   }
 
-  ownsAny(upstream: UpstreamId): boolean {
+  ownsAny(upstream: UpstreamId | undefined): boolean {
     return this.#byOwner.has(upstream);
   }
 

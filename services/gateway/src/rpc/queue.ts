@@ -5,16 +5,17 @@ import { QueueService } from '@fleetmq/gen/client/queue';
 import { applicationsLevel, queuesLevel, requireLevel } from '@fleetmq/metadata';
 import { type RawContext, readRequestField, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { endUserOf } from '@fleetmq/security/gate/internal';
-import { type BrokerId, DomainError, readBool, readUint53, type WireReader } from '@fleetmq/shared';
+import { type BrokerId, DomainError, readUint53, type WireReader } from '@fleetmq/shared';
 import { leaderOf } from '../domain/locate.ts';
 import { heldAnswer } from '../shell/answers.ts';
 import { type MessageContext, untilDraining } from '../shell/messages/calls.ts';
 import type { GatewayNode } from '../shell/node.ts';
-import { callCoordinator, callerOf } from '../shell/routing/coordinator-calls.ts';
+import { callCoordinator } from '../shell/routing/coordinator-calls.ts';
 import { budgetMs, untilLeft } from '../shell/routing/leader-calls.ts';
 import { watchWorkers } from '../shell/routing/suspicions.ts';
 import { forwardedHeaders, type Upstreams } from '../shell/routing/upstreams.ts';
 import type { ConsumerDeps } from './consumer.ts';
+import { readQueueRequest } from '../wire/queue.ts';
 
 const shareDeadlineMs = 35_000;
 const lookups = { ...applicationsLevel, what: 'following a job' };
@@ -36,12 +37,12 @@ export function queueRoutes({
     (request: Uint8Array, context: RawContext) => {
       // Brokers of an earlier release do not have this service.
       requireLevel(upstreams.image.cluster.features, level);
-      if (call === method.pollJobs) drops.note(context, ...callerOf(call, request), sendsHeartbeats(request));
+      const { queue, workerId, sendsHeartbeats, mayWait } = readQueueRequest(call.input, request);
+      if (call === method.pollJobs) drops.note(context, queue, workerId, sendsHeartbeats);
       const endUser = byKey.includes(call) && endUserOf(context);
       if (endUser)
         return heldAnswer(answers, context, bounds, () => endUserJobs.serve(endUser, call, request, context));
-      const send = (inner: MessageContext) => callCoordinator(upstreams, call, request, inner, random);
-      const mayWait = readRequestField(call, request, 'maxWait', () => true);
+      const send = (inner: MessageContext) => callCoordinator(upstreams, call, request, inner, random, queue);
       return heldAnswer(answers, context, bounds, () => (mayWait ? untilDraining(context, send) : send(context)));
     };
   return serviceRoutes(
@@ -83,9 +84,4 @@ async function shareWaits(upstreams: Upstreams, request: Uint8Array, context: Me
   return await untilLeft(upstreams, context.signal, isLeft, (signal) =>
     upstreams.transportTo(broker).rawUnary(method, request, { ...call, signal }),
   );
-}
-
-function sendsHeartbeats(poll: Uint8Array): boolean {
-  const read = (reader: WireReader): boolean => readBool(reader, 'sends_heartbeats');
-  return readRequestField(QueueService.method.pollJobs, poll, 'sendsHeartbeats', read) ?? false;
 }

@@ -3,18 +3,13 @@
  * retry is safe if the broker can detect a duplicate, by producer ID and sequence number or by idempotency key.
  */
 
-import { readVersion } from '@fleetmq/metadata';
 import {
   type DomainError,
   type ErrorName,
   encodeMs,
-  noTopicPartition,
   readBytes,
   readDurationMs,
-  readErrorCode,
-  readErrorMessage,
   readMessage,
-  readTopicPartition,
   readUint64,
   text,
   visitFields,
@@ -23,7 +18,7 @@ import {
   wireBytes,
   writeError,
 } from '@fleetmq/shared';
-import { readUnchangedKeys, type UnchangedKeys } from '@fleetmq/shared/internal';
+import { produceRequests, produceResponses, readUnchangedKeys, type UnchangedKeys } from '@fleetmq/shared/internal';
 import type { ProduceHead } from '../domain/produce-pipeline.ts';
 import { type Entry, produceBatchLayout, type SplitRequest, splitRequest } from './entries.ts';
 
@@ -37,20 +32,11 @@ const timeoutMaxMs = 600_000;
  * version.
  */
 export function readProduce(request: Uint8Array): ProduceHead {
-  let target = noTopicPartition;
-  let timeoutMs: number | undefined;
-  let correlationId = 0n;
-  let isSafe = false;
-  visitFields(new WireReader(request), (field, reader) => {
-    if (field === 1) readVersion(reader);
-    else if (field === 3) target = readTopicPartition(reader);
-    else if (field === 7) timeoutMs = readDurationMs(reader, 'timeout');
-    else if (field === 8) isSafe = readBytes(reader, 'idempotency_key').length > 0 || isSafe;
-    else if (field === 9) correlationId = readUint64(reader, 'correlation_id');
-    else if (field === 10) isSafe = readUint64(reader, 'producer_id') !== 0n || isSafe;
-  });
+  const summary = produceRequests.read(request);
+  const { target, correlationId, producerId, idempotencyKey: key } = summary;
   const { topic, partition } = target;
-  return { topic, partition, request, timeoutMs: boundTimeout(timeoutMs), correlationId, isSafe };
+  const isSafe = producerId !== 0n || (key !== undefined && key.end > key.start);
+  return { topic, partition, request, summary, timeoutMs: boundTimeout(summary.timeoutMs), correlationId, isSafe };
 }
 
 export interface AppendHead extends ProduceHead {
@@ -127,22 +113,8 @@ export function timeoutField(timeoutMs: number): Uint8Array {
 
 /** Returns the error code and message of a ProduceResponse. */
 export function readProduceCode(answer: Uint8Array): { readonly code: ErrorName | 'OK'; readonly message: string } {
-  let code: ErrorName | undefined;
-  let message = '';
-  visitFields(new WireReader(answer), (field, reader) => {
-    if (field === 1) code = readErrorCode(reader);
-    else if (field === 2) message = readErrorMessage(reader);
-  });
-  return { code: code ?? 'OK', message };
-}
-
-/** Returns the correlation ID of a ProduceResponse. */
-export function readProduceNumber(answer: Uint8Array): bigint {
-  let number = 0n;
-  visitFields(new WireReader(answer), (field, reader) => {
-    if (field === 7) number = readUint64(reader, 'correlation_id');
-  });
-  return number;
+  const { code, message } = produceResponses.read(answer);
+  return { code, message };
 }
 
 /** Encodes the ProduceResponse for a request that failed in the gateway. */

@@ -1,28 +1,37 @@
 /** Splits a broker's Subscribe response into its partition results without copying the batches. */
-import { DomainError, readBytes, readErrorMessage, readUint32, visitFields, WireReader } from '@fleetmq/shared';
 import type { PartitionResult } from '../domain/subscription.ts';
-import { targetOf } from './entries.ts';
-import { type FetchSummary, summarize } from './fetch.ts';
+import { fetchResponses, type PartitionSummary, viewAt } from '@fleetmq/shared/internal';
+import { readBytes, visitFields, WireReader } from '@fleetmq/shared';
 
 export interface SubscribeResponse {
-  readonly results: readonly (PartitionResult & FetchSummary)[];
+  readonly results: readonly (PartitionResult & Pick<PartitionSummary, 'lastStableOffset'>)[];
   readonly cursor: Uint8Array;
 }
 
 /** Throws NOT_AVAILABLE if the response as a whole carries an error. */
 export function readSubscribeResponse(response: Uint8Array): SubscribeResponse {
-  const results: (PartitionResult & FetchSummary)[] = [];
-  let code = 0;
-  let message = '';
-  let cursor: Uint8Array = new Uint8Array(0);
-  visitFields(new WireReader(response), (field, reader, start) => {
-    if (field === 3) {
-      const content = readBytes(reader, 'partitions');
-      results.push({ ...targetOf(content), ...summarize(content), field: response.subarray(start, reader.position) });
-    } else if (field === 1) code = readUint32(reader, 'error_code');
-    else if (field === 2) message = readErrorMessage(reader);
-    else if (field === 4) cursor = readBytes(reader, 'cursor');
+  const summary = fetchResponses.read(response);
+  const results = summary.results.map((result) => {
+    const { topic, partition, code, message, nextOffset, highWatermark, lastStableOffset, span } = result;
+    return {
+      topic,
+      partition,
+      code,
+      message,
+      nextOffset,
+      highWatermark,
+      lastStableOffset,
+      field: viewAt(response, span),
+    };
   });
-  if (code !== 0) throw new DomainError('NOT_AVAILABLE', `a broker returned code ${code}: ${message}`);
-  return { results, cursor };
+  return { results, cursor: viewAt(response, summary.cursor) };
+}
+
+/** Returns the encoded RecordBatch messages of one of the response's results. */
+export function batchesOf(response: Uint8Array, { batchesAt, span }: PartitionSummary): Uint8Array[] {
+  const batches: Uint8Array[] = [];
+  visitFields(new WireReader(response, batchesAt, span.end), (field, reader) => {
+    if (field === 6) batches.push(readBytes(reader, 'batches'));
+  });
+  return batches;
 }

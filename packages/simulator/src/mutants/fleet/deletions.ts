@@ -22,7 +22,7 @@ export const deletionMutants: readonly FleetMutant[] = [
     about: 'append times ignore a suspend, so a restarted broker takes new records for old ones (P23)',
     caughtBy: 'nothing is deleted that has to stay',
     fixed: { ...busy, cleanup: 'age', suspends: true, fleetFaults: ['transfer'] },
-    apply: () => method(BoundedWall.prototype, 'latestMs').withAnswer((_, wall) => wall.earliestMs()),
+    apply: () => method(BoundedWall.prototype, 'now').withAnswer((now) => ({ ...now, latestMs: now.earliestMs })),
   },
   {
     name: 'one-segment-too-many',

@@ -277,7 +277,7 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
       if (stored.length > 1) this.#end('part of a change could not be appended');
       break;
     }
-    await Promise.all(stored);
+    await (stored.length === 1 ? stored[0] : Promise.all(stored));
   }
 
   /** Resolves when the records are committed. If they were appended, `onAppended` is called before this returns. */

@@ -202,11 +202,12 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
   }
 
   #moment(): CallMoment {
-    const { clock, watch, matcher } = this.#options;
+    const { watch, matcher } = this.#options;
+    const { monotonicMs, latestMs, earliestMs } = this.#wall.now();
     return {
-      nowMs: clock.monotonicMs(),
-      wallMs: this.#wall.latestMs(),
-      earliestMs: this.#wall.earliestMs(),
+      nowMs: monotonicMs,
+      wallMs: latestMs,
+      earliestMs,
       topics: (name) => watch.image.topicByName(name),
       matching: (topicPattern) => matcher.matching(topicPattern),
       rackOf: ({ topic, partition }) => preferredRack(watch.image, topic, partition),

@@ -95,6 +95,11 @@ export interface Refusal {
   bytes: number;
 }
 
+interface Reservation {
+  readonly bytesMax: number;
+  readonly held: HeldAnswer;
+}
+
 const nothing: Uint8Array = new Uint8Array(0);
 const noneAborted: readonly EndedTransaction[] = [];
 /** The size that a response is always allowed, as long as any memory is free. */
@@ -127,25 +132,35 @@ export class Fetcher {
     context: ReadContext,
     refusal: Refusal = { bytes: 0 },
   ): Promise<ReadPass> {
-    const { memory } = this.#options;
-    const pass = await this.#passes.run(async () => {
-      const room = this.#roomFor(context);
-      // A gateway reads its responses promptly and applies its own limits to its clients.
-      const trust = context.listener === 'internal' ? maxBytes : memory.trustIn(context.holder);
-      // Responses shrink as the memory fills, so stalled readers end up holding little.
-      const left = Math.min(maxBytes, trust, Math.max(answerBytesMin, Math.floor(room / 8)));
-      // Reserve the memory before reading, or all concurrent passes would count on the same free capacity.
-      const held = room === 0 ? undefined : memory.hold(Math.max(Math.min(left, room), refusal.bytes), context.holder);
-      if (held === undefined) throw responseBufferFull(this.#options.memory);
-      try {
-        return await this.#pass(asks, left, context, held, refusal);
-      } catch (error) {
-        letGoUnsent(held);
-        throw error;
-      }
-    }, context.holder);
+    const turn = this.#passes.acquire(context.holder);
+    if (turn !== undefined) await turn;
+    let pass: ReadPass;
+    let reserved: Reservation | undefined;
+    try {
+      reserved = this.#reserve(maxBytes, context, refusal);
+      pass = await this.#pass(asks, reserved, context, refusal);
+    } catch (error) {
+      if (reserved !== undefined) letGoUnsent(reserved.held);
+      throw error;
+    } finally {
+      this.#passes.release();
+    }
     // This check runs outside the semaphore, because the controllers may be slow to respond.
     return pass.answers.some(({ error }) => error instanceof BehindEnd) ? this.#withEndsChecked(pass) : pass;
+  }
+
+  /** A pass reserves its memory before reading, or all concurrent passes would count on the same free capacity. */
+  #reserve(maxBytes: number, context: ReadContext, refusal: Refusal): Reservation {
+    const { memory } = this.#options;
+    const room = this.#roomFor(context);
+    // A gateway reads its responses promptly and applies its own limits to its clients.
+    const trust = context.listener === 'internal' ? maxBytes : memory.trustIn(context.holder);
+    // Responses shrink as the memory fills, so stalled readers end up holding little.
+    const bytesMax = Math.min(maxBytes, trust, Math.max(answerBytesMin, Math.floor(room / 8)));
+    const held =
+      room === 0 ? undefined : memory.hold(Math.max(Math.min(bytesMax, room), refusal.bytes), context.holder);
+    if (held === undefined) throw responseBufferFull(memory);
+    return { bytesMax, held };
   }
 
   /** Scoped tokens leave half of the memory to others. */
@@ -175,9 +190,8 @@ export class Fetcher {
 
   async #pass(
     asks: Iterable<FetchPartitionParams>,
-    bytesMax: number,
+    { bytesMax, held }: Reservation,
     context: ReadContext,
-    held: HeldAnswer,
     refusal: Refusal,
   ): Promise<ReadPass> {
     const answers: PartitionAnswer[] = [];

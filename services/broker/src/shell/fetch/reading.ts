@@ -22,7 +22,6 @@ import { readsCommitted } from '../../domain/committed.ts';
 import { assertPartitionCount, boundFetch, type FetchBounds } from '../../domain/fetch.ts';
 import { locateTopic } from '../../domain/topics.ts';
 import {
-  encodeFetchAnswer,
   type FetchBatchRequest,
   fetchMessage,
   type PartitionAnswer,
@@ -123,7 +122,7 @@ export class Reading {
     const rights = rightsOf(call);
     const how = { rights, isCommittedOnly, movesIntoLog: false };
     const starts = await this.#startsOf(request.partitions, known, how, failed);
-    if (failed.length > 0) yield encodeFetchAnswer(failed, encodeCursor(starts.map(cursorEntry), checksum));
+    if (failed.length > 0) yield fetchMessage(failed, encodeCursor(starts.map(cursorEntry), checksum));
     const { maxBytes } = boundFetch({ maxBytes: request.maxBytes, minBytes: 1, maxWaitMs: 0 }, undefined, bounds);
     const { defaultMs, minMs, maxMs } = heartbeatBounds;
     const heartbeatMs = Math.min(maxMs, Math.max(minMs, request.heartbeatMs || defaultMs));

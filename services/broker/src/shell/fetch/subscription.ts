@@ -24,7 +24,7 @@ import {
   type TopicPartitionName,
   whenAborted,
 } from '@fleetmq/shared';
-import { encodeFetchAnswer, type FetchPartitionParams, fetchMessage, type PartitionAnswer } from '../../wire/fetch.ts';
+import { type FetchPartitionParams, fetchMessage, type PartitionAnswer } from '../../wire/fetch.ts';
 import { Alarm } from '../alarm.ts';
 import type { Wakeup } from '../wakeup.ts';
 import { type Fetcher, isNews, type ReadContext, type ReadPass } from './fetcher.ts';
@@ -74,15 +74,16 @@ export async function* runSubscription(options: SubscriptionOptions): AsyncGener
   using partitions = new ReadyPartitions(starts.map(askOf), fetcher, options.context.isCommittedOnly);
   using waiting = wakeups(options, partitions.changed);
   const cursor = new CursorEncoder(starts.map(cursorEntry), options.checksum);
-  const endMs = clock.monotonicMs() + options.maxAgeMs;
-  let checkAllAtMs = clock.monotonicMs() + options.heartbeatMs;
+  const startMs = clock.monotonicMs();
+  const endMs = startMs + options.maxAgeMs;
+  let checkAllAtMs = startMs + options.heartbeatMs;
   let heartbeatAtMs = 0;
   let answers = 0;
   let answerBytes = firstBytes;
-  while (!partitions.isEmpty) {
-    if (clock.monotonicMs() >= checkAllAtMs) {
+  for (let nowMs = startMs; !partitions.isEmpty && nowMs < endMs && !waiting.isAborted(); nowMs = clock.monotonicMs()) {
+    if (nowMs >= checkAllAtMs) {
       partitions.wakeAll();
-      checkAllAtMs = clock.monotonicMs() + options.heartbeatMs;
+      checkAllAtMs = nowMs + options.heartbeatMs;
     }
     if (partitions.ready.size > 0 && !isThrottled()) {
       const pass = await readPatiently(reading, partitions.ready, Math.min(options.maxBytes, answerBytes), endMs);
@@ -97,26 +98,27 @@ export async function* runSubscription(options: SubscriptionOptions): AsyncGener
           options.onSent(news);
           yield fetchMessage(news, cursor.encode());
           answerBytes = Math.min(options.maxBytes, 4 * answerBytes);
-          heartbeatAtMs = clock.monotonicMs() + options.heartbeatMs;
         }
         pass.held.release();
       } finally {
         pass.held.drop();
       }
-      if (isOver(clock, endMs, signals)) return;
+      nowMs = clock.monotonicMs();
+      if (news.length > 0) heartbeatAtMs = nowMs + options.heartbeatMs;
+      if (nowMs >= endMs || waiting.isAborted()) return;
       partitions.settle(pass);
       if (partitions.isEmpty) return;
     }
-    if (isThrottled()) leavePlace();
-    if (clock.monotonicMs() >= heartbeatAtMs || isThrottled()) {
-      yield encodeFetchAnswer([], cursor.encode());
+    const isHeldUp = isThrottled();
+    if (isHeldUp) leavePlace();
+    if (nowMs >= heartbeatAtMs || isHeldUp) {
+      yield fetchMessage([], cursor.encode());
       heartbeatAtMs = clock.monotonicMs() + options.heartbeatMs;
     } else if (partitions.ready.size === 0) {
       leavePlace();
       waiting.wakeAt(Math.min(endMs, heartbeatAtMs));
       await partitions.changed.wait();
     }
-    if (isOver(clock, endMs, signals)) return;
   }
 }
 
@@ -133,14 +135,20 @@ function moveCursor(cursor: CursorEncoder, topicId: TopicId, { target, error, ne
 function wakeups(
   { clock, timers, signals }: SubscriptionOptions,
   changed: Wakeup,
-): Disposable & { wakeAt(atMs: number): void } {
+): Disposable & { wakeAt(atMs: number): void; isAborted(): boolean } {
   const wake = (): number => {
     changed.set();
     return Number.POSITIVE_INFINITY;
   };
   const alarm = new Alarm({ clock, timers, onRing: wake });
-  const stops = signals.map((signal) => whenAborted(signal, wake));
+  let isAborted = false;
+  const onAbort = (): void => {
+    isAborted = true;
+    wake();
+  };
+  const stops = signals.map((signal) => whenAborted(signal, onAbort));
   return {
+    isAborted: () => isAborted,
     wakeAt: (atMs) => alarm.at(atMs),
     [Symbol.dispose]() {
       alarm[Symbol.dispose]();

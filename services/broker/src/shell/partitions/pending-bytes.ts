@@ -21,7 +21,7 @@ export class PendingBytes {
 
   /** Sets the number of bytes that are waiting. */
   charge(bytes: number): void {
-    if (this.#bytes === 0 || bytes < this.#bytes) this.#heardAtMs = this.#monotonicMs();
+    if (bytes > 0 && (this.#bytes === 0 || bytes < this.#bytes)) this.#heardAtMs = this.#monotonicMs();
     this.#budget.adjust(bytes - this.#bytes);
     this.#bytes = bytes;
   }

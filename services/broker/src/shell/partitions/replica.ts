@@ -331,8 +331,9 @@ export class Replica {
     this.#followerAcks.tell(end);
     const { leader } = this.state;
     if (leader === undefined) return;
-    if (leader.onLocalDurable(end)) this.#onWatermark();
+    const hasAdvanced = leader.onLocalDurable(end);
     this.acks.advance();
+    if (hasAdvanced) this.#wakeReaders();
     this.#options.listener.onProgress(this);
   }
 

@@ -9,12 +9,19 @@
  */
 
 import type { Rights } from '@fleetmq/security';
-import { type BufferPool, DomainError, isDomainError, Ring } from '@fleetmq/shared';
-import { BusyMap } from '@fleetmq/shared/internal';
+import { type BufferPool, DomainError, isDomainError, Ring, whenAborted } from '@fleetmq/shared';
+import { BusyMap, endOfStream, type PolledSource, PolledStream } from '@fleetmq/shared/internal';
 import type { StreamTrace } from '@fleetmq/telemetry';
-import { decodeProduce, encodeProduceAnswer, type ProduceParams, readCorrelationId } from '../../wire/produce.ts';
+import {
+  decodeProduce,
+  encodeProduceAnswer,
+  type ProduceParams,
+  readCorrelationId,
+  withSummary,
+} from '../../wire/produce.ts';
 import { Wakeup } from '../wakeup.ts';
 import type { AppendCommand, Producer, TellOutcome } from './producer.ts';
+import type { RawMessage } from '@fleetmq/rpc';
 
 export interface ProduceStreamOptions {
   readonly producer: Producer;
@@ -39,83 +46,84 @@ export interface ProduceStreamOptions {
 }
 
 interface Slot {
-  answer: Uint8Array | undefined;
+  answer: RawMessage | undefined;
   readonly bytes: number;
 }
 
 /** Yields the responses to `requests` as soon as they may be sent. */
-export async function* runProduceStream(
+export function runProduceStream(
   requests: AsyncIterable<Uint8Array>,
   options: ProduceStreamOptions,
-): AsyncGenerator<Uint8Array, void, undefined> {
+): AsyncIterable<RawMessage> {
   const window = new ProduceWindow(options);
-  const reading = readRequests(requests, window, options.signal);
-  // An error in the request stream is thrown below, once all earlier requests have their responses.
-  reading.catch(() => undefined);
-  const onAbort = (): void => window.close();
-  const onDrain = (): void => window.finish();
-  options.signal.addEventListener('abort', onAbort, { once: true });
-  options.draining.addEventListener('abort', onDrain, { once: true });
-  try {
-    for (;;) {
-      const answer = window.take();
-      if (answer !== undefined) yield answer;
-      else if (window.isDone) break;
-      else await window.changed.wait();
-    }
-    if (options.draining.aborted)
-      throw new DomainError('SHUTTING_DOWN', 'the broker is shutting down; continue on another broker');
-    await reading;
-  } finally {
-    options.signal.removeEventListener('abort', onAbort);
-    options.draining.removeEventListener('abort', onDrain);
-    window.close();
-  }
+  void window.readAll(requests);
+  return window.responses;
 }
 
-async function readRequests(
-  requests: AsyncIterable<Uint8Array>,
-  window: ProduceWindow,
-  signal: AbortSignal,
-): Promise<void> {
-  try {
-    for await (const request of requests) {
-      window.submit(request);
-      while (window.isFull && !signal.aborted) await window.room.wait();
-      if (signal.aborted) return;
-    }
-  } finally {
-    window.finish();
-  }
-}
-
-class ProduceWindow {
-  readonly changed = new Wakeup();
-  readonly room = new Wakeup();
+class ProduceWindow implements PolledSource<RawMessage> {
+  readonly responses = new PolledStream<RawMessage>(this);
+  readonly #room = new Wakeup();
   readonly #options: ProduceStreamOptions;
   /** Each partition's unsent responses, in request order. */
   readonly #lanes = new BusyMap<string, Ring<Slot>>();
-  readonly #ready: Ring<Uint8Array>;
+  readonly #ready: Ring<RawMessage>;
+  readonly #stops: readonly (() => void)[];
   #requests = 0;
   #bytes = 0;
-  #finished = false;
-  #closed = false;
+  #isFinished = false;
+  #isClosed = false;
+  /** An error of the request stream. It is thrown once all earlier requests have their responses. */
+  #failure: unknown;
 
   constructor(options: ProduceStreamOptions) {
     this.#options = options;
     this.#ready = new Ring(options.requestsMax + 1);
+    this.#stops = [
+      whenAborted(options.signal, () => void this.responses.return()),
+      whenAborted(options.draining, () => this.#finish()),
+    ];
   }
 
-  get isFull(): boolean {
+  /** Never rejects. */
+  async readAll(requests: AsyncIterable<Uint8Array>): Promise<void> {
+    try {
+      for await (const request of requests) {
+        if (this.#isClosed) break;
+        this.#submit(request);
+        while (this.#isFull && !this.#isClosed) await this.#room.wait();
+      }
+    } catch (error) {
+      this.#failure = error;
+    }
+    this.#finish();
+  }
+
+  /** Returns the next response that may be sent, and removes its request from the window. */
+  take(): RawMessage | typeof endOfStream | undefined {
+    const answer = this.#ready.shift();
+    if (answer !== undefined) {
+      this.#requests--;
+      this.#room.set();
+      return answer;
+    }
+    if (!this.#isFinished || this.#requests > 0) return undefined;
+    if (this.#options.draining.aborted)
+      throw new DomainError('SHUTTING_DOWN', 'the broker is shutting down; continue on another broker');
+    if (this.#failure !== undefined) throw this.#failure;
+    return endOfStream;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const stop of this.#stops) stop();
+    this.#room.set();
+  }
+
+  get #isFull(): boolean {
     return this.#requests >= this.#options.requestsMax || this.#bytes >= this.#options.bytesMax;
   }
 
-  /** Whether the window is closed, or all requests have their responses and no more will arrive. */
-  get isDone(): boolean {
-    return this.#closed || (this.#finished && this.#requests === 0);
-  }
-
-  submit(request: Uint8Array): void {
+  #submit(request: Uint8Array): void {
     const ask = this.#decode(request);
     if (ask === undefined) return;
     const { topic, partition } = ask.target;
@@ -128,8 +136,9 @@ class ProduceWindow {
     const { producer, listener, rights, buffers, trace, isTranscoded } = this.#options;
     const lease = buffers.leaseOf(request);
     const tell: TellOutcome = (outcome) => {
-      slot.answer = encodeProduceAnswer(outcome, ask.correlationId);
-      trace?.end(request, slot.answer);
+      const response = encodeProduceAnswer(outcome, ask.correlationId);
+      trace?.end(request, response);
+      slot.answer = withSummary(response, outcome, ask.correlationId);
       if (lane === undefined) this.#respond(slot.answer, slot.bytes);
       else this.#release(key, lane);
     };
@@ -143,24 +152,9 @@ class ProduceWindow {
     lease?.release();
   }
 
-  /** Returns the next response that may be sent, and removes its request from the window. */
-  take(): Uint8Array | undefined {
-    const answer = this.#ready.shift();
-    if (answer === undefined) return undefined;
-    this.#requests--;
-    if (!this.isFull) this.room.set();
-    return answer;
-  }
-
-  finish(): void {
-    this.#finished = true;
-    this.changed.set();
-  }
-
-  close(): void {
-    this.#closed = true;
-    this.room.set();
-    this.changed.set();
+  #finish(): void {
+    this.#isFinished = true;
+    this.responses.wake();
   }
 
   /** Returns undefined if it has responded with the error. */
@@ -169,8 +163,9 @@ class ProduceWindow {
       return decodeProduce(request);
     } catch (error) {
       if (!this.#options.isMultiplexed || !isDomainError(error)) throw error;
-      this.#respond(encodeProduceAnswer(error, readCorrelationId(request)), 0);
+      const response = encodeProduceAnswer(error, readCorrelationId(request));
       this.#requests++;
+      this.#respond(response, 0);
       return undefined;
     }
   }
@@ -189,9 +184,9 @@ class ProduceWindow {
     if (lane.size === 0) this.#lanes.delete(key);
   }
 
-  #respond(answer: Uint8Array, requestBytes: number): void {
+  #respond(answer: RawMessage, requestBytes: number): void {
     this.#bytes -= requestBytes;
     this.#ready.push(answer);
-    this.changed.set();
+    this.responses.wake();
   }
 }

@@ -27,7 +27,6 @@ import {
   type LeaderEpoch,
   type Lease,
   type TopicPartitionName,
-  WireReader,
 } from '@fleetmq/shared';
 import {
   LimitExceeded,
@@ -38,7 +37,7 @@ import {
 } from '@fleetmq/shared/internal';
 import type { RequestSpan } from '@fleetmq/telemetry';
 import type { AppendCondition } from '../../domain/append-condition.ts';
-import { BoundedWall } from '../../domain/bounded-wall.ts';
+import { BoundedWall, type WallReading } from '../../domain/bounded-wall.ts';
 import { type AckRule, ackLevel, ackRule } from '../../domain/custom-acks.ts';
 import type { LeaderState } from '../../domain/leader.ts';
 import {
@@ -48,6 +47,7 @@ import {
   buildLooseBatch,
   type ProduceBounds,
   type TimestampBounds,
+  type UncheckedBatch,
 } from '../../domain/produce.ts';
 import { RecordTimes } from '../../domain/record-times.ts';
 import { assertChangeable } from '../../domain/topics.ts';
@@ -132,10 +132,13 @@ export class Producer {
   readonly #options: ProducerOptions;
   /** The source of append times. */
   readonly #wall: BoundedWall;
+  /** The time of the current step, which `#begin` reads. */
+  #now: WallReading;
 
   constructor(options: ProducerOptions) {
     this.#options = options;
     this.#wall = new BoundedWall(options.clock);
+    this.#now = this.#wall.now();
   }
 
   /** Appends the request's batch, or one built from its unbatched records. `lease` covers the request's memory. */
@@ -145,10 +148,10 @@ export class Producer {
     tell: TellOutcome,
     lease?: Lease,
   ): void {
-    const batchOf = (replica: Replica): Uint8Array => {
+    const batchOf = (replica: Replica): UncheckedBatch => {
       const { maxMessageBytes } = replica.config;
       if (ask.records.bytes > maxMessageBytes) throw tooLarge(ask.records.bytes, maxMessageBytes);
-      return buildLooseBatch(new WireReader(ask.request), ask.records, ask, this.#wall.latestMs());
+      return buildLooseBatch(ask.request, ask.records, ask, this.#now.latestMs);
     };
     // Spreading two objects takes V8's slow path, which is noticeable when each request has one record.
     const { target, acks, customAckCount, timeoutMs, transactionalId, condition } = ask;
@@ -177,7 +180,7 @@ export class Producer {
 
   /** Appends a prebuilt batch unchanged. `lease` covers the memory that holds it. */
   appendBatch(ask: AppendCommand, batch: Uint8Array, tell: TellOutcome, lease?: Lease): void {
-    this.#submit(ask, () => batch, tell, lease);
+    this.#submit(ask, () => ({ bytes: batch }), tell, lease);
   }
 
   /** Writes a transaction's end marker to a partition, unless it is already there. It is acknowledged as ACK_ALL. */
@@ -197,27 +200,27 @@ export class Producer {
   ): void {
     const whole = { ...ask, acks: ackLevel.all, customAckCount: 0, callMs: undefined, listener: 'internal' } as const;
     try {
-      const replica = this.#replicaOf(whole);
+      const replica = this.#begin(whole);
       const leader = leaderOf(replica);
       const rule = this.#ruleOf(replica, leader, whole);
-      const stamp = { leaderEpoch: leader.leaderEpoch as LeaderEpoch, appendTimeMs: this.#wall.latestMs() };
+      const stamp = { leaderEpoch: leader.leaderEpoch as LeaderEpoch, appendTimeMs: this.#now.latestMs };
       this.#answer(replica, rule, whole, append(replica.openLog(), stamp), tell);
     } catch (error) {
       this.#refuse(ask, error, tell);
     }
   }
 
-  #submit(ask: AppendCommand, batchOf: (replica: Replica) => Uint8Array, tell: TellOutcome, lease?: Lease): void {
+  #submit(ask: AppendCommand, batchOf: (replica: Replica) => UncheckedBatch, tell: TellOutcome, lease?: Lease): void {
     const { clock, verification, schemas } = this.#options;
     try {
       ask.rights?.require('WRITE', 'topic', ask.target.topic, ask.target.partition);
       if (ask.transactionalId) ask.rights?.require('WRITE', 'transactional_id', ask.transactionalId);
-      const replica = this.#replicaOf(ask);
+      const replica = this.#begin(ask);
       // A job's ID and key affect the jobs of every partition.
       if (replica.config.isQueue) ask.rights?.require('WRITE', 'topic', replica.topic);
       const rule = this.#ruleOf(replica, leaderOf(replica), ask);
       const batch = this.#validate(replica, ask, batchOf(replica));
-      const receivedMs = clock.monotonicMs();
+      const receivedMs = this.#now.monotonicMs;
       const proceed = (refusal: DomainError | undefined): void => {
         const callMs = ask.callMs === undefined ? undefined : ask.callMs - (clock.monotonicMs() - receivedMs);
         if (refusal === undefined) this.#resume({ ...ask, callMs }, batch, tell, lease);
@@ -235,7 +238,7 @@ export class Producer {
   /** Appends a batch that has waited, during which the partition's leader or ISR may have changed. */
   #resume(ask: AppendCommand, batch: ValidatedBatch, tell: TellOutcome, lease: Lease | undefined): void {
     try {
-      const replica = this.#replicaOf(ask);
+      const replica = this.#begin(ask);
       this.#append(replica, this.#ruleOf(replica, leaderOf(replica), ask), ask, batch, tell, lease);
     } catch (error) {
       this.#refuse(ask, error, tell);
@@ -266,7 +269,9 @@ export class Producer {
     tell(outcome);
   }
 
-  #replicaOf({ target: { topic, partition }, listener, isOwn }: AppendCommand): Replica {
+  /** Starts a step of an append, and returns the replica. */
+  #begin({ target: { topic, partition }, listener, isOwn }: AppendCommand): Replica {
+    this.#now = this.#wall.now();
     this.#options.assertServing();
     const replica = this.#options.partitions.leading(topic, partition, listener);
     if (isOwn !== true) assertChangeable(replica.topic);
@@ -283,7 +288,7 @@ export class Producer {
   ): void {
     const leader = leaderOf(replica);
     const log = replica.openLog();
-    const appendTimeMs = this.#wall.latestMs();
+    const appendTimeMs = this.#now.latestMs;
     this.#assertRoom(batch.bytes.length);
     // The topic may have been recreated during the call to the coordinator, and nothing would end the transaction in
     // the new topic.
@@ -293,13 +298,13 @@ export class Producer {
       return;
     }
     this.#options.headroom?.admit(ask.isOwn === true ? 'internal' : 'producer', batch.bytes.length);
-    const ledMs = this.#options.clock.monotonicMs() - Math.max(leader.sinceMs, this.#wall.jumpedAtMs);
+    const ledMs = this.#now.monotonicMs - Math.max(leader.sinceMs, this.#wall.jumpedAtMs);
     const { condition, violation, resumesSequence } = ask;
     const stamp = { leaderEpoch: leader.leaderEpoch as LeaderEpoch, appendTimeMs, ledMs, resumesSequence };
     if (violation !== undefined && log.findDuplicate(batch, stamp) === undefined) throw violation;
     if (condition !== undefined) {
-      const { clock, bounds, conditions } = this.#options;
-      const deadlineMs = clock.monotonicMs() + ackTimeoutMs(ask.timeoutMs, ask.callMs, bounds);
+      const { bounds, conditions } = this.#options;
+      const deadlineMs = this.#now.monotonicMs + ackTimeoutMs(ask.timeoutMs, ask.callMs, bounds);
       const duplicate = log.findDuplicate(batch, stamp);
       const append = { condition, replica, duplicate, rule, deadlineMs, batchBytes: batch.bytes.length };
       if (!conditions.admit({ ...append, ...this.#continuations(ask, batch, tell) })) return;
@@ -373,7 +378,7 @@ export class Producer {
       return;
     }
     const timeoutMs = ackTimeoutMs(ask.timeoutMs, ask.callMs, bounds);
-    const appendedMs = clock.monotonicMs();
+    const appendedMs = this.#now.monotonicMs;
     replica.acks.wait(rule, {
       endOffset: appended.endOffset,
       deadlineMs: appendedMs + timeoutMs,
@@ -385,11 +390,11 @@ export class Producer {
     });
   }
 
-  #validate(replica: Replica, ask: AppendCommand, bytes: Uint8Array): ValidatedBatch {
+  #validate(replica: Replica, ask: AppendCommand, { bytes, header }: UncheckedBatch): ValidatedBatch {
     const { batchLimits, checksum } = this.#options;
     const { config } = replica;
     const batchBytesMax = ask.isTranscoded ? storedInflationLimits.inflatedBytesMax : config.maxMessageBytes;
-    const batch = validateProduced(bytes, { ...batchLimits, batchBytesMax }, checksum);
+    const batch = validateProduced(bytes, { ...batchLimits, batchBytesMax }, checksum, header);
     if (batch.continuedEpochs !== 0 && !ask.isTranscoded) {
       throw new DomainError('INVALID_REQUEST', "continued_epochs is reserved for a gateway's Kafka clients");
     }
@@ -400,8 +405,8 @@ export class Producer {
   }
 
   #checkTimestamp(timestampMs: number, bounds: TimestampBounds, { isOwn }: AppendCommand): void {
-    const readings = { earliestMs: this.#wall.earliestMs(), latestMs: this.#wall.latestMs() };
-    const nowMs = this.#options.clock.monotonicMs();
+    const readings = this.#now;
+    const nowMs = readings.monotonicMs;
     if (isOwn !== true) this.recordTimes.onBatch(timestampMs, readings, nowMs);
     try {
       assertTimestamp(timestampMs, readings, bounds);

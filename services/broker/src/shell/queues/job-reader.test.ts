@@ -45,7 +45,12 @@ async function start() {
     queue,
     cache,
     checksum,
-    pager: new Pager({ queue, pool: new MemoryPool({ neededBytesMax: () => Infinity }), signal }),
+    pager: new Pager({
+      queue,
+      pool: new MemoryPool({ neededBytesMax: () => Infinity }),
+      signal,
+      clock: { monotonicMs: () => 1 },
+    }),
     peers: { read },
     clock: { wallMs: () => 1, monotonicMs: () => 1 },
     timers: { after: (_ms, run) => ({ cancel: clearImmediate.bind(undefined, setImmediate(run)) }) },

@@ -60,6 +60,9 @@ async function readBack({ logOffsets }: PendingRead, read: ReadValue): Promise<U
   return values;
 }
 
+/** A report adds up the whole process's memory, which is too much for each job that passes through. */
+const unreported = { bytes: 4_096, ms: 100 };
+
 export class Pager implements PoolMember, Disposable {
   readonly #options: PagerOptions;
   readonly #task: SupervisedTask;
@@ -69,6 +72,9 @@ export class Pager implements PoolMember, Disposable {
   readonly #pins = new Set<number[]>();
   /** The stand-ins that workers were last found to be waiting for. */
   #awaited: readonly Entry[] = [];
+  #reported = { neededBytes: 0, cachedBytes: 0, atMs: Number.NEGATIVE_INFINITY };
+  /** Whether there was a report since this queue last asked the pool to shrink. */
+  #isShrinkDue = false;
 
   constructor(options: PagerOptions) {
     const { clock, logger, signal } = options;
@@ -139,16 +145,26 @@ export class Pager implements PoolMember, Disposable {
     if (this.#hasWork) await Promise.allSettled([this.#task.run()]);
   }
 
-  /** Reports the queue's memory to the pool, and renews its grant. */
+  /** Reports the queue's memory to the pool and renews its grant, unless the last report still holds. */
   account(): void {
-    const { queue, pool, signal } = this.#options;
-    if (!signal.aborted) queue.memory.grant = pool.update(this);
+    const { queue, pool, signal, clock } = this.#options;
+    const { neededBytes, cachedBytes } = this;
+    const atMs = clock.monotonicMs();
+    const last = this.#reported;
+    const changedBytes = Math.abs(neededBytes - last.neededBytes) + Math.abs(cachedBytes - last.cachedBytes);
+    const stillHolds = changedBytes < unreported.bytes && atMs - last.atMs < unreported.ms;
+    if (stillHolds || signal.aborted) return;
+    this.#reported = { neededBytes, cachedBytes, atMs };
+    queue.memory.grant = pool.update(this);
+    this.#isShrinkDue = true;
   }
 
   /** Brings this queue, and all of them together, within their budgets. Call this when changes have been stored. */
   evict(): void {
     if (this.#options.queue.memory.isOverBudget) this.shrink(Number.POSITIVE_INFINITY);
     this.account();
+    if (!this.#isShrinkDue) return;
+    this.#isShrinkDue = false;
     this.#options.pool.shrink();
   }
 

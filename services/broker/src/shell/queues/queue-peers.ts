@@ -38,6 +38,9 @@ import type { Partitions } from '../partitions/partitions.ts';
 import type { Producer } from '../produce/producer.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
 import { RemoteWaits, type RemoteWaitsOptions } from './remote-waits.ts';
+import { needsInflation } from '../fetch/stored-codecs.ts';
+import { readRecent } from '../fetch/whole-log.ts';
+import type { Replica } from '../partitions/replica.ts';
 
 export interface QueuePeersOptions extends RemoteWaitsOptions {
   readonly localId: number;
@@ -113,7 +116,7 @@ export class QueuePeers {
       await promise;
       for (const stop of stops) stop();
     }
-    return await this.readLocal(read, [signal]);
+    return justAppended(replica, read) ?? (await this.readLocal(read, [signal]));
   }
 
   /** Rejects like `read`. */
@@ -220,4 +223,20 @@ export class QueuePeers {
     if (topic !== undefined && isQueue(topic)) return { topic: topic.name, partition };
     throw new DomainError('TOPIC_NOT_FOUND', `this broker knows no queue with the topic ID ${topicId.slice(0, 100)}`);
   }
+}
+
+/** Returns the jobs that the leader still has in memory, unless they need the fetcher to hide, decompress or refuse anything. */
+function justAppended(replica: Replica, { offset, maxBytes }: JobsRead): ReadResult | undefined {
+  const { log, state, startOffset: logStartOffset } = replica;
+  if (log === undefined || !state.leader?.servable || replica.failure !== undefined) return undefined;
+  const { highWatermark } = state.leader;
+  const lastStableOffset = log.lastStableOffset(highWatermark);
+  if (maxBytes === 0 || offset < logStartOffset || offset >= lastStableOffset) return undefined;
+  const request = { from: offset as Offset, upTo: lastStableOffset as Offset, maxBytes, mustFit: false };
+  const recent = readRecent(log, request, { isCommittedOnly: true });
+  if (recent === undefined) return undefined;
+  const isPlain = recent.aborted.length === 0 && !needsInflation(recent.bytes, noCodecs);
+  const batches = isPlain ? new Uint8Array(recent.bytes) : undefined;
+  recent.lease?.release();
+  return batches && { batches, nextOffset: recent.nextOffset, logStartOffset, lastStableOffset, highWatermark };
 }

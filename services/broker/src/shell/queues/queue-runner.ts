@@ -74,6 +74,7 @@ export class QueueRunner implements Disposable {
   readonly #announced = new WeakSet<Job>();
   #topic: TopicImage;
   #settings: QueueConfig;
+  #levels: Levels;
   #polledAtMs = Number.NEGATIVE_INFINITY;
 
   /** Throws INVALID_REQUEST if the stored state cannot be decoded. */
@@ -82,6 +83,7 @@ export class QueueRunner implements Disposable {
     this.#options = options;
     this.#topic = topic;
     this.#settings = effectiveQueueConfig(topic);
+    this.#levels = levelsOf(this.#options);
     const table = host.coordinator.open(topic.topicId);
     this.queue = new Queue(table, options.limits, this.#readMoment(), (event, job) => {
       this.events[event]++;
@@ -177,31 +179,32 @@ export class QueueRunner implements Disposable {
   }
 
   #readMoment(): QueueMoment & { readonly settings: QueueConfig } {
-    const { clock, wall } = this.#options;
+    const now = this.#options.wall.now();
     const readUpToMs = this.readers.reduce(
       (least, reader) => Math.min(least, reader.readUpToMs),
       Number.POSITIVE_INFINITY,
     );
     return {
-      nowMs: clock.monotonicMs(),
-      wallMs: wall.latestMs(),
+      nowMs: now.monotonicMs,
+      wallMs: now.latestMs,
       settings: this.#settings,
       readUpToMs,
       endOffsets: this.readers.map(({ problem, highWatermark }) =>
         problem ? Number.POSITIVE_INFINITY : highWatermark,
       ),
       unreadFromMs: this.readers.map((reader) => reader.unreadFromMs),
-      hasJobOptions: this.#options.hasJobOptions(),
-      hasJobUpdates: this.#options.hasJobUpdates(),
-      hasChangeRecords: this.#options.hasChangeRecords(),
+      hasJobOptions: this.#levels.hasJobOptions,
+      hasJobUpdates: this.#levels.hasJobUpdates,
+      hasChangeRecords: this.#levels.hasChangeRecords,
     };
   }
 
-  /** Applies the topic's current settings and partition count. */
+  /** Applies the topic's current settings and partition count, and the cluster's feature levels. */
   update(topic: TopicImage): void {
     const { signal } = this.#stopping;
     this.#topic = topic;
     this.#settings = effectiveQueueConfig(topic);
+    this.#levels = levelsOf(this.#options);
     while (this.readers.length < topic.partitionCount) {
       const reader = new JobReader({
         ...this.#options,
@@ -212,9 +215,7 @@ export class QueueRunner implements Disposable {
         keptKeys: () =>
           !this.#options.hasEndUsers() ? 'none' : this.#settings.keepResultsMs > 0 ? 'all' : 'of-end-users',
         rules: () => ({
-          hasJobOptions: this.#options.hasJobOptions(),
-          hasJobUpdates: this.#options.hasJobUpdates(),
-          hasChangeRecords: this.#options.hasChangeRecords(),
+          ...this.#levels,
           priorityLevels: this.#settings.priorityLevels,
           order: this.#settings.order,
         }),
@@ -276,7 +277,7 @@ export class QueueRunner implements Disposable {
   }
 
   async poll(poll: Poll, poller: Poller): Promise<Polled> {
-    const { workerId, reports, maxJobs, maxWaitMs } = poll;
+    const { workerId, reports, maxJobs, maxWaitMs, lingerMs = 0 } = poll;
     const moment = this.moment();
     this.#polledAtMs = moment.nowMs;
     this.#silence.onPoll(workerId, moment.nowMs);
@@ -291,17 +292,22 @@ export class QueueRunner implements Disposable {
     this.queue.advance(moment);
     let jobs: readonly JobView[] = this.queue.leasedTo(poll, moment).map((job) => this.view(job));
     if (jobs.length === 0) jobs = this.#lease(poll, moment);
-    this.#alarm.at(this.#dispatch(maxJobs > 0));
+    this.#alarm.at(this.#dispatch(maxJobs > 0, jobs.length === 0 ? moment : undefined));
     const hasNews = jobs.length > 0 || cancelled.some((job) => !this.#announced.has(job));
-    const waits = !hasNews && reports.length === 0 && maxJobs > 0 && maxWaitMs > 0;
+    const mayLinger = refusedReports.length + deadReports.length === 0 && !this.#waiters.isFull;
+    const waitMs = reports.length === 0 ? maxWaitMs : mayLinger ? lingerMs : 0;
+    const waits = !hasNews && maxJobs > 0 && waitMs > 0;
     if (waits) {
-      jobs = await this.#waiters.wait(poll, poller);
+      const waiting = this.#waiters.wait(poll, poller, waitMs);
+      // If this fails, so does the call, whose signal ends the wait.
+      if (reports.length > 0) await this.commit();
+      jobs = await waiting;
       cancelled = this.#cancelledOf(workerId);
       this.#polledAtMs = this.#options.clock.monotonicMs();
     }
     // A fruitless wait reveals nothing, so an idle worker causes no write.
-    if (waits && jobs.length === 0 && cancelled.length === 0) this.#stopping.signal.throwIfAborted();
-    else await this.commit();
+    if (!waits || jobs.length > 0 || cancelled.length > 0) await this.commit();
+    else if (reports.length === 0) this.#stopping.signal.throwIfAborted();
     for (const job of cancelled) this.#announced.add(job);
     if (jobs.length > 0 && this.#settings.rateLimit) this.queue.rate.onDelivered(this.#options.wall.latestMs());
     if (jobs.some(({ job, record }) => record === undefined || this.queue.values.get(job)))
@@ -314,8 +320,8 @@ export class QueueRunner implements Disposable {
       deadReports,
       cancelled,
       keepsResults: keepResultsMs > 0,
-      hasLongDelays: this.#options.hasJobOptions(),
-      hasJobUpdates: this.#options.hasJobUpdates(),
+      hasLongDelays: this.#levels.hasJobOptions,
+      hasJobUpdates: this.#levels.hasJobUpdates,
       allowsPrefetch: !isPaused && !this.queue.isHeld && !rateLimit && !runningLimit,
     };
   }
@@ -390,13 +396,16 @@ export class QueueRunner implements Disposable {
       });
   }
 
-  /** Shares jobs among the waiting requests and keeps the readers going. Returns when more jobs can start. */
-  #dispatch(isWanted = false): number {
+  /**
+   * Shares jobs among the waiting requests and keeps the readers going. Returns when more jobs can start. Pass `advanced` if the queue
+   * has not changed since it was advanced to that moment.
+   */
+  #dispatch(isWanted = false, advanced?: QueueMoment): number {
     const { queue } = this;
     const { cache } = this.#options;
     if (this.#stopping.signal.aborted) return Number.POSITIVE_INFINITY;
-    const moment = this.moment();
-    queue.advance(moment);
+    const moment = advanced ?? this.moment();
+    if (advanced === undefined) queue.advance(moment);
     const isCached = (job: Entry): boolean => !isStandIn(job) && cache.has(job);
     let next = moment.settings.isPaused ? [] : queue.schedule.next();
     for (const { poll, poller, end } of this.#waiters) {
@@ -436,4 +445,10 @@ export class QueueRunner implements Disposable {
     const text = `this broker no longer coordinates the queue ${this.#topic.name}`;
     return new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 50 });
   }
+}
+
+type Levels = Readonly<Record<'hasJobOptions' | 'hasJobUpdates' | 'hasChangeRecords', boolean>>;
+
+function levelsOf({ hasJobOptions, hasJobUpdates, hasChangeRecords }: QueueRunnerOptions): Levels {
+  return { hasJobOptions: hasJobOptions(), hasJobUpdates: hasJobUpdates(), hasChangeRecords: hasChangeRecords() };
 }

@@ -8,6 +8,8 @@ export interface Poll extends Lessee {
   readonly reports: readonly JobReport[];
   readonly maxJobs: number;
   readonly maxWaitMs: number;
+  /** Replaces `maxWaitMs` if there are reports. Default 0. */
+  readonly lingerMs?: number;
   readonly stopsWaiting: boolean;
 }
 
@@ -42,22 +44,26 @@ export class WaitingPolls implements Iterable<Waiter> {
     return this.#waiters.size;
   }
 
+  get isFull(): boolean {
+    return this.#waiters.size >= waitersMax;
+  }
+
   [Symbol.iterator](): Iterator<Waiter> {
     return this.#waiters.values();
   }
 
   /** Ends the waits that this poll stops, or of which it is a retry. */
-  endReplacedBy({ workerId, requestId, reports, stopsWaiting }: Poll): void {
-    // A request with reports does not wait, so it has no earlier try to replace.
-    if (!stopsWaiting && reports.length > 0) return;
+  endReplacedBy({ workerId, requestId, reports, lingerMs, stopsWaiting }: Poll): void {
+    // A request that does not wait has no earlier try to replace.
+    if (!stopsWaiting && reports.length > 0 && !lingerMs) return;
     for (const { poll, end } of this.#waiters) {
       if (poll.workerId === workerId && (stopsWaiting || poll.requestId === requestId)) end([]);
     }
   }
 
   /** Throws LIMIT_EXCEEDED. */
-  wait(poll: Poll, poller: Poller): Promise<readonly JobView[]> {
-    if (this.#waiters.size >= waitersMax) {
+  wait(poll: Poll, poller: Poller, waitMs: number): Promise<readonly JobView[]> {
+    if (this.isFull) {
       const text = `${waitersMax} requests are already waiting for jobs of ${this.#queueName}`;
       throw new LimitExceeded(text, { retryAfterMs: 1_000, subject: `queue ${this.#queueName}` });
     }
@@ -72,7 +78,7 @@ export class WaitingPolls implements Iterable<Waiter> {
         resolve(jobs);
       };
       const waiter: Waiter = { poll, poller, end };
-      const timer = this.#timers.after(poll.maxWaitMs, () => end([]));
+      const timer = this.#timers.after(waitMs, () => end([]));
       const stops = signals.map((signal) => whenAborted(signal, () => end([])));
       this.#waiters.add(waiter);
     });

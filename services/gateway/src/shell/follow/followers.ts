@@ -2,12 +2,25 @@
  * Follows the end of each partition in use with one long poll, for readers of keys and for waiting Pull calls alike. A follower
  * reads committed records on the gateway's own behalf, so its listeners must have authorized whoever gets them.
  *
+ * A poll that soon finds records continues as a subscription for the rest of its time. A subscription alone would not do, because
+ * it does not report that the log's start has moved.
+ *
  * Invariant: every listener gets each fetch, and a fetch begins where the previous one or a restart has ended.
  */
 import { assert, DomainError, isDomainError, type Logger } from '@fleetmq/shared';
 import { valueAgeMaxMs } from '../../domain/cache-age.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
-import { type FetchedLog, findRanges, isTransient, type Log, type LogRange, nameOfLog, readLog } from './log-reads.ts';
+import {
+  type FetchedLog,
+  findRanges,
+  isTransient,
+  type Log,
+  type LogRange,
+  type LogRead,
+  nameOfLog,
+  readLog,
+  streamLog,
+} from './log-reads.ts';
 
 export interface Arrival extends FetchedLog {
   /** The result of `nameOfLog`, and the monotonic time, when the fetch was sent. */
@@ -26,6 +39,10 @@ export interface FollowerListener {
 const fetchBytes = 1024 * 1024;
 /** The longest is also how long a follower may take to learn that records were deleted. */
 const pollMs = { min: 1_000, max: 10_000 };
+/** A partition is busy if a poll returns records while this much of its time is left. */
+const busyShare = 0.9;
+/** A leader sends ahead on a subscription, so larger arrivals are polled for, one at a time. */
+const streamedBytesMax = 16 * 1024;
 
 export class Followers {
   readonly upstreams: Upstreams;
@@ -69,6 +86,7 @@ export class Follower {
   readonly #all: Followers;
   readonly #log: Log;
   #logName = '';
+  #streamsFromMs = Number.NEGATIVE_INFINITY;
   #polling = new AbortController();
 
   constructor(all: Followers, log: Log, from: number | undefined) {
@@ -132,8 +150,34 @@ export class Follower {
     const waitMs = this.failure === undefined ? Math.min(pollMs.max, Math.max(pollMs.min, freshMs)) : 0;
     const sentAtMs = upstreams.clock.monotonicMs();
     const fetched = await readLog(upstreams, this.#log, { offset, maxBytes: fetchBytes, waitMs, signal });
-    signal.throwIfAborted();
-    assert(this.end === offset, 'only a restart moves the end during a fetch, and it aborts that fetch');
+    await this.#deliver(fetched, sentAtMs);
+    const leftMs = waitMs - (upstreams.clock.monotonicMs() - sentAtMs);
+    const isBusy = fetched.nextOffset > offset && waitMs > 0 && leftMs > busyShare * waitMs;
+    if (!isBusy || !this.#staysAfter(fetched) || sentAtMs < this.#streamsFromMs) return;
+    await this.#stay({ offset: fetched.nextOffset, maxBytes: streamedBytesMax, waitMs: leftMs, signal }, sentAtMs);
+  }
+
+  /** Stays registered at the leader for the rest of a poll's time. If that fails, the next poll finds out whether it matters. */
+  async #stay(read: LogRead, sentAtMs: number): Promise<void> {
+    // However early it ends, a subscription is not opened more often than a poll that finds nothing.
+    this.#streamsFromMs = sentAtMs + read.waitMs;
+    try {
+      for await (const fetched of streamLog(this.#all.upstreams, this.#log, read)) {
+        await this.#deliver(fetched, sentAtMs);
+        if (!this.#staysAfter(fetched)) return;
+      }
+    } catch (error) {
+      if (!isDomainError(error) || read.signal.aborted || this.end === undefined) throw error;
+    }
+  }
+
+  #staysAfter({ dataBytes, nextOffset, lastStableOffset }: FetchedLog): boolean {
+    return this.listeners.size > 0 && dataBytes <= streamedBytesMax && nextOffset >= lastStableOffset;
+  }
+
+  async #deliver(fetched: FetchedLog, sentAtMs: number): Promise<void> {
+    this.#polling.signal.throwIfAborted();
+    assert(this.end === fetched.from, 'only a restart moves the end during a fetch, and it aborts that fetch');
     this.end = fetched.nextOffset;
     this.failure = undefined;
     const arrival = { ...fetched, logName: this.#logName, sentAtMs };

@@ -1,6 +1,12 @@
 /** Reads a partition's committed records on the gateway's own behalf. Callers must have authorized whoever gets them. */
-import { create } from '@bufbuild/protobuf';
-import { IsolationLevel, OffsetBoundary, StartPositionSchema } from '@fleetmq/gen/client/consumer';
+import { create, toBinary } from '@bufbuild/protobuf';
+import {
+  ConsumerService,
+  IsolationLevel,
+  OffsetBoundary,
+  StartPositionSchema,
+  SubscribeRequestSchema,
+} from '@fleetmq/gen/client/consumer';
 import { UnreadableFrameError } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { ownCallValues } from '@fleetmq/security/gate';
@@ -8,7 +14,11 @@ import { DomainError, type TopicId, type TopicPartitionName, topicReplaced } fro
 import { type FetchResult, fetchParamsOf, readFetchResult } from '../../wire/fetch.ts';
 import { fetchPartitions } from '../fetch/fetch-calls.ts';
 import { findOffsets } from '../routing/offset-calls.ts';
-import type { Upstreams } from '../routing/upstreams.ts';
+import { forwardedHeaders, type Upstreams } from '../routing/upstreams.ts';
+import { durationToProto } from '@fleetmq/metadata/wire';
+import { fetchResponses } from '@fleetmq/shared/internal';
+import { batchesOf } from '../../wire/subscribe.ts';
+import type { CompressionType } from '@fleetmq/gen/common/types';
 
 export interface Log extends TopicPartitionName {
   readonly topicId: TopicId;
@@ -19,14 +29,14 @@ export interface LogRange {
   readonly end: number;
 }
 
-interface LogRead {
+export interface LogRead {
   readonly offset: number;
   readonly maxBytes: number;
   readonly waitMs: number;
   readonly signal: AbortSignal;
 }
 
-export interface FetchedLog extends FetchResult {
+export interface FetchedLog extends Omit<FetchResult, 'code' | 'message' | 'resumeOffset'> {
   /** The offset that was requested. `nextOffset` is never below it. */
   readonly from: number;
   /** Ends the use of `batches`. Not calling it is safe. */
@@ -64,6 +74,42 @@ export async function readLog(upstreams: Upstreams, log: Log, read: LogRead): Pr
   if (code !== 'OK') throw new DomainError(code, message);
   if (upstreams.image.topicByName(topic)?.topicId !== log.topicId) throw topicReplaced(topic);
   return { ...result, from: offset, nextOffset: Math.max(offset, nextOffset), release };
+}
+
+/**
+ * Subscribes to the log for `waitMs`, which saves a call for each arrival. It ends early at any error of the partition, which
+ * `readLog` then reports in full.
+ */
+export async function* streamLog(upstreams: Upstreams, log: Log, read: LogRead): AsyncGenerator<FetchedLog> {
+  const { topic, topicId, partition } = log;
+  const { offset, maxBytes, waitMs, signal } = read;
+  const location = upstreams.locate(log, topicId);
+  if (location.kind !== 'leader') return;
+  const start = { position: { case: 'offset', value: BigInt(offset) } } as const;
+  const request = create(SubscribeRequestSchema, {
+    partitions: [{ topicPartition: { topic, partition }, topicId, start }],
+    maxBytes,
+    replacesFetch: true,
+    maxAge: durationToProto(Math.ceil(waitMs)),
+    isolationLevel: IsolationLevel.READ_COMMITTED,
+    acceptedCodecs: [...nodeCodecs.keys()] as CompressionType[],
+  });
+  const options = { signal, headers: forwardedHeaders(own), timeoutMs: waitMs + timeoutMs };
+  const responses = upstreams
+    .transportTo(location.leader)
+    .rawServerStream(ConsumerService.method.subscribe, toBinary(SubscribeRequestSchema, request), options);
+  let from = offset;
+  for await (const response of responses) {
+    const [result] = fetchResponses.read(response).results;
+    if (result === undefined) continue;
+    if (result.code !== 'OK') return;
+    const { nextOffset, logStartOffset, highWatermark, lastStableOffset } = result;
+    const release = (): void => upstreams.leaseOf(response)?.release();
+    const batches = batchesOf(response, result);
+    const dataBytes = batches.reduce((sum, { length }) => sum + length, 0);
+    yield { from, nextOffset, logStartOffset, highWatermark, lastStableOffset, batches, dataBytes, release };
+    from = nextOffset;
+  }
 }
 
 export async function findRanges(

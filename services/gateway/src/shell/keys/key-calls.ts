@@ -1,5 +1,5 @@
 /** Authorizes the calls of KeyService. The gateway reads for them on its own behalf, so no broker checks them again. */
-import { effectiveTopicConfig, type TopicImage } from '@fleetmq/metadata';
+import type { TopicImage } from '@fleetmq/metadata';
 import type { RawContext } from '@fleetmq/rpc';
 import { callerOf, rightsOf, userOf } from '@fleetmq/security/gate';
 import { ownerOf } from '@fleetmq/security/internal';
@@ -8,6 +8,7 @@ import type { KeyRead } from '../../wire/keys.ts';
 import type { Membership } from '../membership/memberships.ts';
 import type { GatewayNode } from '../node.ts';
 import type { Borrower } from './cached-blocks.ts';
+import { configOf } from '../../domain/topic-config.ts';
 
 export interface KeyCall<Request> extends Pick<Borrower, 'charge'> {
   /** Its selection has only keys that the caller may read. */
@@ -43,7 +44,7 @@ export async function admitKeyRead<Request extends KeyRead>(
     if (location.kind === 'missing') throw location.error;
   }
   const topic = upstreams.image.topicByName(name) as TopicImage;
-  if (effectiveTopicConfig(topic, upstreams.image.cluster, 1).isQueue)
+  if (configOf(topic, upstreams.image.cluster).isQueue)
     throw new DomainError('INVALID_CONFIG', `${name} is a queue: follow its jobs by their receipts or IDs`);
   const caller = callerOf(context);
   const client = { user: caller ? userOf(caller) : 'ANONYMOUS', subject: caller?.endUser?.subject, clientId };

@@ -5,7 +5,7 @@
 
 import { fromBinary } from '@bufbuild/protobuf';
 import { ProduceBatchResponseSchema, type ProducePartitionResponse } from '@fleetmq/gen/client/producer';
-import { effectiveTopicConfig, hasLevel, newestSchema, type TopicImage } from '@fleetmq/metadata';
+import { hasLevel, newestSchema, type TopicImage } from '@fleetmq/metadata';
 import { jobOptionsLevel, jobOrderLevel } from '@fleetmq/metadata/internal';
 import { findFaults, type SchemaChecker } from '@fleetmq/schema/jobs';
 import type { Rights } from '@fleetmq/security';
@@ -18,6 +18,7 @@ import { encodeProduceBatch } from '../../wire/messages/publish.ts';
 import { produceBatch } from '../produce/produce-calls.ts';
 import { leaderEntriesMax, type Upstreams } from '../routing/upstreams.ts';
 import { findTopic, type MessageContext } from './calls.ts';
+import { configOf } from '../../domain/topic-config.ts';
 
 export interface PublishDeps {
   readonly upstreams: Upstreams;
@@ -35,7 +36,7 @@ export async function publish(
   // A denial must not reveal whether the topic exists.
   if (!rights.allows('DESCRIBE', 'topic', publication.topic)) rights.require('WRITE', 'topic', publication.topic);
   const topic = await findTopic(upstreams, publication.topic);
-  const config = effectiveTopicConfig(topic, upstreams.image.cluster, 1);
+  const config = configOf(topic, upstreams.image.cluster);
   const anyPartition = (): number => writablePartition(deps, topic, rights);
   const delays = hasLevel(upstreams.image.cluster.features, jobOptionsLevel) && { delayMaxMs: longJobDelayMaxMs };
   const batches = planBatches(publication, {

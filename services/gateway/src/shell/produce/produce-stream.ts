@@ -20,7 +20,7 @@ import {
   type TopicPartitionName,
   whenAborted,
 } from '@fleetmq/shared';
-import { BusyMap } from '@fleetmq/shared/internal';
+import { BusyMap, endOfStream, type PolledSource, PolledStream } from '@fleetmq/shared/internal';
 import { type StreamTrace, streamTraceOf } from '@fleetmq/telemetry';
 import { deniedLocation, isKnown, type Leader } from '../../domain/locate.ts';
 import type { ProduceHead } from '../../domain/produce-pipeline.ts';
@@ -42,21 +42,17 @@ const retryBackoff: BackoffOptions = { baseMs: 10, maxMs: 250 };
 const graceMs = 1_000;
 
 /** `headers` are added to the streams to the leaders. */
-export async function* produceStream(
+export function produceStream(
   upstreams: Upstreams,
   requests: AsyncIterable<Uint8Array>,
   context: RawContext & RoutingPolicy,
   window: StreamWindow,
   random: Random,
   headers: Readonly<Record<string, string>> = {},
-): AsyncGenerator<Uint8Array> {
+): AsyncIterable<Uint8Array> {
   const stream = new ProduceStream(upstreams, context, window, random, headers);
   void stream.readAll(requests);
-  try {
-    for (let answer = await stream.next(); answer !== undefined; answer = await stream.next()) yield answer;
-  } finally {
-    stream.stop();
-  }
+  return stream.responses;
 }
 
 interface Attempt {
@@ -65,7 +61,8 @@ interface Attempt {
   readonly attempt: number;
 }
 
-class ProduceStream {
+class ProduceStream implements PolledSource<Uint8Array> {
+  readonly responses = new PolledStream<Uint8Array>(this);
   readonly #upstreams: Upstreams;
   readonly #context: RawContext & RoutingPolicy;
   readonly #window: StreamWindow;
@@ -85,7 +82,6 @@ class ProduceStream {
   #timer: Timer | undefined;
   #timerAtMs = Number.POSITIVE_INFINITY;
   #wakeReader: (() => void) | undefined;
-  #wakeWriter: (() => void) | undefined;
 
   constructor(
     upstreams: Upstreams,
@@ -104,13 +100,13 @@ class ProduceStream {
     const signals = [context.signal, upstreams.stopped];
     this.#listeners = [
       upstreams.onChange(() => this.#followLeaders()),
-      ...signals.map((signal) => whenAborted(signal, () => this.stop())),
+      ...signals.map((signal) => whenAborted(signal, () => this.close())),
     ];
-    if (signals.some(({ aborted }) => aborted)) this.stop();
+    if (signals.some(({ aborted }) => aborted)) this.close();
   }
 
   /**
-   * Accepts requests while the window has capacity. It never rejects: `next` throws any error that ends the stream
+   * Accepts requests while the window has capacity. It never rejects: `take` throws any error that ends the stream
    * early.
    */
   async readAll(requests: AsyncIterable<Uint8Array>): Promise<void> {
@@ -129,7 +125,7 @@ class ProduceStream {
         const mayBeNew = !isKnown(this.#upstreams.image, head);
         if (mayBeNew && rightsOf(this.#context).allows('WRITE', 'topic', head.topic, head.partition))
           await this.#upstreams.lookFor([head]);
-        if (!this.#isEnding()) this.#take(head);
+        if (!this.#isEnding()) this.#accept(head);
       }
       this.#endRequests();
     } catch (error) {
@@ -141,42 +137,35 @@ class ProduceStream {
   #endRequests(failure?: unknown): void {
     this.#failure ??= failure;
     this.#hasEnded = true;
-    this.#wakeWriter?.();
+    this.responses.wake();
   }
 
-  /**
-   * Returns the next response, or undefined at the end of the stream. If an error ended the stream, it is thrown after
-   * all responses have been returned.
-   */
-  async next(): Promise<Uint8Array | undefined> {
-    for (;;) {
-      const request = this.#answers.shift();
-      if (request !== undefined) {
-        this.#taken--;
-        this.#takenBytes -= request.head.request.length;
-        this.#wakeReader?.();
-        this.#trace?.end(request.head.request, request.answer);
-        this.#upstreams.countWrite(readProduceCode(request.answer as Uint8Array));
-        return request.answer;
-      }
-      if (this.#isStopped || (this.#hasEnded && this.#taken === 0)) break;
-      await new Promise<void>((resolve) => {
-        this.#wakeWriter = resolve;
-      });
+  /** If an error has ended the stream, it is thrown after all responses have been returned. */
+  take(): Uint8Array | typeof endOfStream | undefined {
+    const request = this.#answers.shift();
+    if (request !== undefined) {
+      this.#taken--;
+      this.#takenBytes -= request.head.request.length;
+      this.#wakeReader?.();
+      this.#trace?.end(request.head.request, request.answer);
+      this.#upstreams.countWrite(request.isWritten ? { code: 'OK' } : readProduceCode(request.answer as Uint8Array));
+      return request.answer;
     }
+    const isOver = this.#isStopped || (this.#hasEnded && this.#taken === 0);
+    if (!isOver) return undefined;
     if (this.#failure !== undefined) throw this.#failure;
-    return undefined;
+    return endOfStream;
   }
 
   /** Cancels the requests that are still in flight. */
-  stop(): void {
+  close(): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
     for (const remove of this.#listeners) remove();
     this.#timer?.cancel();
     for (const upstream of this.#leaders.values()) upstream.close();
     this.#wakeReader?.();
-    this.#wakeWriter?.();
+    this.responses.wake();
   }
 
   /** Whether the stream has stopped accepting requests. */
@@ -184,7 +173,7 @@ class ProduceStream {
     return this.#isStopped || this.#failure !== undefined;
   }
 
-  #take(head: ProduceHead): void {
+  #accept(head: ProduceHead): void {
     const key = keyOf(head);
     let pipeline = this.#pipelines.get(key);
     if (pipeline === undefined) {
@@ -196,13 +185,12 @@ class ProduceStream {
     const nowMs = this.#nowMs();
     pipeline.add(head, nowMs);
     this.#wakeAt(nowMs + head.timeoutMs);
-    this.#advance(pipeline);
+    this.#advance(pipeline, nowMs);
   }
 
   /** Requeues a pipeline's failed requests, sends the waiting ones and queues the responses that are ready. */
-  #advance(pipeline: ProducePipeline): void {
+  #advance(pipeline: ProducePipeline, nowMs: number = this.#nowMs()): void {
     if (this.#isStopped) return;
-    const nowMs = this.#nowMs();
     if (pipeline.recover()) {
       pipeline.retryAtMs = nowMs + backoffMs(pipeline.attempts, retryBackoff, this.#random);
       this.#wakeAt(pipeline.retryAtMs);
@@ -212,7 +200,7 @@ class ProduceStream {
     // A late response may belong to a pipeline that was removed long ago, and its partition may have a new one by now.
     const key = pipeline.isEmpty ? keyOf(pipeline) : undefined;
     if (key !== undefined && this.#pipelines.get(key) === pipeline) this.#pipelines.delete(key);
-    if (this.#answers.size > 0) this.#wakeWriter?.();
+    if (this.#answers.size > 0) this.responses.wake();
   }
 
   #send(pipeline: ProducePipeline, nowMs: number): void {
@@ -239,9 +227,8 @@ class ProduceStream {
     let wasAdmitted = false;
     const upstream: ProduceUpstream<Attempt> = new ProduceUpstream(leader, this.#upstreams.transportTo(leader), {
       headers: { ...forwardedHeaders(this.#context), ...this.#headers },
-      onAnswer: ({ pipeline, request, attempt }, content) => {
+      onAnswer: ({ pipeline, request, attempt }, content, { code, message }) => {
         wasAdmitted = true;
-        const { code, message } = readProduceCode(content);
         pipeline.take(request, { attempt, failure: code === 'OK' ? undefined : failureInBody(code, message), content });
         this.#advance(pipeline);
       },
@@ -274,7 +261,7 @@ class ProduceStream {
       if (isRefusal) pipeline.abandon(failure);
       this.#advance(pipeline);
     }
-    this.#wakeWriter?.();
+    this.responses.wake();
   }
 
   /**

@@ -7,15 +7,14 @@
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import type { LaneTransport, RawBidiCall } from '@fleetmq/rpc';
 import { DomainError, fieldTag, isDomainError, WireWriter, wireVarint } from '@fleetmq/shared';
-import { BusyMap } from '@fleetmq/shared/internal';
+import { BusyMap, type ProduceResult, produceRequests, produceResponses } from '@fleetmq/shared/internal';
 import type { Leader } from '../../domain/locate.ts';
 import type { ProduceHead } from '../../domain/produce-pipeline.ts';
-import { readProduceNumber } from '../../wire/produce.ts';
 
 export interface ProduceUpstreamOptions<Ticket> {
   readonly headers: Record<string, string>;
   /** Receives the response to the request that was sent with this ticket, with the caller's correlation ID restored. */
-  readonly onAnswer: (ticket: Ticket, answer: Uint8Array) => void;
+  readonly onAnswer: (ticket: Ticket, answer: Uint8Array, result: Pick<ProduceResult, 'code' | 'message'>) => void;
   /** Called when the stream can accept requests again. */
   readonly onRoom: () => void;
   /** Called when the stream has ended. The requests that were in flight get no response. */
@@ -52,13 +51,15 @@ export class ProduceUpstream<Ticket> {
   }
 
   /** `overrides` are fields to append to the request. If the stream has ended, `onEnd` has been or will be called. */
-  send({ request, correlationId }: ProduceHead, ticket: Ticket, ...overrides: Uint8Array[]): void {
+  send({ request, summary, correlationId }: ProduceHead, ticket: Ticket, ...overrides: Uint8Array[]): void {
     let number = correlationId;
     while (this.#underWay.has(number)) number = this.#next++;
     this.#underWay.set(number, { correlationId, ticket });
     if (number !== correlationId) overrides.push(numberField(requestNumberField, number));
     try {
-      const hasRoom = this.#call.send(overrides.length === 0 ? request : [request, ...overrides]);
+      const pieces = [request, ...overrides];
+      const isUnchanged = summary !== undefined && overrides.length === 0;
+      const hasRoom = this.#call.send(isUnchanged ? produceRequests.attach(summary, pieces) : pieces);
       if (!hasRoom) void this.#awaitRoom();
     } catch (error) {
       // The call has ended, and `#readAnswers` reports the reason.
@@ -100,12 +101,17 @@ export class ProduceUpstream<Ticket> {
   }
 
   #take(answer: Uint8Array): void {
-    const number = readProduceNumber(answer);
+    const result = produceResponses.read(answer);
+    const number = result.correlationId;
     const underWay = this.#underWay.get(number);
     if (underWay === undefined) return;
     this.#underWay.delete(number);
     const { ticket, correlationId } = underWay;
-    this.#options.onAnswer(ticket, number === correlationId ? answer : withCorrelationId(answer, correlationId));
+    this.#options.onAnswer(
+      ticket,
+      number === correlationId ? answer : withCorrelationId(answer, correlationId),
+      result,
+    );
   }
 }
 

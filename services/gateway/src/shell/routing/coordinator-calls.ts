@@ -20,24 +20,21 @@ import type { Leader, Location } from '../../domain/locate.ts';
 import { type BrokerCall, type CallContext, callAnyBroker, callBroker } from './broker-calls.ts';
 import { isLedBy } from './leader-calls.ts';
 import type { Upstreams } from './upstreams.ts';
+import { idBytesMax } from '../../wire/queue.ts';
 
-/**
- * The gateway rejects only IDs longer than this. It leaves the actual limit to the coordinator, which has its own error
- * message.
- */
-const idBytesMax = 65_536;
 const stateTopics = { group: groupsTopic, transaction: transactionsTopic, queue: queuesTopic };
 
-/** Returns the encoded response. A call that needs no coordinator goes to any broker. */
+/** Returns the encoded response. A call that needs no coordinator goes to any broker. Pass `knownId` if you have read it. */
 export async function callCoordinator(
   upstreams: Upstreams,
   method: DescMethod,
   request: Uint8Array,
   context: CallContext,
   random: Random,
+  knownId?: string,
 ): Promise<Uint8Array> {
   const { coordinator } = traitsOf(method);
-  const id = readId(method, request, coordinator?.key);
+  const id = knownId ?? readId(method, request, coordinator?.key);
   if (coordinator === undefined || (coordinator.isOptional && id === ''))
     return await callAnyBroker(upstreams, method, request, context);
   const isNew = method === ConsumerService.method.joinGroup && readId(method, request, 'memberId') === '';

@@ -98,6 +98,7 @@ export class Subscription implements Disposable {
   #sharesFromMs = 0;
   #hasMoved = true;
   #hasAnswered = false;
+  #isDraining = false;
   #resume: (() => void) | undefined;
   #alarm: { readonly atMs: number; readonly timer: Timer } | undefined;
 
@@ -128,34 +129,40 @@ export class Subscription implements Disposable {
       this.#hasMoved = true;
       this.#wake();
     });
-    this.#stops = [
-      stopListening,
-      ...[context.signal, context.draining].map((signal) => whenAborted(signal, () => this.#wake())),
-    ];
+    const { signal, draining } = context;
+    const onAbort = (): void => this.fail(signal.reason);
+    const onDrain = (): void => {
+      this.#isDraining = true;
+      this.#wake();
+    };
+    this.#stops = [stopListening, whenAborted(signal, onAbort), whenAborted(draining, onDrain)];
+    if (signal.aborted) onAbort();
+    if (draining.aborted) onDrain();
   }
 
   /** Returns the next response, or undefined if the subscription has ended. */
   async next(): Promise<RawMessage | undefined> {
-    const { signal, draining } = this.#context;
     for (;;) {
-      if (signal.aborted) throw signal.reason;
       if (this.#failure !== undefined) throw this.#failure;
+      const nowMs = this.#nowMs();
       // The assignment is sent even when the stream is ending, because resubscribing requires the latest member epoch.
       const assignment = this.#takeAssignment();
-      if (assignment !== undefined) return this.#answer(assignment);
+      if (assignment !== undefined) return this.#answer(nowMs, assignment);
       // Without a cursor, a reader that started at the end would miss whatever is written until it resumes.
-      if (draining.aborted && !this.#hasAnswered && !this.#isMember) return this.#answer([]);
-      if (draining.aborted || this.#nowMs() >= this.endAtMs) return undefined;
-      if (isThrottled(this.#context)) return this.#answer([]);
+      if (this.#isDraining && !this.#hasAnswered && !this.#isMember) return this.#answer(nowMs, []);
+      if (this.#isDraining || nowMs >= this.endAtMs) return undefined;
+      if (isThrottled(this.#context)) return this.#answer(nowMs, []);
       this.#followLeaders();
-      this.#tellOfUnread();
-      this.#openMissing();
+      if (this.#state.ownsAny(undefined)) {
+        this.#tellOfUnread();
+        this.#openMissing();
+      }
       const refused = this.#takeRefused();
-      if (refused !== undefined) return this.#answer(refused);
+      if (refused !== undefined) return this.#answer(nowMs, refused);
       const news = this.#takeNews();
-      if (news !== undefined) return this.#answer(news.fields, news.lease);
+      if (news !== undefined) return this.#answer(nowMs, news.fields, news.lease);
       if (this.#state.isOver && !this.#isMember) return undefined;
-      if (this.#nowMs() >= this.#heartbeatAtMs) return this.#answer([]);
+      if (nowMs >= this.#heartbeatAtMs) return this.#answer(nowMs, []);
       await this.#wait();
     }
   }
@@ -376,9 +383,9 @@ export class Subscription implements Disposable {
     for (const reader of this.#state.ownedBy(source)) this.#state.release(reader, this.#retryAtMs(reader));
   }
 
-  #answer(fields: readonly Uint8Array[], lease?: Lease): RawMessage {
+  #answer(nowMs: number, fields: readonly Uint8Array[], lease?: Lease): RawMessage {
     this.#hasAnswered = true;
-    this.#heartbeatAtMs = nextHeartbeatAtMs(this.#nowMs(), this.#heartbeatMs);
+    this.#heartbeatAtMs = nextHeartbeatAtMs(nowMs, this.#heartbeatMs);
     const pieces = this.#isMember ? fields : [...fields, ...this.#cursorFields()];
     return lease === undefined ? pieces : { pieces, release: () => lease.release() };
   }

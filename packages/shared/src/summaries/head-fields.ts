@@ -1,6 +1,6 @@
 /** The fields that every client request starts with: the API version (field 1) and the client ID (field 2). */
-import { readVersion } from '@fleetmq/metadata';
-import { type FieldTable, readText } from '@fleetmq/shared';
+import { type FieldTable, readText } from '../fields.ts';
+import { readVersion } from '../version.ts';
 
 const clientIdBytesMax = 249;
 

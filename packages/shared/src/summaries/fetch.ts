@@ -1,0 +1,69 @@
+/** What a gateway reads of a FetchResponse (client/consumer.proto). Batches are only skipped. */
+import { WireReader } from '../bytes.ts';
+import { readErrorCode, readErrorMessage, readTopicPartition, type TopicPartitionName } from '../common-fields.ts';
+import { DomainError, type ErrorName } from '../errors.ts';
+import { readMessage, readUint32, readUint53, visitFields } from '../fields.ts';
+import { readSpan, type Span, Summarizer } from './summarizer.ts';
+
+/** A FetchPartitionResponse. Absent numbers are 0. */
+export interface PartitionSummary extends TopicPartitionName {
+  readonly code: ErrorName | 'OK';
+  readonly message: string;
+  readonly nextOffset: number;
+  readonly highWatermark: number;
+  readonly lastStableOffset: number;
+  readonly logStartOffset: number;
+  /** The whole result, with its tag and length. */
+  readonly span: Span;
+  /** The position of the first batch's tag, or else the result's end. */
+  readonly batchesAt: number;
+}
+
+export interface FetchResponseSummary {
+  readonly results: readonly PartitionSummary[];
+  readonly cursor: Span;
+}
+
+/** Reading throws NOT_AVAILABLE if the response as a whole carries an error. */
+export const fetchResponses: Summarizer<FetchResponseSummary> = new Summarizer(parseResponse);
+
+function parseResponse(response: Uint8Array): FetchResponseSummary {
+  const results: PartitionSummary[] = [];
+  let code = 0;
+  let message = '';
+  let cursor: Span = { start: 0, end: 0 };
+  visitFields(new WireReader(response), (field, reader, start) => {
+    if (field === 3) results.push(parseResult(readMessage(reader, 'partitions'), start));
+    else if (field === 1) code = readUint32(reader, 'error_code');
+    else if (field === 2) message = readErrorMessage(reader);
+    else if (field === 4) cursor = readSpan(reader, 'cursor');
+  });
+  if (code !== 0) throw new DomainError('NOT_AVAILABLE', `a broker returned code ${code}: ${message}`);
+  return { results, cursor };
+}
+
+function parseResult(content: WireReader, start: number): PartitionSummary {
+  const result: { -readonly [Key in keyof PartitionSummary]: PartitionSummary[Key] } = {
+    topic: '',
+    partition: 0,
+    code: 'OK',
+    message: '',
+    nextOffset: 0,
+    highWatermark: 0,
+    lastStableOffset: 0,
+    logStartOffset: 0,
+    span: { start, end: content.end },
+    batchesAt: content.end,
+  };
+  visitFields(content, (field, reader, fieldAt) => {
+    if (field === 6) result.batchesAt = Math.min(result.batchesAt, fieldAt);
+    else if (field === 1) Object.assign(result, readTopicPartition(reader));
+    else if (field === 2) result.code = readErrorCode(reader) ?? 'OK';
+    else if (field === 3) result.highWatermark = readUint53(reader, 'high_watermark');
+    else if (field === 4) result.lastStableOffset = readUint53(reader, 'last_stable_offset');
+    else if (field === 5) result.logStartOffset = readUint53(reader, 'log_start_offset');
+    else if (field === 7) result.message = readErrorMessage(reader);
+    else if (field === 10) result.nextOffset = readUint53(reader, 'next_offset');
+  });
+  return result;
+}

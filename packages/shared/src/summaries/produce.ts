@@ -1,0 +1,126 @@
+/** What gateways and brokers read of a ProduceRequest and a ProduceResponse (client/producer.proto). Records are only skipped. */
+import { fieldTag, WireReader, wireBytes } from '../bytes.ts';
+import {
+  noTopicPartition,
+  readDurationMs,
+  readErrorCode,
+  readErrorMessage,
+  readTopicPartition,
+  type TopicPartitionName,
+} from '../common-fields.ts';
+import { DomainError, type ErrorName } from '../errors.ts';
+import {
+  assertWireType,
+  type FieldTable,
+  property,
+  readBool,
+  readField,
+  readFields,
+  readUint32,
+  readUint64,
+  text,
+} from '../fields.ts';
+import { headFields } from './head-fields.ts';
+import { readSpan, type Span, Summarizer } from './summarizer.ts';
+
+export interface ProduceSummary {
+  readonly target: TopicPartitionName;
+  /** From the tag of the first unbatched record to the end of the last. Other fields may be between them. */
+  readonly records: Span;
+  /** A prebuilt RecordBatch, which replaces `records` and the producer's fields. */
+  readonly batch: Span | undefined;
+  readonly acks: number;
+  readonly customAckCount: number;
+  /** Undefined if the request specifies none. */
+  readonly timeoutMs: number | undefined;
+  readonly idempotencyKey: Span | undefined;
+  readonly correlationId: bigint;
+  readonly producerId: bigint;
+  readonly producerEpoch: number;
+  readonly baseSequence: number;
+  readonly resumesSequence: boolean;
+  readonly transactional: boolean;
+  /** Empty unless the producer is transactional. */
+  readonly transactionalId: string;
+}
+
+/** This exceeds any valid ID, so that the coordinator can give a specific error. */
+export const transactionalIdBytesMax = 1_024;
+const recordsField = 4;
+const recordsTag = fieldTag(recordsField, wireBytes);
+
+const requestFields: FieldTable<ProduceSummary> = {
+  ...headFields,
+  3: property('target', 'topic_partition', readTopicPartition),
+  5: property('acks', 'acks', readUint32),
+  6: property('customAckCount', 'custom_ack_count', readUint32),
+  7: property('timeoutMs', 'timeout', readDurationMs),
+  8: property('idempotencyKey', 'idempotency_key', readSpan),
+  9: property('correlationId', 'correlation_id', readUint64),
+  10: property('producerId', 'producer_id', readUint64),
+  11: property('producerEpoch', 'producer_epoch', readUint32),
+  12: property('baseSequence', 'base_sequence', readUint32),
+  13: property('transactional', 'transactional', readBool),
+  14: property('transactionalId', 'transactional_id', text(transactionalIdBytesMax)),
+  17: property('batch', 'batch', readSpan),
+  18: property('resumesSequence', 'resumes_sequence', readBool),
+};
+
+/** Reading throws INVALID_REQUEST or UNSUPPORTED_VERSION. */
+export const produceRequests: Summarizer<ProduceSummary> = new Summarizer(parseRequest);
+
+function parseRequest(request: Uint8Array): ProduceSummary {
+  const records = { start: 0, end: 0 };
+  const summary: ProduceSummary = {
+    target: noTopicPartition,
+    records,
+    batch: undefined,
+    acks: 0,
+    customAckCount: 0,
+    timeoutMs: undefined,
+    idempotencyKey: undefined,
+    correlationId: 0n,
+    producerId: 0n,
+    producerEpoch: 0,
+    baseSequence: 0,
+    resumesSequence: false,
+    transactional: false,
+    transactionalId: '',
+  };
+  const reader = new WireReader(request);
+  while (!reader.done) {
+    if (request[reader.position] === recordsTag) {
+      if (records.end === 0) records.start = reader.position;
+      reader.skipRun(recordsTag);
+      records.end = reader.position;
+      continue;
+    }
+    const field = reader.next();
+    if (field === recordsField) refuseRecord(reader);
+    readField(reader, field, requestFields, summary);
+  }
+  return summary;
+}
+
+/** A broker overwrites each record's tag in place, which would corrupt a padded one. Padding is legal, but no encoder uses it. */
+function refuseRecord(reader: WireReader): never {
+  assertWireType(reader, wireBytes, 'records');
+  throw new DomainError('INVALID_REQUEST', 'a record has a padded tag');
+}
+
+export interface ProduceResult {
+  readonly code: ErrorName | 'OK';
+  readonly message: string;
+  readonly correlationId: bigint;
+}
+
+const responseFields: FieldTable<ProduceResult> = {
+  1: property('code', 'error_code', (reader) => readErrorCode(reader) ?? 'OK'),
+  2: property('message', 'error_message', readErrorMessage),
+  7: property('correlationId', 'correlation_id', readUint64),
+};
+
+/** This also reads an AppendResponse. */
+export const produceResponses: Summarizer<ProduceResult> = new Summarizer((response) =>
+  readFields(new WireReader(response), responseFields, { code: 'OK', message: '', correlationId: 0n }),
+);

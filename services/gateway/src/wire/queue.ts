@@ -1,0 +1,27 @@
+/** Reads, in one pass, what a gateway needs to forward a request of QueueService. */
+import type { DescMessage } from '@bufbuild/protobuf';
+import { readBool, readText, visitFields, WireReader } from '@fleetmq/shared';
+
+/** The gateway rejects only IDs longer than this. It leaves the actual limit to the coordinator, which has its own error message. */
+export const idBytesMax = 65_536;
+
+/** A field that the request lacks has its default. */
+export interface QueueRequest {
+  readonly queue: string;
+  readonly workerId: string;
+  readonly sendsHeartbeats: boolean;
+  readonly mayWait: boolean;
+}
+
+/** Throws INVALID_REQUEST. */
+export function readQueueRequest(schema: DescMessage, request: Uint8Array): QueueRequest {
+  const { queue, workerId, sendsHeartbeats, maxWait } = schema.field;
+  const found = { queue: '', workerId: '', sendsHeartbeats: false, mayWait: false };
+  visitFields(new WireReader(request), (field, reader) => {
+    if (field === queue?.number) found.queue = readText(reader, 'an ID', idBytesMax);
+    else if (field === workerId?.number) found.workerId = readText(reader, 'an ID', idBytesMax);
+    else if (field === sendsHeartbeats?.number) found.sendsHeartbeats = readBool(reader, 'sends_heartbeats');
+    else if (field === maxWait?.number) found.mayWait = true;
+  });
+  return found;
+}
