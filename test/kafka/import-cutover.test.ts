@@ -159,14 +159,18 @@ test('a gap at the end of a log is copied, but a log that only stalls is waited 
     .set('end-stalled', stalled)
     .set('end-gap', { batches: [one(0, 'a')], end: 5 })
     .set('end-empty', { batches: [], end: 3 });
-  const importing = start(scripted('end-*', '-o', 'json'));
-  await importing.says(/returns no records for end-stalled-0 at offset 1/);
+  const following = start(scripted('end-*', '--follow'));
+  await following.says(/returns no records for end-stalled-0 at offset 1/);
   stalled.stallsAt = undefined;
+  await following.says(/caught up/);
+  // A second command compares the stored tails, which end in the gaps.
+  const importing = start(scripted('end-*', '-o', 'json'));
   assert.equal(await importing.exit, 0, importing.err());
   assert.deepEqual(
     JSON.parse(importing.out()).topics.map(({ partitions }) => partitions[0].endOffset),
     ['3', '5', '2'],
   );
+  assert.equal(await following.exit, 0, following.err());
   assert.deepEqual(await valuesOf('end-stalled'), ['a', 'b']);
 });
 

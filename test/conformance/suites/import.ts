@@ -79,7 +79,7 @@ async function appendLate(
 export const suite: Suite = {
   client: '`fleetmq import kafka`',
   covers:
-    'Six kinds of topics and a group from three Kafka 4.4.0 brokers with SCRAM, under live writes and three kills',
+    'Six kinds of topics and a group from three Kafka 4.4.0 brokers with SCRAM, under live writes and four kills, with late records',
   async run(context) {
     const { directory, startCluster, check } = context;
     await using stack = new AsyncDisposableStack();
