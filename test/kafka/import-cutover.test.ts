@@ -147,7 +147,9 @@ test('a group keeps its offsets, whichever listings lack it', async (t) => {
     kafka.topics.set(group.topic, { batches: [one(0, 'a')] });
     kafka.groups.set(group.topic, group);
     let listings = 0;
-    kafka.script.onRequest = (api) => api === 'ListGroups' && (group.isUnlisted = missing.includes(++listings));
+    kafka.script.onRequest = (api) => {
+      if (api === 'ListGroups') group.isUnlisted = missing.includes(++listings);
+    };
     await succeed(scripted(group.topic));
     assert.equal((await admin.groups.describe(group.topic)).lags[0].committedOffset, 1n);
   }

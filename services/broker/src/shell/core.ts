@@ -104,6 +104,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
   });
   const tiering: Tiering = createTiering(options, { backup, partitions, reader, isDeletionPaused, pressure });
   const maintenance = createUpkeep(options, { ...dependencies, backup }, life.signal);
+  const importSpace = new ImportSpace({ ...options, localId, image, partitions, budgets, headroomBytes, askPeer });
   const core: Core = {
     link,
     meter,
@@ -117,15 +118,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     tiering,
     remoteReader: reader,
     pressure,
-    importSpace: new ImportSpace({
-      ...options,
-      localId,
-      image,
-      partitions,
-      disk: budgets.disk,
-      headroomBytes,
-      askPeer,
-    }),
+    importSpace,
     ...maintenance,
     ...handlers,
     ...serving,

@@ -93,17 +93,7 @@ function commandCase(command: MetadataCommand): CommandCase {
     case 'alter-remote-log':
       return { case: 'alterRemoteLog', value: { ...command, state: remoteLogToProto(command.remote) } };
     case 'finish-restore':
-      return {
-        case: 'finishRestore',
-        value: {
-          restoreId: command.restoreId,
-          ...(command.origin && { origin: command.origin }),
-          imported: (command.imported ?? []).map(({ topicId, positions }) => ({
-            topicId,
-            positions: positions.map(importPositionToProto),
-          })),
-        },
-      };
+      return { case: 'finishRestore', value: finishRestoreToProto(command) };
     case 'delete-topic':
       return { case: 'deleteTopic', value: { topicId: command.topicId } };
     case 'add-partitions': {
@@ -258,6 +248,14 @@ export function finishRestoreFromProto({
     ...(origin && { origin: copyOrigin(origin) }),
     ...(imported.length > 0 && { imported }),
   };
+}
+
+function finishRestoreToProto({ restoreId, origin, imported: progress = [] }: FinishRestore) {
+  const imported = progress.map(({ topicId, positions }) => ({
+    topicId,
+    positions: positions.map(importPositionToProto),
+  }));
+  return { restoreId, imported, ...(origin && { origin }) };
 }
 
 function createTopicToProto({ name, topicId, assignments, config, internal, restoreId = '' }: CreateTopic) {

@@ -19,7 +19,7 @@ export interface ImportSpaceOptions {
   readonly localId: number;
   readonly image: Pick<MetadataImage, 'broker' | 'brokers'>;
   readonly partitions: Pick<Partitions, 'all'>;
-  readonly disk: Pick<DiskHeadroom, 'measure' | 'freeBytes'>;
+  readonly budgets: { readonly disk: Pick<DiskHeadroom, 'measure' | 'freeBytes'> };
   readonly headroomBytes: number;
   readonly clock: Clock;
   readonly askPeer: (brokerId: BrokerId) => Promise<BrokerSpace | undefined>;
@@ -78,7 +78,7 @@ export class ImportSpace {
     }
     allowance.bytes -= bytes;
     allowance.inFlightBytes += bytes;
-    return { [Symbol.dispose]: () => void (allowance.inFlightBytes -= bytes) };
+    return { [Symbol.dispose]: () => (allowance.inFlightBytes -= bytes) };
   }
 
   /** Every broker may lead an import to the same disk, so each gets an equal share of what is free. */
@@ -92,7 +92,8 @@ export class ImportSpace {
   }
 
   async #measure(): Promise<BrokerSpace | undefined> {
-    const { disk, partitions, headroomBytes } = this.#options;
+    const { budgets, partitions, headroomBytes } = this.#options;
+    const { disk } = budgets;
     await disk.measure();
     if (headroomBytes === 0 || !Number.isFinite(disk.freeBytes)) return undefined;
     let usedBytes = 0;
