@@ -109,6 +109,7 @@ export const preReleaseTests: readonly string[] = [
   'test/end-users/{offline,shared-stream}',
   'test/fleet/{corrupt-batch,migrate,old-generation,slow-broker}',
   'test/foreign/scram',
+  'test/security/sha512-upgrade',
   'test/kafka/import-logins',
   'test/queues/{following,options,parked}',
   'packages/schema/src/compatibility/{json-modes,json-schema}',

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { rootCertificates } from 'node:tls';
 import { promisify } from 'node:util';
+import { connect } from '@fleetmq/client/node';
 import { storedIdentity, trustedCertificates } from '../../apps/cli/src/import/key-stores.ts';
 import { execute } from '../../apps/cli/src/testing/terminal.ts';
 import { startAccessCluster } from '../security/testing/access-cluster.ts';
@@ -171,4 +172,14 @@ test('the script of --print-acls passes through a shell, and creates the same ru
     assert.equal(code, 0, err);
   }
   assert.deepEqual(new Set(await acls.list({ principal })), new Set(original));
+
+  // The script has denied mover the topic's settings, which a consumer must not need.
+  await client.producer().send('orders', 'one');
+  await using mover = await connect({
+    url,
+    tls: { ca: security.ca },
+    auth: { username: 'mover', password: 'us3r-secret' },
+  });
+  await assert.rejects(mover.admin.describeTopic('orders'), { code: 'UNAUTHORIZED' });
+  assert.equal((await Array.fromAsync(mover.consumer({ topic: 'orders', from: 'earliest', until: 'end' }))).length, 1);
 });

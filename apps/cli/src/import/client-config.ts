@@ -47,7 +47,7 @@ export function clientConfigOf(written: ReadonlyMap<string, string>, env: Env = 
   const properties = withProviders(written, env);
   const protocol = properties.get('security.protocol')?.toUpperCase();
   if (protocol !== undefined && !protocols.includes(protocol))
-    throw invalidProperty('security.protocol is invalid', `set it to one of ${protocols.join(', ')}`);
+    throw invalidProperty('security.protocol is invalid', `set it to one of ${protocols.join(', ')}, without quotes`);
   return {
     bootstrapServers: properties.get('bootstrap.servers'),
     clientId: properties.get('client.id'),

@@ -69,14 +69,11 @@ export class Users {
     );
     const isRotation = keepPreviousMs > 0;
     const current = await this.#parametersOf(name, bounds, isRotation);
-    const parameters = {
+    const credential = await deriveCredential(password, {
       iterations: iterations ?? (isRotation ? current?.iterations : undefined),
-      salt: current?.salt ?? crypto.getRandomValues(new Uint8Array(16)),
-    };
-    const [credential, sha512] = await Promise.all([
-      deriveCredential(password, parameters),
-      deriveCredential(password, { ...parameters, hash: 'SHA-512' }),
-    ]);
+      salt: current?.salt,
+    });
+    const sha512 = await deriveCredential(password, { ...credential, hash: 'SHA-512' });
     const request = { clientId: this.#calls.clientId, name, ...credential, sha512 };
     const { rotatePassword, upsertScramUser } = AdminService.method;
     const { metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) => {

@@ -20,12 +20,12 @@ import {
 import {
   borrowingLevel,
   formerPasswordsLevel,
-  sha512Level,
   importIdOf,
   importLevel,
   importPositionsLevel,
   kafkaAclsLevel,
   kafkaOperations,
+  sha512Level,
   subjectRevocationLevel,
 } from '@fleetmq/metadata/internal';
 import { queuesTopic, unreachable } from '@fleetmq/shared';

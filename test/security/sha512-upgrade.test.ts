@@ -1,0 +1,46 @@
+/** The keys for SCRAM-SHA-512 appear only after an upgrade, and survive a backup. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import kafkajs from 'kafkajs';
+import { restore, startBackedUp, storeDirectory } from '../backup/cluster.ts';
+import { releases } from '../releases/testing/release.ts';
+import { startFrozen } from '../releases/testing/start-frozen.ts';
+
+const sasl = { mechanism: 'scram-sha-512', username: 'mover', password: 'a long enough password' } as const;
+const setPassword = ({ client }) => client.admin.users.set(sasl.username, sasl.password, { iterations: 4_096 });
+
+async function logIn({ url, security }): Promise<boolean> {
+  const options = { brokers: [new URL(url).host], ssl: { ca: security.ca }, sasl, retry: { retries: 0 } };
+  const admin = new kafkajs.Kafka({
+    ...options,
+    logLevel: kafkajs.logLevel.NOTHING,
+    connectionTimeout: 60_000,
+  }).admin();
+  await admin.connect().finally(() => admin.disconnect());
+  return true;
+}
+
+test('a cluster that can still be rolled back to 0.6.0 stores no keys for SCRAM-SHA-512', async (t) => {
+  using directory = storeDirectory();
+  const { secured } = releases().find(({ version }) => version === '0.6.0');
+  await using fleet = await startFrozen(t, secured, directory.path, { secure: true });
+  await setPassword(fleet);
+  await fleet.client.admin.features.update();
+  await assert.rejects(logIn(fleet), /metadata.version 22/);
+  await setPassword(fleet);
+  await logIn(fleet);
+});
+
+test('a restored user logs in with SCRAM-SHA-512', async () => {
+  using store = storeDirectory();
+  {
+    await using original = await startBackedUp(store.path);
+    await original.client.admin.createTopic('orders');
+    await setPassword(original);
+    await original.client.admin.backup.sync();
+  }
+  await using restored = await startBackedUp(store.path, { secure: true });
+  await restore(restored.client, {});
+  await waitFor('the login', () => logIn(restored), { retryErrors: true });
+});
