@@ -7,7 +7,7 @@
  * A length of -1 means null. Source: https://kafka.apache.org/documentation/#recordbatch
  */
 import type { Codecs } from '@fleetmq/record';
-import { type Checksum, viewOf } from '@fleetmq/shared';
+import { type Checksum, type Timers, viewOf } from '@fleetmq/shared';
 
 /** The position of each header field. `length` counts the bytes after it, and `crc` covers the bytes after it. */
 export const header = {
@@ -43,7 +43,12 @@ export interface TranscodingPorts {
   readonly gzip: (bytes: Uint8Array) => Promise<Uint8Array>;
   /** Returns memory whose content is arbitrary. */
   readonly allocate: (length: number) => Uint8Array;
+  /** With these, large batches are transcoded in slices. */
+  readonly timers?: Timers;
 }
+
+/** Transcoding creates no objects, so a step can take more records than usual. */
+export const recordsPerStep = 512;
 
 /** Remembers the DataView of the latest array, which is the same for all records of a batch. */
 class LatestView {

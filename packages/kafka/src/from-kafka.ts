@@ -14,6 +14,7 @@ import {
   timestampBytesMax,
 } from '@fleetmq/record';
 import { type RecordError, viewOf } from '@fleetmq/shared';
+import { inSlices, StepMeter, type Steps } from '@fleetmq/shared/internal';
 import {
   attributeBits,
   compression,
@@ -21,6 +22,7 @@ import {
   header,
   magic,
   noTimestamp,
+  recordsPerStep,
   type TranscodingPorts,
 } from './batch-layout.ts';
 import { decompress, storedCodecOf } from './decompress.ts';
@@ -121,19 +123,21 @@ export async function fromKafkaBatch(
   const id = storedCodecOf(batch.compression);
   const isPlain = batch.compression === compression.none;
   const source = isPlain ? batch.records : await decompress(batch.compression, batch.records, ports);
-  const records = convertRecords(source, batch, options, ports);
+  const converting = inSlices(ports.timers, convertRecords(source, batch, options, ports));
+  const records = converting instanceof Promise ? await converting : converting;
   const build = id === codecId.none ? options.producer : { ...options.producer, codec: requireCodec(ports.codecs, id) };
   const isLarge = records.isWorthBackground(build);
   return (isLarge ? await records.buildInBackground(build, ports.checksum) : records.build(build, ports.checksum))
     .bytes;
 }
 
-function convertRecords(
+function* convertRecords(
   source: Uint8Array,
   { recordCount, baseTimestampMs }: KafkaBatch,
   options: FromKafkaOptions,
   ports: TranscodingPorts,
-): ClosedRecords {
+): Steps<ClosedRecords> {
+  const meter = new StepMeter(recordsPerStep);
   const { requiresKeys, nowMs } = options;
   const record = new RecordReader(source);
   const time = new EncodedTime();
@@ -162,6 +166,7 @@ function convertRecords(
 
     target = ensureCapacity(ports, target, at, at + record.convertedBytes + time.length + 6);
     at = record.convert(target, at, time);
+    if (meter.add(record.convertedBytes)) yield;
   }
   if (faults.length > 0) throw new RefusedRecords(hasBadTime ? 'INVALID_TIMESTAMP' : 'INVALID_RECORD', faults);
   if (!record.isLast) throw invalid(`the batch has more than the ${recordCount} records that it declares`);

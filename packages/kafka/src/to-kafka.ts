@@ -7,7 +7,16 @@
  */
 import { type OpenBatch, openBatchInBackground, RecordCursor, readTimestampMs } from '@fleetmq/record';
 import { isDomainError, varintSize, viewOf, WireReader, writeVarint } from '@fleetmq/shared';
-import { attributeBits, copyRange, ensureCapacity, header, magic, type TranscodingPorts } from './batch-layout.ts';
+import { inSlices, StepMeter, type Steps } from '@fleetmq/shared/internal';
+import {
+  attributeBits,
+  copyRange,
+  ensureCapacity,
+  header,
+  magic,
+  recordsPerStep,
+  type TranscodingPorts,
+} from './batch-layout.ts';
 
 export interface ToKafkaOptions {
   /** Records before this offset are left out. */
@@ -89,7 +98,9 @@ async function transcode(
       if (!isFirst && writer.length >= Math.min(bytesMax, targetBytes)) return partial();
       const opened = openBatchInBackground(bytes, ports);
       const limit = isFirst ? Math.max(firstBytesMax, bytes.length + header.records) : bytesMax;
-      if (!writer.add(opened instanceof Promise ? await opened : opened, limit, isFirst)) return partial();
+      const batch = opened instanceof Promise ? await opened : opened;
+      const adding = inSlices(ports.timers, writer.add(batch, limit, isFirst));
+      if (!(adding instanceof Promise ? await adding : adding)) return partial();
     } catch (error) {
       // The consumer gets the intact records first, and the error with its next fetch.
       if (!isDomainError(error) || writer.length === 0) throw error;
@@ -104,6 +115,7 @@ async function transcode(
 class BatchWriter {
   length = 0;
   readonly #ports: TranscodingPorts;
+  readonly #meter = new StepMeter(recordsPerStep);
   #bytes: Uint8Array;
   /** The offset after the last record that was written. */
   #nextOffset: number;
@@ -119,7 +131,7 @@ class BatchWriter {
   }
 
   /** Returns false if not all records fit. */
-  add(batch: OpenBatch, bytesMax: number, mustAdvance: boolean): boolean {
+  *add(batch: OpenBatch, bytesMax: number, mustAdvance: boolean): Steps<boolean> {
     const cursor = new RecordCursor(batch);
     const fields = new RecordFields(batch);
     const appendTimeMs = batch.header.usesAppendTime ? batch.header.appendTimeMs : undefined;
@@ -127,6 +139,7 @@ class BatchWriter {
     this.#appendTimeMs = appendTimeMs;
     while (cursor.next()) {
       if (cursor.offset < this.#nextOffset) continue;
+      if (this.#meter.add(cursor.end - cursor.start)) yield;
       fields.read(cursor.start, cursor.end);
       if (appendTimeMs !== undefined) fields.timestampMs = appendTimeMs;
       if (cursor.offset - this.#batch.baseOffset > offsetDeltaMax) this.#close(0);

@@ -229,7 +229,8 @@ export class Log implements PartitionLog {
       const segment = from < durable ? segments.find(from) : undefined;
       if (segment === undefined) return emptyAnswer(from);
       const { indexIntervalBytes: intervalBytes } = config;
-      return readSegment(segments, segment, bounded, { intervalBytes, buffers: this.#buffers });
+      const timers = this.#state.options.bulkTimers;
+      return readSegment(segments, segment, bounded, { intervalBytes, buffers: this.#buffers, timers });
     });
   }
 

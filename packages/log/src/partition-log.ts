@@ -29,6 +29,8 @@ export interface LogOptions {
   readonly codecs?: Codecs | undefined;
   /** Schedules checkpoints, retries and the syncs of the `unsafe-interval` flush policy. */
   readonly timers: Pick<Timers, 'after'>;
+  /** With these, large reads from disk are verified in slices. */
+  readonly bulkTimers?: Timers;
   /** Settings that differ from `defaultLogConfig`. */
   readonly config?: Partial<LogConfig>;
   /** The start offset of a newly created log. Default 0. */
@@ -315,6 +317,8 @@ export interface CompactionRequest extends MaintenanceTime {
   readonly codecs?: Codecs;
   /** Called after each chunk with its size. Compaction continues when it resolves, or by default immediately. */
   readonly pace?: (bytes: number) => Promise<void>;
+  /** With these, the pass runs in slices. */
+  readonly timers?: Timers;
 }
 
 export interface CompactionReport {

@@ -3,7 +3,16 @@
  * be contiguous from the requested one. The result is a single range of the file and is not copied again.
  */
 import { clipGap, FrameCursor, isGap } from '@fleetmq/record';
-import { type BufferPool, type Checksum, type DiskFile, type Lease, type Offset, toOffset } from '@fleetmq/shared';
+import {
+  type BufferPool,
+  type Checksum,
+  type DiskFile,
+  type Lease,
+  type Offset,
+  type Timers,
+  toOffset,
+} from '@fleetmq/shared';
+import { inSlices, StepMeter, type Steps } from '@fleetmq/shared/internal';
 import { corruptLog } from './files.ts';
 import type { Segment } from './segment.ts';
 import type { Segments } from './segments.ts';
@@ -41,7 +50,12 @@ export interface ReadMeans {
   /** The distance between index entries. */
   readonly intervalBytes: number;
   readonly buffers: BufferPool | undefined;
+  /** With these, a large read is verified in slices. */
+  readonly timers?: Timers | undefined;
 }
+
+const framesPerStep = 512;
+const bytesPerStep = 512 * 1024;
 
 /**
  * Reads frames from `segment`, which must contain `from`. The result ends before a corrupt frame. Throws a
@@ -51,11 +65,11 @@ export function readSegment(
   segments: Segments,
   segment: Segment,
   request: ReadRequest,
-  { intervalBytes, buffers }: ReadMeans,
+  { intervalBytes, buffers, timers }: ReadMeans,
 ): Promise<ReadAnswer> {
   const { checksum } = segments.folder;
   return segments.with(segment, (file, index) =>
-    readFrames({ file, segment, checksum, index, intervalBytes, buffers }, request),
+    readFrames({ file, segment, checksum, index, intervalBytes, buffers, timers }, request),
   );
 }
 
@@ -76,7 +90,8 @@ async function readFrames(source: Source, request: ReadRequest): Promise<ReadAns
   for (;;) {
     const lease = source.buffers?.take(wanted);
     const bytes = await source.file.read(place.position, wanted, lease?.bytes);
-    const collected = collect(bytes, place, source, request);
+    const collecting = inSlices(source.timers, collect(bytes, place, source, request));
+    const collected = collecting instanceof Promise ? await collecting : collecting;
     const isWhole = 'bytes' in collected;
     if (request.mustFit && !(isWhole && collected.bytes.length <= request.maxBytes)) {
       lease?.release();
@@ -98,12 +113,13 @@ interface Unfinished {
 }
 
 /** Returns the result, unless `bytes` does not contain the whole first frame. */
-function collect(
+function* collect(
   bytes: Uint8Array,
   place: FramePosition,
   source: Source,
   request: ReadRequest,
-): ReadAnswer | Unfinished {
+): Steps<ReadAnswer | Unfinished> {
+  const meter = new StepMeter(framesPerStep, bytesPerStep);
   const cursor = new FrameCursor(bytes);
   const { trailer } = cursor;
   let expected = place.offset;
@@ -118,6 +134,7 @@ function collect(
       // No frame has been found yet, so read more, up to the end of the partial frame if its length is known.
       return { start: cursor.position, end: status === 'partial' ? cursor.end : bytes.length };
     }
+    if (status === 'frame' && meter.add(cursor.end - cursor.start)) yield;
     if (status === 'bad' || !cursor.hasValidChecksum(source.checksum) || trailer.baseOffset !== expected) {
       if (start >= 0) break;
       const position = place.position + (status === 'bad' ? cursor.position : cursor.start);

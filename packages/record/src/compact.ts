@@ -14,19 +14,22 @@ import {
   type Checksum,
   concatBytes,
   DomainError,
+  type Timers,
   WireReader,
-  WireWriter,
   wireVarint,
+  WireWriter,
   writePaddedVarint,
 } from '@fleetmq/shared';
+import { inSlices } from '@fleetmq/shared/internal';
 import type { Codec } from './compression.ts';
 import type { OpenBatch } from './decode.ts';
+import { eachRecordOf } from './each-record.ts';
 import { encodeHeader } from './encode.ts';
 import type { FrameCursor } from './frames.ts';
 import { type BatchHeader, readTrailer, type Trailer } from './header.ts';
 import { batchField, batchMagic, checksumBytes, codecId, frameBytesMin, recordField, trailerBytes } from './layout.ts';
 import { inflationCap, storedInflationLimits } from './limits.ts';
-import { type RecordView, viewRecords } from './record-view.ts';
+import type { RecordView } from './record-view.ts';
 import { joinFrame, type LeaderFields, sealFrame } from './seal.ts';
 
 /** A range of offsets that have no records and belong to one leader epoch. */
@@ -102,11 +105,17 @@ export async function thinnedFrame(
     codec,
     checksum,
     idempotencyKey = '',
-  }: { readonly codec: Codec | undefined; readonly checksum: Checksum; readonly idempotencyKey?: string },
+    timers,
+  }: {
+    readonly codec: Codec | undefined;
+    readonly checksum: Checksum;
+    readonly idempotencyKey?: string;
+    readonly timers?: Timers | undefined;
+  },
 ): Promise<Uint8Array> {
   const { lastOffsetDelta } = trailer;
   const leader = { ...trailer };
-  const kept = collect(batch, keep);
+  const kept = await inSlices(timers, collect(batch, keep));
   const carried = codec === undefined ? kept.bytes : await compress(codec, kept.bytes);
   // The remaining records may compress far better than the batch did, and `offset_delta` makes each of them longer.
   if (codec !== undefined && kept.bytes.length > inflationCap(carried.length, storedInflationLimits)) {
@@ -127,20 +136,20 @@ export async function thinnedFrame(
   return joinFrame(sealFrame({ bytes: concatBytes(pieces), recordCount, lastOffsetDelta }, leader, checksum));
 }
 
-function collect(batch: OpenBatch, keep: (record: RecordView) => boolean) {
+function* collect(batch: OpenBatch, keep: (record: RecordView) => boolean) {
   const writer = new WireWriter(batch.end - batch.start);
   let recordCount = 0;
   let firstTimestampMs = 0;
   let maxTimestampMs = 0;
-  for (const record of viewRecords(batch)) {
-    if (!keep(record)) continue;
+  yield* eachRecordOf(batch, (record) => {
+    if (!keep(record)) return;
     writeRecord(writer, record, record.offset - batch.baseOffset, recordCount);
     recordCount++;
-    if (batch.header.maxTimestampMs === 0) continue;
+    if (batch.header.maxTimestampMs === 0) return;
     const { timestampMs } = record;
     if (firstTimestampMs === 0) firstTimestampMs = timestampMs;
     maxTimestampMs = Math.max(maxTimestampMs, timestampMs);
-  }
+  });
   return { bytes: writer.finish(), facts: { recordCount, firstTimestampMs, maxTimestampMs } };
 }
 

@@ -1,5 +1,6 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
 
+export { eachRecordOf } from './each-record.ts';
 export { type Digest, DigestBuilder, isSameDigest } from './digest.ts';
 export { type Erasure, erases, erasureOf, isErasureMarker } from './erasure.ts';
 export { erasureBatch } from './erasure-marker.ts';

@@ -4,6 +4,7 @@
  * Timers deliberately keep the process alive, so that a leaked one shows up as a process or test that does not exit.
  */
 import { assert, type Clock, type Timer, type Timers } from '@fleetmq/shared';
+import { BulkScheduler } from '@fleetmq/shared/internal';
 
 /** The longest delay that Node's timers support, about 24.8 days. */
 const NODE_DELAY_MAX_MS = 2 ** 31 - 1;
@@ -13,7 +14,12 @@ export const nodeClock: Clock = {
   wallMs: () => Date.now(),
 };
 
+/** All services of a process share it, because they share the event loop. */
+const bulkScheduler = new BulkScheduler(nodeClock, (run) => setImmediate(run));
+
 export const nodeTimers: Timers = {
+  slice: () => bulkScheduler.slice(),
+
   after(delayMs: number, callback: () => void): Timer {
     assert(delayMs >= 0, () => `a delay is 0 or more, not ${delayMs}`);
     return new NodeTimer(delayMs, callback);

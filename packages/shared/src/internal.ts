@@ -1,6 +1,8 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
 
 export * from './backup-health.ts';
+export * from './bulk-scheduler.ts';
+export * from './bulk-work.ts';
 export * from './busy-collections.ts';
 export * from './conditions/catalogue.ts';
 export * from './conditions/clocks.ts';

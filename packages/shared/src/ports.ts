@@ -24,6 +24,11 @@ export interface Timers {
   after(delayMs: number, callback: () => void): Timer;
   /** Runs `callback` every `periodMs`, first after one period; calls never overlap because callbacks are synchronous. */
   every(periodMs: number, callback: () => void): Timer;
+  /**
+   * Returns undefined while the current slice of bulk work has time left, and otherwise resolves in a later slice. Without
+   * this method, bulk work waits for a timer of 0 ms at each step. See bulk-work.ts.
+   */
+  slice?(): Promise<void> | undefined;
 }
 
 export interface Random {

@@ -34,7 +34,7 @@ export class Compaction {
   constructor(access: CompactionAccess, request: CompactionRequest) {
     this.#access = access;
     this.#request = request;
-    this.#rewriter = new SegmentRewriter(access, request.pace);
+    this.#rewriter = new SegmentRewriter(access, request);
     const { parts, config } = access.state;
     const { cleanedTo } = parts.books.compaction;
     const newOffsets = request.highWatermark - Math.max(cleanedTo, parts.segments.list[0]?.baseOffset ?? 0);
@@ -48,6 +48,7 @@ export class Compaction {
       isNeeded: request.isNeeded,
       codecs: request.codecs ?? noCodecs,
       checksum: parts.segments.folder.checksum,
+      timers: request.timers,
       nowMs: request.nowMs,
       idempotencyWindowMs: config.idempotencyWindowMs,
       maxFrameBytes: config.maxFrameBytes,

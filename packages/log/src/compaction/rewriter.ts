@@ -3,7 +3,9 @@
  * with appends and reads, and locks the log only to swap in a finished file (swap.ts).
  */
 import { type BatchHeader, emptiedFrame, FrameCursor, readBatchHeader } from '@fleetmq/record';
-import { DomainError, toOffset } from '@fleetmq/shared';
+import { DomainError, type Timers, toOffset } from '@fleetmq/shared';
+import { nextSlice, StepMeter } from '@fleetmq/shared/internal';
+import type { CompactionRequest } from '../partition-log.ts';
 import { readSegment } from '../reader.ts';
 import type { Segment } from '../segment.ts';
 import type { LogState } from '../state.ts';
@@ -27,18 +29,22 @@ export interface CompactionAccess {
 
 type FrameVisitor<Result> = (cursor: FrameCursor, header: BatchHeader) => Result | Promise<Result>;
 
-/** A pass yields to other work after each chunk of this size. */
+/** A pass is paced after each chunk of this size. */
 const chunkBytes = 128 * 1024;
+const framesPerStep = 32;
+const bytesPerStep = 16 * 1024;
 
 export class SegmentRewriter {
   readonly #access: CompactionAccess;
   readonly #pace: ((bytes: number) => Promise<void>) | undefined;
+  readonly #timers: Timers | undefined;
   readBytes = 0;
   removedBytes = 0;
 
-  constructor(access: CompactionAccess, pace: ((bytes: number) => Promise<void>) | undefined) {
+  constructor(access: CompactionAccess, { pace, timers }: Pick<CompactionRequest, 'pace' | 'timers'>) {
     this.#access = access;
     this.#pace = pace;
+    this.#timers = timers;
   }
 
   /**
@@ -96,7 +102,9 @@ export class SegmentRewriter {
     for (let at = from; at < Math.min(segment.endOffset, committedEnd ?? segment.endOffset); ) {
       const { bytes, nextOffset, lease } = await this.#readChunk(segment, at, committedEnd);
       const cursor = new FrameCursor(bytes);
+      const meter = new StepMeter(framesPerStep, bytesPerStep);
       while (cursor.next() === 'frame') {
+        if (meter.add(cursor.end - cursor.start)) await nextSlice(this.#timers);
         if (!(await visit(cursor, readBatchHeader(bytes, cursor.batchStart, cursor.end)))) return;
       }
       await chunkDone();

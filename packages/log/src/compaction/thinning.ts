@@ -17,8 +17,9 @@ import {
   thinnedFrame,
   viewRecords,
 } from '@fleetmq/record';
-import { isErasureMarker } from '@fleetmq/record/internal';
-import { type Checksum, isDomainError } from '@fleetmq/shared';
+import { eachRecordOf, isErasureMarker } from '@fleetmq/record/internal';
+import { type Checksum, isDomainError, type Timers } from '@fleetmq/shared';
+import { inSlices, type Steps } from '@fleetmq/shared/internal';
 import type { ProducerMemory } from '../producers/producer-snapshot.ts';
 import { noProducer } from '../producers/producers.ts';
 import type { AbortedRanges } from '../producers/transactions.ts';
@@ -30,6 +31,7 @@ export interface ThinningRules {
   readonly isNeeded?: ((startOffset: number, endOffset: number) => boolean) | undefined;
   readonly codecs: Codecs;
   readonly checksum: Checksum;
+  readonly timers: Timers | undefined;
   readonly nowMs: number;
   readonly idempotencyWindowMs: number;
   readonly maxFrameBytes: number;
@@ -63,7 +65,11 @@ export class Thinning {
   async mapFrame(cursor: FrameCursor, header: BatchHeader): Promise<void> {
     const batch = this.#isAborted(header, cursor.trailer) ? undefined : await this.#open(cursor);
     if (batch === undefined) return;
-    for (const { key, offset } of viewRecords(batch)) if (key !== undefined) this.#rules.keys.note(key, offset);
+    const { keys, timers } = this.#rules;
+    const noting = eachRecordOf(batch, ({ key, offset }) => {
+      if (key !== undefined) keys.note(key, offset);
+    });
+    await inSlices(timers, noting);
   }
 
   /** Decides what remains of the cursor's current frame. The key map has no records from `mapEnd` on. */
@@ -98,7 +104,7 @@ export class Thinning {
     }
     const batch = await this.#open(cursor);
     if (batch === undefined) return 'all';
-    const kept = this.#countKept(batch);
+    const kept = await inSlices(this.#rules.timers, this.#countKept(batch));
     if (kept === batch.recordCount) return 'all';
     if (kept > 0) return this.#thinned(cursor, header, batch, kept);
     this.droppedRecords += batch.recordCount;
@@ -140,9 +146,9 @@ export class Thinning {
     kept: number,
   ): Promise<'all' | Uint8Array> {
     const codec = header.compressedEntries > 0 ? this.#rules.codecs.get(header.compressionType) : undefined;
-    const { checksum, maxFrameBytes } = this.#rules;
+    const { checksum, maxFrameBytes, timers } = this.#rules;
     try {
-      const thinned = await thinnedFrame(batch, trailer, (record) => this.#keeps(record), { codec, checksum });
+      const thinned = await thinnedFrame(batch, trailer, (record) => this.#keeps(record), { codec, checksum, timers });
       if (thinned.length > Math.max(end - start, maxFrameBytes)) return this.#leftAlone();
       this.droppedRecords += batch.recordCount - kept;
       return thinned;
@@ -159,13 +165,13 @@ export class Thinning {
     return 'all';
   }
 
-  #countKept(batch: OpenBatch): number {
+  *#countKept(batch: OpenBatch): Steps<number> {
     let kept = 0;
-    for (const record of viewRecords(batch)) {
-      if (!this.#keeps(record)) continue;
+    yield* eachRecordOf(batch, (record) => {
+      if (!this.#keeps(record)) return;
       kept++;
       this.hasTombstones ||= record.value === undefined && this.#rules.isNeeded === undefined;
-    }
+    });
     return kept;
   }
 

@@ -9,16 +9,16 @@ import {
   type OpenBatch,
   type RecordView,
   thinnedFrame,
-  viewRecords,
 } from '@fleetmq/record';
-import { type Erasure, erases } from '@fleetmq/record/internal';
-import { type Checksum, isDomainError } from '@fleetmq/shared';
-import { toLatin1 } from '@fleetmq/shared/internal';
+import { type Erasure, eachRecordOf, erases } from '@fleetmq/record/internal';
+import { type Checksum, isDomainError, type Timers } from '@fleetmq/shared';
+import { inSlices, type Steps, toLatin1 } from '@fleetmq/shared/internal';
 import { noProducer } from '../producers/producers.ts';
 
 export interface FrameMeans {
   readonly codecs: Codecs;
   readonly checksum: Checksum;
+  readonly timers: Timers | undefined;
 }
 
 interface Range {
@@ -56,9 +56,11 @@ export class ErasedRecords {
     return erases(ranges[low] as Range, offset);
   }
 
-  countIn(batch: OpenBatch): number {
+  *countIn(batch: OpenBatch): Steps<number> {
     let count = 0;
-    for (const record of viewRecords(batch)) if (this.has(record)) count++;
+    yield* eachRecordOf(batch, (record) => {
+      if (this.has(record)) count++;
+    });
     return count;
   }
 
@@ -66,11 +68,16 @@ export class ErasedRecords {
    * Returns the frame without its erased records, or undefined if the others cannot be written in a form that readers
    * accept. It keeps its offsets and whatever producer and transaction state is rebuilt from.
    */
-  async thin(cursor: FrameCursor, batch: OpenBatch, { codecs, checksum }: FrameMeans): Promise<Uint8Array | undefined> {
+  async thin(
+    cursor: FrameCursor,
+    batch: OpenBatch,
+    { codecs, checksum, timers }: FrameMeans,
+  ): Promise<Uint8Array | undefined> {
     const { header } = batch;
-    if (this.countIn(batch) === batch.recordCount) return withoutRecords(cursor, header, checksum);
+    const count = await inSlices(timers, this.countIn(batch));
+    if (count === batch.recordCount) return withoutRecords(cursor, header, checksum);
     const keep = (record: RecordView): boolean => !this.has(record);
-    const options = { checksum, idempotencyKey: header.idempotencyKey };
+    const options = { checksum, timers, idempotencyKey: header.idempotencyKey };
     const codec = header.compressedEntries > 0 ? codecs.get(header.compressionType) : undefined;
     try {
       return await thinnedFrame(batch, cursor.trailer, keep, { ...options, codec });

@@ -6,8 +6,9 @@
  * It applies only committed markers, rewrites only committed segments, and never removes a marker. Unlike compaction, it
  * does not wait for open transactions or idempotency keys, because a thinned frame keeps its identity.
  */
-import { type FrameCursor, noCodecs, viewRecords } from '@fleetmq/record';
-import { type Erasure, erasureOf } from '@fleetmq/record/internal';
+import { type FrameCursor, noCodecs, type RecordView } from '@fleetmq/record';
+import { type Erasure, eachRecordOf, erasureOf } from '@fleetmq/record/internal';
+import { inSlices } from '@fleetmq/shared/internal';
 import { type CompactionAccess, cutMeanwhile, SegmentRewriter } from '../compaction/rewriter.ts';
 import { type Left, openFrame } from '../compaction/thinning.ts';
 import type { Segment } from '../segment.ts';
@@ -38,10 +39,10 @@ export class ErasurePass {
     const { erasures, segments } = access.state.parts;
     this.#access = access;
     this.#request = request;
-    this.#rewriter = new SegmentRewriter(access, request.pace);
+    this.#rewriter = new SegmentRewriter(access, request);
     this.#progress = erasures;
     this.#generation = erasures.generation;
-    this.#means = { codecs: request.codecs ?? noCodecs, checksum: segments.folder.checksum };
+    this.#means = { codecs: request.codecs ?? noCodecs, checksum: segments.folder.checksum, timers: request.timers };
   }
 
   /** Throws NOT_AVAILABLE if the log is truncated or repaired meanwhile, keeping the swaps already completed. */
@@ -153,10 +154,11 @@ export class ErasurePass {
     await this.#rewriter.eachFrame(segment, { from, committedEnd }, async (cursor) => {
       const batch = await this.#open(cursor, erased);
       if (batch === undefined && cursor.trailer.recordCount > 0) filter = undefined;
-      for (const record of batch === undefined ? [] : viewRecords(batch)) {
+      const note = (record: RecordView): void => {
         hasAny ||= erased.has(record);
         if (record.key !== undefined) filter?.add(record.key);
-      }
+      };
+      if (batch !== undefined) await inSlices(this.#request.timers, eachRecordOf(batch, note));
       return filter !== undefined || (!hasAny && cursor.trailer.endOffset < erased.toOffset);
     });
     if (filter !== undefined) filters.set(segment, filter);
@@ -202,7 +204,7 @@ export class ErasurePass {
 
   async #leftOf(cursor: FrameCursor, erased: ErasedRecords): Promise<Left> {
     const batch = await this.#open(cursor, erased);
-    const count = batch === undefined ? 0 : erased.countIn(batch);
+    const count = batch === undefined ? 0 : await inSlices(this.#request.timers, erased.countIn(batch));
     if (batch === undefined || count === 0) return 'all';
     const frame = await erased.thin(cursor, batch, this.#means);
     if (frame === undefined) this.#noteIntact(cursor);

@@ -1,5 +1,6 @@
 /** The request and the result of `PartitionLog.applyErasures`. */
 import type { Codecs } from '@fleetmq/record';
+import type { Timers } from '@fleetmq/shared';
 
 export interface ErasureRequest {
   /** In milliseconds since 1970-01-01 UTC. */
@@ -13,6 +14,8 @@ export interface ErasureRequest {
   readonly codecs?: Codecs;
   /** See `CompactionRequest.pace`. */
   readonly pace?: (bytes: number) => Promise<void>;
+  /** With these, the pass runs in slices. */
+  readonly timers?: Timers;
   /** Removes the copies of the records outside the log. The markers count as applied only once it has resolved. */
   readonly removeCopies?: () => Promise<void>;
 }

@@ -203,7 +203,6 @@ export class KeyIndex {
 
   async #mergeInMemory(inputs: readonly Run[]): Promise<void> {
     const inputBytes = inputs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-    // This merge does not yield to the event loop.
     if (inputs.length === 0 || inputBytes > this.resources.limits.tailBytes) return;
     const chunks: Uint8Array[] = [];
     const summary = await mergeRuns(inputs, async (pages) => void chunks.push(pages), this.resources);

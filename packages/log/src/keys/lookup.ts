@@ -8,6 +8,7 @@
  */
 import { UnreadableFrameError } from '@fleetmq/record';
 import { assert, DomainError, isDomainError } from '@fleetmq/shared';
+import { nextSlice, StepMeter } from '@fleetmq/shared/internal';
 import { type ErasedRanges, Erasures } from './erasures.ts';
 import type { KeyIndex } from './key-index.ts';
 import { compareKeys, KeyRanges, keyAfter, storedKey } from './key-ranges.ts';
@@ -61,6 +62,8 @@ const denseGap = 128;
 const bytesPerRead = 16 * 1024;
 /** Scanning is this many times more expensive in tiered storage. */
 const remoteCost = 16;
+/** A search reads a few pages, and often a record. */
+const searchesPerStep = 4;
 /** Thrown when the time is over or the response is full. */
 const interruption = new Error('the lookup was interrupted');
 
@@ -97,6 +100,7 @@ class Lookup {
   /** The unreadable runs that have been confirmed in this call. */
   readonly #unreadable = new Map<Run, UnreadableFrameError>();
   readonly #firstOffset: number;
+  readonly #meter = new StepMeter(searchesPerStep);
   #offset: number;
   #count: number;
   #key: Uint8Array;
@@ -224,6 +228,7 @@ class Lookup {
       if (error instanceof LostRunError) this.#index.onLost(error);
       else if (!isOutOfRange || this.#index.source.startOffset() === start) throw error;
     }
+    if (this.#meter.add()) await nextSlice(this.#index.resources.ports.timers);
   }
 
   async #step(keys: KeyRanges): Promise<void> {
@@ -289,6 +294,7 @@ class Lookup {
         const prefersScan = next === 'costly' || ((await this.#take(next, erasures)) && density.isHighAt(next.offset));
         isScanning = prefersScan && this.#canScan;
       }
+      if (this.#meter.add()) await nextSlice(this.#index.resources.ports.timers);
       if (this.#remainingCount > 0 && this.#budget.isLate()) throw interruption;
     }
   }

@@ -2,7 +2,8 @@
  * Chooses and merges adjacent runs. A merge at least triples the run that an entry is in, so both the number of runs and
  * the number of times that an entry is rewritten grow logarithmically.
  */
-import { assert } from '@fleetmq/shared';
+import { assert, type Timers } from '@fleetmq/shared';
+import { nextSlice, StepMeter } from '@fleetmq/shared/internal';
 import { Heap } from './heap.ts';
 import { compareKeys } from './key-ranges.ts';
 import { Entry, type PageRef, TreeWriter } from './pages.ts';
@@ -51,8 +52,8 @@ export async function mergeRuns(
   const logBytes = runs.reduce((sum, run) => sum + run.logBytes, 0);
   const recordInputs = runs.map((run) => new Input(run, run.summary.records));
   const markerInputs = runs.map((run) => new Input(run, run.summary.markers));
-  const records = await mergeTrees(recordInputs, writer, sink);
-  const markers = await mergeTrees(markerInputs, writer, sink);
+  const records = await mergeTrees(recordInputs, writer, sink, resources.ports.timers);
+  const markers = await mergeTrees(markerInputs, writer, sink, resources.ports.timers);
   await sink(writer.take());
   return { from, to, lastEpoch, logBytes, records, markers };
 }
@@ -85,7 +86,13 @@ class Input {
   }
 }
 
-async function mergeTrees(inputs: readonly Input[], writer: TreeWriter, sink: PageSink): Promise<PageRef | undefined> {
+async function mergeTrees(
+  inputs: readonly Input[],
+  writer: TreeWriter,
+  sink: PageSink,
+  timers: Timers | undefined,
+): Promise<PageRef | undefined> {
+  const meter = new StepMeter();
   const heap = new Heap<Input>(
     ({ entry: a }, { entry: b }) => compareKeys(a.key, b.key, a.keyLength, b.keyLength) || a.offset - b.offset,
   );
@@ -95,6 +102,7 @@ async function mergeTrees(inputs: readonly Input[], writer: TreeWriter, sink: Pa
     if (input.nextInLeaf() || (await input.nextLeaf())) heap.reorderFirst();
     else heap.pop();
     if (writer.pendingBytes >= chunkBytes) await sink(writer.take());
+    if (meter.add()) await nextSlice(timers);
   }
   return writer.endTree();
 }

@@ -4,7 +4,7 @@
  */
 import type { OpenBatch } from '@fleetmq/record';
 import { singleRecordsOf } from '@fleetmq/record/internal';
-import { toLatin1 } from '@fleetmq/shared/internal';
+import { StepMeter, toLatin1 } from '@fleetmq/shared/internal';
 import { type KeyRanges, storedKey } from './key-ranges.ts';
 import { readLocated } from './locator.ts';
 import type { KeyIndexPorts } from './resources.ts';
@@ -37,6 +37,7 @@ export class RecordReader {
   readonly #source: Pick<IndexSource, 'log' | 'read'>;
   readonly #keys: KeyRanges;
   readonly #ports: KeyIndexPorts;
+  readonly #meter = new StepMeter();
   #last: Window = { from: 0, to: 0, records: [], bytes: 0 };
   #lastByOffset: Map<number, FoundRecord> | undefined;
   #windowBytes = windowBytesMin;
@@ -87,9 +88,13 @@ export class RecordReader {
     const frames = await this.#source.read(offset, maxBytes);
     const records: FoundRecord[] = [];
     let bytes = 0;
-    const end = await visitBatches(frames, this.#ports.codecs, (batch, frame) => {
-      bytes += Math.max(frame.end - frame.start, batch === undefined ? 0 : batch.end - batch.start);
-      if (batch !== undefined) for (const record of this.#selected(batch)) records.push(record);
+    const meter = this.#meter;
+    const selected = (batch: OpenBatch): FoundRecord[] => this.#selected(batch);
+    const end = await visitBatches(frames, this.#ports, function* (batch, frame) {
+      const size = Math.max(frame.end - frame.start, batch === undefined ? 0 : batch.end - batch.start);
+      if (meter.add(size)) yield;
+      bytes += size;
+      if (batch !== undefined) for (const record of selected(batch)) records.push(record);
       return frame.trailer.endOffset < to && bytes < maxBytes;
     });
     this.#keep(this.#last.records);

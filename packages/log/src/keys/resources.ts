@@ -8,6 +8,7 @@ import {
   isDomainError,
   type Logger,
   Semaphore,
+  type Timers,
 } from '@fleetmq/shared';
 import type { PageRef } from './pages.ts';
 
@@ -19,7 +20,7 @@ export interface KeyIndexLimits {
   readonly unwrittenBytes: number;
   /** An index's newest runs are written once they cover this much of the log, which a restart would otherwise rescan. */
   readonly tailBytes: number;
-  /** A scan ends at the first frame after this many entries, because it sorts them without yielding. */
+  /** A scan ends at the first frame after this many entries, which it sorts in memory. */
   readonly scanEntries: number;
   /** The records of frames from this size on can be read individually. */
   readonly largeFrameBytes: number;
@@ -44,6 +45,8 @@ export interface KeyIndexPorts {
   readonly checksum: Checksum;
   readonly codecs: Codecs;
   readonly logger: Logger;
+  /** With these, scans, merges and long lookups run in slices. */
+  readonly timers?: Timers;
   /** Accounts for a write, or throws DISK_FULL. */
   readonly admitWrite: (bytes: number) => void;
   /** Receives the size of the frames that were read for indexing. */

@@ -2,11 +2,13 @@
 import { type FrameCursor, type OpenBatch, RecordCursor, recordBytesField, recordField } from '@fleetmq/record';
 import { erasureOf } from '@fleetmq/record/internal';
 import { isDomainError, WireWriter } from '@fleetmq/shared';
+import { inSlices, StepMeter, type Steps } from '@fleetmq/shared/internal';
 import { storedKey } from './key-ranges.ts';
 import { locatorWriter } from './locator.ts';
 import { Entry, type PageRef, TreeWriter } from './pages.ts';
 import type { KeyIndexResources } from './resources.ts';
 import { type Offsets, Run } from './run.ts';
+import { sortedIndexes } from './sort.ts';
 import { endOfUnreadable, epochAt, type IndexSource, visitBatches } from './source.ts';
 
 const readBytes = 1024 * 1024;
@@ -22,7 +24,7 @@ export async function scanRun(source: IndexSource, range: Offsets, resources: Ke
     while (next < range.to && !scan.isFull) {
       const frames = await source.read(next, readBytes);
       resources.ports.onScanned(frames.bytes.length);
-      next = await visitBatches(frames, resources.ports.codecs, (batch, frame) => scan.visit(batch, frame));
+      next = await visitBatches(frames, resources.ports, (batch, frame) => scan.visit(batch, frame));
     }
   } catch (error) {
     if (!isDomainError(error)) throw error;
@@ -32,10 +34,10 @@ export async function scanRun(source: IndexSource, range: Offsets, resources: Ke
     if (next <= range.from) throw error;
   }
   const to = Math.min(next, range.to);
-  const writer = new TreeWriter(resources.ports.checksum, resources.limits.pageBytes);
-  const records = scan.records.writeTree(writer);
-  const markers = scan.markers.writeTree(writer);
   const lastEpoch = epochAt(source.log, to - 1);
+  const writer = new TreeWriter(resources.ports.checksum, resources.limits.pageBytes);
+  const records = await inSlices(resources.ports.timers, scan.records.writeTree(writer));
+  const markers = await inSlices(resources.ports.timers, scan.markers.writeTree(writer));
   const summary = { from: range.from, to, lastEpoch, logBytes: scan.logBytes, records, markers };
   const run = new Run(resources, summary, writer.take().slice());
   run.isUnreadable = isUnreadable;
@@ -47,6 +49,7 @@ class Scan {
   readonly markers = new UnsortedEntries();
   logBytes = 0;
   #decodedBytes = 0;
+  readonly #meter = new StepMeter();
   readonly #range: Offsets;
   readonly #resources: KeyIndexResources;
 
@@ -62,14 +65,15 @@ class Scan {
     return Math.max(this.logBytes, this.#decodedBytes) >= scanBytesMax;
   }
 
-  visit(batch: OpenBatch | undefined, frame: FrameCursor): boolean {
+  *visit(batch: OpenBatch | undefined, frame: FrameCursor): Steps<boolean> {
+    if (this.#meter.add()) yield;
     // A frame that two runs share counts for the first.
     if (frame.trailer.baseOffset >= this.#range.from) this.logBytes += frame.end - frame.start;
-    if (batch !== undefined) this.#add(batch, frame);
+    if (batch !== undefined) yield* this.#add(batch, frame);
     return frame.trailer.endOffset < this.#range.to && !this.isFull;
   }
 
-  #add(batch: OpenBatch, frame: FrameCursor): void {
+  *#add(batch: OpenBatch, frame: FrameCursor): Steps<void> {
     const { records, markers } = this;
     const { from, to } = this.#range;
     const { checksum } = this.#resources.ports;
@@ -84,6 +88,7 @@ class Scan {
     const writeLocator = isLarge ? locatorWriter(batch, frame, checksum) : undefined;
     for (const record = new RecordCursor(batch); record.next() && record.offset < to; ) {
       if (record.offset < from) continue;
+      if (this.#meter.add(record.end - record.start)) yield;
       const key = recordBytesField(batch, record.start, record.end, recordField.key);
       if (key === undefined || key.length === 0) continue;
       records.add(storedKey(key, checksum), record.offset);
@@ -111,10 +116,11 @@ class UnsortedEntries {
     this.writer.raw(key);
   }
 
-  writeTree(tree: TreeWriter): PageRef | undefined {
+  *writeTree(tree: TreeWriter): Steps<PageRef | undefined> {
+    const meter = new StepMeter();
     const bytes = this.writer.finish();
     const entry = new Entry().open(bytes);
-    for (const index of this.#sorted(bytes)) {
+    for (const index of yield* this.#sorted(bytes)) {
       const start = this.#starts[index] as number;
       entry.keyLength = this.#keyLengths[index] as number;
       for (let at = 0; at < entry.keyLength; at++) entry.key[at] = bytes[start + at] as number;
@@ -122,14 +128,15 @@ class UnsortedEntries {
       entry.payloadStart = start + entry.keyLength;
       entry.payloadEnd = this.#starts[index + 1] ?? bytes.length;
       tree.add(entry);
+      if (meter.add()) yield;
     }
     return tree.endTree();
   }
 
-  #sorted(bytes: Uint8Array): number[] {
+  #sorted(bytes: Uint8Array): Steps<Uint32Array> {
     const starts = this.#starts;
     const lengths = this.#keyLengths;
-    return [...starts.keys()].sort((a, b) => {
+    return sortedIndexes(starts.length, (a, b) => {
       const aStart = starts[a] as number;
       const bStart = starts[b] as number;
       const length = Math.min(lengths[a] as number, lengths[b] as number);
@@ -137,7 +144,7 @@ class UnsortedEntries {
         const difference = (bytes[aStart + at] as number) - (bytes[bStart + at] as number);
         if (difference !== 0) return difference;
       }
-      return (lengths[a] as number) - (lengths[b] as number) || a - b;
+      return (lengths[a] as number) - (lengths[b] as number);
     });
   }
 }

@@ -1,16 +1,11 @@
 /** The log as its key index reads it: committed batches only, decompressed, and including those in tiered storage. */
-import {
-  attribute,
-  type Codecs,
-  FrameCursor,
-  type OpenBatch,
-  openBatchInBackground,
-  UnreadableFrameError,
-} from '@fleetmq/record';
+import { attribute, FrameCursor, type OpenBatch, openBatchInBackground, UnreadableFrameError } from '@fleetmq/record';
 import { DomainError, isDomainError } from '@fleetmq/shared';
+import { inSlices, type Steps } from '@fleetmq/shared/internal';
 import type { PartitionLog } from '../partition-log.ts';
 import { AbortedRanges, type EndedTransaction } from '../producers/transactions.ts';
 import type { ReadAnswer } from '../reader.ts';
+import type { KeyIndexPorts } from './resources.ts';
 
 export interface CommittedFrames extends ReadAnswer {
   readonly aborted: readonly EndedTransaction[];
@@ -28,13 +23,17 @@ export interface IndexSource {
 }
 
 /** Receives each batch that is not aborted, and the whole frame of every batch. Returning false ends the iteration. */
-export type BatchVisitor = (batch: OpenBatch | undefined, frame: FrameCursor) => boolean;
+export type BatchVisitor = (batch: OpenBatch | undefined, frame: FrameCursor) => Steps<boolean>;
 
 /**
  * Visits the frames and then releases them. Returns the offset after the last one visited. The iteration ends before a
  * batch that cannot be decoded, and throws UnreadableFrameError if that is the first.
  */
-export async function visitBatches(frames: CommittedFrames, codecs: Codecs, visit: BatchVisitor): Promise<number> {
+export async function visitBatches(
+  frames: CommittedFrames,
+  { codecs, timers }: KeyIndexPorts,
+  visit: BatchVisitor,
+): Promise<number> {
   const aborted = new AbortedRanges(frames.aborted);
   const cursor = new FrameCursor(frames.bytes);
   let end: number | undefined;
@@ -44,7 +43,8 @@ export async function visitBatches(frames: CommittedFrames, codecs: Codecs, visi
       const batch = opening instanceof Promise ? await opening : opening;
       const { attributes, producerId } = batch.header;
       const isAborted = attributes === attribute.transactional && aborted.has(producerId, batch.baseOffset);
-      const wantsMore = visit(isAborted ? undefined : batch, cursor);
+      const visiting = inSlices(timers, visit(isAborted ? undefined : batch, cursor));
+      const wantsMore = visiting instanceof Promise ? await visiting : visiting;
       end = cursor.trailer.endOffset;
       if (!wantsMore) break;
     }

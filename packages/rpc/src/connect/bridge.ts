@@ -21,7 +21,7 @@ export function bridged(
 }
 
 /** Returns the response as a message for Connect to encode. */
-export function toMessage(output: DescMessage, isJson: boolean, answer: RawMessage): Message {
+function toMessage(output: DescMessage, isJson: boolean, answer: RawMessage): Message {
   const bytes = joinPieces(answer);
   if (isJson) return fromBinary(output, bytes);
   // To a message without fields all of them are unknown, and what is unknown is encoded as it came, in its order.

@@ -15,8 +15,8 @@ const wellKnownForms: Readonly<Record<string, string>> = {
 const depthMax = 100;
 const shownLengthMax = 60;
 
-/** Throws INVALID_REQUEST. */
-export function checkJson(message: DescMessage, text: string): void {
+/** Returns the parsed text, or throws INVALID_REQUEST. */
+export function checkJson(message: DescMessage, text: string): JsonValue {
   let json: JsonValue;
   try {
     json = JSON.parse(text);
@@ -24,6 +24,7 @@ export function checkJson(message: DescMessage, text: string): void {
     throw new DomainError('INVALID_REQUEST', `the request is not valid JSON: ${(error as Error).message}`);
   }
   checkMessage(message, json, '', 0);
+  return json;
 }
 
 function checkMessage(message: DescMessage, json: JsonValue, path: string, depth: number): void {

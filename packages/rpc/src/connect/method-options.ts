@@ -30,7 +30,7 @@ export function defaultOptions({ readMaxBytes, writeMaxBytes }: LaneLimits): Met
 /** Returns the options in which a method differs from the defaults. */
 export function ownOptionsOf(method: DescMethod, limits: LaneLimits): Partial<MethodOptions> {
   if (!isForPlainHttp(method))
-    return { jsonOptions: { ignoreUnknownFields: false, textDecoder: checkingDecoder(method, lenientUtf8) } };
+    return { jsonOptions: { ignoreUnknownFields: false, textDecoder: checkingDecoder(method) } };
   return {
     readMaxBytes: limits.readMaxBytes,
     // A record that is too large only as JSON would block its consumer forever.
@@ -40,17 +40,21 @@ export function ownOptionsOf(method: DescMethod, limits: LaneLimits): Partial<Me
     jsonOptions: {
       ignoreUnknownFields: false,
       alwaysEmitImplicit: true,
-      textDecoder: checkingDecoder(method, strictUtf8),
+      textDecoder: checkingDecoder(method),
     },
   };
 }
 
+export function utf8Of(method: DescMethod): typeof strictUtf8 {
+  return isForPlainHttp(method) ? strictUtf8 : lenientUtf8;
+}
+
 /** The decoder is the library's only hook that sees a request's JSON text. */
-function checkingDecoder({ input }: DescMethod, utf8: typeof strictUtf8): typeof strictUtf8 {
+function checkingDecoder(method: DescMethod): typeof strictUtf8 {
   return {
     decode(bytes) {
-      const text = utf8.decode(bytes);
-      checkJson(input, text);
+      const text = utf8Of(method).decode(bytes);
+      checkJson(method.input, text);
       return text;
     },
   };

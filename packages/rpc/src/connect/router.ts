@@ -52,7 +52,7 @@ export interface ConnectParts {
   readonly routes: (router: ConnectRouter) => void;
   /** Creates a request's context values, including its connection. A framework must pass the raw Node request. */
   readonly contextValues: (request: Parameters<NodeHandler>[0]) => ContextValues;
-  /** The fast path for small unary calls. It cannot run interceptors, so a server that has any lacks it. */
+  /** The fast path for unary calls. It cannot run interceptors, so a server that has any lacks it. */
   readonly serveUnary?: FastPath | undefined;
   /** The same for server streams. */
   readonly serveStream?: FastPath | undefined;

@@ -1,22 +1,23 @@
 /**
- * A fast path for the most common Connect request: a small, uncompressed POST to a raw unary route. The Connect library
- * spends several times as long on its `Headers`, URL, signals and iterators as such a call's handler does.
+ * A fast path for the most common Connect request: an uncompressed POST to a raw unary route. The Connect library
+ * spends several times as long on its `Headers`, URL, signals and iterators as a small call's handler does, and converts
+ * a large body without letting other calls run.
  *
  * It accepts only requests whose headers are entirely valid, and leaves all others to the library. It must respond exactly
  * as the library would, so it uses the library's serializers and errors, and unary.test.ts compares the two.
  */
 import type { Readable } from 'node:stream';
-import { type DescMessage, toBinary } from '@bufbuild/protobuf';
 import { ConnectError } from '@connectrpc/connect';
-import { createMethodSerializationLookup, type MethodSerializationLookup } from '@connectrpc/connect/protocol';
-import { codeToHttpStatus, errorToJsonBytes } from '@connectrpc/connect/protocol-connect';
+import { codeToHttpStatus, contentTypeUnaryRegExp, errorToJsonBytes } from '@connectrpc/connect/protocol-connect';
 import { isDomainError } from '@fleetmq/shared';
+import { inSlices } from '@fleetmq/shared/internal';
 import { Call, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
 import { headerReader, methodPath, type RawRoute, type ServiceRoutes } from '../call/routes.ts';
+import { joinPieces } from '../lane/frames.ts';
 import { connectionKey, connectionOf } from '../server/connection.ts';
 import type { NodeHandler } from '../server/rpc-server-limits.ts';
-import { toMessage } from './bridge.ts';
+import { BodyCodec } from './body-codec.ts';
 import { connectErrorOf, failureOf } from './connect-call.ts';
 import { defaultOptions, type MethodOptions, ownOptionsOf } from './method-options.ts';
 
@@ -29,11 +30,9 @@ export type FastPath = (request: Request, response: Response) => boolean;
 interface Route {
   readonly raw: RawRoute & { readonly kind: 'unary' };
   readonly options: MethodOptions;
-  readonly serialization: MethodSerializationLookup<DescMessage, DescMessage>;
+  readonly codec: BodyCodec;
 }
 
-/** Larger requests gain little. */
-const bodyBytesMax = 64 * 1024;
 const [jsonType, protoType] = ['application/json', 'application/proto'];
 
 export function unaryHandler(services: readonly ServiceRoutes[], environment: CallEnvironment): FastPath {
@@ -42,8 +41,7 @@ export function unaryHandler(services: readonly ServiceRoutes[], environment: Ca
   for (const raw of services.flatMap((service) => service.raw)) {
     if (raw.kind !== 'unary') continue;
     const options = { ...defaultOptions(limits), ...ownOptionsOf(raw.method, limits) };
-    const serialization = createMethodSerializationLookup(raw.method, undefined, options.jsonOptions, options);
-    routes.set(methodPath(raw.method), { raw, options, serialization });
+    routes.set(methodPath(raw.method), { raw, options, codec: new BodyCodec(raw.method, options) });
   }
   return (request, response) => {
     const route = routes.get(request.url);
@@ -61,21 +59,20 @@ export function hasPlainAuthority({ headers }: Request): boolean {
 
 function isSimple(request: Request, options: MethodOptions): boolean {
   const { method, headers } = request;
-  const type = headers['content-type'];
   return (
     method === 'POST' &&
-    (type === jsonType || type === protoType) &&
+    contentTypeUnaryRegExp.test(headers['content-type'] ?? '') &&
     (headers['connect-protocol-version'] === '1' || !options.requireConnectProtocolHeader) &&
     headers['content-encoding'] === undefined &&
     headers['grpc-timeout'] === undefined &&
     /^[1-9]\d{0,9}$/.test(String(headers['connect-timeout-ms'] ?? 1)) &&
     hasPlainAuthority(request) &&
-    Number(headers['content-length']) <= Math.min(bodyBytesMax, options.readMaxBytes)
+    Number(headers['content-length']) <= options.readMaxBytes
   );
 }
 
 async function serve(
-  { raw, serialization }: Route,
+  { raw, codec }: Route,
   request: Request,
   response: Response,
   environment: CallEnvironment,
@@ -87,17 +84,16 @@ async function serve(
     environment,
   );
   const timeout = call.header('connect-timeout-ms');
-  const isBinary = call.header('content-type') === protoType;
+  const isBinary = call.header('content-type')?.toLowerCase() === protoType;
   call.values.set(connectionKey, call.connection);
   call.admit(timeout === undefined ? undefined : Number(timeout));
   response.once('close', () => call.fail(cancelledByClient));
   try {
-    const input = serialization.getI(isBinary).parse(await call.step(() => readBody(request)));
-    const output = await call.respond(
-      () => handler(toBinary(method.input, input), call),
-      (bytes) => toMessage(method.output, !isBinary, bytes),
-    );
-    respond(response, 200, isBinary ? protoType : jsonType, serialization.getO(isBinary).serialize(output));
+    const decoding = inSlices(environment.timers, codec.decode(await call.step(() => readBody(request)), isBinary));
+    const input = decoding instanceof Promise ? await decoding : decoding;
+    const output = await call.respond(() => handler(input, call), joinPieces);
+    const encoding = inSlices(environment.timers, codec.encode(output, isBinary));
+    respond(response, 200, isBinary ? protoType : jsonType, encoding instanceof Promise ? await encoding : encoding);
   } catch (thrown) {
     call.fail(failureOf(thrown));
     const error = isDomainError(thrown) ? connectErrorOf(call, thrown) : ConnectError.from(thrown);

@@ -61,6 +61,10 @@ export class ShiftedClock implements FleetClock {
     return this.#add(pending);
   }
 
+  slice(): Promise<void> | undefined {
+    return nodeTimers.slice?.();
+  }
+
   skippedMs(): number {
     return this.#aheadMs;
   }

@@ -59,6 +59,7 @@ export function producerRoutes(context: RpcContext): ServiceRoutes {
               listener,
               rights,
               span,
+              requestBytes: request.length,
             };
             producer.appendBatch(command, batch, tell, lease);
           });

@@ -29,6 +29,7 @@ import { KeyLookups } from './keys/key-lookups.ts';
 import type { RemovableEnd } from './maintenance/log-ages.ts';
 import type { Partitions } from './partitions/partitions.ts';
 import { AppendConditions } from './produce/append-conditions.ts';
+import { BulkWrites } from './produce/bulk-writes.ts';
 import { Producer, type ProducerOptions } from './produce/producer.ts';
 import { ProducerIds } from './produce/producer-ids.ts';
 import { SchemaEnforcer } from './produce/schema-enforcer.ts';
@@ -71,6 +72,7 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
       tails: new TailKeys({ codecs: nodeCodecs, memoryBudget, checksum, clock, timers, logger }),
     }),
     enlister,
+    bulkWrites: new BulkWrites(timers),
     verification: new VerificationQueue({ codecs: nodeCodecs, inflater: options.inflater, timers, logger }),
     schemas: new SchemaEnforcer(watch.image, options.schemaChecker),
     localId,

@@ -7,6 +7,7 @@ import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { endUserOf } from '@fleetmq/security/gate/internal';
 import { DomainError, isDomainError } from '@fleetmq/shared';
+import { inSlices } from '@fleetmq/shared/internal';
 import { heldAnswer } from '../shell/answers.ts';
 import { publishAs } from '../shell/end-users/writes.ts';
 import { IdleMembers } from '../shell/messages/idle-members.ts';
@@ -31,7 +32,9 @@ export function messageRoutes(node: GatewayNode, bounds: FetchBounds): ServiceRo
     MessageService,
     {
       async publish(request: Uint8Array, context: RawContext) {
-        const [publication, endUser] = [readPublish(request), endUserOf(context)];
+        const reading = inSlices(ports.timers, readPublish(request));
+        const publication = reading instanceof Promise ? await reading : reading;
+        const endUser = endUserOf(context);
         const receipts = await (endUser
           ? publishAs(deps, endUser, publication, context)
           : publish(deps, publication, context)

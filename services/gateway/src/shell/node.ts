@@ -128,7 +128,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
   const followers = new Followers(upstreams, logger);
   const keys = new KeyFeeds({ upstreams, followers, logger, limitLog, memoryBudget, config, later });
   const memberships = new Memberships({ keys, logger, limitLog, config });
-  const loads = new Loads({ ...ports, later, upstreams, limitLog, memoryBudget, settings: config.load });
+  const loads = new Loads({ ...ports, upstreams, limitLog, memoryBudget, settings: config.load });
   const multiplexer = new ProduceMultiplexer(upstreams);
   const queries = new Queries({ ...ports, settings: config.query, upstreams, watch, gate, limitLog, memoryBudget });
   const capacity = { max: config.query.concurrent, what: 'open queries', setting: 'query.concurrent' };

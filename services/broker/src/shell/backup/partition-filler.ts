@@ -6,7 +6,16 @@
  * as the filler left them.
  */
 import type { PartitionLog } from '@fleetmq/log';
-import { assert, type Checksum, type Clock, type DomainError, isDomainError, type LeaderEpoch } from '@fleetmq/shared';
+import {
+  assert,
+  type Checksum,
+  type Clock,
+  type DomainError,
+  isDomainError,
+  type LeaderEpoch,
+  type Timers,
+} from '@fleetmq/shared';
+import { nextSlice } from '@fleetmq/shared/internal';
 import { transactionId } from '../../domain/backup/cut.ts';
 import { gapFrames } from '../../domain/backup/restamp.ts';
 import { ackLevel, ackRule } from '../../domain/custom-acks.ts';
@@ -20,6 +29,7 @@ export interface FillerOptions {
   readonly headroom: Pick<DiskHeadroom, 'admit'>;
   readonly checksum: Checksum;
   readonly clock: Clock;
+  readonly timers: Timers;
   readonly onAppended: (replica: Replica, bytes: number) => void;
   /** Receives the reason when a step or a commit fails, and an empty string when an append is committed. */
   readonly onRetrying: (reason: string) => void;
@@ -91,6 +101,7 @@ export class PartitionFiller {
    * instead if the leader or the log has changed meanwhile, and also if the step fails.
    */
   async attempt(step: () => void | Promise<void>): Promise<void> {
+    await nextSlice(this.#options.timers);
     await this.#options.window.drain(windowBytes);
     const isSameLeader = this.replica.state.leader?.leaderEpoch === this.leaderEpoch;
     if (!isSameLeader || this.replica.isSpoilt || this.#log.endOffset !== this.#endOffset) this.abandon();

@@ -7,7 +7,7 @@
  */
 import type { RestorePlan } from '@fleetmq/gen/broker/archive';
 import type { MetadataImage, RemoteLog } from '@fleetmq/metadata';
-import { type Checksum, type Clock, isDomainError, type Logger, type TopicId } from '@fleetmq/shared';
+import { type Checksum, type Clock, isDomainError, type Logger, type Timers, type TopicId } from '@fleetmq/shared';
 import { SupervisedTask } from '@fleetmq/shared/internal';
 import { transactionId } from '../../domain/backup/cut.ts';
 import { afterRemote, type Range } from '../../domain/backup/position.ts';
@@ -49,6 +49,7 @@ export interface RestorerOptions {
   /** The name of the store at `backup.restore-url`. */
   readonly sourceName: string;
   readonly image: MetadataImage;
+  readonly timers: Timers;
   readonly partitions: Pick<Partitions, 'all'>;
   readonly headroom: Pick<DiskHeadroom, 'admit' | 'freeBytes'>;
   readonly tiering: () => RestoreTiering;

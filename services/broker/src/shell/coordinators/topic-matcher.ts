@@ -10,6 +10,7 @@ import { assertNativePattern, type Group, kafkaPatternLimits, TopicPatterns } fr
 import type { MetadataImage, TopicImage } from '@fleetmq/metadata';
 import { type Authorizer, decodeSubject, encodeSubject, type Rights } from '@fleetmq/security';
 import type { Timers } from '@fleetmq/shared';
+import { nextSlice } from '@fleetmq/shared/internal';
 import { LRUCache } from 'lru-cache';
 
 export interface TopicMatcherOptions {
@@ -80,7 +81,7 @@ export class TopicMatcher {
   async prepare(topicPattern: string): Promise<void> {
     if (topicPattern === '') return;
     for (const _ of this.#patterns.lookAhead(topicPattern, this.#currentNames())) {
-      await new Promise<void>((resolve) => void this.#options.timers.after(0, resolve));
+      await nextSlice(this.#options.timers);
     }
   }
 

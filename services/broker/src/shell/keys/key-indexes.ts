@@ -46,13 +46,13 @@ export class KeyIndexes {
   #isBulkLoading = false;
 
   constructor(options: KeyIndexesOptions) {
-    const { disk, checksum, logger, headroom, metrics } = options;
+    const { disk, checksum, logger, timers, headroom, metrics } = options;
     const admitWrite = (bytes: number): void => headroom.admit('producer', bytes);
     const onScanned = (bytes: number): void => metrics.keyIndexedBytes.add(bytes);
     const memoryBytes = scaleToMemory(32, 8) * 1024 * 1024;
     this.#options = options;
     this.#resources = new KeyIndexResources(
-      { disk, checksum, logger, codecs: nodeCodecs, admitWrite, onScanned },
+      { disk, checksum, logger, timers, codecs: nodeCodecs, admitWrite, onScanned },
       { cacheBytes: memoryBytes, unwrittenBytes: memoryBytes },
     );
     options.memoryBudget.join('key-index-cache', {

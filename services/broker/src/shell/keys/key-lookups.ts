@@ -6,7 +6,7 @@ import { type LookupResult, lookUp } from '@fleetmq/log/internal';
 import type { MetadataImage } from '@fleetmq/metadata';
 import { UnreadableFrameError } from '@fleetmq/record';
 import { type Clock, DomainError, isDomainError, Semaphore, type Timers, type TopicId } from '@fleetmq/shared';
-import type { LimitLog } from '@fleetmq/shared/internal';
+import { type LimitLog, nextSlice } from '@fleetmq/shared/internal';
 import { assertServable, BehindEnd, readableFrom } from '../../domain/fetch.ts';
 import type { Continuation, KeyLookup, RangeRequest, RangeResult } from '../../wire/keys.ts';
 import { EndCheck, type EndCheckOptions } from '../fetch/end-check.ts';
@@ -59,6 +59,7 @@ export class KeyLookups {
     const budget = new CallBudget({ clock, timers, calls: this.#calls, maxBytes, omitsFrames, signal });
     const results: RangeResult[] = [];
     for (const range of lookup.ranges) {
+      if (results.length > 0) await nextSlice(timers);
       metrics.keyLookups.add();
       try {
         results.push(await this.#lookUpRange(lookup, range, budget));

@@ -103,7 +103,7 @@ export class Compactor {
   async #erase(replica: Replica): Promise<boolean> {
     const { log, failure, isBusy, name, config } = replica;
     if (log?.applyErasures === undefined || failure !== undefined || isBusy) return false;
-    const { clock, codecs, logger, conditions, removableEnd, scrubJournal } = this.#options;
+    const { clock, timers, codecs, logger, conditions, removableEnd, scrubJournal } = this.#options;
     const { maxCompactionLagMs: lagMs = 0 } = config;
     const nowMs = clock.wallMs();
     const report = await log.applyErasures({
@@ -113,6 +113,7 @@ export class Compactor {
       removableEnd: removableEnd?.(replica) ?? Number.POSITIVE_INFINITY,
       codecs,
       pace: (bytes) => this.#pause(bytes),
+      timers,
       removeCopies: scrubJournal,
     });
     this.#count(report);
@@ -159,7 +160,7 @@ export class Compactor {
     endOffset: number = Number.POSITIVE_INFINITY,
     overrides: Partial<CompactionRequest> = {},
   ): Promise<CompactionReport> {
-    const { codecs } = this.#options;
+    const { codecs, timers } = this.#options;
     const { config } = replica;
     const age = this.#ages.of(replica, log, config.minCompactionLagMs);
     return log.compact({
@@ -171,6 +172,7 @@ export class Compactor {
       keyBytesMax: this.#options.config.broker['compaction-key-bytes'],
       codecs,
       pace: (bytes) => this.#pause(bytes),
+      timers,
       ...overrides,
     });
   }

@@ -129,6 +129,7 @@ export class ReplicaLogs {
       checksum,
       codecs: nodeCodecs,
       timers,
+      bulkTimers: timers,
       buffers,
       openSegments: this.#openSegments,
       tailMemory: this.#tailMemory,

@@ -37,6 +37,7 @@ function outcomesOf(
     onRefused: () => undefined,
     onWrite: () => undefined,
     enlister: { enlistPartition },
+    bulkWrites: { mustWait: () => false },
     verification: { admit: () => true },
   } as unknown as ProducerOptions);
   const builder = new BatchBuilder();

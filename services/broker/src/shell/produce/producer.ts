@@ -59,6 +59,7 @@ import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
 import type { AppendConditions, ConditionalAppend } from './append-conditions.ts';
 import { traceAppend } from './append-events.ts';
+import type { BulkWrites } from './bulk-writes.ts';
 import type { SchemaEnforcer } from './schema-enforcer.ts';
 import type { VerificationQueue } from './verification-queue.ts';
 
@@ -76,6 +77,7 @@ export interface ProducerOptions {
   readonly bounds: ProduceBounds;
   readonly enlister: Pick<Enlister, 'enlistPartition'>;
   readonly verification: Pick<VerificationQueue, 'admit'>;
+  readonly bulkWrites: BulkWrites;
   readonly conditions: Pick<AppendConditions, 'admit'>;
   readonly schemas: Pick<SchemaEnforcer, 'check'>;
   /** The limits on a batch other than its size, which is a topic setting. */
@@ -119,6 +121,8 @@ export interface AppendCommand {
   readonly enlistedTopicId?: string;
   /** Refuses the batch unless it is a duplicate, which was accepted before the schema or its enforcement changed. */
   readonly violation?: DomainError;
+  /** The size of the whole request, if that has several batches. */
+  readonly requestBytes?: number;
   /** Present only in an Append. */
   readonly condition?: AppendCondition | undefined;
 }
@@ -168,19 +172,36 @@ export class Producer {
       span,
       condition,
     };
-    if (ask.batch === undefined) this.#submit(command, batchOf, tell);
-    else
+    if (ask.batch !== undefined)
       this.appendBatch(
         { ...command, isTranscoded, resumesSequence: isTranscoded && ask.resumesSequence },
         ask.batch,
         tell,
         lease,
       );
+    else if (this.#options.bulkWrites.mustWait(target, ask.records.bytes))
+      this.#defer(command, ask.records.bytes, lease, (late) => this.#submit(late, batchOf, tell));
+    else this.#submit(command, batchOf, tell);
   }
 
   /** Appends a prebuilt batch unchanged. `lease` covers the memory that holds it. */
   appendBatch(ask: AppendCommand, batch: Uint8Array, tell: TellOutcome, lease?: Lease): void {
-    this.#submit(ask, () => ({ bytes: batch }), tell, lease);
+    const batchOf = () => ({ bytes: batch });
+    if (ask.isOwn !== true && this.#options.bulkWrites.mustWait(ask.target, ask.requestBytes ?? batch.length))
+      this.#defer(ask, batch.length, lease, (late) => this.#submit(late, batchOf, tell, lease));
+    else this.#submit(ask, batchOf, tell, lease);
+  }
+
+  /** Submits a write as bulk work, with the time that its call has left by then. */
+  #defer(ask: AppendCommand, bytes: number, lease: Lease | undefined, submit: (ask: AppendCommand) => void): void {
+    const { clock, bulkWrites } = this.#options;
+    const receivedMs = clock.monotonicMs();
+    lease?.retain();
+    bulkWrites.add(ask.target, bytes, () => {
+      const callMs = ask.callMs === undefined ? undefined : ask.callMs - (clock.monotonicMs() - receivedMs);
+      submit({ ...ask, callMs });
+      lease?.release();
+    });
   }
 
   /** Writes a transaction's end marker to a partition, unless it is already there. It is acknowledged as ACK_ALL. */

@@ -24,7 +24,7 @@ import {
   Semaphore,
   type Timers,
 } from '@fleetmq/shared';
-import { LimitExceeded, lruUser, type MemoryBudget, toLatin1 } from '@fleetmq/shared/internal';
+import { LimitExceeded, lruUser, type MemoryBudget, nextSlice, toLatin1 } from '@fleetmq/shared/internal';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { LRUCache } from 'lru-cache';
 import { KeyWindow } from '../../domain/key-window.ts';
@@ -44,7 +44,7 @@ interface Tail {
   readonly turns: Semaphore;
 }
 
-/** The decompressed bytes that one append has read, in all and since the event loop last turned. */
+/** The decompressed bytes that one append has read, in all and in its current step. */
 interface Work {
   bytes: number;
   turnBytes: number;
@@ -143,7 +143,7 @@ export class TailKeys {
       window.shrink(windowBytesMax);
       if (work.turnBytes < mebibyte || next === log.endOffset) continue;
       work.turnBytes = 0;
-      await new Promise<void>((resolve) => timers.after(0, resolve));
+      await nextSlice(timers);
     }
     lease?.release();
     if (next > from) return next;

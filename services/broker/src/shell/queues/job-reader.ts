@@ -8,6 +8,7 @@ import { type JobRules, pageOffsets } from '@fleetmq/coordinator/internal';
 import type { RecordView } from '@fleetmq/record';
 import {
   type Checksum,
+  chunksOf,
   type Clock,
   DomainError,
   isDomainError,
@@ -16,7 +17,7 @@ import {
   silentLogger,
   type Timers,
 } from '@fleetmq/shared';
-import { SupervisedTask } from '@fleetmq/shared/internal';
+import { nextSlice, SupervisedTask } from '@fleetmq/shared/internal';
 import { type KeptKeys, keptKeyOf } from '../../domain/job-keys.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
 import { eachRecord, followersOf, type RecordCache, runsSoon } from './job-records.ts';
@@ -47,6 +48,7 @@ export interface JobReaderOptions {
 
 /** The partitions of a queue share the larger size. */
 const [readBytesMin, readBytesMax] = [16_384, 131_072];
+const jobsPerStep = 128;
 /** How much is read for a job whose neighbors are evicted. A read returns at least one batch. */
 const scatteredBytes = 4_096;
 /** How often the end of a growing partition is looked up while nothing is read. */
@@ -267,8 +269,8 @@ export class JobReader {
 
   /** Reads jobs from this offset on, or only the `wanted` ones, without adding them. Past the start of an open transaction, some may yet abort. */
   async peek(offset: number, maxBytes: number = readBytesMax, wanted?: ReadonlySet<number>): Promise<Peeked> {
-    const { partition, timers, signal } = this.#options;
-    await pause(timers, 0, signal);
+    const { partition, timers } = this.#options;
+    await nextSlice(timers);
     const stable = await this.#read(offset, maxBytes);
     const isHeldUp = stable.nextOffset <= offset && offset < stable.highWatermark;
     const { batches, nextOffset, highWatermark } = isHeldUp
@@ -287,7 +289,7 @@ export class JobReader {
   }
 
   async #readAhead(waits: boolean): Promise<void> {
-    const { partitionCount, pager, timers, signal, beforeAdding, onChange } = this.#options;
+    const { partitionCount, pager, timers, beforeAdding, onChange } = this.#options;
     const truncations = this.#truncations;
     const maxBytes = Math.max(readBytesMin, Math.floor(readBytesMax / partitionCount()));
     const read = await this.#read(this.#cursor, maxBytes, { waits });
@@ -297,19 +299,19 @@ export class JobReader {
     await this.#addJobs(read, () => this.#truncations !== truncations);
     onChange();
     // A backlog can be read from memory, which would not let the event loop turn.
-    if (this.#cursor < this.#endOffset) await pause(timers, 0, signal);
+    if (this.#cursor < this.#endOffset) await nextSlice(timers);
   }
 
   async #addJobs({ batches, nextOffset }: ReadResult, isStale: () => boolean): Promise<void> {
-    const { queue, cache, partition, partitionCount, pager, clock } = this.#options;
+    const { queue, cache, partition, partitionCount, pager, clock, timers } = this.#options;
     const { capacity, table } = queue;
     const wallMs = Math.floor(clock.wallMs());
     const rules = this.#options.rules?.();
     // A whole backlog would displace the records that are about to run.
     const caches = !capacity.isLookAheadFull(partition, partitionCount()) || cache.calculatedSize < cache.maxSize / 2;
-    const jobs: ReadJob[] = [];
+    const unread: { readonly record: RecordView; readonly addedMs: number }[] = [];
     eachRecord(batches, this.#options.checksum, (record, addedMs) => {
-      if (record.offset >= this.#cursor) jobs.push({ fields: this.#jobOf(record, addedMs, rules), record });
+      if (record.offset >= this.#cursor) unread.push({ record, addedMs });
     });
     const add = ({ fields, record }: ReadJob): void => {
       if (fields.offset < this.#cursor) return;
@@ -319,12 +321,17 @@ export class JobReader {
       if (job !== undefined && caches && runsSoon(job, wallMs)) cache.set(job, record.standaloneBytes.slice());
     };
     const stops = (): boolean => isStale() || capacity.interruptsRead(partition, partitionCount());
-    const adding = pager.runEach(jobs, (needs, { fields }) => needs.add(fields), add, stops);
-    // The next queue's reader must not be granted the same memory.
-    pager.account();
-    await adding;
-    const isAllAdded = this.#cursor > (jobs.at(-1)?.fields.offset ?? -1);
-    if (isAllAdded && !isStale()) table.setCursor(partition, Math.max(this.#cursor, nextOffset));
+    for (const [index, step] of chunksOf(unread, jobsPerStep).entries()) {
+      if (index > 0) await nextSlice(timers);
+      const jobs = step.map(({ record, addedMs }) => ({ fields: this.#jobOf(record, addedMs, rules), record }));
+      const adding = pager.runEach(jobs, (needs, { fields }) => needs.add(fields), add, stops);
+      // The next queue's reader must not be granted the same memory.
+      pager.account();
+      await adding;
+      const isAllAdded = this.#cursor > (jobs.at(-1)?.fields.offset ?? -1);
+      if (!isAllAdded) return;
+    }
+    if (!isStale()) table.setCursor(partition, Math.max(this.#cursor, nextOffset));
   }
 
   #jobOf(record: RecordView, addedMs: number, rules: JobRules | undefined): NewJob {

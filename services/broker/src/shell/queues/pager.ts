@@ -11,8 +11,8 @@ import {
   type PendingRead,
   type PoolMember,
 } from '@fleetmq/coordinator/internal';
-import { type Clock, chunksOf, type Logger, pause, type Semaphore, type Timers } from '@fleetmq/shared';
-import { SupervisedTask } from '@fleetmq/shared/internal';
+import { type Clock, chunksOf, type Logger, type Semaphore, type Timers } from '@fleetmq/shared';
+import { nextSlice, SupervisedTask } from '@fleetmq/shared/internal';
 import type { RecordCache } from './job-records.ts';
 
 export interface PagerOptions {
@@ -237,7 +237,7 @@ export class Pager implements PoolMember, Disposable {
     const { queue, read, loads, timers, signal } = this.#options;
     const load = async (): Promise<void> => {
       // The log can be read from memory, which would not let the event loop turn.
-      await pause(timers, 0, signal);
+      await nextSlice(timers);
       signal.throwIfAborted();
       this.evict();
       const pending = queue.needs.read(slot);

@@ -17,7 +17,7 @@
 import { type MetadataEvent, schemaBytesOf } from '@fleetmq/metadata';
 import { encodeEvents, type SnapshotPages } from '@fleetmq/metadata/wire';
 import { assert, DomainError, type Logger, type MetadataVersion, type Timers } from '@fleetmq/shared';
-import { LimitExceeded, Waiters } from '@fleetmq/shared/internal';
+import { LimitExceeded, nextSlice, Waiters } from '@fleetmq/shared/internal';
 import { differentHistory, olderMetadata } from '../../domain/history-mismatch.ts';
 import type { PeerAddress } from '../../domain/peers.ts';
 import type { MetadataView } from '../../domain/view.ts';
@@ -73,9 +73,8 @@ interface Change {
   events: readonly MetadataEvent[] | Uint8Array;
 }
 
-/** A snapshot is encoded in slices of this many topics and partitions, with a pause between slices. */
+/** A snapshot is encoded in slices of this many topics and partitions. */
 const sliceItems = 2_000;
-const slicePauseMs = 1;
 
 /** The limits on the history and on a response count events, so one that carries schemas counts as many. */
 function weightOf(event: MetadataEvent): number {
@@ -282,7 +281,7 @@ export class MetadataFeed {
       const done = pages().prepare(sliceItems);
       if (done < sliceItems) return;
       items -= done;
-      await new Promise<void>((resolve) => timers.after(slicePauseMs, resolve));
+      await nextSlice(timers);
     }
   }
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { afterValue, cellsOf, readNdjsonRow, scanRow } from '@fleetmq/record/rows';
 import { clean, savedAs } from '@fleetmq/record/testing/saved-csv';
+import { atOnce } from '@fleetmq/shared/internal';
 import { parse } from 'csv-parse/sync';
 import fc from 'fast-check';
 import { noProgress } from './checkpoint.ts';
@@ -15,7 +16,7 @@ const defaults = { delimiter: '', headerLine: 0, decimalMark: '', padRows: false
 function read(bytes, readRow, firstRow = { position: 0, line: 1 }) {
   const limits = { rowBytesMax: 1000, recordBytesMax: 500 };
   const segment = new Segment({ from: noProgress, bytes, isLast: true, readRow, firstRow, unit: 'line', ...limits });
-  while (segment.readSlice());
+  atOnce(segment.read());
   const values = segment.records.map(({ value }) => Buffer.from(value).toString());
   return segment.fault === undefined ? values : [...values, segment.fault.message];
 }

@@ -8,6 +8,7 @@
  */
 import { BatchBuilder } from '@fleetmq/record';
 import { type Checksum, partitionOfKey } from '@fleetmq/shared';
+import { StepMeter, type Steps } from '@fleetmq/shared/internal';
 import type { BatchLayout, Checkpoint } from './checkpoint.ts';
 import type { LoadRecord } from './rows.ts';
 import { sizeOf } from './segment.ts';
@@ -37,7 +38,8 @@ export interface Spread {
 /** Records without a key are assigned to partitions round robin, in runs of this length. */
 const runLength = 1_000;
 
-export function planRounds(records: readonly LoadRecord[], layout: BatchLayout, spread: Spread): Round[] {
+export function* planRounds(records: readonly LoadRecord[], layout: BatchLayout, spread: Spread): Steps<Round[]> {
+  const meter = new StepMeter();
   const { partitionCount, batchBytes } = layout;
   const rounds: PlannedBatch[][] = [];
   const open = new Map<number, { readonly round: number; readonly batch: PlannedBatch }>();
@@ -57,6 +59,7 @@ export function planRounds(records: readonly LoadRecord[], layout: BatchLayout, 
     }
     last.batch.records.push(record);
     last.batch.bytes += size;
+    if (meter.add()) yield;
   }
   return rounds;
 }
@@ -66,17 +69,25 @@ export function planCrc(rounds: readonly Round[], checksum: Checksum): number {
   return checksum.crc32(new TextEncoder().encode(JSON.stringify(shape)));
 }
 
-export function buildRounds(
+export function* buildRounds(
   rounds: readonly Round[],
   { producerId, epoch }: Checkpoint,
   checksum: Checksum,
-): BuiltBatch[][] {
-  return rounds.map((round, index) =>
-    round.map(({ partition, records, bytes }) => {
+): Steps<BuiltBatch[][]> {
+  const meter = new StepMeter();
+  const built: BuiltBatch[][] = [];
+  for (const [index, round] of rounds.entries()) {
+    const producer = { producerId: BigInt(producerId), producerEpoch: epoch + index };
+    const batches: BuiltBatch[] = [];
+    for (const { partition, records, bytes } of round) {
       const builder = new BatchBuilder({ recordBytesMax: bytes, initialBytes: bytes });
-      for (const { key, value, headers, timestampMs } of records) builder.append(key, value, headers, timestampMs);
-      const producer = { producerId: BigInt(producerId), producerEpoch: epoch + index };
-      return { partition, bytes: builder.build(producer, checksum).bytes };
-    }),
-  );
+      for (const { key, value, headers, timestampMs } of records) {
+        builder.append(key, value, headers, timestampMs);
+        if (meter.add(value?.length)) yield;
+      }
+      batches.push({ partition, bytes: builder.build(producer, checksum).bytes });
+    }
+    built.push(batches);
+  }
+  return built;
 }

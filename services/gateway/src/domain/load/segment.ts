@@ -3,6 +3,7 @@
  * limit on its size, or just before the first invalid row.
  */
 import { type Checksum, DomainError, isDomainError } from '@fleetmq/shared';
+import { StepMeter, type Steps } from '@fleetmq/shared/internal';
 import { advance, type Progress } from './checkpoint.ts';
 import { type InputFault, type LoadRecord, type RowReader, rowFault } from './rows.ts';
 
@@ -23,9 +24,9 @@ export interface SegmentSource {
 /** Limits the memory of a segment. CSV and compressed batches can grow a thousandfold. */
 const recordBytesPerSegment = 3 * 1024 * 1024;
 const keyedBytesPerSegment = 3 * recordBytesPerSegment;
-/** The input and output bytes processed in one turn of the event loop, which take a millisecond or two. */
-const sliceBytes = 128 * 1024;
-const sliceRows = 1_000;
+/** Of input and output together. */
+const bytesPerStep = 32 * 1024;
+const rowsPerStep = 128;
 
 export class Segment {
   readonly records: LoadRecord[] = [];
@@ -48,20 +49,20 @@ export class Segment {
     this.#line = start.line;
   }
 
-  /** Reads some more rows. Returns false once the segment is complete. */
-  readSlice(): boolean {
+  /** Reads rows until the segment is complete. */
+  *read(): Steps<void> {
     const { bytes, unit } = this.#source;
-    const sliceEnd = this.#at + this.#recordBytes + sliceBytes;
+    const meter = new StepMeter(rowsPerStep, bytesPerStep);
     try {
-      for (let rows = 0; this.#at < bytes.length && this.#recordBytes < recordBytesPerSegment; rows++) {
-        if (rows === sliceRows || this.#at + this.#recordBytes >= sliceEnd) return true;
+      while (this.#at < bytes.length && this.#recordBytes < recordBytesPerSegment) {
+        const before = this.#at + this.#recordBytes;
         if (!this.#readRow()) break;
+        if (meter.add(this.#at + this.#recordBytes - before)) yield;
       }
     } catch (error) {
       if (!isDomainError(error)) throw error;
       this.fault = rowFault(error, this.#line, unit);
     }
-    return false;
   }
 
   /**

@@ -12,7 +12,7 @@ import {
   jobIdHeader,
   partitionOfKey,
 } from '@fleetmq/shared';
-import { jobIntendedTimePrefix, jobPartitionKeyOf } from '@fleetmq/shared/internal';
+import { jobIntendedTimePrefix, jobPartitionKeyOf, StepMeter, type Steps } from '@fleetmq/shared/internal';
 
 export interface NewMessage {
   readonly key: Uint8Array | undefined;
@@ -69,14 +69,17 @@ const utf8 = new TextEncoder();
 const noChecksum = { crc32: (): number => 0 };
 
 /** Throws INVALID_REQUEST or RECORD_TOO_LARGE. */
-export function planBatches({ messages, idempotencyKey }: Publication, target: PublishTarget): PlannedBatch[] {
+export function* planBatches({ messages, idempotencyKey }: Publication, target: PublishTarget): Steps<PlannedBatch[]> {
   const requestKey = utf8.encode(idempotencyKey);
   const capacity = target.maxMessageBytes - batchOverhead - requestKey.length;
-  const records = messages.map((message, index) => atMessage(index, () => recordOf(message, target, capacity)));
+  const meter = new StepMeter();
+  const records: SizedRecord[] = [];
   let unkeyed = idempotencyKey === '' ? undefined : partitionOfKey(requestKey, target.partitionCount);
   const drafts: Draft[] = [];
   const open = new Map<number, Draft>();
-  for (const [index, record] of records.entries()) {
+  for (const [index, message] of messages.entries()) {
+    const record = atMessage(index, () => recordOf(message, target, capacity));
+    records.push(record);
     const { size } = record;
     const key = target.isQueue ? jobPartitionKeyOf(record) : record.key;
     if (key === undefined) unkeyed ??= target.anyPartition();
@@ -89,16 +92,20 @@ export function planBatches({ messages, idempotencyKey }: Publication, target: P
     }
     draft.indexes.push(index);
     draft.size += size;
+    if (meter.add()) yield;
   }
-  return drafts.map(({ size, ...batch }) => {
+  const batches: PlannedBatch[] = [];
+  for (const { size, ...batch } of drafts) {
     const builder = new BatchBuilder({ recordBytesMax: size, initialBytes: size });
     for (const index of batch.indexes) {
       const { key, value, headers } = records[index] as SizedRecord;
       builder.append(key, value, headers, undefined);
+      if (meter.add(value?.length)) yield;
     }
     const options = idempotencyKey === '' ? {} : { idempotencyKey: `${idempotencyKey}#${batch.round}` };
-    return { ...batch, bytes: builder.build(options, noChecksum).bytes };
-  });
+    batches.push({ ...batch, bytes: builder.build(options, noChecksum).bytes });
+  }
+  return batches;
 }
 
 /** Names the message in any error of `work`. */

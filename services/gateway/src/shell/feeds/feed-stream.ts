@@ -20,7 +20,7 @@ import {
   toDomainError,
 } from '@fleetmq/rpc';
 import { assert, DomainError, pause, Ring, type Timer, whenAborted } from '@fleetmq/shared';
-import { feedsPerStreamMax } from '@fleetmq/shared/internal';
+import { feedsPerStreamMax, nextSlice } from '@fleetmq/shared/internal';
 import { encodeFeedEnd, encodeFeedMessage, isHeartbeat } from './responses.ts';
 
 type Routes = Readonly<Record<NonNullable<FeedCall['request']['case']>, RawRoute>>;
@@ -36,7 +36,7 @@ export const isFeedKey = createContextKey(false, { description: 'feed' });
 /** Well within the 60 s after which nginx closes a silent response. */
 const heartbeatMs = 20_000;
 /** Other callers are served between the starts of this many calls. */
-const startsPerTurn = 32;
+const startsPerStep = 32;
 /** AwaitJobs returns sooner than this without a job only if it was replaced, or should not wait. */
 const repeatedWaitMinMs = 1_000;
 /** A long poll with news stays open briefly for more. The longer its list of calls, the more the next poll costs. */
@@ -117,7 +117,7 @@ export class FeedStream {
 
   async #startAll(calls: readonly FeedCall[]): Promise<void> {
     for (const [index, call] of calls.entries()) {
-      if (index > 0 && index % startsPerTurn === 0) await pause(this.#environment.timers, 0, this.#context.signal);
+      if (index > 0 && index % startsPerStep === 0) await nextSlice(this.#environment.timers);
       if (this.#isOver) return;
       void this.#run(index + 1, call);
     }

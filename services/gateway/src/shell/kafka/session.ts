@@ -27,6 +27,7 @@ import type { KafkaSocket, RawContext } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
 import { admitCall, rightsOf } from '@fleetmq/security/gate';
 import { concatBytes, DomainError, errorName, type Lease, type Logger, type TopicPartitionName } from '@fleetmq/shared';
+import { nextSlice, StepMeter } from '@fleetmq/shared/internal';
 import type { BrokerAddress, KafkaBrokers } from '../../domain/kafka-brokers.ts';
 import { isKnown } from '../../domain/locate.ts';
 import type { Result } from '../../wire/entries.ts';
@@ -63,7 +64,6 @@ type SessionOptions = Pick<
 
 /** Well within the 30 s for which Kafka clients wait by default. */
 export const timeoutDefaultMs = 10_000;
-const entriesPerTurn = 1_000;
 
 export class KafkaSession {
   readonly node: GatewayNode;
@@ -80,7 +80,7 @@ export class KafkaSession {
   readonly fetchShares: FetchShares = new FetchShares();
   /** By isolation level. */
   readonly lateReads: readonly [LateReads<Result>, LateReads<Result>];
-  #pacedEntries = 0;
+  readonly #entries = new StepMeter();
   /** The pooled memory of the response in progress. */
   readonly responseLeases: Lease[] = [];
   /** Logs what Kafka's protocol cannot tell the client. */
@@ -92,7 +92,7 @@ export class KafkaSession {
     this.login = login;
     this.address = address;
     this.brokers = brokers;
-    this.transcoding = transcoding;
+    this.transcoding = { ...transcoding, timers: node.ports.timers };
     this.fetchQueue = fetchQueue;
     this.warn = warn;
     this.lateReads = [new LateReads(node.ports.timers), new LateReads(node.ports.timers)];
@@ -105,8 +105,7 @@ export class KafkaSession {
 
   /** Await this after each entry of a request that can have very many, so that other connections get their turn. */
   pace(): Promise<void> | undefined {
-    const { timers } = this.node.ports;
-    return ++this.#pacedEntries % entriesPerTurn === 0 ? new Promise((resolve) => timers.after(0, resolve)) : undefined;
+    return this.#entries.add() ? nextSlice(this.node.ports.timers) : undefined;
   }
 
   /** Await this before reporting a partition as missing, because it may just have been created through another node. */

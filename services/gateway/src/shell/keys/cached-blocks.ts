@@ -17,8 +17,6 @@ export interface KeyBlocksDeps {
   readonly logger: Logger;
   readonly limitLog: LimitLog;
   readonly cacheBytes: number;
-  /** Resolves after other calls have had a turn. */
-  readonly nextTurn: () => Promise<void>;
   readonly stopped: AbortSignal;
 }
 

@@ -3,7 +3,7 @@
  * tells only that key's subscribers, which then read it from there. So nothing is queued per subscriber, and a slow one delays no other.
  */
 import { assert, type DomainError, encodeTopicPartition } from '@fleetmq/shared';
-import type { KeySelection } from '@fleetmq/shared/internal';
+import { type KeySelection, nextSlice } from '@fleetmq/shared/internal';
 import { isErasable, valueAgeMaxMs } from '../../domain/cache-age.ts';
 import { blockBytesMax, type KeyedRecord, OpenBlock } from '../../domain/keys/block.ts';
 import type { SubscriberMap } from '../../domain/keys/subscriber-map.ts';
@@ -86,7 +86,7 @@ export class KeyFeed implements FollowerListener {
     this.start = arrival.logStartOffset;
     for (const record of keyedRecordsIn(arrival)) {
       if (tail.bytes >= Math.min(blockBytesMax, tailBytesMax())) {
-        await blocks.deps.nextTurn();
+        await nextSlice(blocks.deps.upstreams.timers);
         tail = this.#openBlock(tail.to, logName, sentAtMs);
       }
       tail.add(record);

@@ -65,7 +65,6 @@ export class KeyFeeds implements Disposable {
       logger,
       limitLog,
       cacheBytes: config.keys['cache-bytes'] * (1 - tailShare),
-      nextTurn: () => new Promise((resolve) => later(resolve)),
       stopped: this.#stopping.signal,
     });
     deps.memoryBudget.join('key-cache', {

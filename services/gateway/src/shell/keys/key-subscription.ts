@@ -8,7 +8,7 @@ import type { RawContext, RawMessage } from '@fleetmq/rpc';
 import { isThrottled, rightsOf } from '@fleetmq/security/gate';
 import { isScoped } from '@fleetmq/security/internal';
 import { assert, DomainError, type Timer, whenAborted } from '@fleetmq/shared';
-import type { KeySelection } from '@fleetmq/shared/internal';
+import { type KeySelection, nextSlice } from '@fleetmq/shared/internal';
 import { valueAgeMaxMs } from '../../domain/cache-age.ts';
 import type { Block, KeyedRecord } from '../../domain/keys/block.ts';
 import { errorResult, fetchLayout, joinAnswer } from '../../wire/entries.ts';
@@ -103,7 +103,7 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
       const pieces = this.#ready.size > 0 ? this.#readReady() : [];
       if (pieces.length > 0) return pieces;
       if (this.#isHeartbeatDue) return this.#heartbeat();
-      if (this.#ready.size > 0) await this.blocks.deps.nextTurn();
+      if (this.#ready.size > 0) await nextSlice(this.blocks.deps.upstreams.timers);
       else await this.#woken();
     }
     return undefined;

@@ -17,9 +17,7 @@ import {
 import { checkSpec } from '../../domain/load/spec.ts';
 import { type LoadCall, LoadSession, type SessionDeps } from './session.ts';
 
-export interface LoadsDeps extends Omit<SessionDeps, 'ownCall' | 'nextTurn'> {
-  /** Runs a function after the event loop has polled for I/O. */
-  readonly later: (run: () => void) => void;
+export interface LoadsDeps extends Omit<SessionDeps, 'ownCall'> {
   readonly limitLog: LimitLog;
   readonly memoryBudget: MemoryBudget;
 }
@@ -52,7 +50,6 @@ export class Loads implements Disposable {
       bytesMax: deps.settings.concurrent * loadBytes,
       neededBytes: () => (this.#leased + this.#waiting.size) * loadBytes,
     });
-    let turn = Promise.resolve();
     this.#deps = {
       ...deps,
       ownCall: {
@@ -60,11 +57,6 @@ export class Loads implements Disposable {
         deadlineMs: brokerCallMs,
         header: () => undefined,
         values: ownCallValues(),
-      },
-      // All loads share one queue, so that together they parse one slice per turn of the event loop.
-      nextTurn: () => {
-        turn = turn.then(() => new Promise((resolve) => deps.later(resolve)));
-        return turn;
       },
     };
   }

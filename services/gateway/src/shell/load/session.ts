@@ -15,6 +15,7 @@ import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { readNdjsonRow } from '@fleetmq/record/rows';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import { chunksOf, concatBytes, DomainError } from '@fleetmq/shared';
+import { inSlices, type Steps } from '@fleetmq/shared/internal';
 import type { GatewayConfig } from '../../config.ts';
 import { batchReader } from '../../domain/load/batches.ts';
 import {
@@ -44,8 +45,6 @@ export interface SessionDeps extends StoreDeps {
   readonly evaluator: Evaluator;
   /** Without one, only the leaders enforce schemas. */
   readonly schemaChecker?: SchemaChecker | undefined;
-  /** Resolves after the event loop has served other calls. */
-  readonly nextTurn: () => Promise<void>;
   readonly settings: GatewayConfig['load'];
 }
 
@@ -140,7 +139,7 @@ export class LoadSession {
     if (segment.records.length === 0 && segment.fault !== undefined) throw segment.fault;
     if (end.position === start) return false;
 
-    const rounds = this.#plan(spec, segment, layout);
+    const rounds = await inSlices(upstreams.timers, this.#plan(spec, segment, layout));
     const pending = {
       ...layout,
       end,
@@ -148,7 +147,7 @@ export class LoadSession {
       startedAtMs: Math.floor(upstreams.clock.wallMs()),
     };
     const intent = { ...(this.checkpoint ?? (await this.#firstCheckpoint(call))), csv, pending };
-    const built = buildRounds(rounds, intent, checksum);
+    const built = await inSlices(upstreams.timers, buildRounds(rounds, intent, checksum));
     if (await this.#replace(intent)) await this.#complete(call, intent, end, built);
     return true;
   }
@@ -170,16 +169,17 @@ export class LoadSession {
       throw differentInput(`${rows}, which may be partly stored, have changed`);
     }
     const segment = await this.#read(spec, csv, bytes, true, pending);
-    const rounds = this.#plan(spec, segment, pending);
+    const rounds = await inSlices(upstreams.timers, this.#plan(spec, segment, pending));
     if (planCrc(rounds, checksum) !== pending.planCrc) {
       throw segment.fault ?? differentInput(`${rows}, which may be partly stored, were read with other options`);
     }
-    await this.#complete(call, checkpoint, pending.end, buildRounds(rounds, checkpoint, checksum));
+    const built = await inSlices(upstreams.timers, buildRounds(rounds, checkpoint, checksum));
+    await this.#complete(call, checkpoint, pending.end, built);
     return true;
   }
 
   async #read(spec: LoadSpec, csv: CsvHeader | undefined, bytes: Uint8Array, isLast: boolean, layout: BatchLayout) {
-    const { upstreams, settings, checksum, nextTurn } = this.#deps;
+    const { upstreams, settings, checksum } = this.#deps;
     const isBatches = spec.format === 'batches';
     const readBatch = () =>
       batchReader({ ...this.#currentTopic(), codecs: nodeCodecs, checksum, wallMs: upstreams.clock.wallMs() });
@@ -193,8 +193,7 @@ export class LoadSession {
       rowBytesMax: settings['row-bytes'],
       recordBytesMax: layout.batchBytes,
     });
-    do await nextTurn();
-    while (segment.readSlice());
+    await inSlices(upstreams.timers, segment.read());
     if (spec.key !== '') await addKeys(this.#deps.evaluator, spec.key, segment);
     const schema = layout.schemaVersion === undefined ? undefined : this.#schema(layout.schemaVersion);
     if (schema?.format === 'protobuf') await encodeValues(this.#deps.evaluator, schema, segment);
@@ -212,7 +211,7 @@ export class LoadSession {
     return newestSchema(topic && schemas.length > 0 ? { ...topic, schemas } : topic);
   }
 
-  #plan({ loadId, partition }: LoadSpec, { records }: Segment, layout: BatchLayout): Round[] {
+  #plan({ loadId, partition }: LoadSpec, { records }: Segment, layout: BatchLayout): Steps<Round[]> {
     const seed = this.#deps.checksum.crc32(encoder.encode(loadId));
     return planRounds(records, layout, { firstIndex: this.checkpoint?.stored.records ?? 0, seed, partition });
   }

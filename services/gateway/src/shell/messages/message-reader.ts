@@ -9,7 +9,7 @@ import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { rightsOf } from '@fleetmq/security/gate';
 import { isScoped } from '@fleetmq/security/internal';
 import { DomainError, isDomainError, type TopicId, whenAborted } from '@fleetmq/shared';
-import type { LimitLog, MemoryBudget } from '@fleetmq/shared/internal';
+import { atOnce, inSlices, type LimitLog, type MemoryBudget } from '@fleetmq/shared/internal';
 import { LRUCache } from 'lru-cache';
 import type { GatewayConfig } from '../../config.ts';
 import { cacheAgeMaxMs } from '../../domain/cache-age.ts';
@@ -53,7 +53,7 @@ const followersPerPoll = 4;
 const recheckMs = 500;
 const restMs = 3_000;
 const fetchMarginMs = 3_000;
-/** Limits the time that one fetch decompresses on the event loop. The remaining partitions are fetched again. */
+/** Limits how much one fetch decompresses. The remaining partitions are fetched again. */
 const openedBytesMax = 4 * 1024 * 1024;
 const runBytesMin = 16 * 1024;
 
@@ -155,7 +155,7 @@ export class MessageReader {
     const { from, logName, sentAtMs } = arrival;
     const open = (bytes: Uint8Array): OpenBatch => openBatch(bytes, { codecs: nodeCodecs });
     try {
-      const run = encodeRun(arrival, { partition, from, asText, open, bytesMax: 2 * this.#runBytes(topic) });
+      const run = atOnce(encodeRun(arrival, { partition, from, asText, open, bytesMax: 2 * this.#runBytes(topic) }));
       this.#cache.add(`${logName} ${asText}`, run, sentAtMs + cacheAgeMaxMs(this.#upstreams.image, topic));
     } catch (error) {
       // Each call then fetches the batch itself, and reports this error.
@@ -229,7 +229,9 @@ export class MessageReader {
         const result = readFetchResult(results[index] as Uint8Array);
         if (result.code !== 'OK') throw new DomainError(result.code, result.message);
         if (result.nextOffset <= from || openedBytes >= openedBytesMax) continue;
-        const run = encodeRun(result, { partition, from, asText, open, bytesMax: 2 * partitionMaxBytes });
+        const steps = encodeRun(result, { partition, from, asText, open, bytesMax: 2 * partitionMaxBytes });
+        const encoding = inSlices(this.#upstreams.timers, steps);
+        const run = encoding instanceof Promise ? await encoding : encoding;
         this.#cache.add(key, run, expiresAtMs);
         runs.set(position, run);
       } catch (error) {

@@ -11,7 +11,7 @@ import { findFaults, type SchemaChecker } from '@fleetmq/schema/jobs';
 import type { Rights } from '@fleetmq/security';
 import { rightsOf } from '@fleetmq/security/gate';
 import { chunksOf, concatBytes, DomainError, fromErrorResponse, type Random, type RecordError } from '@fleetmq/shared';
-import { longJobDelayMaxMs } from '@fleetmq/shared/internal';
+import { inSlices, longJobDelayMaxMs } from '@fleetmq/shared/internal';
 import { brokersInService } from '../../domain/locate.ts';
 import { type PlannedBatch, type Publication, planBatches, type Receipt } from '../../domain/messages/publish.ts';
 import { encodeProduceBatch } from '../../wire/messages/publish.ts';
@@ -39,13 +39,15 @@ export async function publish(
   const config = configOf(topic, upstreams.image.cluster);
   const anyPartition = (): number => writablePartition(deps, topic, rights);
   const delays = hasLevel(upstreams.image.cluster.features, jobOptionsLevel) && { delayMaxMs: longJobDelayMaxMs };
-  const batches = planBatches(publication, {
+  const target = {
     ...config,
     ...delays,
     keepsIntendedTimes: hasLevel(upstreams.image.cluster.features, jobOrderLevel),
     partitionCount: topic.partitionCount,
     anyPartition,
-  });
+  };
+  const planning = inSlices(upstreams.timers, planBatches(publication, target));
+  const batches = planning instanceof Promise ? await planning : planning;
   for (const { partition } of batches) rights.require('WRITE', 'topic', topic.name, partition);
   if (config.enforcesSchema && batches.length > 1) await checkSchema(deps, topic, batches, context.signal);
 

@@ -8,6 +8,7 @@ import {
   writeTimestamp,
 } from '@fleetmq/record';
 import { isDomainError, WireWriter } from '@fleetmq/shared';
+import { StepMeter, type Steps } from '@fleetmq/shared/internal';
 import type { MessageRun } from '../../domain/messages/page.ts';
 
 export interface RunRequest {
@@ -26,10 +27,11 @@ const time = new Uint8Array(timestampBytesMax);
 const messageOverhead = 32;
 
 /** The result shares no memory with the batches. It ends before a batch that cannot be read, or throws if that is the first. */
-export function encodeRun(
+export function* encodeRun(
   { batches, nextOffset }: { readonly batches: readonly Uint8Array[]; readonly nextOffset: number },
   request: RunRequest,
-): MessageRun {
+): Steps<MessageRun> {
+  const meter = new StepMeter();
   const records: RecordView[] = [];
   let size = 0;
   let to = nextOffset;
@@ -41,13 +43,18 @@ export function encodeRun(
       }
       records.push(record);
       size += record.bytes.length + messageOverhead;
+      if (meter.add()) yield;
     }
   } catch (error) {
     if (records.length === 0 || !isDomainError(error)) throw error;
     to = (records.at(-1) as RecordView).offset + 1;
   }
   const writer = new WireWriter(size);
-  const ends = records.map((record) => writeMessage(writer, record, request).length);
+  const ends: number[] = [];
+  for (const record of records) {
+    ends.push(writeMessage(writer, record, request).length);
+    if (meter.add(record.bytes.length)) yield;
+  }
   return { from: request.from, to, bytes: writer.finish(), offsets: records.map(({ offset }) => offset), ends };
 }
 

@@ -20,6 +20,7 @@ import {
   WireWriter,
   writeText,
 } from '@fleetmq/shared';
+import { StepMeter, type Steps } from '@fleetmq/shared/internal';
 import {
   atMessage,
   invalid,
@@ -33,18 +34,18 @@ import { decodeRequest } from '../decode-request.ts';
 const messagesMax = 10_000;
 const empty: Uint8Array = new Uint8Array(0);
 
-const requestFields: FieldTable<Publication & { messages: NewMessage[] }> = {
+const requestFields: FieldTable<Omit<Publication, 'messages'> & { messages: WireReader[] }> = {
   1: property('topic', 'topic', text(249)),
   2(reader, { messages }) {
     if (messages.length === messagesMax) throw invalid(`a request may have at most ${messagesMax} messages`);
-    messages.push(atMessage(messages.length, () => readNewMessage(readMessage(reader, 'messages'))));
+    messages.push(atMessage(messages.length, () => readMessage(reader, 'messages')));
   },
   3: property('idempotencyKey', 'idempotency_key', text(200)),
   4: property('clientId', 'client_id', text(249)),
 };
 
 /** Throws INVALID_REQUEST. */
-export function readPublish(request: Uint8Array): Publication {
+export function* readPublish(request: Uint8Array): Steps<Publication> {
   const publication = readFields(new WireReader(request), requestFields, {
     topic: '',
     messages: [],
@@ -52,7 +53,13 @@ export function readPublish(request: Uint8Array): Publication {
     clientId: '',
   });
   if (publication.messages.length === 0) throw invalid('messages is empty');
-  return publication;
+  const meter = new StepMeter();
+  const messages: NewMessage[] = [];
+  for (const reader of publication.messages) {
+    messages.push(atMessage(messages.length, () => readNewMessage(reader)));
+    if (meter.add()) yield;
+  }
+  return { ...publication, messages };
 }
 
 interface MessageFields {

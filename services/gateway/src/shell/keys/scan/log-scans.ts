@@ -4,6 +4,7 @@
  * the same range share one fetch.
  */
 import { DomainError, Semaphore } from '@fleetmq/shared';
+import { nextSlice } from '@fleetmq/shared/internal';
 import { type Block, blockBytesMax, OpenBlock } from '../../../domain/keys/block.ts';
 import { type Log, nameOfLog, readLog } from '../../follow/log-reads.ts';
 import type { Borrower, CachedBlocks } from '../cached-blocks.ts';
@@ -80,7 +81,7 @@ export class LogScans {
   }
 
   async #scan(log: Log, offset: number, wantedEnd: number, borrower: Borrower): Promise<Block> {
-    const { upstreams, nextTurn, stopped: signal } = this.#blocks.deps;
+    const { upstreams, stopped: signal } = this.#blocks.deps;
     const name = nameOfLog(upstreams, log);
     const first = new OpenBlock(offset, upstreams.clock.monotonicMs());
     const fetched = await readLog(upstreams, log, { offset, maxBytes: blockBytesMax, waitMs: 0, signal });
@@ -96,7 +97,7 @@ export class LogScans {
       if (block.bytes < blockBytesMax) continue;
       this.#add(name, block);
       block = new OpenBlock(block.to, first.readAtMs);
-      await nextTurn();
+      await nextSlice(upstreams.timers);
     }
     fetched.release();
     block.to = end;

@@ -2,6 +2,7 @@
  * FindLast without a key index: searches each partition backward in growing steps. A new user has no records at all, so the search
  * has a limit, or each of that user's page loads would read the whole topic.
  */
+import { nextSlice } from '@fleetmq/shared/internal';
 import type { Match } from '../../../domain/keys/block.ts';
 import type { LastOffsets, LastRequest } from '../../../wire/keys.ts';
 import { findRanges, type Log, type LogRange } from '../../follow/log-reads.ts';
@@ -68,7 +69,7 @@ async function scan(search: Search, log: Log, { start, end }: LogRange): Promise
     const tail = feeds.feedOf(log)?.tail;
     let block = tail !== undefined && tail.from <= next && next < tail.to ? tail : find(next);
     if (block === undefined || search.blocksLeft-- <= 0) {
-      await blocks.deps.nextTurn();
+      await nextSlice(blocks.deps.upstreams.timers);
       signal.throwIfAborted();
       block ??= await blocks.scans.load(log, next, end, search);
       search.blocksLeft = blocksPerTurn(selection);
