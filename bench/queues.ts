@@ -12,6 +12,7 @@ import { peakMb } from './processes.ts';
 import { quantile } from './statistics.ts';
 import type { Suite } from './suite.ts';
 import { startSingleNode } from './targets/single-node.ts';
+import { loadBullMq } from './peers/bullmq.ts';
 
 type Node = Awaited<ReturnType<typeof startSingleNode>>;
 
@@ -21,18 +22,6 @@ interface JobQueue {
   addMany(count: number): Promise<unknown>;
   /** Closing the worker waits until its jobs are acknowledged. */
   work(handler: () => unknown, concurrency: number): { close(): Promise<void> };
-}
-
-interface BullMq {
-  readonly Queue: new (
-    name: string,
-    options: object,
-  ) => {
-    add(name: string, data: object): Promise<unknown>;
-    addBulk(jobs: object[]): Promise<unknown>;
-    close(): Promise<void>;
-  };
-  readonly Worker: new (name: string, handler: () => Promise<unknown>, options: object) => { close(): Promise<void> };
 }
 
 const value = { to: 'someone@example.com', template: 'order-confirmation', orderId: 123_456_789 };
@@ -206,7 +195,7 @@ async function startBull({
   const redis = stack.use(await redisWith('always')(folder));
   const driver = redis.entrances['direct']?.drivers[0];
   const { modules, port } = driver as { readonly modules: string; readonly port: number };
-  const { Queue, Worker } = loadForeign<BullMq>(modules, 'bullmq');
+  const { Queue, Worker } = loadBullMq(modules);
   onPeer?.('BullMQ', loadForeign<{ version: string }>(modules, 'bullmq/package.json').version);
   const connection = { host: '127.0.0.1', port };
   return (name, removeOnComplete, { isRanked, hasIds } = {}) => {

@@ -12,7 +12,7 @@ const groupBytes = 256 << 10;
 const groupsInFlightMax = 8;
 const answerBytes = 7;
 
-type BareSpec = Extract<DriverSpec, { kind: 'bare-loop' }>;
+export type BareSpec = Extract<DriverSpec, { kind: 'bare-loop' }>;
 
 export async function openBareLoop(spec: BareSpec): Promise<Driver> {
   const session = await openSession(spec);

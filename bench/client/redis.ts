@@ -10,7 +10,7 @@ import type { Driver, Job, PeerSpec, Publisher, See } from './driver.ts';
 import { loadForeign, recordsPerRequest, Window } from './foreign-module.ts';
 
 type Command = readonly (string | Buffer)[];
-type RedisSpec = Extract<PeerSpec, { kind: 'redis' | 'ioredis' }>;
+export type RedisSpec = Extract<PeerSpec, { kind: 'redis' | 'ioredis' }>;
 /** An XRANGE entry: an ID, and alternating field names and values. */
 type Entry = readonly [id: Buffer, fields: readonly Buffer[]];
 

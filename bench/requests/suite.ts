@@ -11,6 +11,8 @@ import { keyed, keyedKafka, keyedReplicated, manyClients, oneCaller } from './ke
 import { liveConsumer } from './live-consumer.ts';
 import { startNode, startThreeBrokers } from './own-journal.ts';
 import { publishPull } from './publish-pull.ts';
+import { single } from './single.ts';
+import { neighbors } from './neighbors.ts';
 
 export const requestsSuite: Suite = {
   name: 'requests',
@@ -21,6 +23,6 @@ export const requestsSuite: Suite = {
   ],
   extraCases: [
     onCluster(fleetOf(3), keyedKafka),
-    ...[oneCaller, commitEach, publishPull].map((each) => onCluster(startSingleNode, each)),
+    ...[oneCaller, commitEach, publishPull, single, neighbors].map((each) => onCluster(startSingleNode, each)),
   ],
 };
