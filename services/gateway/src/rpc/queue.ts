@@ -2,7 +2,7 @@
 
 import type { DescMethod } from '@bufbuild/protobuf';
 import { QueueService } from '@fleetmq/gen/client/queue';
-import { applicationsLevel, queuesLevel, requireLevel } from '@fleetmq/metadata';
+import { applicationsLevel, queuesLevel, readVersion, requireLevel } from '@fleetmq/metadata';
 import { type RawContext, readRequestField, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { endUserOf } from '@fleetmq/security/gate/internal';
 import { type BrokerId, DomainError, readUint53, type WireReader } from '@fleetmq/shared';
@@ -73,6 +73,7 @@ export function queueRoutes({
 /** A session exists on one broker only, so the call is not retried. Its client finds the queues' new coordinators. */
 async function shareWaits(upstreams: Upstreams, request: Uint8Array, context: MessageContext): Promise<Uint8Array> {
   const method = QueueService.method.shareWaits;
+  readRequestField(method, request, 'version', readVersion);
   const read = (reader: WireReader): number => readUint53(reader, 'coordinator_id');
   const brokerId = readRequestField(method, request, 'coordinatorId', read) ?? 0;
   if (brokerId === 0) throw new DomainError('INVALID_REQUEST', 'set coordinator_id to that of a PollJobs response');
