@@ -3,6 +3,7 @@
  * the monotonic clock, and fires immediately if the delay exceeds 2^31-1 ms.
  * Timers deliberately keep the process alive, so that a leaked one shows up as a process or test that does not exit.
  */
+import { setImmediate } from 'node:timers';
 import { assert, type Clock, type Timer, type Timers } from '@fleetmq/shared';
 import { BulkScheduler } from '@fleetmq/shared/internal';
 
@@ -14,8 +15,8 @@ export const nodeClock: Clock = {
   wallMs: () => Date.now(),
 };
 
-/** All services of a process share it, because they share the event loop. */
-const bulkScheduler = new BulkScheduler(nodeClock, (run) => setImmediate(run));
+/** All services of a process share it, as they share the event loop. It outlives any test's fake timers, so it never uses those. */
+const bulkScheduler = new BulkScheduler(nodeClock, setImmediate);
 
 export const nodeTimers: Timers = {
   slice: () => bulkScheduler.slice(),

@@ -186,7 +186,7 @@ export class Producer {
 
   /** Appends a prebuilt batch unchanged. `lease` covers the memory that holds it. */
   appendBatch(ask: AppendCommand, batch: Uint8Array, tell: TellOutcome, lease?: Lease): void {
-    const batchOf = () => ({ bytes: batch });
+    const batchOf = (): UncheckedBatch => ({ bytes: batch });
     if (ask.isOwn !== true && this.#options.bulkWrites.mustWait(ask.target, ask.requestBytes ?? batch.length))
       this.#defer(ask, batch.length, lease, (late) => this.#submit(late, batchOf, tell, lease));
     else this.#submit(ask, batchOf, tell, lease);

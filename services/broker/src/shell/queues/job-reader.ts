@@ -46,6 +46,11 @@ export interface JobReaderOptions {
   readonly onChange: () => void;
 }
 
+interface AddedRecord {
+  readonly record: RecordView;
+  readonly addedMs: number;
+}
+
 /** The partitions of a queue share the larger size. */
 const [readBytesMin, readBytesMax] = [16_384, 131_072];
 const jobsPerStep = 128;
@@ -280,10 +285,11 @@ export class JobReader {
       throw notReadable(partition, `offset ${offset} is not readable yet`);
     const jobs: ReadJob[] = [];
     const rules = this.#options.rules?.();
-    eachRecord(batches, this.#options.checksum, (record, addedMs) => {
-      if (record.offset >= Math.max(offset, this.logStartOffset) && wanted?.has(record.offset) !== false)
-        jobs.push({ fields: this.#jobOf(record, addedMs, rules), record });
-    });
+    const isWanted = (at: number): boolean => at >= Math.max(offset, this.logStartOffset) && wanted?.has(at) !== false;
+    for (const step of this.#stepsOf(batches, isWanted)) {
+      if (jobs.length > 0) await nextSlice(timers);
+      for (const each of step) jobs.push(this.#jobOf(each, rules));
+    }
     const isEnd = Math.max(offset, nextOffset) >= highWatermark;
     return { jobs, bytes: batches.length, nextOffset: isEnd ? Number.POSITIVE_INFINITY : nextOffset };
   }
@@ -309,10 +315,6 @@ export class JobReader {
     const rules = this.#options.rules?.();
     // A whole backlog would displace the records that are about to run.
     const caches = !capacity.isLookAheadFull(partition, partitionCount()) || cache.calculatedSize < cache.maxSize / 2;
-    const unread: { readonly record: RecordView; readonly addedMs: number }[] = [];
-    eachRecord(batches, this.#options.checksum, (record, addedMs) => {
-      if (record.offset >= this.#cursor) unread.push({ record, addedMs });
-    });
     const add = ({ fields, record }: ReadJob): void => {
       if (fields.offset < this.#cursor) return;
       const job = queue.add(fields, () => wallMs);
@@ -321,9 +323,9 @@ export class JobReader {
       if (job !== undefined && caches && runsSoon(job, wallMs)) cache.set(job, record.standaloneBytes.slice());
     };
     const stops = (): boolean => isStale() || capacity.interruptsRead(partition, partitionCount());
-    for (const [index, step] of chunksOf(unread, jobsPerStep).entries()) {
+    for (const [index, step] of this.#stepsOf(batches, (offset) => offset >= this.#cursor).entries()) {
       if (index > 0) await nextSlice(timers);
-      const jobs = step.map(({ record, addedMs }) => ({ fields: this.#jobOf(record, addedMs, rules), record }));
+      const jobs = step.map((each) => this.#jobOf(each, rules));
       const adding = pager.runEach(jobs, (needs, { fields }) => needs.add(fields), add, stops);
       // The next queue's reader must not be granted the same memory.
       pager.account();
@@ -334,11 +336,20 @@ export class JobReader {
     if (!isStale()) table.setCursor(partition, Math.max(this.#cursor, nextOffset));
   }
 
-  #jobOf(record: RecordView, addedMs: number, rules: JobRules | undefined): NewJob {
+  /** Divides the wanted records into steps of bulk work, because one batch can have thousands of jobs. */
+  #stepsOf(batches: Uint8Array, isWanted: (offset: number) => boolean): AddedRecord[][] {
+    const records: AddedRecord[] = [];
+    eachRecord(batches, this.#options.checksum, (record, addedMs) => {
+      if (isWanted(record.offset)) records.push({ record, addedMs });
+    });
+    return chunksOf(records, jobsPerStep);
+  }
+
+  #jobOf({ record, addedMs }: AddedRecord, rules: JobRules | undefined): ReadJob {
     const { partition, keptKeys } = this.#options;
     const fields = jobOfRecord(partition, record, addedMs, rules);
     const keyText = fields.key === 0 ? '' : keptKeyOf(record, keptKeys?.() ?? 'none');
-    return keyText === '' ? fields : { ...fields, keyText };
+    return { record, fields: keyText === '' ? fields : { ...fields, keyText } };
   }
 
   /** Reads from the leader, and drops the jobs that have turned out to be outside the log. */
