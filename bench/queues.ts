@@ -7,12 +7,12 @@ import { onCluster } from './apps/on-cluster.ts';
 import { loadForeign } from './client/foreign-module.ts';
 import { idleQueues } from './idle-queues.ts';
 import { overdueJobs } from './overdue-jobs.ts';
+import { loadBullMq } from './peers/bullmq.ts';
 import { redisWith } from './peers/redis.ts';
 import { peakMb } from './processes.ts';
 import { quantile } from './statistics.ts';
 import type { Suite } from './suite.ts';
 import { startSingleNode } from './targets/single-node.ts';
-import { loadBullMq } from './peers/bullmq.ts';
 
 type Node = Awaited<ReturnType<typeof startSingleNode>>;
 

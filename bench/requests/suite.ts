@@ -9,10 +9,10 @@ import { startSingleNode } from '../targets/single-node.ts';
 import { commitEach } from './commit-each.ts';
 import { keyed, keyedKafka, keyedReplicated, manyClients, oneCaller } from './keyed.ts';
 import { liveConsumer } from './live-consumer.ts';
+import { neighbors } from './neighbors.ts';
 import { startNode, startThreeBrokers } from './own-journal.ts';
 import { publishPull } from './publish-pull.ts';
 import { single } from './single.ts';
-import { neighbors } from './neighbors.ts';
 
 export const requestsSuite: Suite = {
   name: 'requests',

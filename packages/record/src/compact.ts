@@ -16,8 +16,8 @@ import {
   DomainError,
   type Timers,
   WireReader,
-  wireVarint,
   WireWriter,
+  wireVarint,
   writePaddedVarint,
 } from '@fleetmq/shared';
 import { inSlices } from '@fleetmq/shared/internal';

@@ -1,7 +1,7 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
 
-export { eachRecordOf } from './each-record.ts';
 export { type Digest, DigestBuilder, isSameDigest } from './digest.ts';
+export { eachRecordOf } from './each-record.ts';
 export { type Erasure, erases, erasureOf, isErasureMarker } from './erasure.ts';
 export { erasureBatch } from './erasure-marker.ts';
 export { decodeText, emptyHeader } from './header.ts';

@@ -47,7 +47,7 @@ test('all tasks share one slice per turn, in rotation, and leave nothing schedul
 
 test('the consecutive turns of a small request meet no slice', async () => {
   const { start, turn } = eventLoop();
-  start('a', 10);
+  void start('a', 10);
   for (let count = 0; count < 3; count++) assert.equal(await turn(0.25), '');
   assert.equal(await turn(), 'aa');
 });
@@ -55,7 +55,7 @@ test('the consecutive turns of a small request meet no slice', async () => {
 test('bulk work gets a fifth of a saturated event loop, however long its turns are', async () => {
   for (const turnMs of [0.125, 1, 40]) {
     const { start, turn } = eventLoop();
-    start('a', 1_000);
+    void start('a', 1_000);
     let bulkMs = 0;
     for (let otherMs = 0; otherMs < 80; otherMs += turnMs) bulkMs += 0.25 * (await turn(turnMs)).length;
     assert.equal(bulkMs, 20);
@@ -64,14 +64,14 @@ test('bulk work gets a fifth of a saturated event loop, however long its turns a
 
 test('a pause of the process earns a limited slice', async () => {
   const { start, turn } = eventLoop();
-  start('a', 1_000);
+  void start('a', 1_000);
   assert.equal((await turn(60_000)).length, 80);
 });
 
 test('a task that fails does not hold up the others', async () => {
   const { start, turn } = eventLoop();
   const failure = assert.rejects(start('!', 1), /failed/);
-  start('a', 1);
+  void start('a', 1);
   assert.equal(await turn(), '!a');
   await failure;
 });

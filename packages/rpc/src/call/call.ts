@@ -186,9 +186,10 @@ export class Call implements RawContext {
     const onNext = (next: IteratorResult<Value>): void => {
       if (this.#isOver) return;
       try {
-        if (next.done !== true) return send(next.value, resume);
-        this.#end(undefined);
-        onSuccess();
+        if (next.done === true) {
+          this.#end(undefined);
+          onSuccess();
+        } else send(next.value, resume);
       } catch (error) {
         fail(error);
       }

@@ -40,7 +40,7 @@ export class BodyCodec {
     this.#method = method;
     this.#options = options;
     this.#library = createMethodSerializationLookup(method, undefined, options.jsonOptions, options);
-    this.#checkSize = limitSerialization({ parse: unchanged, serialize: unchanged }, options).serialize;
+    this.#checkSize = limitSerialization<Uint8Array>({ parse: unchanged, serialize: unchanged }, options).serialize;
   }
 
   /** Throws a ConnectError. */

@@ -1,6 +1,7 @@
 /** The rules and messages of CallService.StreamCalls (client/calls.proto), which its client and its server share. */
 
 import { type DescMethod, fromBinary, toBinary } from '@bufbuild/protobuf';
+import { StreamCallsResponseSchema } from '@fleetmq/gen/client/calls';
 import { type ErrorResponse, ErrorResponseSchema } from '@fleetmq/gen/common/errors';
 import {
   DomainError,
@@ -17,7 +18,6 @@ import {
 } from '@fleetmq/shared';
 import { readRequestField, traitsOf } from '../call/method-table.ts';
 import { joinedMax, messageLength, piecesOf, type RawMessage } from '../lane/frames.ts';
-import { StreamCallsResponseSchema } from '@fleetmq/gen/client/calls';
 
 export const streamedCallsMax = 64;
 export const streamedCallBytesMax = 64 * 1024;

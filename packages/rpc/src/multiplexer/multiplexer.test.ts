@@ -1,5 +1,6 @@
 /** CallService.StreamCalls between the lane's client and a real listener. */
 import assert from 'node:assert/strict';
+import { once, setMaxListeners } from 'node:events';
 import { test } from 'node:test';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { CallService, StreamCallsRequestSchema, StreamCallsResponseSchema } from '@fleetmq/gen/client/calls';
@@ -20,7 +21,6 @@ import {
   encodeResult,
   streamedCallsMax,
 } from './messages.ts';
-import { once, setMaxListeners } from 'node:events';
 
 const { initTransaction, produceBatch } = ProducerService.method;
 const { streamCalls } = CallService.method;

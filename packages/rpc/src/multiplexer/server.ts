@@ -5,6 +5,7 @@
  */
 import { CallService } from '@fleetmq/gen/client/calls';
 import { DomainError, Ring, whenAborted } from '@fleetmq/shared';
+import { BusyMap, endOfStream, type PolledSource, PolledStream } from '@fleetmq/shared/internal';
 import { Call, cancelledByClient } from '../call/call.ts';
 import { toDomainError, toErrorResponse } from '../call/errors.ts';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '../call/routes.ts';
@@ -18,7 +19,6 @@ import {
   type StreamedCall,
   streamedCallsMax,
 } from './messages.ts';
-import { BusyMap, endOfStream, type PolledSource, PolledStream } from '@fleetmq/shared/internal';
 
 /** `lane` returns the lane that these routes are mounted on. */
 export function callStreamRoutes(lane: () => Lane): ServiceRoutes {

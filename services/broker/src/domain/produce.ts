@@ -6,9 +6,9 @@
  * batch header holds the largest. Malformed records are caught afterwards, when the batch is validated.
  */
 import { attribute, type BatchHeader, looseRecordTag, recordTag } from '@fleetmq/record';
+import { decodeText, emptyHeader } from '@fleetmq/record/internal';
 import { DomainError, encodeMs, transientBytes, WireReader, WireWriter, writeText } from '@fleetmq/shared';
 import type { Span } from '@fleetmq/shared/internal';
-import { decodeText, emptyHeader } from '@fleetmq/record/internal';
 
 export interface ProduceBounds {
   /** Applies when a request specifies no timeout. Default 30 s. */

@@ -59,7 +59,6 @@ export function producerRoutes(context: RpcContext): ServiceRoutes {
               listener,
               rights,
               span,
-              requestBytes: request.length,
             };
             producer.appendBatch(command, batch, tell, lease);
           });

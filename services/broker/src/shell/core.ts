@@ -104,7 +104,6 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
   });
   const tiering: Tiering = createTiering(options, { backup, partitions, reader, isDeletionPaused, pressure });
   const maintenance = createUpkeep(options, { ...dependencies, backup }, life.signal);
-  const importSpace = new ImportSpace({ ...options, localId, image, partitions, budgets, headroomBytes, askPeer });
   const core: Core = {
     link,
     meter,
@@ -118,7 +117,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     tiering,
     remoteReader: reader,
     pressure,
-    importSpace,
+    importSpace: new ImportSpace({ ...options, localId, image, partitions, budgets, headroomBytes, askPeer }),
     ...maintenance,
     ...handlers,
     ...serving,

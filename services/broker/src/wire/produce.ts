@@ -24,8 +24,6 @@ import {
   writeError,
   writeText,
 } from '@fleetmq/shared';
-import type { AppendCondition } from '../domain/append-condition.ts';
-import { findLooseRecords, type LooseRecords } from '../domain/produce.ts';
 import {
   headFields,
   type ProduceSummary,
@@ -35,6 +33,8 @@ import {
   transactionalIdBytesMax,
   viewAt,
 } from '@fleetmq/shared/internal';
+import type { AppendCondition } from '../domain/append-condition.ts';
+import { findLooseRecords, type LooseRecords } from '../domain/produce.ts';
 
 export interface ProduceParams extends Omit<ProduceSummary, 'records' | 'batch' | 'idempotencyKey'> {
   /** The encoded request, from which the unbatched records are copied. */

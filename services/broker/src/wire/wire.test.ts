@@ -16,7 +16,9 @@ import {
   ProduceResponseSchema,
 } from '@fleetmq/gen/client/producer';
 import { type AcknowledgmentLevel, type CompressionType, RecordBatchSchema } from '@fleetmq/gen/common/types';
+import { readBatchHeader } from '@fleetmq/record';
 import { DomainError, errorNumber, isDomainError, WireWriter } from '@fleetmq/shared';
+import { fetchResponses, produceResponses } from '@fleetmq/shared/internal';
 import fc from 'fast-check';
 import { buildLooseBatch } from '../domain/produce.ts';
 import { decodeFetch, decodeFetchBatch, decodeSubscribe, fetchMessage } from './fetch.ts';
@@ -35,8 +37,6 @@ import {
   encodeReplicateAnswers,
   encodeReplicateGroup,
 } from './replicate.ts';
-import { readBatchHeader } from '@fleetmq/record';
-import { fetchResponses, produceResponses } from '@fleetmq/shared/internal';
 
 const anyCount = (): void => undefined;
 const topic = fc.stringMatching(/^[a-zA-Z0-9._-]{1,20}$/);

@@ -8,8 +8,8 @@
  * or that the outcome is unknown. All in-flight requests are always on the same upstream.
  */
 import { assert, type DomainError, type TopicPartitionName } from '@fleetmq/shared';
-import { type Failure, isFinal, isOpen, type RetryStep, stepAtLeader, unansweredError, unknownError } from './retry.ts';
 import type { ProduceSummary } from '@fleetmq/shared/internal';
+import { type Failure, isFinal, isOpen, type RetryStep, stepAtLeader, unansweredError, unknownError } from './retry.ts';
 
 /** An encoded ProduceRequest, with the fields that the gateway needs to route and retry it. */
 export interface ProduceHead extends TopicPartitionName {

@@ -14,8 +14,8 @@ import { callCoordinator } from '../shell/routing/coordinator-calls.ts';
 import { budgetMs, untilLeft } from '../shell/routing/leader-calls.ts';
 import { watchWorkers } from '../shell/routing/suspicions.ts';
 import { forwardedHeaders, type Upstreams } from '../shell/routing/upstreams.ts';
-import type { ConsumerDeps } from './consumer.ts';
 import { readQueueRequest } from '../wire/queue.ts';
+import type { ConsumerDeps } from './consumer.ts';
 
 const shareDeadlineMs = 35_000;
 const lookups = { ...applicationsLevel, what: 'following a job' };

@@ -1,7 +1,8 @@
 /** Splits a broker's Subscribe response into its partition results without copying the batches. */
-import type { PartitionResult } from '../domain/subscription.ts';
-import { fetchResponses, type PartitionSummary, viewAt } from '@fleetmq/shared/internal';
+
 import { readBytes, visitFields, WireReader } from '@fleetmq/shared';
+import { fetchResponses, type PartitionSummary, viewAt } from '@fleetmq/shared/internal';
+import type { PartitionResult } from '../domain/subscription.ts';
 
 export interface SubscribeResponse {
   readonly results: readonly (PartitionResult & Pick<PartitionSummary, 'lastStableOffset'>)[];

@@ -13,7 +13,8 @@ interface Write {
   readonly run: () => void;
 }
 
-const bulkBytesMin = 64 * 1024;
+/** The small batches of one request stay together, so that they share a sync and a message to each follower. */
+const bulkBytesMin = 32 * 1024;
 const waitingBytesMax = scaleToMemory(32, 4) * 1024 * 1024;
 const waitingMax = 4_096;
 
@@ -29,9 +30,9 @@ export class BulkWrites {
     this.#timers = timers;
   }
 
-  /** Whether a write that came in a request of this size must go through `add`. */
-  mustWait(target: TopicPartitionName, requestBytes: number): boolean {
-    return requestBytes >= bulkBytesMin || (this.#newest.size > 0 && this.#newest.has(keyOf(target)));
+  /** Whether a write of this size must go through `add`. */
+  mustWait(target: TopicPartitionName, bytes: number): boolean {
+    return bytes >= bulkBytesMin || (this.#newest.size > 0 && this.#newest.has(keyOf(target)));
   }
 
   add(target: TopicPartitionName, bytes: number, run: () => void): void {

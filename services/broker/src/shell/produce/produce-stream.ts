@@ -8,6 +8,7 @@
  * whose requests come from different clients and must not affect each other.
  */
 
+import type { RawMessage } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
 import { type BufferPool, DomainError, isDomainError, Ring, whenAborted } from '@fleetmq/shared';
 import { BusyMap, endOfStream, type PolledSource, PolledStream } from '@fleetmq/shared/internal';
@@ -21,7 +22,6 @@ import {
 } from '../../wire/produce.ts';
 import { Wakeup } from '../wakeup.ts';
 import type { AppendCommand, Producer, TellOutcome } from './producer.ts';
-import type { RawMessage } from '@fleetmq/rpc';
 
 export interface ProduceStreamOptions {
   readonly producer: Producer;

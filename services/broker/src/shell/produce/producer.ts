@@ -121,8 +121,6 @@ export interface AppendCommand {
   readonly enlistedTopicId?: string;
   /** Refuses the batch unless it is a duplicate, which was accepted before the schema or its enforcement changed. */
   readonly violation?: DomainError;
-  /** The size of the whole request, if that has several batches. */
-  readonly requestBytes?: number;
   /** Present only in an Append. */
   readonly condition?: AppendCondition | undefined;
 }
@@ -187,7 +185,7 @@ export class Producer {
   /** Appends a prebuilt batch unchanged. `lease` covers the memory that holds it. */
   appendBatch(ask: AppendCommand, batch: Uint8Array, tell: TellOutcome, lease?: Lease): void {
     const batchOf = (): UncheckedBatch => ({ bytes: batch });
-    if (ask.isOwn !== true && this.#options.bulkWrites.mustWait(ask.target, ask.requestBytes ?? batch.length))
+    if (ask.isOwn !== true && this.#options.bulkWrites.mustWait(ask.target, batch.length))
       this.#defer(ask, batch.length, lease, (late) => this.#submit(late, batchOf, tell, lease));
     else this.#submit(ask, batchOf, tell, lease);
   }

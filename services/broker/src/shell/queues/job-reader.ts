@@ -8,8 +8,8 @@ import { type JobRules, pageOffsets } from '@fleetmq/coordinator/internal';
 import type { RecordView } from '@fleetmq/record';
 import {
   type Checksum,
-  chunksOf,
   type Clock,
+  chunksOf,
   DomainError,
   isDomainError,
   type Logger,

@@ -33,14 +33,14 @@ import {
   resultFromProto,
 } from '../../wire/queue-reads.ts';
 import type { Fetcher } from '../fetch/fetcher.ts';
+import { needsInflation } from '../fetch/stored-codecs.ts';
+import { readRecent } from '../fetch/whole-log.ts';
 import type { RemovableEnd } from '../maintenance/log-ages.ts';
 import type { Partitions } from '../partitions/partitions.ts';
+import type { Replica } from '../partitions/replica.ts';
 import type { Producer } from '../produce/producer.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
 import { RemoteWaits, type RemoteWaitsOptions } from './remote-waits.ts';
-import { needsInflation } from '../fetch/stored-codecs.ts';
-import { readRecent } from '../fetch/whole-log.ts';
-import type { Replica } from '../partitions/replica.ts';
 
 export interface QueuePeersOptions extends RemoteWaitsOptions {
   readonly localId: number;

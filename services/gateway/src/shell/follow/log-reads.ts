@@ -7,18 +7,18 @@ import {
   StartPositionSchema,
   SubscribeRequestSchema,
 } from '@fleetmq/gen/client/consumer';
+import type { CompressionType } from '@fleetmq/gen/common/types';
+import { durationToProto } from '@fleetmq/metadata/wire';
 import { UnreadableFrameError } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { ownCallValues } from '@fleetmq/security/gate';
 import { DomainError, type TopicId, type TopicPartitionName, topicReplaced } from '@fleetmq/shared';
+import { fetchResponses } from '@fleetmq/shared/internal';
 import { type FetchResult, fetchParamsOf, readFetchResult } from '../../wire/fetch.ts';
+import { batchesOf } from '../../wire/subscribe.ts';
 import { fetchPartitions } from '../fetch/fetch-calls.ts';
 import { findOffsets } from '../routing/offset-calls.ts';
 import { forwardedHeaders, type Upstreams } from '../routing/upstreams.ts';
-import { durationToProto } from '@fleetmq/metadata/wire';
-import { fetchResponses } from '@fleetmq/shared/internal';
-import { batchesOf } from '../../wire/subscribe.ts';
-import type { CompressionType } from '@fleetmq/gen/common/types';
 
 export interface Log extends TopicPartitionName {
   readonly topicId: TopicId;

@@ -4,11 +4,11 @@ import type { RawContext } from '@fleetmq/rpc';
 import { callerOf, rightsOf, userOf } from '@fleetmq/security/gate';
 import { ownerOf } from '@fleetmq/security/internal';
 import { DomainError } from '@fleetmq/shared';
+import { configOf } from '../../domain/topic-config.ts';
 import type { KeyRead } from '../../wire/keys.ts';
 import type { Membership } from '../membership/memberships.ts';
 import type { GatewayNode } from '../node.ts';
 import type { Borrower } from './cached-blocks.ts';
-import { configOf } from '../../domain/topic-config.ts';
 
 export interface KeyCall<Request> extends Pick<Borrower, 'charge'> {
   /** Its selection has only keys that the caller may read. */

@@ -14,11 +14,11 @@ import { chunksOf, concatBytes, DomainError, fromErrorResponse, type Random, typ
 import { inSlices, longJobDelayMaxMs } from '@fleetmq/shared/internal';
 import { brokersInService } from '../../domain/locate.ts';
 import { type PlannedBatch, type Publication, planBatches, type Receipt } from '../../domain/messages/publish.ts';
+import { configOf } from '../../domain/topic-config.ts';
 import { encodeProduceBatch } from '../../wire/messages/publish.ts';
 import { produceBatch } from '../produce/produce-calls.ts';
 import { leaderEntriesMax, type Upstreams } from '../routing/upstreams.ts';
 import { findTopic, type MessageContext } from './calls.ts';
-import { configOf } from '../../domain/topic-config.ts';
 
 export interface PublishDeps {
   readonly upstreams: Upstreams;

@@ -17,10 +17,10 @@ import { groupsTopic, partitionOfId, transactionsTopic } from '@fleetmq/metadata
 import { readRequestField, traitsOf } from '@fleetmq/rpc';
 import { concatBytes, queuesTopic, type Random, randomId, readText, WireWriter, writeText } from '@fleetmq/shared';
 import type { Leader, Location } from '../../domain/locate.ts';
+import { idBytesMax } from '../../wire/queue.ts';
 import { type BrokerCall, type CallContext, callAnyBroker, callBroker } from './broker-calls.ts';
 import { isLedBy } from './leader-calls.ts';
 import type { Upstreams } from './upstreams.ts';
-import { idBytesMax } from '../../wire/queue.ts';
 
 const stateTopics = { group: groupsTopic, transaction: transactionsTopic, queue: queuesTopic };
 
