@@ -100,7 +100,7 @@ function tooMany(count: number, max: number): DomainError {
 }
 
 /** Returns the topic and partition of an entry or result. The topic is empty if the message has none. */
-export function targetOf(message: Uint8Array): TopicPartitionName {
+function targetOf(message: Uint8Array): TopicPartitionName {
   let target = noTopicPartition;
   visitFields(new WireReader(message), (field, reader) => {
     if (field === 1) target = readTopicPartition(reader);
