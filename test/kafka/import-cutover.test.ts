@@ -140,6 +140,16 @@ test('neither a leader that fails before it has stored its position, nor concurr
   assert.deepEqual(await valuesOf('once'), [...values, '10']);
 });
 
+test('the comparison includes an imported topic with two underscores, and no group that was past the end', async () => {
+  const topic = { config: forever, batches: [one(0, 'early')] };
+  kafka.topics.set('__connect', topic);
+  kafka.groups.set('beyond', { topic: '__connect', offset: 9 });
+  await succeed(scripted('__connect'));
+  topic.batches.push(one(1, 'late'));
+  const { lateRecords, warnings } = JSON.parse(await succeed(scripted('_*', '--append-late', '-o', 'json')));
+  assert.deepEqual({ lateRecords, warnings }, { lateRecords: 1, warnings: [] });
+});
+
 test('a group keeps its offsets, whichever listings lack it', async (t) => {
   t.after(() => (kafka.script.onRequest = () => undefined));
   for (const [index, missing] of [[1, 2], [3], [2, 3, 4]].entries()) {

@@ -76,6 +76,7 @@ test('what cannot be translated is named in a comment of one line', () => {
     { principal: 'User:CN=a,CN=b' },
     { principal: 'User:ANONYMOUS' },
     { principal: 'User:*', operation: 'Read' },
+    { principal: 'User:admin', operation: 'Describe' },
     { patternType: 'unknown' },
     { host: 'build-server' },
   ])

@@ -18,6 +18,8 @@ export interface AclTranslation {
 }
 
 const everyone = 'User:*';
+/** The name that a secured cluster gives its first user by default. */
+const administrator = 'User:admin';
 /** What has a meaning in both systems. Kafka's `user` and `token` resources are about delegation tokens, unlike ours. */
 const sharedOperations: Readonly<Record<string, readonly string[]>> = {
   topic: ['All', 'Read', 'Write', 'Create', 'Delete', 'Alter', 'Describe', 'DescribeConfigs', 'AlterConfigs'],
@@ -122,9 +124,10 @@ function limitsOf(grant: AclRule, others: readonly AclRule[]): AclRule[] {
 
 function riskOf(grant: AclRule, limits: readonly AclRule[], lostDenials: readonly SourceAcl[]): string | undefined {
   if (lostDenials.some((denial) => mayLimit(denial, grant))) return 'a deny rule that may limit it is left out';
-  // A deny rule for everyone would apply to the administrators too.
-  if (grant.principal !== everyone || limits.length === 0) return undefined;
-  return `it would also allow everyone ${limits.map(({ operation }) => operation.toLowerCase()).join(' and ')}`;
+  // A deny rule for either of these would lock the administrator out.
+  if (![everyone, administrator].includes(grant.principal) || limits.length === 0) return undefined;
+  const who = grant.principal === everyone ? 'everyone' : grant.principal;
+  return `it would also allow ${who} ${limits.map(({ operation }) => operation.toLowerCase()).join(' and ')}`;
 }
 
 function mayLimit({ principal, resourceType, resourceName, patternType }: SourceAcl, grant: AclRule): boolean {
@@ -184,6 +187,7 @@ function resourceWords({ resourceType, resourceName, prefixed }: AclRule): strin
 export function aclScript({ rules, leftOut, notes }: AclTranslation): string[] {
   const comments = [
     'Review this script, and run it with sh. Create the users separately.',
+    "A deny rule outranks every grant, so delete those that name one of FleetMQ's administrators.",
     'FleetMQ has neither super.users nor allow.everyone.if.no.acl.found, so grant what those allowed.',
     ...notes,
     ...leftOut.map(

@@ -7,7 +7,7 @@ import { countOf, listOf } from '../output/words.ts';
 import { liveMembers, type Observation, openTransactions, untilQuiet } from './activity.ts';
 import { concurrentCalls, copyPass } from './copier.ts';
 import { isTransient, refusal } from './failures.ts';
-import type { SourceGroup } from './kafka-groups.ts';
+import type { GroupOffset, SourceGroup } from './kafka-groups.ts';
 import type { SourceTopic } from './kafka-source.ts';
 import { LateCopy, type LateOptions } from './late-copy.ts';
 import { type ImportContext, persist } from './running-import.ts';
@@ -91,8 +91,10 @@ async function selectTopics(context: ImportContext): Promise<LateTopics> {
   const { source, target, options } = context;
   const [all, finished] = await persist(context, () => Promise.all([source.topics(), target.finishedTopics()]));
   const isSelected = topicMatcher(options);
-  const selected = all.filter((each) => isSelected(each.name) && isImportable(each, options));
   const imported = new Map(finished.map((each) => [each.name, each]));
+  const selected = all.filter(
+    (each) => isSelected(each.name) && (imported.has(each.name) || isImportable(each, options)),
+  );
   const obstacleOf = ({ name, sourceId }: SourceTopic): string => {
     const stored = imported.get(name);
     if (stored === undefined)
@@ -188,8 +190,13 @@ function relocate(copies: readonly LateCopy[], topics: LateTopics['topics'], all
 }
 
 async function compareGroups(context: ImportContext, topics: ReadonlySet<string>): Promise<string[]> {
-  const groups = await context.groups.read(topics);
-  const areAhead = await mapConcurrently(groups, concurrentCalls, (group) => isAhead(context, group));
+  const { groups, extents } = await observe(context, topics);
+  // An offset past Kafka's end has not come from reading, and the import has lowered it.
+  const isInLog = ({ topic, partition, offset }: GroupOffset): boolean =>
+    offset <= (extents.get(formatTopicPartition(topic, partition))?.endOffset ?? offset);
+  const areAhead = await mapConcurrently(groups, concurrentCalls, (group) =>
+    isAhead(context, { ...group, offsets: group.offsets.filter(isInLog) }),
+  );
   const ahead = groups.filter((_, index) => areAhead[index]).map(({ groupId }) => groupId);
   const repeats = `groups that have read further in Kafka will get those records again: ${listOf(ahead)}`;
   return [liveMembers({ groups }) ?? [], ahead.length > 0 ? repeats : []].flat();

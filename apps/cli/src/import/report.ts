@@ -144,6 +144,8 @@ export function progressOf(partitions: readonly PartitionCopy[]): { readonly sha
   const total = sumOf(partitions, ({ extent }) => (extent ? extent.endOffset - extent.startOffset : 0));
   const left = sumOf(partitions, ({ lag }) => lag);
   const copied = sumOf(partitions, ({ copiedRecords }) => copiedRecords);
+  const isUnknown = partitions.length === 0 || partitions.some(({ extent }) => extent === undefined);
+  if (isUnknown) return { share: 0, text: `${countOf(copied, 'record')} copied, and still comparing with Kafka` };
   return {
     share: total === 0 ? 0 : 1 - left / total,
     text: `${countOf(copied, 'record')} copied, ${countOf(left, 'offset')} behind`,

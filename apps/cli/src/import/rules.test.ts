@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { clientConfigOf } from './client-config.ts';
 import { planGroups } from './group-rules.ts';
 import { decodeProperties, parseProperties } from './properties.ts';
+import { progressOf } from './report.ts';
 import { importToResume, isImportable, topicMatcher } from './selection.ts';
 import { raisedRetention, translateSettings } from './settings.ts';
 
@@ -192,4 +193,11 @@ test("a group's offset past the end is lowered, and what may surprise gets a not
     ],
   );
   assert.match(notes.join('\n'), /members.*exist here.*below the log's start.*past the log's end.*metadata.*IDs/s);
+});
+
+test('progress does not claim to have caught up before it knows where Kafka ends', () => {
+  const known = { extent: { startOffset: 0, endOffset: 8 }, lag: 2, copiedRecords: 6 };
+  assert.deepEqual(progressOf([known]), { share: 0.75, text: '6 records copied, 2 offsets behind' });
+  for (const partitions of [[], [known, { lag: 0, copiedRecords: 0 }]])
+    assert.doesNotMatch(progressOf(partitions).text, /behind/);
 });
