@@ -20,13 +20,13 @@ export function semiSpaceFlag(): string {
   return `--max-semi-space-size=${2 ** Math.floor(Math.log2(scaleToMemory(16, 2)))}`;
 }
 
-/** Under a tight limit, returns the variables that make glibc give freed buffers back to the kernel, at a cost in CPU time. */
+/** Under a tight limit, returns the variables that make glibc and the codecs' mimalloc give freed buffers back to the kernel, at a cost in CPU time. */
 export function allocatorEnvironment(): Record<string, string> {
   const limitBytes = memoryLimitBytes() ?? ampleBytes;
   if (limitBytes > ampleBytes / 4) return {};
   // The lower threshold includes the 64 KiB buffers of sockets, which would leave about 15 MiB of gaps.
   const thresholdBytes = limitBytes <= ampleBytes / 8 ? 32_768 : 131_072;
-  return { MALLOC_ARENA_MAX: '2', MALLOC_MMAP_THRESHOLD_: String(thresholdBytes) };
+  return { MALLOC_ARENA_MAX: '2', MALLOC_MMAP_THRESHOLD_: String(thresholdBytes), MIMALLOC_PURGE_DELAY: '0' };
 }
 
 export function formatMemoryLimit(limitBytes: number): string {

@@ -32,6 +32,17 @@ import { checkZstdLiterals } from './zstd-literals.ts';
 const compressFrom = 32 * 1024;
 const decompressFrom = 16 * 1024;
 
+/**
+ * The allocator of the LZ4 and snappy addons keeps 30 to 100 MiB of freed buffers for each thread that has run them. They
+ * therefore stay on the calling thread if the pool is larger than Node's default, as in a server, or if memory is tight.
+ */
+function addonThresholds(): Pick<BackgroundCodec, 'compressFrom' | 'decompressFrom'> {
+  const hasLargePool = Number(process.env['UV_THREADPOOL_SIZE']) > 4;
+  const limitBytes = process.constrainedMemory?.() || Number.POSITIVE_INFINITY;
+  if (!hasLargePool && limitBytes > 2 ** 30) return { compressFrom, decompressFrom };
+  return { compressFrom: Number.POSITIVE_INFINITY, decompressFrom: Number.POSITIVE_INFINITY };
+}
+
 /** Returns a Buffer view of the bytes, without copying, because the addons require Buffers. */
 function bufferOf(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -68,8 +79,7 @@ function lz4By(addon: typeof import('lz4-napi')): Codec {
       return expectSize('lz4', addon.decompressFrameSync(bufferOf(bytes)), inflatedBytes);
     },
     background: {
-      compressFrom,
-      decompressFrom,
+      ...addonThresholds(),
       compress: async (bytes) => withSmallestBlocks(await addon.compressFrame(bytes), bytes.length),
       async decompress(bytes, maxOutputBytes) {
         const { inflatedBytes, hasEmptyBlock } = readLz4Frame(bytes, maxOutputBytes);
@@ -91,8 +101,7 @@ function snappyBy(addon: typeof import('snappy')): Codec {
       return expectSize('snappy', addon.uncompressSync(bytes, { asBuffer: true }) as Buffer, length);
     },
     background: {
-      compressFrom,
-      decompressFrom,
+      ...addonThresholds(),
       compress: async (bytes) => plainBytes(await addon.compress(bytes)),
       async decompress(bytes, maxOutputBytes) {
         const length = readSnappyLength(bytes, maxOutputBytes);
