@@ -9,16 +9,7 @@
 import { barrierRecord, type CallMoment, type Decision, type StoredRecord } from '@fleetmq/coordinator';
 import type { PartitionLog } from '@fleetmq/log';
 import { BatchBuilder, FrameCursor, isGap, nextValidFrame, openBatch, viewRecords } from '@fleetmq/record';
-import {
-  assert,
-  type Checksum,
-  DomainError,
-  isDomainError,
-  type Offset,
-  type Semaphore,
-  type Timers,
-} from '@fleetmq/shared';
-import { nextSlice, StepMeter } from '@fleetmq/shared/internal';
+import { assert, type Checksum, DomainError, isDomainError, type Offset, type Semaphore } from '@fleetmq/shared';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { ackLevel, ackRule } from '../../domain/custom-acks.ts';
 import type { Replica } from '../partitions/replica.ts';
@@ -72,7 +63,6 @@ export interface HostOptions<Machine extends Coordinator<Record>, Record> {
   readonly replica: Replica;
   readonly leaderEpoch: number;
   readonly checksum: Checksum;
-  readonly timers: Timers;
   readonly producer: Pick<Producer, 'appendBatch'>;
   readonly moment: () => CallMoment;
 }
@@ -83,8 +73,6 @@ const readBytesMax = scaleToMemory(1024, 128) * 1024;
 const [batchRoom, recordRoom] = [100, 20];
 /** Compaction waits for the backup, so idle records are backed up after all once they have reached this size. */
 const idleBytesMax = 4 * 1_048_576;
-/** A replay decodes every record, and one may describe hundreds of jobs. */
-const [recordsPerStep, bytesPerStep] = [64, 8 * 1024];
 const commitTimeoutMs = 10_000;
 const committed = ackRule(ackLevel.all, 0, 1);
 
@@ -114,10 +102,10 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
   static async load<Machine extends Coordinator<Record>, Record>(
     options: HostOptions<Machine, Record>,
   ): Promise<CoordinatorHost<Machine, Record>> {
-    const { kind, replica } = options;
+    const { kind, replica, checksum } = options;
     const coordinator = kind.create();
     try {
-      const endOffset = await replay(replica.openLog(), options, kind.replayTurns, (stored, offset) => {
+      const endOffset = await replay(replica.openLog(), checksum, kind.replayTurns, (stored, offset) => {
         const record = kind.decode(stored);
         if (record !== undefined) coordinator.apply(record, offset);
       });
@@ -236,7 +224,7 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
     let found: Uint8Array | undefined;
     try {
       const log = replica.openLog();
-      await showRecords(log, { from: offset, upTo: log.endOffset, maxBytes: 1 }, { checksum }, ({ value }, at) => {
+      await showRecords(log, { from: offset, upTo: log.endOffset, maxBytes: 1 }, checksum, ({ value }, at) => {
         if (at === offset && value !== undefined) found = new Uint8Array(value);
       });
     } catch (error) {
@@ -378,13 +366,13 @@ function batchesOf<Entry extends StoredRecord>(entries: readonly Entry[], bytesM
  */
 async function replay(
   log: PartitionLog,
-  ports: ReadPorts,
+  checksum: Checksum,
   turns: Semaphore | undefined,
   show: ShowRecord,
 ): Promise<number> {
   let from: number = log.startOffset;
   const read = (): Promise<number> =>
-    showRecords(log, { from, upTo: log.endOffset, maxBytes: readBytesMax }, ports, show);
+    showRecords(log, { from, upTo: log.endOffset, maxBytes: readBytesMax }, checksum, show);
   while (from < log.endOffset) {
     const nextOffset = await (turns?.run(read) ?? read());
     if (nextOffset <= from) {
@@ -396,12 +384,6 @@ async function replay(
   return from;
 }
 
-interface ReadPorts {
-  readonly checksum: Checksum;
-  /** With these, the records are shown in slices. */
-  readonly timers?: Timers;
-}
-
 /** The record's bytes are valid only during the call. */
 type ShowRecord = (record: StoredRecord, offset: number) => void;
 
@@ -409,17 +391,15 @@ type ShowRecord = (record: StoredRecord, offset: number) => void;
 async function showRecords(
   log: PartitionLog,
   { from, upTo, maxBytes }: { readonly from: number; readonly upTo: number; readonly maxBytes: number },
-  { checksum, timers }: ReadPorts,
+  checksum: Checksum,
   show: ShowRecord,
 ): Promise<number> {
   const read = await log.read({ from: from as Offset, upTo: upTo as Offset, maxBytes });
   const cursor = new FrameCursor(read.bytes);
-  const meter = new StepMeter(recordsPerStep, bytesPerStep);
   while (nextValidFrame(cursor, checksum)) {
     if (isGap(cursor)) continue;
     for (const { key, value, offset } of viewRecords(openBatch(read.bytes.subarray(cursor.batchStart, cursor.end)))) {
       if (key !== undefined) show({ key, value }, offset);
-      if (meter.add(value?.length)) await nextSlice(timers);
     }
   }
   read.lease?.release();

@@ -185,17 +185,9 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
     const known = this.#hostings.get(replica.partition);
     const isSame = known?.replica === replica && known.leaderEpoch === leaderEpoch;
     if (isSame && known.host?.isCurrent !== false) return known;
-    const { checksum, timers, producer, logger } = this.#options;
+    const { checksum, producer, logger } = this.#options;
     const moment = (): CallMoment => this.#moment();
-    const loading = CoordinatorHost.load({
-      kind: this.#kind,
-      replica,
-      leaderEpoch,
-      checksum,
-      timers,
-      producer,
-      moment,
-    });
+    const loading = CoordinatorHost.load({ kind: this.#kind, replica, leaderEpoch, checksum, producer, moment });
     const hosting: Hosting<CoordinatorHost<Machine, Record>> = { replica, leaderEpoch, loading, host: undefined };
     this.#hostings.set(replica.partition, hosting);
     this.wake();
