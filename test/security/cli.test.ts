@@ -227,6 +227,15 @@ test('check names the deciding rule, and revoke deletes only what matches', asyn
   assert.match((await run('acl deny * --operation all --cluster --dry-run')).err, /your own permissions/);
 });
 
+test('--iterations sets the cost of a login', async () => {
+  const iterations = async () => (await admin.json('user list')).find(({ name }) => name === 'mover').iterations;
+  await admin.ok('user create mover --generate-password --iterations 4096');
+  assert.equal(await iterations(), 4_096);
+  await admin.ok('user set-password mover --generate-password --iterations 8192');
+  assert.equal(await iterations(), 8_192);
+  await admin.ok('user delete mover --yes');
+});
+
 test('users are created once, change their own password, and are deleted', async () => {
   const { ok, run, fails, json } = admin;
   await fails('user create erin', 2, /the passwords differ/, typing('one\rtwo\r'));

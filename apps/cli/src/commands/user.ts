@@ -15,6 +15,7 @@ import { warnIfLastAdministrator } from './administrators.ts';
 interface PasswordOptions extends CommonOptions {
   readonly newPasswordFile?: string;
   readonly generatePassword?: boolean;
+  readonly iterations?: number;
   readonly keepPrevious?: number;
 }
 
@@ -49,7 +50,7 @@ export async function createUser(terminal: Terminal, name: string, options: Pass
       });
     }
     const password = await newPassword();
-    await admin.users.set(name, password);
+    await admin.users.set(name, password, { iterations: options.iterations });
     const count = await countAcls(admin, name, options);
     const rights =
       count > 0 ? `who inherits ${countOf(count, 'existing ACL')}` : 'who needs permissions from fleetmq acl grant';
@@ -62,8 +63,8 @@ export async function setPassword(terminal: Terminal, name: string, options: Pas
   await withClient(terminal, options, async ({ admin }) => {
     await assertExists(admin, name);
     const password = await newPassword();
-    const { keepPrevious } = options;
-    await admin.users.set(name, password, { keepPreviousMs: keepPrevious && Math.ceil(keepPrevious) });
+    const { iterations, keepPrevious } = options;
+    await admin.users.set(name, password, { iterations, keepPreviousMs: keepPrevious && Math.ceil(keepPrevious) });
     const effect = keepPrevious
       ? 'and kept the previous one if it has changed: fleetmq user list shows until when'
       : 'who must log in again if it has changed';

@@ -1,6 +1,6 @@
 /** The options and help of `fleetmq user`. */
 import { type Command, Option } from 'commander';
-import { parseDelay } from '../arguments/parse.ts';
+import { parseDelay, parsePositive } from '../arguments/parse.ts';
 import type { Terminal } from '../terminal.ts';
 import { checked, clusterCommand, destructive, examples, lazyActions } from './options.ts';
 
@@ -43,5 +43,10 @@ function withNewPassword(command: Command): Command {
       '--new-password-file <file>',
       'read the new password from this file (default: $FLEETMQ_NEW_PASSWORD, or a prompt)',
     )
-    .addOption(generate.conflicts('newPasswordFile'));
+    .addOption(generate.conflicts('newPasswordFile'))
+    .option(
+      '--iterations <count>',
+      'the rounds of hashing in each login, from 4096 (default: 600000)',
+      checked(parsePositive),
+    );
 }
