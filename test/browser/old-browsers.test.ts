@@ -23,6 +23,8 @@ const harmless = [
   /hasBuiltIn \? \w+\.isWellFormed/,
   /buffers\.splice\(0, count\)\) buffer\.transfer/,
   /context(Api)?\.with\(/,
+  // The bundler labels each module with the name of its file.
+  /^ {2}"[\w/.-]+\.ts"\(\) \{$/,
 ];
 
 const { outputFiles } = await build({
