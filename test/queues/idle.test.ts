@@ -50,7 +50,8 @@ async function asleep(t) {
 
 test('idle queues with workers, parked jobs, results and schedules do nothing until something is due', async (t) => {
   await using own = await connect({ url: fleet.url });
-  const [delayed, scheduled, finished] = names.slice(-3).map((name) => queueOf(name));
+  // The partitions forget this producer when the clock advances, so it could not safely retry a slow write afterward.
+  const [delayed, scheduled, finished] = names.slice(-3).map((name) => queueOf(name, own));
   work(own, names);
   await queues.create('unattended');
   await queueOf('unattended').addMany(Array.from({ length: 6_000 }, () => ({ value: 'x'.repeat(100) })));
