@@ -5,7 +5,7 @@
  */
 import { type Codecs, type OpenBatch, openBatch, readBatchHeader, viewRecords } from '@fleetmq/record';
 import { isDomainError, type Offset, toOffset } from '@fleetmq/shared';
-import { DamagedRangeError } from './damage/damage.ts';
+import { type Damage, DamagedRangeError } from './damage/damage.ts';
 import { corruptLog } from './files.ts';
 import type { TimeAnswer } from './partition-log.ts';
 import { indexedFrame, scanFrames } from './scan.ts';
@@ -22,6 +22,9 @@ export interface TimeQuery {
   readonly codecs: Codecs;
 }
 
+/** A batch that is appended later than this after its timestamp has been backdated, and not delayed by retries. */
+const delayMaxMs = 120_000;
+
 /** Searches the frames on disk, and returns undefined if none matches. Throws CORRUPT_LOG if it meets a corrupt one. */
 export async function findByTime(segments: Segments, query: TimeQuery): Promise<TimeAnswer | undefined> {
   for (const segment of [...segments.list]) {
@@ -34,11 +37,38 @@ export async function findByTime(segments: Segments, query: TimeQuery): Promise<
 }
 
 /** The index lacks the timestamps of corrupt frames, so those just before the result may hold the right record. */
-function unlessAfterDamage(segments: Segments, query: TimeQuery, found: TimeAnswer | undefined) {
+async function unlessAfterDamage(segments: Segments, query: TimeQuery, found: TimeAnswer | undefined) {
   const offset = found?.offset ?? query.upTo;
-  const damage = segments.damaged.find(({ endOffset }) => endOffset === offset && endOffset > query.from);
-  if (damage !== undefined) throw new DamagedRangeError(damage);
+  const damage = segments.damaged.findLast(({ endOffset }) => endOffset <= offset && endOffset > query.from);
+  if (damage === undefined) return found;
+  if (damage.endOffset === offset || (await mayReachTime(segments, damage, query.timestampMs)))
+    throw new DamagedRangeError(damage);
   return found;
+}
+
+/** Judges by the next frame, which may be a marker or a delayed batch, and so need not be the result itself. */
+async function mayReachTime(
+  segments: Segments,
+  { endOffset, endPosition }: Damage,
+  timestampMs: number,
+): Promise<boolean> {
+  const segment = segments.find(endOffset);
+  if (segment === undefined) return true;
+  const position = segment.baseOffset === endOffset ? 0 : endPosition;
+  let latestMs = Number.POSITIVE_INFINITY;
+  await segments.with(segment, (file) =>
+    scanFrames(
+      file,
+      { position, offset: toOffset(endOffset), end: segment.size },
+      segments.folder.checksum,
+      (cursor) => {
+        const { timeMs, appendTimeMs } = indexedFrame(cursor);
+        latestMs = appendTimeMs - timeMs <= delayMaxMs ? appendTimeMs : timeMs;
+        return false;
+      },
+    ),
+  );
+  return timestampMs <= latestMs;
 }
 
 /** Finds the batch's first record that is at or after both the timestamp and the offset `from`. */

@@ -196,6 +196,21 @@ test('a lookup by time does not pass over corrupt records that may be the result
   await assert.rejects(log.offsetForTime(1001, log.endOffset), DamagedRangeError);
 });
 
+test('nor if a delayed batch follows them, but later times are found, also among backdated records', async () => {
+  for (const backdatedMs of [0, 86_400_000]) {
+    const disk = new MemoryDisk();
+    const log = await openTestLog(disk, settings);
+    for (const [index, timestampMs] of [1000, 1010, 1005, 1030].entries())
+      log.appendAsLeader(batch(['x'], { timestampMs }), at(backdatedMs + 1000 + 10 * index));
+    await log.flush();
+    const [, second] = framesOf(disk);
+    flip(disk, second.path, second.start + 20);
+    await skipping(log);
+    if (backdatedMs === 0) await assert.rejects(log.offsetForTime(1010, log.endOffset), DamagedRangeError);
+    assert.equal((await log.offsetForTime(1025, log.endOffset))?.offset, 3);
+  }
+});
+
 for (const which of ['sealed', 'active']) {
   test(`a power failure or a full disk at any step of repairing the ${which} segment loses nothing else`, async () => {
     const original = await filled();
