@@ -1,66 +1,79 @@
-/** The backup guide's remedy for erased records and deleted rows that are still in the store. */
+/** What has left the brokers leaves the store too, however quiet its topic is, and earlier times stay restorable until then. */
 import assert from 'node:assert/strict';
-import { mkdtempDisposableSync, readdirSync, readFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { basename } from 'node:path';
 import { test } from 'node:test';
-import { pathToFileURL } from 'node:url';
-import { codec } from '@fleetmq/client';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { startFleet } from '@fleetmq/testkit';
+import { objectsOf, readAll, restore, startBackedUp, storeDirectory, valuesOf } from './cluster.ts';
 
-const lag = { 'max.compaction.lag.ms': '1000' };
-const topics = {
-  messages: { erasable: 'true', 'retention.ms': '-1', ...lag },
-  todos: { 'cleanup.policy': 'compact', ...lag },
-};
+const broker = { 'backup.chunk-ms': 1_000, 'backup.retention-ms': 4_000, 'broker.compaction-check-ms': 200 };
+const erasable = { erasable: 'true', 'retention.ms': '-1', 'max.compaction.lag.ms': '1000' };
+const patient = { timeoutMs: 120_000, retryErrors: true };
 
-test('a backup in a new store has nothing that has left the disks, and everything else', async () => {
-  using home = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-erased-'));
-  const start = (store) => {
-    const url = pathToFileURL(join(home.path, store)).href;
-    const broker = { 'backup.url': url, 'backup.interval-ms': 200, 'broker.compaction-check-ms': 200 };
-    return startFleet({
-      controllers: 1,
-      brokers: 1,
-      storage: { folder: join(home.path, 'data') },
-      settings: { broker },
-    });
-  };
-  const hasSecret = (store) =>
-    readdirSync(join(home.path, store), { recursive: true, withFileTypes: true })
-      .filter((entry) => entry.isFile())
-      .some(({ parentPath, name }) => readFileSync(join(parentPath, name)).includes('secret of ann'));
-  const valuesOf = async ({ client }, topic) => {
-    const records = await Array.fromAsync(
-      client.consumer({ topic, from: 'earliest', until: 'end', value: codec.string }),
-    );
-    return records.flatMap(({ value }) => value ?? []);
-  };
+const holders = (directory, text) =>
+  ['chunks', 'tails'].flatMap((kind) => objectsOf(directory, kind)).filter((path) => readFileSync(path).includes(text));
+const rewritten = (directory) => objectsOf(directory, 'chunks').filter((path) => path.endsWith('-r'));
+
+test('an erased record, a deleted row and a finished job leave an idle backup, which restores everything else', async () => {
+  using store = storeDirectory();
+  const topics = { messages: { config: erasable }, todos: { config: { 'cleanup.policy': 'compact' } } };
+  const expected = {};
   {
-    await using fleet = await start('old');
-    const { admin } = fleet.client;
-    const producer = fleet.client.producer({ compression: 'none' });
-    for (const [topic, config] of Object.entries(topics)) {
-      await admin.createTopic(topic, { partitions: 1, config });
-      for (const key of ['ann', 'bob']) await producer.send(topic, `secret of ${key}`, { key });
-    }
-    await admin.backup.sync();
-    await admin.erase('messages', { key: 'ann' });
+    await using fleet = await startBackedUp(store.path, { broker, topics });
+    const { client } = fleet;
+    const producer = client.producer({ compression: 'none' });
+    for (const topic in topics)
+      await producer.send(['ann', 'bob'].map((key) => ({ topic, key, value: `${key} in ${topic}` })));
+    await client.admin.queues.create('mail', { partitions: 1 });
+    const queue = client.queue('mail');
+    await queue.add('ann in a job before');
+    await queue.add('bob in a job', { delayMs: 86_400_000 });
+    await queue.add('ann in a job after');
+    await client.admin.backup.sync();
+    for (const text of ['messages', 'todos', 'a job before', 'a job after'])
+      assert.notDeepEqual(holders(store.path, `ann in ${text}`), []);
+
+    await client.admin.erase('messages', { key: 'ann' });
     await producer.send('todos', null, { key: 'ann' });
-    for (const topic in topics) await waitFor('the removal', async () => (await valuesOf(fleet, topic)).length === 1);
+    queue.work(() => undefined);
+    const left = () => holders(store.path, 'ann in');
+    await waitFor(
+      () => `the removal of ${left()}`,
+      () => left().length === 0,
+      patient,
+    );
+    for (const topic in topics) expected[topic] = await readAll(client, topic);
+    assert.deepEqual((await client.admin.backup.verify()).problems, []);
   }
-  {
-    await using fleet = await start('new');
-    const { admin } = fleet.client;
-    await admin.backup.sync();
-    for (const topic in topics) {
-      await admin.deleteTopic(topic);
-      await admin.backup.restore((await admin.backup.plan({ topic })).restoreId);
-      await waitFor('the restore', async () => String(await valuesOf(fleet, topic)) === 'secret of bob', {
-        retryErrors: true,
-      });
-    }
+  await using restored = await startBackedUp(store.path);
+  await restore(restored.client);
+  for (const topic in topics) assert.deepEqual(await readAll(restored.client, topic), expected[topic]);
+  assert.deepEqual(await valuesOf(restored.client, 'mail'), ['bob in a job']);
+});
+
+test('only the chunk with an erased record is rewritten, and a restore to an earlier time still has that record', async () => {
+  using store = storeDirectory();
+  await using fleet = await startBackedUp(store.path, {
+    broker: { ...broker, 'backup.retention-ms': 3_600_000 },
+    topics: { messages: { config: erasable } },
+  });
+  const { client } = fleet;
+  const keys = ['ann', 'bob', 'cy'];
+  for (const [index, key] of keys.entries()) {
+    await client.producer().send('messages', key, { key });
+    await waitFor('its chunk', () => objectsOf(store.path, 'chunks').length > index);
   }
-  assert.deepEqual(['old', 'new'].map(hasSecret), [true, false]);
+  const at = new Date(fleet.clock.wallMs());
+  await client.admin.backup.sync();
+  await client.admin.erase('messages', { key: 'bob' });
+  await waitFor('the erasure', async () => (await valuesOf(client, 'messages')).length === 2);
+  fleet.clock.advance(900_000);
+  await waitFor('the rewrite', () => rewritten(store.path).length > 0);
+  for (let round = 0; round < 3; round++) await client.admin.backup.sync();
+  assert.deepEqual(
+    rewritten(store.path).map((path) => Number(basename(path).split('-')[3])),
+    [1],
+  );
+  await restore(client, { topic: 'messages', as: 'earlier', at });
+  assert.deepEqual(await valuesOf(client, 'earlier'), keys);
 });

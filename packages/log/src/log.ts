@@ -81,6 +81,10 @@ export class Log implements PartitionLog {
     return this.#state.parts.books.compaction.cleanedTo;
   }
 
+  get erasures(): NonNullable<PartitionLog['erasures']> {
+    return this.#state.parts.erasures;
+  }
+
   get lastEpoch(): LeaderEpoch {
     return this.#state.parts.epochs.last;
   }

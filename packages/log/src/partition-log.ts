@@ -110,6 +110,12 @@ export interface PartitionLog {
   readonly durableEndOffset: Offset;
   /** This log's own compaction has changed nothing from this offset on. */
   readonly compactedOffset: Offset;
+  /** How far the erasure markers have been applied (erasure/progress.ts). */
+  readonly erasures?: {
+    readonly appliedTo: number;
+    readonly markersEnd: number;
+    readonly pendingSinceMs: number | undefined;
+  };
   /** The leader epoch of the last frame, or 0 if the log is empty. */
   readonly lastEpoch: LeaderEpoch;
   /**

@@ -148,6 +148,9 @@ export const formerPasswordsLevel = {
   what: 'keeping a previous password',
 } as const;
 
+/** The level at which erased records, old rows and finished jobs leave the disks and the backup by a deadline. */
+export const removalLevel = { name: 'metadata.version', level: 22, what: "erasing a user's data" } as const;
+
 /** The level at which a password also has keys for SCRAM-SHA-512. An older controller would drop them. */
 export const sha512Level = { name: 'metadata.version', level: 22, what: 'SCRAM-SHA-512' } as const;
 

@@ -13,6 +13,7 @@ export {
   kafkaAclsLevel,
   manyProducersLevel,
   membershipLevel,
+  removalLevel,
   restoreOutcomeLevel,
   sessionTimeoutLevel,
   sha512Level,

@@ -12,10 +12,11 @@ import { inSlices } from '@fleetmq/shared/internal';
 import { type CompactionAccess, cutMeanwhile, SegmentRewriter } from '../compaction/rewriter.ts';
 import { type Left, openFrame } from '../compaction/thinning.ts';
 import type { Segment } from '../segment.ts';
-import { ErasedRecords, type FrameMeans } from './erased-records.ts';
+import { ErasedRecords } from './erased-records.ts';
 import { KeyFilter } from './key-filter.ts';
 import type { ErasureProgress } from './progress.ts';
 import type { ErasureReport, ErasureRequest } from './request.ts';
+import { type FrameMeans, thinFrame } from './thin-frame.ts';
 
 /** The memory for the markers of one pass, and what each takes besides its key. */
 const markerBytesMax = 16 * 1024 * 1024;
@@ -53,6 +54,8 @@ export class ErasurePass {
     // An append time in the future came from an incorrect clock, and must not postpone erasing.
     if (progress.pendingSinceMs !== undefined && Math.abs(nowMs - progress.pendingSinceMs) >= delayMs)
       await this.#applyMarkers();
+    // The report must show the markers that had to wait for the backup.
+    if (progress.pendingSinceMs === undefined) await this.#findFirstMarker();
     // This limits what a restart has to search for markers to about one segment.
     const { segments } = this.#access.state.parts;
     if (progress.stored < Math.min(progress.appliedTo, segments.active?.baseOffset ?? 0)) await this.#save();
@@ -204,11 +207,10 @@ export class ErasurePass {
 
   async #leftOf(cursor: FrameCursor, erased: ErasedRecords): Promise<Left> {
     const batch = await this.#open(cursor, erased);
-    const count = batch === undefined ? 0 : await inSlices(this.#request.timers, erased.countIn(batch));
-    if (batch === undefined || count === 0) return 'all';
-    const frame = await erased.thin(cursor, batch, this.#means);
-    if (frame === undefined) this.#noteIntact(cursor);
-    else this.#removedRecords += count;
+    if (batch === undefined) return 'all';
+    const { frame, removedRecords } = await thinFrame(cursor, batch, (record) => erased.has(record), this.#means);
+    if (frame !== undefined) this.#removedRecords += removedRecords;
+    else if (removedRecords > 0) this.#noteIntact(cursor);
     return frame ?? 'all';
   }
 

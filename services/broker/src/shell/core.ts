@@ -13,11 +13,13 @@ import {
   type MetadataImage,
   transactionsTopic,
 } from '@fleetmq/metadata';
+import { removalLevel } from '@fleetmq/metadata/internal';
 import { authorityOf } from '@fleetmq/metadata/link';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import type { TopicId } from '@fleetmq/shared';
 import { AnswerMemory, apiVersion, type BrokerId, DomainError, queuesTopic } from '@fleetmq/shared';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
+import { removalLagMs } from '../domain/removal-lag.ts';
 import { Alarm } from './alarm.ts';
 import { Backup, storeNameOf } from './backup/backup.ts';
 import { ByteBudget } from './byte-budget.ts';
@@ -145,7 +147,12 @@ function createUpkeep(
   const requestBackup: RequestBackup = (replica, offset) => backup.uploader.requestChunks(replica, offset);
   const localId = options.config.node.id;
   return {
-    ...createMaintenance(options, parts, { removableEnd, requestBackup }, brokers),
+    ...createMaintenance(
+      options,
+      parts,
+      { removableEnd, requestBackup, isOn: options.backupStore !== undefined },
+      brokers,
+    ),
     repairs: new Repairs({ ...options, ...parts, localId, brokers, archive, backupHold, stopping }),
   };
 }
@@ -317,7 +324,7 @@ function createMaintenance(
     brokerEpoch,
     isDeletionPaused,
   }: Pick<HandlerDependencies, 'partitions' | 'brokerEpoch' | 'isDeletionPaused'>,
-  backup: { readonly removableEnd: RemovableEnd; readonly requestBackup: RequestBackup },
+  backup: { readonly removableEnd: RemovableEnd; readonly requestBackup: RequestBackup; readonly isOn: boolean },
   brokers: BrokerCalls,
 ): Maintenance {
   const localId = config.node.id;
@@ -370,6 +377,10 @@ function createMaintenance(
     metrics,
     codecs: nodeCodecs,
     removableEnd,
+    removalLagMs: (replica) =>
+      hasLevel(image.cluster.features, removalLevel)
+        ? removalLagMs(replica.topic, replica.config, { isOn: backup.isOn, retentionMs: config.backup['retention-ms'] })
+        : undefined,
     scrubJournal: () => journal.scrub(),
   });
   return { isrProposer, retention, compactor, scrubber, purgatory, rebuilding };

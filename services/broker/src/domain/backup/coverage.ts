@@ -22,9 +22,14 @@ export function spansOf<Chunk extends ChunkName>(range: Range, chunks: readonly 
   const border = Math.min(Math.max(baseEndOffset, startOffset), endOffset);
   const of = (wanted: number): Chunk[] =>
     chunks
-      .filter((chunk) => chunk.series === wanted)
+      .filter((chunk) => chunk.series === wanted && isInEffect(chunk, range))
       .sort((a, b) => a.startOffset - b.startOffset || b.round - a.round);
   return [...cover(of(baseSeries), startOffset, border), ...cover(of(series), border, endOffset)];
+}
+
+/** An earlier point does not use a rewritten chunk, because a restore to its time needs the records that were removed. */
+function isInEffect({ isRewritten, round }: ChunkName, { rewrittenRound }: Range | Position): boolean {
+  return !isRewritten || round <= rewrittenRound;
 }
 
 function* cover<Chunk extends ChunkName>(chunks: readonly Chunk[], from: number, to: number): Generator<Span<Chunk>> {
@@ -49,4 +54,14 @@ export function isNeeded({ series, endOffset }: ChunkName, position: Position | 
   if (position === undefined || endOffset <= position.startOffset) return false;
   if (series === position.series) return endOffset > position.baseEndOffset;
   return series === position.baseSeries || series === position.nextBaseSeries;
+}
+
+/** Returns the same text for a chunk and its rewritten copies. */
+export function extentOf({ topicId, partition, series, startOffset, endOffset }: ChunkName): string {
+  return `${topicId} ${partition} ${series} ${startOffset} ${endOffset}`;
+}
+
+/** Returns whether the point with this position, and every later one, reads one of the chunk's rewritten `copies` instead. */
+export function isReplaced(chunk: ChunkName, copies: readonly ChunkName[], position: Position): boolean {
+  return copies.some((copy) => copy.round > chunk.round && isInEffect(copy, position));
 }

@@ -39,6 +39,12 @@ export interface Position extends PartitionRef {
   readonly nextBaseEndOffset: number;
   readonly nextChunkBytes: number;
   readonly behindSinceMs: number;
+  readonly rewrittenRound: number;
+  readonly rewriteTimeMs: number;
+  readonly rewriting: boolean;
+  readonly cleanTimeMs: number;
+  readonly erasedOffset: number;
+  readonly thinningChecksum: number;
   readonly remote?: RemoteLog;
 }
 
@@ -51,6 +57,7 @@ export interface Range extends PartitionRef {
   readonly chunkEndOffset: number;
   readonly firstRound: number;
   readonly lastRound: number;
+  readonly rewrittenRound: number;
   readonly remote?: RemoteLog;
 }
 
@@ -72,6 +79,8 @@ export interface ChunkLimits {
 export const neverComplete = 1;
 
 const noTail = { tailBytes: 0, tailRound: 0, tailTimeMs: 0 };
+/** New chunks may come from a replica that has removed less, so the next pass of rewrite.ts must look at them. */
+const notCompared = { erasedOffset: 0, thinningChecksum: 0 };
 export const noNextBase = { nextBaseSeries: 0, nextBaseOffset: 0, nextBaseEndOffset: 0, nextChunkBytes: 0 };
 
 export function keyOf({ topicId, partition }: PartitionRef): string {
@@ -94,6 +103,11 @@ export function emptyPosition({ topicId, partition }: PartitionRef, series = 0, 
     baseSeries: 0,
     baseEndOffset: 0,
     behindSinceMs: neverComplete,
+    rewrittenRound: 0,
+    rewriteTimeMs: 0,
+    rewriting: false,
+    cleanTimeMs: 0,
+    ...notCompared,
     ...noTail,
     ...noNextBase,
   };
@@ -195,7 +209,7 @@ export function afterBaseChunk(position: Position, { endOffset, bytes }: Omit<Up
   const { nextBaseSeries: baseSeries, nextBaseEndOffset: baseEndOffset } = position;
   const chunkBytes = position.nextChunkBytes + bytes;
   if (endOffset < baseEndOffset) return { ...position, nextBaseOffset: endOffset, nextChunkBytes: chunkBytes };
-  return changed(position, { ...noNextBase, baseSeries, baseEndOffset, chunkBytes });
+  return changed(position, { ...noNextBase, ...notCompared, baseSeries, baseEndOffset, chunkBytes });
 }
 
 /**
@@ -210,7 +224,11 @@ export function firstOffsetOf({ remote, startOffset, cutOffset }: Position): num
 export function rangeOf(position: Position, round: number): Range {
   const { topicId, partition, series, endOffset, baseSeries, baseEndOffset, chunkEndOffset, remote } = position;
   const startOffset = firstOffsetOf(position);
-  const rounds = { firstRound: position.tailRound || round + 1, lastRound: round };
+  const rounds = {
+    firstRound: position.tailRound || round + 1,
+    lastRound: round,
+    rewrittenRound: position.rewrittenRound,
+  };
   return {
     topicId,
     partition,

@@ -5,6 +5,7 @@
 
 import type { RestorePlan } from '@fleetmq/gen/broker/archive';
 import { backupCoordinatorOf, backupHistoryLevel, backupLevel, hasLevel, requireLevel } from '@fleetmq/metadata';
+import { removalLevel } from '@fleetmq/metadata/internal';
 import type { ControllerCalls, MetadataWatch } from '@fleetmq/metadata/link';
 import {
   type Checksum,
@@ -22,6 +23,7 @@ import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../../config.ts';
 import type { ClaimState } from '../../domain/backup/claims.ts';
 import type { PartitionRef } from '../../domain/backup/position.ts';
+import { rewritePeriodMs } from '../../domain/backup/rewrite.ts';
 import { BrokerCalls } from '../cluster/broker-calls.ts';
 import type { Groups } from '../coordinators/groups.ts';
 import type { DiskHeadroom } from '../disk-headroom.ts';
@@ -44,6 +46,7 @@ import { Lease } from './lease.ts';
 import { RestorePlans } from './restore-plans.ts';
 import { Restorer, type RestoreTiering } from './restorer.ts';
 import { Restores } from './restores.ts';
+import { Rewriter } from './rewriter.ts';
 import { restoreOnStart } from './self-restore.ts';
 import type { UploadResult } from './upload-batch.ts';
 import { type Upload, Uploader, type UploadRound } from './uploader.ts';
@@ -185,6 +188,11 @@ export class Backup implements AsyncDisposable {
     this.uploader = new Uploader({
       ...shared,
       limits,
+      rewriter: new Rewriter({
+        ...shared,
+        periodMs: rewritePeriodMs(backup['retention-ms']),
+        isEnabled: () => hasLevel(options.watch.image.cluster.features, removalLevel),
+      }),
       budgetMs: uploadBudgetMs,
       baseBudgetMs: Math.min(backup['interval-ms'] / 2, 2_000),
     });

@@ -4,11 +4,11 @@
  * a chunk from round 40 that this point does not need will never be needed again. This is true even if a deposed
  * coordinator runs the expiry.
  *
- * Expiry never writes, so it works on a full store. It keeps the names of all points in memory, but only one page of
+ * Expiry never writes, so it works on a full store. It keeps the names of all points and rewritten chunks in memory, but only one page of
  * any other listing. Invariant: the newest point never expires.
  */
 import { assert } from '@fleetmq/shared';
-import { isNeeded } from '../../domain/backup/coverage.ts';
+import { extentOf, isNeeded, isReplaced } from '../../domain/backup/coverage.ts';
 import { parseHeartbeat } from '../../domain/backup/heartbeats.ts';
 import { History } from '../../domain/backup/history.ts';
 import {
@@ -85,7 +85,8 @@ export async function expire(
     const read = (name: PointName): Promise<Point> => archive.readPoint(name, signal);
     const anchors = locked.length > lockedPointsMax ? [read(locked[0] as PointName)] : [...locked.map(read), floor];
     const references = { oldest: await Promise.all(anchors), newest: history.newest as PointName, kept: [...kept] };
-    await deleteUnneeded(deletion, history, references.oldest);
+    const copies = await rewrittenChunks(archive, history, floor, signal);
+    await deleteUnneeded(deletion, history, references.oldest, copies);
     if (remote !== undefined) {
       // If the remote logs may not expire yet, this expiry counts as incomplete. The next one then tries again with the
       // same oldest point, which matters because a full store never gets a newer one.
@@ -127,8 +128,28 @@ export async function deleteBackup(archive: Archive, signal: AbortSignal): Promi
   await archive.store.delete([archive.termKey, ...directories, `${archive.clusterId}/`], signal);
 }
 
+/** Returns the rewritten chunks by `extentOf`. An original is deleted only if its copy has been seen in the store. */
+async function rewrittenChunks(
+  archive: Archive,
+  history: History,
+  { positions }: Point,
+  signal: AbortSignal,
+): Promise<Map<string, ChunkName[]>> {
+  if ([...positions.values()].every(({ rewrittenRound }) => rewrittenRound === 0)) return new Map();
+  const copies: ChunkName[] = [];
+  for await (const names of archive.scan('chunks', signal)) {
+    for (const chunk of names.map(parseChunk)) if (chunk?.isRewritten && history.includes(chunk)) copies.push(chunk);
+  }
+  return Map.groupBy(copies, extentOf);
+}
+
 /** Deletes the objects that none of these points needs, except those written after the last of the points. */
-async function deleteUnneeded(deletion: Deletion, history: History, points: readonly Point[]): Promise<void> {
+async function deleteUnneeded(
+  deletion: Deletion,
+  history: History,
+  points: readonly Point[],
+  copies: ReadonlyMap<string, readonly ChunkName[]>,
+): Promise<void> {
   const needs = points.map((point) => {
     const firstRounds = Array.from(point.positions.values(), (each) => rangeOf(each, point.round).firstRound);
     return { ...point, firstTailRound: firstRounds.reduce((least, each) => Math.min(least, each), point.round + 1) };
@@ -144,7 +165,11 @@ async function deleteUnneeded(deletion: Deletion, history: History, points: read
   await deletion.sweep(
     'chunks',
     parseChunk,
-    unless<ChunkName>((chunk, { positions }) => isNeeded(chunk, positions.get(keyOf(chunk)))),
+    unless<ChunkName>((chunk, { positions }) => {
+      const position = positions.get(keyOf(chunk));
+      if (position === undefined || !isNeeded(chunk, position)) return false;
+      return !isReplaced(chunk, copies.get(extentOf(chunk)) ?? [], position);
+    }),
   );
   await deletion.sweep(
     'tails',

@@ -19,7 +19,7 @@ import {
 } from '../../domain/backup/position.ts';
 import type { Replica } from '../partitions/replica.ts';
 import type { Archive } from '../store/archive.ts';
-import { type Run, readRun } from '../store/runs.ts';
+import { countRecords, type Run, readRun } from '../store/runs.ts';
 
 export interface UploadResult {
   position: Position;
@@ -155,7 +155,12 @@ export class UploadBatch {
     const [first, last] = [parts[0], parts.at(-1)];
     if (first === undefined || last === undefined) return undefined;
     const name = { ...first, ...stamp, endOffset: last.endOffset };
-    await archive.writeParts((size) => archive.keyOf('chunks', formatChunk({ ...name, size })), parts, signal);
+    await archive.writeParts(
+      (size) => archive.keyOf('chunks', formatChunk({ ...name, size })),
+      parts,
+      signal,
+      countRecords(parts),
+    );
     return release({
       parts,
       leases: runs.flatMap((run) => run.leases),

@@ -27,6 +27,7 @@ import {
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
 import type { Archive } from '../store/archive.ts';
+import type { Rewriter } from './rewriter.ts';
 import { type Job, UploadBatch, type UploadResult, unchanged } from './upload-batch.ts';
 
 export interface UploaderOptions {
@@ -42,6 +43,8 @@ export interface UploaderOptions {
    * without them.
    */
   readonly baseBudgetMs: number;
+  /** It shares the budget of bases. */
+  readonly rewriter: Pick<Rewriter, 'run'>;
 }
 
 export interface Upload {
@@ -133,6 +136,9 @@ export class Uploader {
       if (result.problem === '') await batch.attempt({ ...result }, () => this.#rebase(job, batch, hasTime));
       this.#verified.set(log, tokenOf(stamp, leaderEpoch, result.position));
     }
+    const round = { archive, stamp, signal, hasTime };
+    for (const job of jobs.filter(({ result }) => result.problem === ''))
+      await batch.attempt({ ...job.result }, () => this.#options.rewriter.run(job, round));
     return results;
   }
 

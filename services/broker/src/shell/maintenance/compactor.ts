@@ -13,6 +13,8 @@ import type { BrokerConfig } from '../../config.ts';
 import type { BrokerMetrics } from '../metrics.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
+import { CleanTimes } from './clean-times.ts';
+import { JobRemoval } from './job-removal.ts';
 import { LogAges, type RemovableEnd } from './log-ages.ts';
 
 export interface CompactorOptions extends Supervision {
@@ -24,6 +26,8 @@ export interface CompactorOptions extends Supervision {
   readonly isDeletionPaused: () => boolean;
   readonly removableEnd?: RemovableEnd;
   readonly conditions?: Pick<Conditions, 'node' | 'watch' | 'note'> | undefined;
+  /** See domain/removal-lag.ts. */
+  readonly removalLagMs: (replica: Replica) => number | undefined;
   /** Removes the journal's copies of the records that have been written so far. */
   readonly scrubJournal: () => Promise<void>;
 }
@@ -39,8 +43,8 @@ export class Compactor {
   readonly #options: CompactorOptions;
   readonly #ages: LogAges;
   readonly #task: SupervisedTask;
-  /** For each queue's log, the number of records that the last pass kept. */
-  readonly #keptJobs = new WeakMap<PartitionLog, number>();
+  readonly #jobRemovals = new WeakMap<PartitionLog, JobRemoval>();
+  readonly #cleanTimes = new CleanTimes();
 
   constructor(options: CompactorOptions) {
     this.#options = options;
@@ -72,12 +76,11 @@ export class Compactor {
     const { config, isDeletionPaused } = this.#options;
     if (config.broker['compaction-bytes-per-second'] === 0 || isDeletionPaused()) return;
     const replicas = [...this.#options.partitions.all()].filter(
-      ({ config, neededJobs, isImporting }) => config.compacts || (!isImporting && (config.isErasable || neededJobs)),
+      ({ config, isImporting }) => config.compacts || (!isImporting && (config.isErasable || config.isQueue)),
     );
     await this.#task.forEach(replicas, async (replica) => {
       try {
-        while (!this.#task.isStopped && replica.config.isErasable && (await this.#erase(replica)));
-        while (!this.#task.isStopped && (await this.#compact(replica)));
+        await this.#clean(replica);
       } catch (error) {
         // The log was truncated or closed. The next round checks it again.
         if (isDomainError(error) && (error.code === 'NOT_AVAILABLE' || error.code === 'SHUTTING_DOWN')) return;
@@ -86,6 +89,22 @@ export class Compactor {
         throw error;
       }
     });
+    await this.#cleanTimes.publish(this.#options.scrubJournal);
+  }
+
+  async #clean(replica: Replica): Promise<void> {
+    const nowMs = this.#options.clock.wallMs();
+    while (!this.#task.isStopped && replica.config.isErasable && (await this.#erase(replica)));
+    while (!this.#task.isStopped && (await this.#compact(replica)));
+    const { log, failure, isBusy } = replica;
+    const lagMs = this.#options.removalLagMs(replica);
+    if (this.#task.isStopped || lagMs === undefined || log === undefined || failure !== undefined || isBusy) return;
+    const timeMs = Math.min(
+      nowMs,
+      log.erasures?.pendingSinceMs ?? nowMs,
+      this.#jobRemovals.get(log)?.cleanTimeMs ?? nowMs,
+    );
+    await this.#cleanTimes.note(replica, lagMs, nowMs, timeMs);
   }
 
   /** Returns whether there is more to compact. */
@@ -138,20 +157,18 @@ export class Compactor {
     metrics.compactionRemovedBytes.add(Math.max(0, report.removedBytes));
   }
 
-  /** Uses each list of the coordinator's once. */
   async #queuePass(replica: Replica, log: PartitionLog): Promise<CompactionReport | undefined> {
-    const needed = replica.neededJobs;
-    replica.neededJobs = undefined;
-    if (needed?.leaderEpoch !== replica.state.leaderEpoch) return undefined;
-    const { runs, endOffset } = needed;
-    const kept = this.#keptJobs.get(log) ?? Number.POSITIVE_INFINITY;
-    const report = await this.#pass(replica, log, endOffset, {
-      isNeeded: (start, end) => runs.hasAny(start, end),
-      isForced: replica.isThinned && 2 * runs.countBefore(log.compactedOffset) < kept,
-      pace: (bytes) => this.#pause(queueByteWeight * bytes),
-    });
-    if (report.readBytes > 0) this.#keptJobs.set(log, runs.countBefore(log.compactedOffset));
-    return report;
+    if (!replica.config.isQueue) return undefined;
+    const { clock, removalLagMs } = this.#options;
+    const removal = this.#jobRemovals.get(log) ?? new JobRemoval(replica, log);
+    this.#jobRemovals.set(log, removal);
+    const lagMs = removalLagMs(replica);
+    if (lagMs !== undefined) removal.schedule(lagMs, clock.monotonicMs(), clock.wallMs());
+    const { highWatermark } = this.#ages.of(replica, log, replica.config.minCompactionLagMs);
+    const pace = (bytes: number): Promise<void> => this.#pause(queueByteWeight * bytes);
+    return await removal.run(highWatermark, (endOffset, request) =>
+      this.#pass(replica, log, endOffset, { ...request, pace }),
+    );
   }
 
   #pass(
@@ -168,7 +185,7 @@ export class Compactor {
       highWatermark: Math.min(age.highWatermark, endOffset) as Offset,
       deleteRetentionMs: replica.holdsTombstones(age.nowMs) ? Number.POSITIVE_INFINITY : tombstonesStayMs(replica),
       minLagMs: config.minCompactionLagMs,
-      maxLagMs: config.maxCompactionLagMs,
+      maxLagMs: config.maxCompactionLagMs ?? (config.compacts ? this.#options.removalLagMs(replica) : undefined),
       keyBytesMax: this.#options.config.broker['compaction-key-bytes'],
       codecs,
       pace: (bytes) => this.#pause(bytes),

@@ -84,6 +84,8 @@ export class Replica {
   lastRollback: DomainError | undefined;
   /** For a queue: the records that its coordinator last needed. Another leader epoch may have reused their offsets. */
   neededJobs: { readonly runs: UnfinishedRuns; readonly leaderEpoch: number; readonly endOffset: number } | undefined;
+  /** This broker's disk has no record that was erased, replaced or finished before this time. Undefined if that is unknown. */
+  cleanTimeMs: number | undefined;
   /** The latest state from the controllers. Either field may change while the replica waits for its log. */
   #newest: { readonly assignment: Assignment; readonly minInsyncReplicas: number } | undefined;
   #log: PartitionLog | undefined;

@@ -222,9 +222,18 @@ export class Archive {
   }
 
   /** Writes a chunk or a tail. `keyFor` receives the object's size, which is part of a chunk's name. */
-  writeParts(keyFor: (size: number) => string, parts: readonly Part[], signal: AbortSignal): Promise<void> {
+  writeParts(
+    keyFor: (size: number) => string,
+    parts: readonly Part[],
+    signal: AbortSignal,
+    recordCount?: number,
+  ): Promise<void> {
     const pieces = [
-      sealEnvelope(ArchiveIndexSchema, { parts: parts.map(partMessage) }, this.checksum),
+      sealEnvelope(
+        ArchiveIndexSchema,
+        { parts: parts.map(partMessage), ...(recordCount !== undefined && { recordCount }) },
+        this.checksum,
+      ),
       ...parts.map(({ frames }) => frames),
     ];
     return this.store.put(keyFor(pieces.reduce((sum, { length }) => sum + length, 0)), pieces, signal);
@@ -232,9 +241,18 @@ export class Archive {
 
   /** Reads only the index of a chunk or a tail. It rejects with BACKUP_CORRUPT if the index is missing or corrupt. */
   async readIndex(key: string, signal: AbortSignal): Promise<IndexEntry[]> {
+    return this.indexOf(key, await this.#fetchIndex(key, signal));
+  }
+
+  /** Returns a chunk's `ArchiveIndex.record_count`, and rejects like `readIndex`. */
+  async readRecordCount(key: string, signal: AbortSignal): Promise<number | undefined> {
+    return openEnvelope(ArchiveIndexSchema, key, await this.#fetchIndex(key, signal), this.checksum).recordCount;
+  }
+
+  async #fetchIndex(key: string, signal: AbortSignal): Promise<Uint8Array | undefined> {
     const first = await this.fetch(key, signal, { start: 0, length: indexGuessBytes });
     const length = first?.length === indexGuessBytes ? envelopeLength(first) : 0;
-    return this.indexOf(key, length > indexGuessBytes ? await this.fetch(key, signal, { start: 0, length }) : first);
+    return length > indexGuessBytes ? await this.fetch(key, signal, { start: 0, length }) : first;
   }
 
   /**

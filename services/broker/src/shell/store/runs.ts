@@ -1,5 +1,6 @@
 /** Reads a run of consecutive frames from a local log, divided into the parts of an object. */
 import type { PartitionLog } from '@fleetmq/log';
+import { FrameCursor } from '@fleetmq/record';
 import { DomainError, isDomainError, type Lease, type Offset } from '@fleetmq/shared';
 import type { Replica } from '../partitions/replica.ts';
 import type { Part } from './archive.ts';
@@ -9,6 +10,8 @@ export interface Run {
   readonly leases: (Lease | undefined)[];
   bytes: number;
 }
+
+const scanBytes = 256 * 1024;
 
 /** Reads frames from the offset `from` on, until it reaches `upTo` or has read at least `bytesMin` bytes. */
 export async function readRun(
@@ -41,4 +44,25 @@ export async function readRun(
     next = read.nextOffset;
   }
   return run;
+}
+
+/** Yields the frames of these offsets in parts. A part's memory is reused once the next is requested. */
+export async function* eachPart(
+  source: Parameters<typeof readRun>[0],
+  from: number,
+  upTo: number,
+): AsyncGenerator<Part> {
+  for (let next = from; next < upTo; ) {
+    const { parts, leases } = await readRun(source, 0, next, upTo, scanBytes);
+    yield* parts;
+    for (const lease of leases) lease?.release();
+    next = parts.at(-1)?.endOffset ?? upTo;
+  }
+}
+
+export function countRecords(parts: readonly Part[]): number {
+  let count = 0;
+  for (const { frames } of parts)
+    for (const cursor = new FrameCursor(frames); cursor.next() === 'frame'; ) count += cursor.trailer.recordCount;
+  return count;
 }
