@@ -14,7 +14,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file common/types.proto.
  */
 export const file_common_types: GenFile = /*@__PURE__*/
-  fileDesc("ChJjb21tb24vdHlwZXMucHJvdG8SDXJ1c3RtcS5jb21tb24iOQoKQXBpVmVyc2lvbhINCgVtYWpvchgBIAEoDRINCgVtaW5vchgCIAEoDRINCgVwYXRjaBgDIAEoDSIyCg5Ub3BpY1BhcnRpdGlvbhINCgV0b3BpYxgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0iJwoIQnJva2VySWQSCgoCaWQYASABKAkSDwoHcmFja19pZBgCIAEoCSL3AQoGUmVjb3JkEhAKA2tleRgBIAEoDEgAiAEBEhIKBXZhbHVlGAIgASgMSAGIAQESJgoHaGVhZGVycxgDIAMoCzIVLnJ1c3RtcS5jb21tb24uSGVhZGVyEi0KCXRpbWVzdGFtcBgEIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASGAoQY29tcHJlc3Npb25fdHlwZRgFIAEoDRIYChB0cmFuc2FjdGlvbmFsX2lkGAYgASgMEhkKDG9mZnNldF9kZWx0YRgHIAEoDUgCiAEBQgYKBF9rZXlCCAoGX3ZhbHVlQg8KDV9vZmZzZXRfZGVsdGEiOAoGSGVhZGVyEgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDBISCgpudWxsX3ZhbHVlGAMgASgIIssECgtSZWNvcmRCYXRjaBINCgVtYWdpYxgBIAEoDRIYChBjb21wcmVzc2lvbl90eXBlGAIgASgNEhMKC2Jhc2Vfb2Zmc2V0GAMgASgEEhkKEWxhc3Rfb2Zmc2V0X2RlbHRhGAQgASgEEjMKD2ZpcnN0X3RpbWVzdGFtcBgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASMQoNbWF4X3RpbWVzdGFtcBgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASJgoHcmVjb3JkcxgHIAMoCzIVLnJ1c3RtcS5jb21tb24uUmVjb3JkEg0KBWNyYzMyGAggASgNEhoKEmNvbXByZXNzZWRfcmVjb3JkcxgJIAEoDBIUCgxyZWNvcmRfY291bnQYCiABKA0SEwoLcHJvZHVjZXJfaWQYCyABKAQSFgoOcHJvZHVjZXJfZXBvY2gYDCABKA0SFQoNYmFzZV9zZXF1ZW5jZRgNIAEoDRISCgphdHRyaWJ1dGVzGA4gASgNEhcKD2lkZW1wb3RlbmN5X2tleRgPIAEoCRIUCgxsZWFkZXJfZXBvY2gYECABKAcSFgoOYXBwZW5kX3RpbWVfbXMYESABKAYSFgoOYmF0Y2hfY2hlY2tzdW0YEiABKAcSGAoQY29udGludWVkX2Vwb2NocxgTIAEoDRIYChB1c2VzX2FwcGVuZF90aW1lGBQgASgIEicKB2VyYXN1cmUYFSABKAsyFi5ydXN0bXEuY29tbW9uLkVyYXN1cmUiPgoHRXJhc3VyZRILCgNrZXkYASABKAwSEwoLZnJvbV9vZmZzZXQYAiABKAQSEQoJdG9fb2Zmc2V0GAMgASgEKmIKE0Fja25vd2xlZGdtZW50TGV2ZWwSDAoIQUNLX05PTkUQABIOCgpBQ0tfTEVBREVSEAESEAoMQUNLX01BSk9SSVRZEAISCwoHQUNLX0FMTBADEg4KCkFDS19DVVNUT00QBCpqCg9Db21wcmVzc2lvblR5cGUSFAoQQ09NUFJFU1NJT05fTk9ORRAAEhMKD0NPTVBSRVNTSU9OX0xaNBABEhQKEENPTVBSRVNTSU9OX1pTVEQQAhIWChJDT01QUkVTU0lPTl9TTkFQUFkQA2IGcHJvdG8z", [file_google_protobuf_timestamp]);
+  fileDesc("ChJjb21tb24vdHlwZXMucHJvdG8SDXJ1c3RtcS5jb21tb24iOQoKQXBpVmVyc2lvbhINCgVtYWpvchgBIAEoDRINCgVtaW5vchgCIAEoDRINCgVwYXRjaBgDIAEoDSIyCg5Ub3BpY1BhcnRpdGlvbhINCgV0b3BpYxgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0iJwoIQnJva2VySWQSCgoCaWQYASABKAkSDwoHcmFja19pZBgCIAEoCSL3AQoGUmVjb3JkEhAKA2tleRgBIAEoDEgAiAEBEhIKBXZhbHVlGAIgASgMSAGIAQESJgoHaGVhZGVycxgDIAMoCzIVLnJ1c3RtcS5jb21tb24uSGVhZGVyEi0KCXRpbWVzdGFtcBgEIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASGAoQY29tcHJlc3Npb25fdHlwZRgFIAEoDRIYChB0cmFuc2FjdGlvbmFsX2lkGAYgASgMEhkKDG9mZnNldF9kZWx0YRgHIAEoDUgCiAEBQgYKBF9rZXlCCAoGX3ZhbHVlQg8KDV9vZmZzZXRfZGVsdGEiOAoGSGVhZGVyEgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDBISCgpudWxsX3ZhbHVlGAMgASgIIssECgtSZWNvcmRCYXRjaBINCgVtYWdpYxgBIAEoDRIYChBjb21wcmVzc2lvbl90eXBlGAIgASgNEhMKC2Jhc2Vfb2Zmc2V0GAMgASgEEhkKEWxhc3Rfb2Zmc2V0X2RlbHRhGAQgASgEEjMKD2ZpcnN0X3RpbWVzdGFtcBgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASMQoNbWF4X3RpbWVzdGFtcBgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASJgoHcmVjb3JkcxgHIAMoCzIVLnJ1c3RtcS5jb21tb24uUmVjb3JkEg0KBWNyYzMyGAggASgNEhoKEmNvbXByZXNzZWRfcmVjb3JkcxgJIAEoDBIUCgxyZWNvcmRfY291bnQYCiABKA0SEwoLcHJvZHVjZXJfaWQYCyABKAQSFgoOcHJvZHVjZXJfZXBvY2gYDCABKA0SFQoNYmFzZV9zZXF1ZW5jZRgNIAEoDRISCgphdHRyaWJ1dGVzGA4gASgNEhcKD2lkZW1wb3RlbmN5X2tleRgPIAEoCRIUCgxsZWFkZXJfZXBvY2gYECABKAcSFgoOYXBwZW5kX3RpbWVfbXMYESABKAYSFgoOYmF0Y2hfY2hlY2tzdW0YEiABKAcSGAoQY29udGludWVkX2Vwb2NocxgTIAEoDRIYChB1c2VzX2FwcGVuZF90aW1lGBQgASgIEicKB2VyYXN1cmUYFSABKAsyFi5ydXN0bXEuY29tbW9uLkVyYXN1cmUiPgoHRXJhc3VyZRILCgNrZXkYASABKAwSEwoLZnJvbV9vZmZzZXQYAiABKAQSEQoJdG9fb2Zmc2V0GAMgASgEIkcKD0VyYXN1cmVTZWxlY3RvchIQCghzdWJqZWN0cxgBIAMoCRIMCgRrZXlzGAIgAygMEhQKDGtleV9wcmVmaXhlcxgDIAMoDCpiChNBY2tub3dsZWRnbWVudExldmVsEgwKCEFDS19OT05FEAASDgoKQUNLX0xFQURFUhABEhAKDEFDS19NQUpPUklUWRACEgsKB0FDS19BTEwQAxIOCgpBQ0tfQ1VTVE9NEAQqagoPQ29tcHJlc3Npb25UeXBlEhQKEENPTVBSRVNTSU9OX05PTkUQABITCg9DT01QUkVTU0lPTl9MWjQQARIUChBDT01QUkVTU0lPTl9aU1REEAISFgoSQ09NUFJFU1NJT05fU05BUFBZEANiBnByb3RvMw", [file_google_protobuf_timestamp]);
 
 /**
  * The version of the contract that the sender uses. The default is 1.0.0. A server refuses a newer major version with
@@ -398,7 +398,7 @@ export const RecordBatchSchema: GenMessage<RecordBatch> = /*@__PURE__*/
  */
 export type Erasure = Message<"rustmq.common.Erasure"> & {
   /**
-   * The key, which is not empty.
+   * The key. From metadata.version 22, it is empty if the record has none.
    *
    * @generated from field: bytes key = 1;
    */
@@ -425,6 +425,41 @@ export type Erasure = Message<"rustmq.common.Erasure"> & {
  */
 export const ErasureSchema: GenMessage<Erasure> = /*@__PURE__*/
   messageDesc(file_common_types, 6);
+
+/**
+ * Selects the records or jobs that match any of its fields. It needs at least one entry, and can have 1,000.
+ *
+ * @generated from message rustmq.common.ErasureSelector
+ */
+export type ErasureSelector = Message<"rustmq.common.ErasureSelector"> & {
+  /**
+   * End users, as the header fleetmq-subject names them. Each has 1 to 1,024 bytes.
+   *
+   * @generated from field: repeated string subjects = 1;
+   */
+  subjects: string[];
+
+  /**
+   * Whole keys, of 1 to 1,024 bytes.
+   *
+   * @generated from field: repeated bytes keys = 2;
+   */
+  keys: Uint8Array[];
+
+  /**
+   * Key prefixes, of 1 to 1,024 bytes.
+   *
+   * @generated from field: repeated bytes key_prefixes = 3;
+   */
+  keyPrefixes: Uint8Array[];
+};
+
+/**
+ * Describes the message rustmq.common.ErasureSelector.
+ * Use `create(ErasureSelectorSchema)` to create a new message.
+ */
+export const ErasureSelectorSchema: GenMessage<ErasureSelector> = /*@__PURE__*/
+  messageDesc(file_common_types, 7);
 
 /**
  * When a produce call is acknowledged. docs/using/guarantees.md describes what each level can lose.
