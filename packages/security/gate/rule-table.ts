@@ -248,6 +248,7 @@ const clientRules = [
     planRestore: administrator,
     startRestore: { ...administrator, isAudited: true },
     getRestore: administrator,
+    getErasureStatus: { ...needs<{ topic: string }>(['DELETE', 'topic', (r) => r.topic]), endUsers: 'refuse' },
   }),
   ...rulesOf(ImportService, {
     listImports: administrator,
@@ -404,6 +405,7 @@ const nodeRules = [
   }),
   ...rulesOf(BackupPeerService, {
     readWatermarks: brokers,
+    listDiskHolders: brokers,
     uploadPartitions: fromBroker,
     restorePartitions: brokers,
     restoreOffsets: brokers,

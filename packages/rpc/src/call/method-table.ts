@@ -105,6 +105,7 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     syncBackup: safe,
     resumeBackup: safe,
     listBackups: safe,
+    getErasureStatus: safe,
     verifyBackup: safe,
     planRestore: safe,
     startRestore: safe,

@@ -27,6 +27,9 @@ export function backupRoutes(context: RpcContext): ServiceRoutes {
   };
   return typedRoutes(BackupService, {
     getBackupStatus: () => statusOf(context),
+    getErasureStatus() {
+      throw new DomainError('UNIMPLEMENTED', 'this broker cannot report on erasures');
+    },
     async syncBackup(_request, { signal }) {
       coordinated();
       backup.archive();
@@ -177,6 +180,9 @@ export function backupPeerRoutes({
         problems: [restorer.problems, copies.problems].flatMap((each) => each.toMessages()),
         retrying: restorer.retrying || copies.retrying,
       };
+    },
+    listDiskHolders() {
+      throw new DomainError('UNIMPLEMENTED', 'this broker cannot report on erasures');
     },
     readBackupFile: ({ name, firstByte }) => backup.files.readPart(name, firstByte),
     async copyBackupFile({ brokerId, name }) {

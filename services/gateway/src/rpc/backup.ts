@@ -3,6 +3,7 @@ import { type DescMessage, type DescMethodUnary, fromBinary, type MessageShape, 
 import type { HandlerContext } from '@connectrpc/connect';
 import { BackupService } from '@fleetmq/gen/client/backup';
 import { backupCoordinatorOf, backupLevel, hasLevel, requireLevel } from '@fleetmq/metadata';
+import { removalLevel } from '@fleetmq/metadata/internal';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { callerHeaders, rightsOf } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
@@ -57,6 +58,10 @@ export function backupRoutes(upstreams: Upstreams): ServiceRoutes {
     planRestore: forward(method.planRestore),
     startRestore: forward(method.startRestore),
     getRestore: forward(method.getRestore),
+    getErasureStatus(request, call) {
+      requireLevel(upstreams.image.cluster.features, removalLevel);
+      return forward(method.getErasureStatus)(request, call);
+    },
     async *verifyBackup(request, call) {
       const coordinator = choose();
       if (coordinator === undefined) throw new DomainError('NOT_AVAILABLE', noBrokerText, { retryAfterMs: 500 });
