@@ -182,6 +182,7 @@ const clientRules = [
     discardJobs: { ...onQueue('DELETE'), endUsers: 'filter' },
     drainQueue: onQueue('DELETE'),
     forgetJobIds: onQueue('DELETE'),
+    eraseJobs: onQueue('DELETE'),
     getJob: { ...onQueue('READ'), endUsers: 'filter', traffic: 'consume' },
     // A gateway waits for the jobs of all its end users in a few calls of its own.
     awaitJobs: { ...onQueue('READ'), endUsers: 'filter', nodes: ['gateway'], traffic: 'consume' },

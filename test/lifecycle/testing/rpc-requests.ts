@@ -88,6 +88,7 @@ function variantsOf({ clusterId, queueId, controllerPort, login }: ClusterFacts)
   const raft = { term: 1, envelope: { clusterId, senderId: 9, targetId: 1 } };
   return {
     Produce: plain,
+    EraseJobs: { selector: { subjects: ['ann'] } },
     ProduceStream: plain,
     ProduceBatch: { ...plain, partitions: { batch: {} } },
     Append: [{ anyOffset: true }, { unchangedKeys: { keys: 'other' } }],

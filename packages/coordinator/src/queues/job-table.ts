@@ -180,6 +180,11 @@ export class JobTable {
     else this.unfolded.add(page);
   }
 
+  /** A page's older records still have the errors of the jobs that its changes have removed, so this folds it if it has changes. */
+  foldChanges(page: TablePage): void {
+    if (page.changeSlots.length > 0) this.fold(page);
+  }
+
   #pendingOf(page: TablePage): PendingPage {
     const pending = this.#dirty.get(page.slot) ?? { page, jobs: new Map(), mustFold: false, changeSlot: undefined };
     this.#dirty.set(page.slot, pending);

@@ -41,10 +41,12 @@ export function bytesOfJob(job: Job): number {
   const { id, error, stack = '', keyText, priority, attemptsMax, backoff, ifPending } = job;
   const orderBytes = job.intent || job.barrier ? 2 * optionBytes : job.keepsOffset ? optionBytes : 0;
   const keyBytes = keyText === undefined ? 0 : idBytes + keyText.length;
+  const subjectBytes = job.subject === undefined ? 0 : optionBytes + job.subject.length;
   const optionsBytes = (priority || attemptsMax || ifPending ? optionBytes : 0) + (backoff ? 2 * optionBytes : 0);
   return (
     jobBytes +
     keyBytes +
+    subjectBytes +
     optionsBytes +
     orderBytes +
     (id === '' ? 0 : idBytes + idCharacterBytes * id.length) +

@@ -48,6 +48,11 @@ export class Needs {
     return this.page(this.#queue.table.pageAt(position));
   }
 
+  /** For `isErasable` and `eraseJob`. */
+  erase(position: JobPosition): number[] {
+    return position.offset < this.#queue.table.cursor(position.partition) ? this.job(position) : this.cancel(position);
+  }
+
   /** For `Results.get`. */
   result(position: JobPosition): number[] {
     return this.page(this.#queue.results.evictedBlockOf(position));

@@ -66,6 +66,6 @@ export function changeOf({ page, jobs: changes, mustFold }: PendingPage, version
 }
 
 /** An estimate. */
-function storedBytesOf({ id, error, stack = '', keyText = '' }: Job): number {
-  return 12 + id.length + error.length + stack.length + keyText.length;
+function storedBytesOf({ id, error, stack = '', keyText = '', subject = '' }: Job): number {
+  return 12 + id.length + error.length + stack.length + keyText.length + subject.length;
 }

@@ -166,6 +166,7 @@ export class Queue {
     // A leader whose clock is ahead must not make the schedule skip occurrences.
     if (occurrence !== undefined) this.timetable.onAdded(occurrence, Math.min(fields.addedMs, wallMs()));
     const tombstone = this.index.tombstones.size === 0 ? undefined : this.table.get(fields);
+    if (tombstone?.isErased && tombstone.addedMs === fields.addedMs) return undefined;
     if (tombstone?.addedMs === fields.addedMs || this.cancelledIds.covers(fields)) {
       this.results.keep(job, 'cancelled', this.#moment);
       if (tombstone === undefined) this.#onEvent('duplicate', job);

@@ -13,7 +13,7 @@
  * From metadata.version 17, there are flags above `error`, and a slot may hold an attachment. That begins with a zero byte,
  * which no page does and which an older release refuses, and then its kind. The file of each kind describes the rest.
  * The flags from `keyText` upward, and the tally, are from metadata.version 20. A backoff is twice its delay, plus 1 if it is fixed.
- * Those from `holdsQueue` upward, and updated values, are from metadata.version 21. The flag `backlog`, versions and changes
+ * Those from `holdsQueue` upward, and updated values, are from metadata.version 21. The flags from `backlog` upward, versions and changes
  * (change-codec.ts) are from metadata.version 22.
  */
 import {
@@ -77,8 +77,10 @@ const flag = {
   holdsQueue: 131_072,
   firstAdded: 262_144,
   backlog: 524_288,
+  subject: 1_048_576,
+  erased: 2_097_152,
 } as const;
-const wordMax = 1_048_575;
+const wordMax = 4_194_303;
 /** This limit is generous because lengths are checked when a job or a request arrives. */
 const textMax = 65_536;
 
@@ -157,6 +159,7 @@ export function encodePage({ partition, number, jobs, version = 0 }: Page): Uint
     if (job.backoff) run.varint(2 * job.backoff.delayMs + Number(job.backoff.isFixed));
     if (job.firstAddedMs) run.varint(zigzag(addedMs - job.firstAddedMs));
     if (job.backlog) run.varint(indexOf(job.backlog));
+    if (job.subject !== undefined) run.varint(indexOf(job.subject));
     if (lease !== undefined) run.varint(indexOf(lease.workerId)).varint(lease.requestId);
   }
   page.bytesField(5, run.finish());
@@ -188,6 +191,8 @@ function optionFlagsOf({
   holdsQueue,
   firstAddedMs,
   backlog,
+  subject,
+  isErased,
 }: Job): number {
   return (
     (priority ? flag.priority : 0) |
@@ -198,7 +203,9 @@ function optionFlagsOf({
     (isReplaced ? flag.replaced : 0) |
     (holdsQueue ? flag.holdsQueue : 0) |
     (firstAddedMs ? flag.firstAdded : 0) |
-    (backlog ? flag.backlog : 0)
+    (backlog ? flag.backlog : 0) |
+    (subject === undefined ? 0 : flag.subject) |
+    (isErased ? flag.erased : 0)
   );
 }
 
@@ -264,6 +271,8 @@ function readJob(run: WireReader, { partition, baseOffset, baseMs, texts }: Page
   if (word & flag.keyText) job.keyText = text();
   if (word >= flag.priority) readOptions(run, word, job);
   if (word & flag.backlog) job.backlog = text();
+  if (word & flag.subject) job.subject = text();
+  if (word & flag.erased) job.isErased = true;
   if (job.state === 'acquired') job.lease = { workerId: text(), requestId: run.varint(), expiresAtMs: 0 };
   return job;
 }

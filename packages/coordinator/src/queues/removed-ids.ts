@@ -23,6 +23,7 @@ export function keepOnlyId(job: Job, finishedMs: number): void {
   job.waitMs = 0;
   job.error = '';
   job.stack &&= '';
+  if (job.subject !== undefined) job.subject = undefined;
   job.holdsQueue &&= false;
   job.expiredLease &&= undefined;
 }

@@ -1,7 +1,8 @@
 /**
  * The stored form of a block of results, which is a run of varints. Each result has its partition, offset, two times, kind and attempt,
  * then for a duplicate the original's partition and offset, and then its ID and its bytes, each after its length. From
- * metadata.version 20, the kind may have the flag `hasKey`, and the key then follows in the same way.
+ * metadata.version 20, the kind may have the flag `hasKey`, and the key then follows in the same way. From metadata.version 22,
+ * the same holds for `hasSubject`.
  */
 import type { WireReader } from '@fleetmq/shared';
 import { attachmentKind, attachmentWriter } from './record-codec.ts';
@@ -9,6 +10,7 @@ import type { JobPosition } from './values.ts';
 
 export const resultKinds = ['returned', 'unreported', 'cancelled', 'duplicate'] as const;
 const hasKey = 4;
+const hasSubject = 8;
 
 export interface JobResult extends JobPosition {
   readonly addedMs: number;
@@ -20,6 +22,8 @@ export interface JobResult extends JobPosition {
   readonly id: string;
   /** See `Job.keyText`. */
   readonly keyText?: string;
+  /** See `Job.subject`. */
+  readonly subject?: string;
   /** The job that a duplicate was dropped for. */
   readonly original: JobPosition | undefined;
   /** What the handler returned or, if unreported, the reason as UTF-8. */
@@ -31,19 +35,31 @@ const resultBytes = 40;
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder('utf-8', { ignoreBOM: true })];
 
 /** Estimates the size of a stored result. */
-export function sizeOfResult({ id, bytes, keyText = '' }: JobResult): number {
-  return id.length + bytes.length + keyText.length + resultBytes;
+export function sizeOfResult({ id, bytes, keyText = '', subject = '' }: JobResult): number {
+  return id.length + bytes.length + keyText.length + subject.length + resultBytes;
 }
 
 export function encodeResults(results: readonly JobResult[], size: number): Uint8Array {
   const writer = attachmentWriter(attachmentKind.results, size + resultBytes);
-  for (const { partition, offset, addedMs, finishedMs, kind, attempt, original, id, bytes, keyText } of results) {
+  for (const {
+    partition,
+    offset,
+    addedMs,
+    finishedMs,
+    kind,
+    attempt,
+    original,
+    id,
+    bytes,
+    keyText,
+    subject,
+  } of results) {
     writer
       .varint(partition)
       .varint(offset)
       .varint(addedMs)
       .varint(finishedMs)
-      .varint(resultKinds.indexOf(kind) | (keyText ? hasKey : 0))
+      .varint(resultKinds.indexOf(kind) | (keyText ? hasKey : 0) | (subject === undefined ? 0 : hasSubject))
       .varint(attempt);
     if (original !== undefined) writer.varint(original.partition).varint(original.offset);
     const idBytes = id === '' ? undefined : encoder.encode(id);
@@ -52,6 +68,9 @@ export function encodeResults(results: readonly JobResult[], size: number): Uint
     writer.varint(bytes.length).raw(bytes);
     const keyBytes = keyText && encoder.encode(keyText);
     if (keyBytes) writer.varint(keyBytes.length).raw(keyBytes);
+    const subjectBytes = subject ? encoder.encode(subject) : undefined;
+    if (subject !== undefined) writer.varint(subjectBytes?.length ?? 0);
+    if (subjectBytes !== undefined) writer.raw(subjectBytes);
   }
   return writer.finish();
 }
@@ -66,7 +85,7 @@ export function decodeResults(reader: WireReader): JobResult[] {
       reader.varint(),
     ];
     const [word, attempt] = [reader.varint(), reader.varint()];
-    const kind = resultKinds[word & ~hasKey] as JobResult['kind'];
+    const kind = resultKinds[word & ~(hasKey | hasSubject)] as JobResult['kind'];
     const original = kind === 'duplicate' ? { partition: reader.varint(), offset: reader.varint() } : undefined;
     results.push({
       partition,
@@ -79,6 +98,7 @@ export function decodeResults(reader: WireReader): JobResult[] {
       id: decoder.decode(reader.view()),
       bytes: reader.view(),
       ...((word & hasKey) !== 0 && { keyText: decoder.decode(reader.view()) }),
+      ...((word & hasSubject) !== 0 && { subject: decoder.decode(reader.view()) }),
     });
   }
   return results;

@@ -122,6 +122,7 @@ export class Results {
       id,
       bytes,
       ...(job.keyText && { keyText: job.keyText }),
+      ...(job.subject !== undefined && { subject: job.subject }),
     });
   }
 
@@ -163,6 +164,16 @@ export class Results {
     if (wallMs - block.lastMs < settings.keepResultsMs) this.evictedCount += block.count;
     this.#remove(block);
     this.#table.detach(block.slot);
+  }
+
+  /** Removes some results of a block. Needs `Needs.page`. */
+  erase(block: ResultBlock, erased: ReadonlySet<JobResult>): void {
+    assert(block.heap !== undefined && block.summary === undefined, 'results were erased that are not in memory');
+    if (erased.size === 0) return;
+    const kept = block.results.filter((result) => !erased.has(result));
+    this.#remove(block);
+    if (kept.length === 0) this.#table.detach(block.slot);
+    else this.#enterWith(block, kept);
   }
 
   /** Call this when a cursor has moved back, because other jobs will get those offsets. */

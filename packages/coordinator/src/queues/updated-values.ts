@@ -41,6 +41,11 @@ export class UpdatedValues {
     return this.#entries.size * updatedValueBytes;
   }
 
+  /** This many calls of `sweep` look at every value, wherever the last one stopped. */
+  get sweepsPerRound(): number {
+    return this.#entries.size === 0 ? 0 : Math.ceil(this.#entries.size / sweptMax) + 2;
+  }
+
   get(job: Job): UpdatedValue | undefined {
     const entry = this.#entries.size === 0 ? undefined : this.#entries.get(nameOf(job));
     // If the log has lost a job, another one has its offset.

@@ -65,8 +65,10 @@ export type JobState = 'available' | 'acquired' | 'acknowledged' | 'archived';
 export interface Job extends JobPosition, JobOptions, HeapItem<Entry> {
   /** A 48-bit hash of the key, or 0 for none. Keys that collide merely run one at a time. */
   readonly key: number;
-  /** The start of the key, if an end user may ask for the job after its record is gone. See `grantedPartOf`. */
+  /** The start of the key, if an end user or an erasure may ask for the job after its record is gone. See `grantedPartOf`. */
   keyText?: string;
+  /** The end user that added the job, or empty for none. If this is present, then so is `keyText` for a job that has a key. */
+  subject?: string | undefined;
   /** Empty if the job has no ID. */
   id: string;
   /** The append time, in milliseconds since 1970-01-01 UTC. */
@@ -87,6 +89,8 @@ export interface Job extends JobPosition, JobOptions, HeapItem<Entry> {
   stack?: string;
   /** A cancelled job that is running keeps its key until its lease ends. */
   isCancelled?: true;
+  /** Reading the job of this tombstone must store nothing about it. */
+  isErased?: true;
   /** A newer job replaced this one while it was running or dead, so it gets no further attempt. */
   isReplaced?: boolean;
   /** No job of the queue starts until this postponed one is due. */
@@ -128,7 +132,10 @@ export const hasError = (entry: Entry): boolean => (isStandIn(entry) ? entry.has
 /** A dead job is not finished, because it can be retried. */
 export const isFinished = (job: Job): boolean => job.state === 'acknowledged' || job.isCancelled === true;
 
-export type NewJob = Pick<Job, 'partition' | 'offset' | 'key' | 'keyText' | 'id' | 'addedMs' | 'dueMs' | 'error'> &
+export type NewJob = Pick<
+  Job,
+  'partition' | 'offset' | 'key' | 'keyText' | 'subject' | 'id' | 'addedMs' | 'dueMs' | 'error'
+> &
   JobOptions;
 
 /** All jobs are created here, so that they share one hidden class. A new job that has an error is dead. */
@@ -151,6 +158,7 @@ export function createJob(fields: NewJob): Job {
     heapIndex: 0,
   };
   if (keyText !== undefined) job.keyText = keyText;
+  if (fields.subject !== undefined) job.subject = fields.subject;
   if (fields.priority !== undefined) job.priority = fields.priority;
   if (fields.attemptsMax !== undefined) job.attemptsMax = fields.attemptsMax;
   if (fields.backoff !== undefined) job.backoff = fields.backoff;

@@ -93,6 +93,7 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     discardJobs: queue,
     drainQueue: queue,
     forgetJobIds: queue,
+    eraseJobs: queue,
     getJob: queue,
     awaitJobs: { ...queue, ...longPoll },
     setSchedule: queue,

@@ -1,6 +1,6 @@
 /** QueueService, which the queue's coordinator serves, and QueuePeerService, which its partitions' leaders serve. */
 
-import { create, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
+import { create, fromBinary, type MessageInitShape, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import { timestampMs } from '@bufbuild/protobuf/wkt';
 import {
   QueuePeerService,
@@ -12,6 +12,8 @@ import {
   type AwaitJobsRequest,
   AwaitJobsRequestSchema,
   type DiscardJobsRequest,
+  type EraseJobsRequest,
+  type EraseJobsResponseSchema,
   GetJobRequestSchema,
   JobState,
   ListJobsRequestSchema,
@@ -24,7 +26,7 @@ import {
   type Wait,
 } from '@fleetmq/gen/client/queue';
 import { applicationsLevel, hasLevel, isQueue, requireLevel } from '@fleetmq/metadata';
-import { jobOptionsLevel, jobUpdatesLevel } from '@fleetmq/metadata/internal';
+import { jobOptionsLevel, jobUpdatesLevel, removalLevel } from '@fleetmq/metadata/internal';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import { holdUntilLeft, type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
@@ -33,9 +35,11 @@ import { endUserOf, requireJobKeys } from '@fleetmq/security/gate/internal';
 import { scopedId } from '@fleetmq/security/login/internal';
 import { assertMajor, DomainError, toOffset } from '@fleetmq/shared';
 import type { KeySelection, WaitResult } from '@fleetmq/shared/internal';
+import { erasureSelectorOf } from '../domain/erasure-selector.ts';
 import { gracePeriods, workerHeartbeatMs } from '../shell/configured-limits.ts';
 import { responseBufferFull } from '../shell/fetch/fetcher.ts';
 import { drainQueue, forgetJobIds } from '../shell/queues/emptying.ts';
+import { ErasureStep } from '../shell/queues/erasing.ts';
 import { awaitJobs, checkDuplicate, type FoundJob, getJob } from '../shell/queues/following.ts';
 import { listCompleted, listJobs } from '../shell/queues/listing.ts';
 import { changeJobs, describeQueue } from '../shell/queues/management.ts';
@@ -54,6 +58,7 @@ import {
   selectionFromProto,
   statusFromProto,
 } from '../wire/queue.ts';
+import { erasureCursorFromProto, erasureCursorToProto } from '../wire/queue-erasure.ts';
 import { extentFromProto, readFromProto, resultToProto } from '../wire/queue-reads.ts';
 import type { RpcContext } from './context.ts';
 import { scheduleCalls } from './queue-schedules.ts';
@@ -145,6 +150,7 @@ export function queueRoutes(context: RpcContext): ServiceRoutes {
         );
         return {};
       },
+      eraseJobs: (request) => eraseJobs(context, request),
       discardJobs(request, call) {
         if (request.allDead) rightsOf(call).require('DELETE', 'topic', request.queue);
         const keys = requireJobKeys(call, 'DELETE', request.queue);
@@ -157,6 +163,21 @@ export function queueRoutes(context: RpcContext): ServiceRoutes {
       },
     },
   );
+}
+
+async function eraseJobs(
+  { queues, listener, image, latest, clock, timers }: RpcContext,
+  request: EraseJobsRequest,
+): Promise<MessageInitShape<typeof EraseJobsResponseSchema>> {
+  const { queue, validateOnly } = request;
+  const selector = erasureSelectorOf(request.selector);
+  const cursor = erasureCursorFromProto(request.cursor);
+  // The search must include the partitions that have just been added.
+  await latest.reach();
+  const runner = await queues.runnerOf(queue, listener);
+  requireLevel(image.cluster.features, removalLevel);
+  const progress = await new ErasureStep(runner, { selector, validateOnly, cursor, clock, timers }).run();
+  return { ...progress, cursor: erasureCursorToProto(progress.cursor) };
 }
 
 function pollCall(context: RpcContext): RawCall {

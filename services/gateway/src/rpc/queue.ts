@@ -3,6 +3,7 @@
 import type { DescMethod } from '@bufbuild/protobuf';
 import { QueueService } from '@fleetmq/gen/client/queue';
 import { applicationsLevel, queuesLevel, readVersion, requireLevel } from '@fleetmq/metadata';
+import { removalLevel } from '@fleetmq/metadata/internal';
 import { type RawContext, readRequestField, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { endUserOf } from '@fleetmq/security/gate/internal';
 import { type BrokerId, DomainError, readUint53, type WireReader } from '@fleetmq/shared';
@@ -56,6 +57,7 @@ export function queueRoutes({
       discardJobs: forward(method.discardJobs),
       drainQueue: forward(method.drainQueue, { ...applicationsLevel, what: 'draining a queue' }),
       forgetJobIds: forward(method.forgetJobIds),
+      eraseJobs: forward(method.eraseJobs, removalLevel),
       getJob: forward(method.getJob, lookups),
       awaitJobs: forward(method.awaitJobs, lookups),
       setSchedule: forward(method.setSchedule, schedules),

@@ -18,7 +18,7 @@ import {
   type Timers,
 } from '@fleetmq/shared';
 import { nextSlice, SupervisedTask } from '@fleetmq/shared/internal';
-import { type KeptKeys, keptKeyOf } from '../../domain/job-keys.ts';
+import { type KeptKeys, keptOwnerOf } from '../../domain/job-keys.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
 import { eachRecord, followersOf, type RecordCache, runsSoon } from './job-records.ts';
 import type { Pager } from './pager.ts';
@@ -348,8 +348,8 @@ export class JobReader {
   #jobOf({ record, addedMs }: AddedRecord, rules: JobRules | undefined): ReadJob {
     const { partition, keptKeys } = this.#options;
     const fields = jobOfRecord(partition, record, addedMs, rules);
-    const keyText = fields.key === 0 ? '' : keptKeyOf(record, keptKeys?.() ?? 'none');
-    return { record, fields: keyText === '' ? fields : { ...fields, keyText } };
+    const owner = keptOwnerOf(record, keptKeys?.() ?? 'none');
+    return { record, fields: owner === undefined ? fields : { ...fields, ...owner } };
   }
 
   /** Reads from the leader, and drops the jobs that have turned out to be outside the log. */

@@ -132,7 +132,7 @@ export class QueuePeers {
   async retain(place: QueuePartition, runs: Uint8Array): Promise<void> {
     const { localId, brokers } = this.#options;
     const { replicas = [], leaderEpoch = 0 } = brokers.image.partition(place.topicId as TopicId, place.partition) ?? {};
-    const request = { version: apiVersion, ...place, leaderEpoch, runs };
+    const request = { version: apiVersion, ...place, leaderEpoch, runs, completeTimeMs: 0n, onlyForSweep: false };
     const tell = async (brokerId: BrokerId): Promise<unknown> =>
       brokerId === localId
         ? this.retainLocal(request)

@@ -21,6 +21,7 @@ import { type Entry, expectedDueMs, isStandIn, type MemoryPool } from '@fleetmq/
 import { effectiveQueueConfig, type QueueConfig, type TopicImage } from '@fleetmq/metadata';
 import { DomainError, pause, type Semaphore } from '@fleetmq/shared';
 import type { BoundedWall } from '../../domain/bounded-wall.ts';
+import type { KeptKeys } from '../../domain/job-keys.ts';
 import type { JobView, Polled } from '../../wire/queue.ts';
 import { Alarm } from '../alarm.ts';
 import type { CoordinatorHost } from '../coordinators/coordinator-host.ts';
@@ -212,8 +213,7 @@ export class QueueRunner implements Disposable {
         topicId: topic.topicId,
         partition: this.readers.length,
         partitionCount: () => this.#topic.partitionCount,
-        keptKeys: () =>
-          !this.#options.hasEndUsers() ? 'none' : this.#settings.keepResultsMs > 0 ? 'all' : 'of-end-users',
+        keptKeys: () => this.#keptKeys,
         rules: () => ({
           ...this.#levels,
           priorityLevels: this.#settings.priorityLevels,
@@ -229,6 +229,13 @@ export class QueueRunner implements Disposable {
       reader.start();
     }
     this.wake();
+  }
+
+  get #keptKeys(): KeptKeys {
+    const keepsResults = this.#settings.keepResultsMs > 0;
+    if (keepsResults && this.#levels.hasChangeRecords) return 'all-with-subjects';
+    if (!this.#options.hasEndUsers()) return 'none';
+    return keepsResults ? 'all' : 'of-end-users';
   }
 
   #onRead(): void {

@@ -76,6 +76,12 @@ export class Scheduler {
     await Promise.allSettled(due.map(([, task]) => task.run()));
   }
 
+  /** Waits for any append that a schedule had begun before it was removed. */
+  async finishRemoved(): Promise<void> {
+    const removed = [...this.#tasks].filter(([id]) => this.#runner.queue.timetable.get(id) === undefined);
+    await Promise.allSettled(removed.map(([, task]) => task.run()));
+  }
+
   /** Infinity if the schedule has been removed. */
   #dueInMs(id: string): number {
     const nextMs = this.#runner.queue.timetable.get(id)?.nextMs ?? Number.POSITIVE_INFINITY;

@@ -1,0 +1,46 @@
+/** Erases a user's jobs in one queue, by continuing EraseJobs until the coordinator is done. */
+import { isDomainError } from '@fleetmq/shared';
+import type { CallBounds } from '../options/call-bounds.ts';
+import type { Metadata } from '../rpc/metadata.ts';
+import type { AdminCalls } from './calls.ts';
+import { queueCalls } from './queue-calls.ts';
+import { needsRelease } from './queue-wire.ts';
+
+interface JobErasure {
+  readonly selector: { readonly subjects: string[]; readonly keys: Uint8Array[]; readonly keyPrefixes: Uint8Array[] };
+  readonly validateOnly: boolean;
+}
+
+interface JobErasureProgress {
+  /** The unfinished jobs, results and schedules that were found so far. */
+  readonly count: number;
+  /** From 0 to 1. */
+  readonly fraction: number;
+  /** Whole sentences, which only the last value has. */
+  readonly notErased: readonly string[];
+}
+
+/** Yields after each call. The timeout applies to each of them. */
+export async function* eraseJobs(
+  calls: AdminCalls,
+  metadata: Metadata,
+  queue: string,
+  request: JobErasure,
+  options: CallBounds,
+): AsyncGenerator<JobErasureProgress> {
+  const call = queueCalls(metadata, calls.clientId, queue);
+  let cursor: bigint[] = [];
+  let count = 0;
+  let fraction = 0;
+  do {
+    const step = await call('eraseJobs', { ...request, cursor }, calls.bounds(options)).catch((error: unknown) => {
+      throw isDomainError(error) && error.code === 'UNIMPLEMENTED'
+        ? needsRelease('erasing jobs', error, '0.7.0')
+        : error;
+    });
+    cursor = step.cursor;
+    count += step.count;
+    fraction = Math.max(fraction, step.fraction);
+    yield { count, fraction, notErased: step.notErased };
+  } while (cursor.length > 0);
+}

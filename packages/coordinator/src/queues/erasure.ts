@@ -1,0 +1,41 @@
+/**
+ * Erases single jobs. Unlike a cancellation, that leaves no result, and what must stay for a while has no key, subject, error or progress:
+ * a running job until its lease ends, an ID until its duplicates have been read, and the tombstone of an unread job.
+ */
+import type { Queue } from './queue.ts';
+import { isFinished, isTombstone, type Job, type NewJob, type QueueMoment } from './values.ts';
+
+/** The other tombstones are left for cancellations. */
+const tombstonesShare = 1 / 2;
+
+/** Whether the job of this record is unfinished. Needs `Needs.erase`. */
+export function isErasable({ table }: Queue, fields: NewJob): boolean {
+  const job = table.get(fields);
+  if (fields.offset >= table.cursor(fields.partition)) return job?.addedMs !== fields.addedMs;
+  return job !== undefined && !isFinished(job);
+}
+
+/** Needs `Needs.erase`. Throws LIMIT_EXCEEDED if the job is unread, and the queue has too many tombstones. */
+export function eraseJob(queue: Queue, fields: NewJob, moment: QueueMoment): void {
+  const { table, index } = queue;
+  if (fields.offset < table.cursor(fields.partition)) queue.remove(fields, moment);
+  else if (isErasable(queue, fields)) {
+    // This is the tombstone of another job, which the log has lost.
+    const outdated = table.get(fields);
+    if (outdated !== undefined) index.delete(outdated);
+    queue.cancel({ ...fields, id: '' }, [], tombstonesShare);
+  }
+  const left = table.get(fields);
+  if (left === undefined || left.isErased) return;
+  index.remove(left);
+  forgetTexts(left);
+  if (isTombstone(left)) left.isErased = true;
+  index.update(left);
+}
+
+function forgetTexts(job: Job): void {
+  job.error = '';
+  job.keyText &&= '';
+  job.subject &&= undefined;
+  if (job.lease !== undefined) job.lease.progress = '';
+}
