@@ -2,7 +2,7 @@
  * Decides which chunks a restore reads for a range of offsets, and which chunks a restore point still needs.
  * `position.ts` defines chunks, tails, series and bases.
  */
-import type { ChunkName } from './names.ts';
+import { type ChunkName, isCopy } from './names.ts';
 import type { Position, Range } from './position.ts';
 
 /** Consecutive offsets, and the chunk that holds them. Without a chunk, they are either in tails or missing. */
@@ -28,8 +28,8 @@ export function spansOf<Chunk extends ChunkName>(range: Range, chunks: readonly 
 }
 
 /** An earlier point does not use a rewritten chunk, because a restore to its time needs the records that were removed. */
-function isInEffect({ isRewritten, round }: ChunkName, { rewrittenRound }: Range | Position): boolean {
-  return !isRewritten || round <= rewrittenRound;
+function isInEffect(chunk: ChunkName, { rewrittenRound }: Range): boolean {
+  return !isCopy(chunk) || chunk.round <= rewrittenRound;
 }
 
 function* cover<Chunk extends ChunkName>(chunks: readonly Chunk[], from: number, to: number): Generator<Span<Chunk>> {
@@ -61,7 +61,7 @@ export function extentOf({ topicId, partition, series, startOffset, endOffset }:
   return `${topicId} ${partition} ${series} ${startOffset} ${endOffset}`;
 }
 
-/** Returns whether the point with this position, and every later one, reads one of the chunk's rewritten `copies` instead. */
-export function isReplaced(chunk: ChunkName, copies: readonly ChunkName[], position: Position): boolean {
-  return copies.some((copy) => copy.round > chunk.round && isInEffect(copy, position));
+/** Returns whether the point with this position, and every later one, reads one of the chunk's copies instead. */
+export function isReplaced(chunk: ChunkName, copyRounds: readonly number[], { rewrittenRound }: Position): boolean {
+  return copyRounds.some((round) => chunk.round < round && round <= rewrittenRound);
 }

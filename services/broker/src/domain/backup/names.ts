@@ -37,8 +37,11 @@ export interface ChunkName extends Stamp {
   readonly endOffset: number;
   /** The object's size in bytes when it was written. A listing that shows a smaller size reveals a truncated object. */
   readonly size: number;
-  /** Set on a copy of the chunk with the same offsets, from which records have been removed (rewrite.ts). */
-  readonly isRewritten?: true;
+  /**
+   * Only a copy from which records have been removed (rewrite.ts) has this in its name. It is the `ArchiveIndex.fingerprint` of
+   * the log that the copy was compared with.
+   */
+  readonly fingerprint?: number;
 }
 
 const counterMax = 999_999_999_999;
@@ -63,9 +66,13 @@ export function parsePoint(name: string): PointName | undefined {
   return { term: counterMax - term, round: counterMax - round, parentTerm, parentRound, edition, timeMs, isComplete };
 }
 
+export function isCopy({ fingerprint }: ChunkName): boolean {
+  return fingerprint !== undefined;
+}
+
 export function formatChunk(chunk: ChunkName): string {
   const { topicId, partition, series, startOffset, endOffset, round, term, size } = chunk;
-  const suffix = chunk.isRewritten ? '-r' : '';
+  const suffix = isCopy(chunk) ? `-${chunk.fingerprint}-r` : '';
   return `${topicId}-${partition}-${series}-${offset(startOffset)}-${offset(endOffset)}-${round}-${term}-${size}${suffix}`;
 }
 
@@ -79,12 +86,12 @@ export function chunksFrom(
 }
 
 export function parseChunk(name: string): ChunkName | undefined {
-  const match = /^([0-9a-f]{32})-(\d+)-(\d+)-(\d{16})-(\d{16})-(\d+)-(\d+)-(\d+)(-r)?$/.exec(name);
+  const match = /^([0-9a-f]{32})-(\d+)-(\d+)-(\d{16})-(\d{16})-(\d+)-(\d+)-(\d+)(?:-(\d+)-r)?$/.exec(name);
   if (match === null) return undefined;
   const [, , partition = 0, series = 0, startOffset = 0, endOffset = 0, round = 0, term = 0, size = 0] =
     match.map(Number);
   const chunk = { topicId: match[1] as string, partition, series, startOffset, endOffset, round, term, size };
-  return match[9] === undefined ? chunk : { ...chunk, isRewritten: true };
+  return match[9] === undefined ? chunk : { ...chunk, fingerprint: Number(match[9]) };
 }
 
 /** Returns the name of a metadata object, or with a `suffix` the name of a tail. These names sort by round. */

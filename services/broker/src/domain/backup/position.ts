@@ -197,9 +197,11 @@ export function needsBase({ chunkBytes }: Position, logBytes: number, limits: Ch
   return chunkBytes >= Math.max(2 * logBytes, limits.bytes);
 }
 
-export function withNextBase(position: Position, nextBaseSeries: number): Position {
+/** `logCleanTimeMs` is that of the leader's log, which may still have records that its predecessor removed from the chunks. */
+export function withNextBase(position: Position, nextBaseSeries: number, logCleanTimeMs = 0): Position {
   const { startOffset: nextBaseOffset, chunkEndOffset: nextBaseEndOffset } = position;
-  return { ...position, nextBaseSeries, nextBaseOffset, nextBaseEndOffset, nextChunkBytes: 0 };
+  const cleanTimeMs = Math.min(position.cleanTimeMs, logCleanTimeMs);
+  return { ...position, nextBaseSeries, nextBaseOffset, nextBaseEndOffset, nextChunkBytes: 0, cleanTimeMs };
 }
 
 /**

@@ -18,7 +18,7 @@ import {
   type Random,
   type Timers,
 } from '@fleetmq/shared';
-import { type BackupFacts, isBackupBehind } from '@fleetmq/shared/internal';
+import { type BackupFacts, isBackupBehind, SupervisedTask } from '@fleetmq/shared/internal';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../../config.ts';
 import type { ClaimState } from '../../domain/backup/claims.ts';
@@ -109,6 +109,7 @@ export interface UploadRequest extends UploadRound {
 /** How long the store may leave all requests unanswered before the status reports a problem. */
 const silenceMaxMs = 30_000;
 const markTimeoutMs = 3_000;
+const planExpiryMs = 3_600_000;
 /**
  * How long a leader may upload in one round. It is long enough for a burst of writes, because a round that runs out of
  * time produces no complete point.
@@ -138,6 +139,7 @@ export class Backup implements AsyncDisposable {
   readonly clones: CloneGuard;
   readonly #options: ReturnType<typeof sharedOptions>;
   readonly #store: MeteredStore | undefined;
+  readonly #planExpiry: SupervisedTask;
   #lease: Lease | undefined;
   readonly #stopping = new AbortController();
   readonly #restorers = new Map<string, Restorer>();
@@ -164,6 +166,9 @@ export class Backup implements AsyncDisposable {
     this.#store = meteredStore(options.backupStore, registry, clock);
     this.#lagSinceMs = clock.monotonicMs();
     this.files = new BrokerFiles(this.#options);
+    this.#planExpiry = new SupervisedTask({ ...this.#options, name: 'deleting expired restore plans' }, () =>
+      this.files.expirePlans(clock.wallMs()),
+    );
     this.plans = new RestorePlans(this.files, () => this.stores().own);
     this.identity = new Identity({ ...this.#options, files: this.files });
     this.clones = new CloneGuard({ ...this.#options, files: this.files });
@@ -269,6 +274,8 @@ export class Backup implements AsyncDisposable {
 
   /** Starts the backup's background work. Call this once the broker's metadata has caught up. */
   start(): void {
+    // A broker may still have plans after its stores have been removed from its settings.
+    this.#planExpiry.start({ timers: this.#options.timers, delayMs: planExpiryMs });
     if (!this.isOn && this.#options.restoreStore === undefined) return;
     const stopWatching = this.#options.watch.onChange((events) => {
       if (!events.some(({ kind }) => kind === 'topic-changed' || kind === 'topic-removed' || kind === 'broker-changed'))
@@ -447,6 +454,7 @@ export class Backup implements AsyncDisposable {
     await Promise.all([
       this.#started,
       this.coordinator.stop(),
+      this.#planExpiry.stop(),
       this.restores.idle(),
       ...Array.from(this.#restorers.values(), (each) => each.stop()),
     ]);

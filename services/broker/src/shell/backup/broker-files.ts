@@ -7,6 +7,7 @@ import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/prot
 import { RestoreRecordSchema } from '@fleetmq/gen/broker/archive';
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import { backupHistoryLevel, hasLevel } from '@fleetmq/metadata';
+import { removalLevel } from '@fleetmq/metadata/internal';
 import {
   apiVersion,
   type BrokerId,
@@ -122,6 +123,13 @@ export class BrokerFiles {
 
   async copyFrom(brokerId: BrokerId, name: string): Promise<void> {
     await this.#save(name, await this.#fetch(brokerId, name));
+  }
+
+  /** Deletes the plans that have expired, because a plan can hold the errors, saved values and results of jobs. */
+  async expirePlans(nowMs: number): Promise<void> {
+    const { disk, brokers } = this.#options;
+    if (disk === undefined || !hasLevel(brokers.image.cluster.features, removalLevel)) return;
+    await this.#writes.run(() => this.#prune(disk, nowMs));
   }
 
   #peers(): BrokerId[] {

@@ -4,8 +4,8 @@
  * a chunk from round 40 that this point does not need will never be needed again. This is true even if a deposed
  * coordinator runs the expiry.
  *
- * Expiry never writes, so it works on a full store. It keeps the names of all points and rewritten chunks in memory, but only one page of
- * any other listing. Invariant: the newest point never expires.
+ * Expiry never writes, so it works on a full store. It keeps the names of all points and rewritten chunks in memory,
+ * but only one page of any other listing. Invariant: the newest point never expires.
  */
 import { assert } from '@fleetmq/shared';
 import { extentOf, isNeeded, isReplaced } from '../../domain/backup/coverage.ts';
@@ -14,6 +14,7 @@ import { History } from '../../domain/backup/history.ts';
 import {
   type ChunkName,
   formatPoint,
+  isCopy,
   type PointName,
   parseChunk,
   parsePoint,
@@ -85,7 +86,7 @@ export async function expire(
     const read = (name: PointName): Promise<Point> => archive.readPoint(name, signal);
     const anchors = locked.length > lockedPointsMax ? [read(locked[0] as PointName)] : [...locked.map(read), floor];
     const references = { oldest: await Promise.all(anchors), newest: history.newest as PointName, kept: [...kept] };
-    const copies = await rewrittenChunks(archive, history, floor, signal);
+    const copies = await copyRounds(archive, history, floor, signal);
     await deleteUnneeded(deletion, history, references.oldest, copies);
     if (remote !== undefined) {
       // If the remote logs may not expire yet, this expiry counts as incomplete. The next one then tries again with the
@@ -128,19 +129,23 @@ export async function deleteBackup(archive: Archive, signal: AbortSignal): Promi
   await archive.store.delete([archive.termKey, ...directories, `${archive.clusterId}/`], signal);
 }
 
-/** Returns the rewritten chunks by `extentOf`. An original is deleted only if its copy has been seen in the store. */
-async function rewrittenChunks(
+/** Returns the rounds of each chunk's copies, by `extentOf`. An original is deleted only if its copy has been seen in the store. */
+async function copyRounds(
   archive: Archive,
   history: History,
   { positions }: Point,
   signal: AbortSignal,
-): Promise<Map<string, ChunkName[]>> {
-  if ([...positions.values()].every(({ rewrittenRound }) => rewrittenRound === 0)) return new Map();
-  const copies: ChunkName[] = [];
+): Promise<Map<string, number[]>> {
+  const rounds = new Map<string, number[]>();
+  if ([...positions.values()].every(({ rewrittenRound }) => rewrittenRound === 0)) return rounds;
   for await (const names of archive.scan('chunks', signal)) {
-    for (const chunk of names.map(parseChunk)) if (chunk?.isRewritten && history.includes(chunk)) copies.push(chunk);
+    for (const chunk of names.map(parseChunk)) {
+      if (chunk === undefined || !isCopy(chunk) || !history.includes(chunk)) continue;
+      const extent = extentOf(chunk);
+      rounds.set(extent, (rounds.get(extent) ?? []).concat(chunk.round));
+    }
   }
-  return Map.groupBy(copies, extentOf);
+  return rounds;
 }
 
 /** Deletes the objects that none of these points needs, except those written after the last of the points. */
@@ -148,7 +153,7 @@ async function deleteUnneeded(
   deletion: Deletion,
   history: History,
   points: readonly Point[],
-  copies: ReadonlyMap<string, readonly ChunkName[]>,
+  copies: ReadonlyMap<string, readonly number[]>,
 ): Promise<void> {
   const needs = points.map((point) => {
     const firstRounds = Array.from(point.positions.values(), (each) => rangeOf(each, point.round).firstRound);

@@ -1,29 +1,20 @@
 /**
  * Runs a leader's passes over its partitions' chunks (domain/backup/rewrite.ts), a few steps in each round of the backup.
- * A step that fails is repeated in the next round. A chunk that cannot be rewritten holds up no other, and is reported
- * until a later pass succeeds.
+ * A step that fails is repeated in the next round. Corruption, in a chunk or in the log, holds up no other chunk, and is
+ * reported until a later pass succeeds.
  */
 import type { PartitionLog } from '@fleetmq/log';
-import { FrameCursor, readBatchHeader } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
-import { erasureOf } from '@fleetmq/record/internal';
-import { type Checksum, type Clock, isDomainError, type Timers } from '@fleetmq/shared';
+import { type Checksum, type Clock, type DomainError, isDomainError, type Timers } from '@fleetmq/shared';
 import type { Conditions } from '@fleetmq/shared/internal';
 import type { History } from '../../domain/backup/history.ts';
 import { formatChunk, parseChunk, type Stamp } from '../../domain/backup/names.ts';
-import {
-  afterPass,
-  currentChunks,
-  isPassDue,
-  type Offsets,
-  overlapping,
-  type Removals,
-} from '../../domain/backup/rewrite.ts';
+import { isPassDue, type LogRemovals, RewritePass } from '../../domain/backup/rewrite.ts';
 import type { Archive } from '../store/archive.ts';
 import type { ListedChunk } from '../store/chunk-listing.ts';
-import { eachPart } from '../store/runs.ts';
 import { unreadable } from './catalog.ts';
 import { thinChunk } from './chunk-thinning.ts';
+import { surveyLog } from './log-survey.ts';
 import type { Job } from './upload-batch.ts';
 
 export interface RewriterOptions {
@@ -42,136 +33,114 @@ export interface RewriteRound {
   readonly hasTime: () => boolean;
 }
 
-interface Pass {
-  /** Identifies the term, the leader and the series. A pass starts again if one of them changes. */
-  readonly token: string;
-  readonly removals: Removals;
-  /** Trimming or compaction has changed the log below this offset. */
-  readonly thinnedOffset: number;
-  /** The offsets that remain to be searched for erasure markers. */
-  readonly unsearched: { fromOffset: number; readonly toOffset: number };
-  /** The chunks that remain to be compared with the log. */
-  readonly affected: Set<ListedChunk>;
-  /** Undefined until they have been listed. */
-  chunks: readonly ListedChunk[] | undefined;
-  lastRound: number;
-  hasFailed: boolean;
-}
+type Pass = RewritePass<ListedChunk>;
 
 export class Rewriter {
   readonly #options: RewriterOptions;
-  readonly #passes = new WeakMap<PartitionLog, Pass>();
-  #history: History | undefined;
+  /** The token identifies the term, the leader and the series. A pass starts again if one of them changes. */
+  readonly #passes = new WeakMap<PartitionLog, { readonly token: string; readonly pass: Pass }>();
+  #latest: Stamp = { term: 0, round: 0 };
+  /** The store's history, and the round in which it was listed. */
+  #listed: { readonly history: History; readonly stamp: Stamp } | undefined;
 
   constructor(options: RewriterOptions) {
     this.#options = options;
   }
 
-  /** Begins, continues or ends the partition's pass if one is due, and updates the job's position. */
-  async run(job: Job, round: RewriteRound): Promise<void> {
-    const { clock, periodMs, isEnabled } = this.#options;
-    const { replica, log, leaderEpoch, result } = job;
-    const { position } = result;
-    if (replica.cleanTimeMs === undefined || !isEnabled() || !isPassDue(position, clock.wallMs(), periodMs)) return;
-    const token = `${round.stamp.term} ${leaderEpoch} ${position.series} ${position.baseSeries}`;
-    const pass = this.#passes.get(log);
-    if (pass?.token !== token || !position.rewriting) this.#begin(job, token, replica.cleanTimeMs);
-    else if (isFinished(pass) && pass.lastRound < round.stamp.round) {
-      result.position = afterPass(
-        position,
-        pass.lastRound,
-        round.stamp.round,
-        pass.hasFailed ? undefined : pass.removals,
-      );
-      this.#passes.delete(log);
-    } else await this.#continue(pass, job, round);
+  /** Whether the partition has an unfinished pass that this broker can continue. */
+  isBusy(job: Job): boolean {
+    return job.result.position.rewriting && this.#appliesTo(job);
   }
 
-  #begin({ log, result }: Job, token: string, cleanTimeMs: number): void {
-    const { clock, checksum } = this.#options;
+  /** Begins, continues or ends the partition's pass if one is due, and updates the job's position. */
+  async run(job: Job, round: RewriteRound): Promise<void> {
+    const { clock, periodMs } = this.#options;
+    const { stamp } = round;
+    // A copy that was named after a delayed request's round would take effect in points that still need the original.
+    if (stamp.term === this.#latest.term && stamp.round < this.#latest.round) return;
+    this.#latest = { term: stamp.term, round: stamp.round };
+    const { log, leaderEpoch, result } = job;
     const { position } = result;
-    const { appliedTo = 0, markersEnd = 0 } = log.erasures ?? {};
-    const trimmedOffset = Math.min(position.startOffset, position.chunkEndOffset);
-    const compacted = log.segmentAges().filter(({ baseOffset }) => baseOffset < log.compactedOffset);
-    const thinning = [trimmedOffset, log.compactedOffset, ...compacted.map(({ size }) => size)];
-    const thinningChecksum = checksum.crc32(Buffer.from(thinning.join()));
-    const isThinner = thinningChecksum !== position.thinningChecksum;
-    const thinnedOffset = isThinner ? Math.max(trimmedOffset, log.compactedOffset) : 0;
-    const unsearched = { fromOffset: position.erasedOffset, toOffset: Math.min(appliedTo, markersEnd) };
-    const removals = { cleanTimeMs, thinningChecksum, erasedOffset: Math.max(appliedTo, position.erasedOffset) };
-    const rewriting = thinnedOffset > 0 || unsearched.fromOffset < unsearched.toOffset;
-    const rewriteTimeMs = Math.floor(clock.wallMs());
-    result.position = { ...position, rewriting, rewriteTimeMs, ...(!rewriting && removals) };
-    const progress = { affected: new Set<ListedChunk>(), chunks: undefined, lastRound: 0, hasFailed: false };
-    if (rewriting) this.#passes.set(log, { token, removals, thinnedOffset, unsearched, ...progress });
+    if (!this.#appliesTo(job) || !isPassDue(position, clock.wallMs(), periodMs)) return;
+    const token = `${stamp.term} ${leaderEpoch} ${position.series} ${position.baseSeries}`;
+    const known = this.#passes.get(log);
+    const pass = known?.token === token && position.rewriting ? known.pass : this.#begin(job, token);
+    if (pass === known?.pass) await this.#continue(pass, job, round);
+    result.position = pass.positionAt(result.position, stamp.round);
+  }
+
+  /** The log of a tiered partition also lacks the records that it has offloaded. */
+  #appliesTo({ cleanTimeMs, replica }: Job): boolean {
+    return cleanTimeMs !== undefined && replica.remote === undefined && this.#options.isEnabled();
+  }
+
+  #begin(job: Job, token: string): Pass {
+    const { clock, checksum } = this.#options;
+    const { log, result } = job;
+    const pass: Pass = new RewritePass(result.position, removalsOf(job), checksum);
+    this.#passes.set(log, { token, pass });
+    result.position = { ...result.position, rewriteTimeMs: Math.floor(clock.wallMs()) };
+    return pass;
   }
 
   async #continue(pass: Pass, job: Job, round: RewriteRound): Promise<void> {
-    if (!round.hasTime()) return;
-    pass.lastRound = Math.max(pass.lastRound, round.stamp.round);
-    if (pass.chunks === undefined) await this.#list(pass, job, round);
-    if (pass.chunks === undefined) return;
-    await searchMarkers(pass, job, round);
-    for (const chunk of pass.affected) {
-      if (!round.hasTime()) return;
-      // Only its later round distinguishes a copy from its original.
-      if (chunk.round >= round.stamp.round) continue;
-      const failure = await this.#rewrite(chunk, job, round).catch(unreadable);
-      pass.affected.delete(chunk);
-      if (!isDomainError(failure)) continue;
-      pass.hasFailed = true;
-      const { name } = job.replica;
-      const message = `the backup keeps removed records of ${name}, because ${failure.message}`;
-      this.#options.conditions?.note(
-        { code: 'TASK_FAILING', key: `rewriting ${name}`, message },
-        this.#options.periodMs,
-      );
+    if (pass.needsListing && round.hasTime()) await this.#list(pass, job, round);
+    while (round.hasTime()) {
+      const chunk = pass.next(job.result.position);
+      // Only its later round distinguishes a copy from the chunk that it replaces.
+      if (chunk === undefined || chunk.round >= round.stamp.round) return;
+      const failure = await this.#rewrite(pass, chunk, job, round).catch(corruption);
+      pass.onCompared(chunk, failure === undefined);
+      if (failure !== undefined) this.#report(job, failure);
     }
   }
 
   /** Does nothing until the term has a point, because only that shows which chunks a deposed coordinator has left behind. */
   async #list(pass: Pass, { result: { position } }: Job, { archive, stamp, signal }: RewriteRound): Promise<void> {
-    if (this.#history?.newest?.term !== stamp.term) this.#history = await archive.history(signal);
-    const history = this.#history;
-    if (history.newest?.term !== stamp.term) return;
+    if (this.#listed?.history.newest?.term !== stamp.term && this.#listed?.stamp !== stamp)
+      this.#listed = { history: await archive.history(signal), stamp };
+    const history = this.#listed?.history;
+    if (history?.newest?.term !== stamp.term) return;
     const prefix = `${position.topicId}-${position.partition}-`;
     const listed = await archive.list('chunks', parseChunk, signal, { prefix });
-    pass.chunks = currentChunks(
-      listed.filter((chunk) => history.includes(chunk)),
-      position,
-    );
-    addAffected(pass, [{ fromOffset: 0, toOffset: pass.thinnedOffset }]);
+    const included = listed.filter((chunk) => history.includes(chunk));
+    pass.onListed(included, position);
   }
 
-  async #rewrite(chunk: ListedChunk, job: Job, { archive, stamp, signal }: RewriteRound): Promise<void> {
-    const thinned = await thinChunk(chunk, { ...this.#options, codecs: nodeCodecs, job, archive, signal });
-    if (thinned === undefined) return;
-    const name = { ...chunk, term: stamp.term, round: stamp.round, isRewritten: true } as const;
-    const keyFor = (size: number): string => archive.keyOf('chunks', formatChunk({ ...name, size }));
-    await archive.writeParts(keyFor, thinned.parts, signal, thinned.recordCount);
+  async #rewrite(
+    pass: Pass,
+    chunk: ListedChunk,
+    job: Job,
+    { archive, stamp, signal }: RewriteRound,
+  ): Promise<undefined> {
+    const { checksum, timers } = this.#options;
+    const means = { checksum, timers, codecs: nodeCodecs };
+    const survey = await surveyLog(job, chunk, means);
+    pass.onMarkers(survey.erased);
+    const { compacts, isQueue } = job.replica.config;
+    const keepsTombstones = compacts || (!isQueue && job.log.compactedOffset > 0);
+    const parts = await thinChunk(chunk, { ...means, ...survey, keepsTombstones, archive, signal });
+    if (parts === undefined) return;
+    const name = { ...chunk, term: stamp.term, round: stamp.round, fingerprint: survey.fingerprint };
+    await archive.writeParts((size) => archive.keyOf('chunks', formatChunk({ ...name, size })), parts, signal);
+    pass.onCopied(stamp.round);
+  }
+
+  #report({ replica: { name } }: Job, failure: DomainError): void {
+    const { conditions, periodMs } = this.#options;
+    const message = `the backup may keep removed records of ${name}, because ${failure.message}`;
+    conditions?.note({ code: 'TASK_FAILING', key: `rewriting ${name}`, message }, periodMs);
   }
 }
 
-function isFinished({ chunks, unsearched, affected }: Pass): boolean {
-  return chunks !== undefined && unsearched.fromOffset >= unsearched.toOffset && affected.size === 0;
+function removalsOf({ log, cleanTimeMs = 0 }: Job): LogRemovals {
+  const { compactedOffset } = log;
+  const { appliedTo: erasedOffset = 0, markersEnd = 0 } = log.erasures ?? {};
+  const compacted = log.segmentAges().filter(({ baseOffset }) => baseOffset < compactedOffset);
+  return { cleanTimeMs, erasedOffset, markersEnd, compactedOffset, compactedSizes: compacted.map(({ size }) => size) };
 }
 
-function addAffected({ chunks = [], affected }: Pass, ranges: readonly Offsets[]): void {
-  for (const chunk of overlapping(chunks, ranges)) affected.add(chunk);
-}
-
-async function searchMarkers(pass: Pass, job: Job, { hasTime }: RewriteRound): Promise<void> {
-  const { unsearched } = pass;
-  unsearched.fromOffset = Math.max(unsearched.fromOffset, job.result.position.startOffset);
-  for await (const { frames, endOffset } of eachPart(job, unsearched.fromOffset, unsearched.toOffset)) {
-    const erased: Offsets[] = [];
-    for (const cursor = new FrameCursor(frames); cursor.next() === 'frame'; ) {
-      if (cursor.trailer.recordCount > 0) continue;
-      const erasure = erasureOf(readBatchHeader(frames, cursor.batchStart, cursor.end));
-      if (erasure !== undefined) erased.push(erasure);
-    }
-    addAffected(pass, erased);
-    unsearched.fromOffset = endOffset;
-    if (!hasTime()) return;
-  }
+/** Returns an error that the next round would only get again, and throws any other. */
+function corruption(error: unknown): DomainError {
+  return isDomainError(error) && error.code === 'CORRUPT_LOG' ? error : unreadable(error);
 }

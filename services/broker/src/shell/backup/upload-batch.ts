@@ -19,7 +19,7 @@ import {
 } from '../../domain/backup/position.ts';
 import type { Replica } from '../partitions/replica.ts';
 import type { Archive } from '../store/archive.ts';
-import { countRecords, type Run, readRun } from '../store/runs.ts';
+import { addFingerprint, type Run, readRun } from '../store/runs.ts';
 
 export interface UploadResult {
   position: Position;
@@ -41,6 +41,8 @@ export interface Job {
   readonly log: PartitionLog;
   readonly leaderEpoch: number;
   readonly limits: ChunkLimits;
+  /** The replica's `cleanTimeMs` at the moment when the position got its `startOffset`. */
+  readonly cleanTimeMs: number | undefined;
   readonly result: UploadResult;
 }
 
@@ -155,12 +157,9 @@ export class UploadBatch {
     const [first, last] = [parts[0], parts.at(-1)];
     if (first === undefined || last === undefined) return undefined;
     const name = { ...first, ...stamp, endOffset: last.endOffset };
-    await archive.writeParts(
-      (size) => archive.keyOf('chunks', formatChunk({ ...name, size })),
-      parts,
-      signal,
-      countRecords(parts),
-    );
+    const keyFor = (size: number): string => archive.keyOf('chunks', formatChunk({ ...name, size }));
+    const fingerprint = parts.reduce((sum, { frames }) => addFingerprint(sum, frames), 0);
+    await archive.writeParts(keyFor, parts, signal, fingerprint);
     return release({
       parts,
       leases: runs.flatMap((run) => run.leases),

@@ -44,7 +44,7 @@ export interface UploaderOptions {
    */
   readonly baseBudgetMs: number;
   /** It shares the budget of bases. */
-  readonly rewriter: Pick<Rewriter, 'run'>;
+  readonly rewriter: Pick<Rewriter, 'run' | 'isBusy'>;
 }
 
 export interface Upload {
@@ -137,6 +137,8 @@ export class Uploader {
       this.#verified.set(log, tokenOf(stamp, leaderEpoch, result.position));
     }
     const round = { archive, stamp, signal, hasTime };
+    // The oldest pass gets the time first, so that every pass ends and few listings are in memory.
+    jobs.sort((left, right) => left.result.position.rewriteTimeMs - right.result.position.rewriteTimeMs);
     for (const job of jobs.filter(({ result }) => result.problem === ''))
       await batch.attempt({ ...job.result }, () => this.#options.rewriter.run(job, round));
     return results;
@@ -169,7 +171,9 @@ export class Uploader {
         (replica.config.compacts && position.behindSinceMs === neverComplete);
       result.diverged = !(await endsWith(log, position, leader.highWatermark));
       const lacksRecords = lacksRecordsOf(position, log, { remote: replica.remote, compacts: replica.config.compacts });
-      continues = !isMixed && !lacksRecords && !result.diverged;
+      // After an overridden hold, the chunks may have been rewritten by a copy of the cluster, without jobs that are unfinished here.
+      const mayBeThinner = stamp.keepDiverged === false && (position.rewrittenRound !== 0 || position.rewriting);
+      continues = !isMixed && !lacksRecords && !mayBeThinner && !result.diverged;
     }
     result.diverged ||= position.uncleanEpoch > uncleanEpoch;
     if (result.diverged && stamp.keepDiverged) throw new DomainError('STALE_EPOCH', 'its log differs from its backup');
@@ -183,7 +187,8 @@ export class Uploader {
     // Tails that exceed `retention.bytes` become a chunk at once. A follower's segments end at different offsets, so
     // its retention may be waiting for these records even if the leader's is not.
     const isInExcess = log.config.retentionBytes >= 0 && result.position.tailBytes > log.config.retentionBytes;
-    return { replica, log, leaderEpoch, result, limits: isRequested || isInExcess ? { ...limits, ageMs: 0 } : limits };
+    const ageMs = isRequested || isInExcess ? 0 : limits.ageMs;
+    return { replica, log, leaderEpoch, result, limits: { ...limits, ageMs }, cleanTimeMs: replica.cleanTimeMs };
   }
 
   /**
@@ -197,7 +202,9 @@ export class Uploader {
       const isSettled =
         log.compactedOffset <= position.chunkEndOffset && position.startOffset < position.chunkEndOffset;
       if (!replica.isThinned || !hasTime() || !isSettled || !needsBase(position, log.sizeBytes, limits)) return;
-      result.position = withNextBase(position, this.#newSeries());
+      // A base restarts the rewriting, which would never end in a partition that needs one base after another.
+      if (this.#options.rewriter.isBusy(job)) return;
+      result.position = withNextBase(position, this.#newSeries(), job.cleanTimeMs);
     }
     this.#archived.delete(replica);
     // The upload of a new base begins in the next round, because compaction may have relied on a commit that this

@@ -226,12 +226,12 @@ export class Archive {
     keyFor: (size: number) => string,
     parts: readonly Part[],
     signal: AbortSignal,
-    recordCount?: number,
+    fingerprint?: number,
   ): Promise<void> {
     const pieces = [
       sealEnvelope(
         ArchiveIndexSchema,
-        { parts: parts.map(partMessage), ...(recordCount !== undefined && { recordCount }) },
+        { parts: parts.map(partMessage), ...(fingerprint !== undefined && { fingerprint }) },
         this.checksum,
       ),
       ...parts.map(({ frames }) => frames),
@@ -244,9 +244,9 @@ export class Archive {
     return this.indexOf(key, await this.#fetchIndex(key, signal));
   }
 
-  /** Returns a chunk's `ArchiveIndex.record_count`, and rejects like `readIndex`. */
-  async readRecordCount(key: string, signal: AbortSignal): Promise<number | undefined> {
-    return openEnvelope(ArchiveIndexSchema, key, await this.#fetchIndex(key, signal), this.checksum).recordCount;
+  /** Returns a chunk's `ArchiveIndex.fingerprint`, and rejects like `readIndex`. */
+  async readFingerprint(key: string, signal: AbortSignal): Promise<number | undefined> {
+    return openEnvelope(ArchiveIndexSchema, key, await this.#fetchIndex(key, signal), this.checksum).fingerprint;
   }
 
   async #fetchIndex(key: string, signal: AbortSignal): Promise<Uint8Array | undefined> {

@@ -11,26 +11,28 @@ export interface Run {
   bytes: number;
 }
 
+interface Source {
+  readonly replica: Replica;
+  readonly log: PartitionLog;
+}
+
 const scanBytes = 256 * 1024;
 
 /** Reads frames from the offset `from` on, until it reaches `upTo` or has read at least `bytesMin` bytes. */
 export async function readRun(
-  { replica, log }: { readonly replica: Replica; readonly log: PartitionLog },
+  source: Source,
   series: number,
   from: number,
   upTo: number,
   bytesMin = Number.POSITIVE_INFINITY,
   partBytes = 1024 * 1024,
 ): Promise<Run> {
-  const { topicId, partition } = replica;
+  const { topicId, partition } = source.replica;
   const run: Run = { parts: [], leases: [], bytes: 0 };
   for (let next = from; next < upTo && run.bytes < bytesMin; ) {
     const maxBytes = Math.min(partBytes, bytesMin - run.bytes);
-    const read = await log.read({ from: next as Offset, upTo: upTo as Offset, maxBytes }).catch((error: unknown) => {
-      if (isDomainError(error)) replica.onReadFailure(error);
-      throw error;
-    });
-    if (read.nextOffset <= next) throw new DomainError('NOT_AVAILABLE', `its log has no frame at offset ${next}`);
+    const read = await readLog(source, next, upTo, maxBytes);
+    if (read.nextOffset <= next) throw noFrameAt(next);
     run.parts.push({
       topicId,
       partition,
@@ -46,23 +48,40 @@ export async function readRun(
   return run;
 }
 
-/** Yields the frames of these offsets in parts. A part's memory is reused once the next is requested. */
-export async function* eachPart(
-  source: Parameters<typeof readRun>[0],
-  from: number,
-  upTo: number,
-): AsyncGenerator<Part> {
+/** Yields the frames that have these offsets. The memory of each piece is reused once the next is requested. */
+export async function* scanLog(source: Source, from: number, upTo: number): AsyncGenerator<Uint8Array> {
   for (let next = from; next < upTo; ) {
-    const { parts, leases } = await readRun(source, 0, next, upTo, scanBytes);
-    yield* parts;
-    for (const lease of leases) lease?.release();
-    next = parts.at(-1)?.endOffset ?? upTo;
+    let read = await readLog(source, next, upTo, scanBytes);
+    // Compaction merges gaps, so the last frame can end after `upTo`.
+    if (read.nextOffset <= next) read = await readLog(source, next, source.log.endOffset, 1);
+    if (read.nextOffset <= next) throw noFrameAt(next);
+    yield read.bytes;
+    read.lease?.release();
+    next = read.nextOffset;
   }
 }
 
-export function countRecords(parts: readonly Part[]): number {
-  let count = 0;
-  for (const { frames } of parts)
-    for (const cursor = new FrameCursor(frames); cursor.next() === 'frame'; ) count += cursor.trailer.recordCount;
-  return count;
+/** Adds these frames to an `ArchiveIndex.fingerprint`. */
+export function addFingerprint(fingerprint: number, frames: Uint8Array): number {
+  let sum = fingerprint >>> 0;
+  for (const cursor = new FrameCursor(frames); cursor.next() === 'frame'; ) {
+    if (cursor.trailer.recordCount > 0) sum = (sum + cursor.trailer.batchChecksum) >>> 0;
+  }
+  return sum;
+}
+
+function readLog(
+  { replica, log }: Source,
+  from: number,
+  upTo: number,
+  maxBytes: number,
+): ReturnType<PartitionLog['read']> {
+  return log.read({ from: from as Offset, upTo: upTo as Offset, maxBytes }).catch((error: unknown) => {
+    if (isDomainError(error)) replica.onReadFailure(error);
+    throw error;
+  });
+}
+
+function noFrameAt(offset: number): DomainError {
+  return new DomainError('NOT_AVAILABLE', `its log has no frame at offset ${offset}`);
 }
