@@ -104,7 +104,7 @@ export const preReleaseTests: readonly string[] = [
   'test/examples/{chat,languages,workers}',
   // The slowest variants of features that have other end-to-end tests.
   'apps/cli/src/dev',
-  'test/backup/{clocks,outcomes}',
+  'test/backup/{clocks,erasure-status,object-lock,outcomes}',
   'test/contract/{error-messages,versions}',
   'test/end-users/{offline,shared-stream}',
   'test/fleet/{corrupt-batch,migrate,old-generation,slow-broker}',

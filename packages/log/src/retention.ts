@@ -29,6 +29,8 @@ export interface RetentionRequest extends MaintenanceTime {
 export interface SegmentTimes {
   readonly maxTimeMs: number;
   readonly lastAppendMs: number;
+  /** Absent if it is unknown. */
+  readonly firstAppendMs?: number;
 }
 
 export interface SegmentAge {

@@ -26,7 +26,11 @@ async function timesOf(segments: Segments, segment: Segment): Promise<SegmentTim
   if (segment.times !== undefined) return segment.times;
   const isSealed = segment !== segments.active;
   try {
-    const times = await segments.with(segment, async (_, { maxTimeMs, lastAppendMs }) => ({ maxTimeMs, lastAppendMs }));
+    const times = await segments.with(segment, async (_, { maxTimeMs, firstAppendMs, lastAppendMs }) => ({
+      maxTimeMs,
+      firstAppendMs,
+      lastAppendMs,
+    }));
     const last = segment.damaged.at(-1);
     if (last?.endPosition === segment.size) throw new DamagedRangeError(last);
     if (isSealed) segment.times = times;

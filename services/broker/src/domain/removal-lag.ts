@@ -1,4 +1,4 @@
-/** Decides how long a topic's erased records, old rows or finished jobs may stay on the disks. */
+/** Decides how long a topic's erased records, old rows or finished jobs may stay on the disks, and how often that is followed up. */
 import { isInternalTopic, type TopicConfig } from '@fleetmq/metadata';
 import { queuesTopic } from '@fleetmq/shared';
 import { rewritePeriodMs } from './backup/rewrite.ts';
@@ -7,6 +7,8 @@ export interface BackupSettings {
   readonly isOn: boolean;
   readonly retentionMs: number;
 }
+
+const hourMs = 3_600_000;
 
 /**
  * Returns undefined if there is no limit. Queues share the period of the backup's rewriting. A compacted topic may be large,
@@ -18,4 +20,14 @@ export function removalLagMs(topic: string, config: TopicConfig, backup: BackupS
     return maxCompactionLagMs ?? minCompactionLagMs + rewritePeriodMs(backup.retentionMs);
   if (isInternalTopic(topic) || !(isErasable || compacts)) return undefined;
   return maxCompactionLagMs ?? (backup.isOn ? minCompactionLagMs + backup.retentionMs : undefined);
+}
+
+/** Returns how often a replica with this lag confirms what it has removed. */
+export function cleanTimePeriodMs(lagMs: number): number {
+  return Math.min(Math.max(1, lagMs / 4), hourMs);
+}
+
+/** Returns how often the backup's expired objects are deleted. */
+export function expiryPeriodMs(retentionMs: number): number {
+  return Math.min(retentionMs / 4, hourMs);
 }

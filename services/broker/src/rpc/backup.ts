@@ -13,6 +13,7 @@ import { verifyBackup } from '../shell/backup/verifier.ts';
 import { toPlain } from '../wire/backup/numbers.ts';
 import { positionFromProto, positionToProto } from '../wire/backup/positions.ts';
 import type { RpcContext } from './context.ts';
+import { getErasureStatus, listDiskHolders } from './erasure-status.ts';
 
 const laggingMax = 20;
 const progressMs = 200;
@@ -20,15 +21,20 @@ const progressMs = 200;
 export function backupRoutes(context: RpcContext): ServiceRoutes {
   const { backup, image, localId, clock, random, assertServing } = context;
   const { coordinator, restores } = backup;
-  const coordinated = (): Stores => {
+  const assertCoordinator = (): void => {
     assertServing();
-    if (coordinator.isCoordinator) return backup.stores();
+    if (coordinator.isCoordinator) return;
     throw new DomainError('NOT_AVAILABLE', `broker ${localId} does not coordinate the backup`, { retryAfterMs: 100 });
+  };
+  const coordinated = (): Stores => {
+    assertCoordinator();
+    return backup.stores();
   };
   return typedRoutes(BackupService, {
     getBackupStatus: () => statusOf(context),
-    getErasureStatus() {
-      throw new DomainError('UNIMPLEMENTED', 'this broker cannot report on erasures');
+    getErasureStatus(request, { signal }) {
+      assertCoordinator();
+      return getErasureStatus(context, request, signal);
     },
     async syncBackup(_request, { signal }) {
       coordinated();
@@ -132,15 +138,8 @@ function timeOf({ backupTimeMs }: RpcContext['backup']): { backupTime?: Timestam
   return backupTimeMs > 0 ? { backupTime: timestampFromMs(backupTimeMs) } : {};
 }
 
-export function backupPeerRoutes({
-  backup,
-  partitions,
-  watch,
-  groups,
-  queues,
-  transactions,
-  assertServing,
-}: RpcContext): ServiceRoutes {
+export function backupPeerRoutes(context: RpcContext): ServiceRoutes {
+  const { backup, partitions, watch, groups, queues, transactions, assertServing } = context;
   const coordinators = [groups, queues.coordinators, transactions];
   return typedRoutes(BackupPeerService, {
     readWatermarks() {
@@ -181,9 +180,7 @@ export function backupPeerRoutes({
         retrying: restorer.retrying || copies.retrying,
       };
     },
-    listDiskHolders() {
-      throw new DomainError('UNIMPLEMENTED', 'this broker cannot report on erasures');
-    },
+    listDiskHolders: (request, { signal }) => listDiskHolders(context, request, signal),
     readBackupFile: ({ name, firstByte }) => backup.files.readPart(name, firstByte),
     async copyBackupFile({ brokerId, name }) {
       assertServing();

@@ -18,6 +18,7 @@ import type { PeerQuestions } from '../shell/coordinators/peer-questions.ts';
 import type { TopicMatcher } from '../shell/coordinators/topic-matcher.ts';
 import type { Transactions } from '../shell/coordinators/transactions.ts';
 import type { Budgets } from '../shell/core-types.ts';
+import type { ErasureHolders } from '../shell/erasure-status/holders.ts';
 import type { Fetcher } from '../shell/fetch/fetcher.ts';
 import type { ReaderAdmission } from '../shell/fetch/reader-admission.ts';
 import type { RecordAges } from '../shell/fetch/record-ages.ts';
@@ -90,6 +91,7 @@ export interface RpcContext {
   readonly pressure: DiskPressure;
   readonly importSpace: ImportSpace;
   readonly repairs: Repairs;
+  readonly erasureHolders: ErasureHolders;
   readonly config: BrokerConfig;
   readonly random: Random;
   readonly metrics: BrokerMetrics;

@@ -23,6 +23,7 @@ import type { PeerQuestions } from './coordinators/peer-questions.ts';
 import type { TopicMatcher } from './coordinators/topic-matcher.ts';
 import type { Transactions } from './coordinators/transactions.ts';
 import type { DiskHeadroom } from './disk-headroom.ts';
+import type { ErasureHolders } from './erasure-status/holders.ts';
 import type { Fetcher } from './fetch/fetcher.ts';
 import type { BatchInflater } from './fetch/inflater.ts';
 import type { ReaderAdmission } from './fetch/reader-admission.ts';
@@ -95,6 +96,7 @@ export interface Core extends Handlers, Maintenance, ServingChecks {
   readonly pressure: DiskPressure;
   readonly importSpace: ImportSpace;
   readonly repairs: Repairs;
+  readonly erasureHolders: ErasureHolders;
   /** Returns the progress of the reassignments of the partitions that this broker leads. */
   readonly moves: () => MoveProgress[];
   /** Opens this broker's replicas, and applies metadata changes from then on. */

@@ -32,6 +32,7 @@ import { SpeedMeter } from './cluster/speed-meter.ts';
 import { linkLimits, partitionLimits } from './configured-limits.ts';
 import type { Budgets, Core, CoreOptions, Maintenance, ServingChecks } from './core-types.ts';
 import { DiskHeadroom } from './disk-headroom.ts';
+import { ErasureHolders } from './erasure-status/holders.ts';
 import { createHandlers, type HandlerDependencies } from './handlers.ts';
 import { ImportSpace, type ImportSpaceOptions } from './import/import-space.ts';
 import { KeyIndexes } from './keys/key-indexes.ts';
@@ -140,7 +141,7 @@ function createUpkeep(
     readonly backup: Backup;
   },
   stopping: AbortSignal,
-): ReturnType<typeof createMaintenance> & Pick<Core, 'repairs'> {
+): ReturnType<typeof createMaintenance> & Pick<Core, 'repairs' | 'erasureHolders'> {
   const brokers = new BrokerCalls(options.watch.image, options.transportAt, stopping);
   const archive = () => (backup.isOn ? backup.archive() : undefined);
   const backupHold = () => backup.coordinator.hold?.message;
@@ -153,6 +154,7 @@ function createUpkeep(
       { removableEnd, requestBackup, isOn: options.backupStore !== undefined },
       brokers,
     ),
+    erasureHolders: new ErasureHolders({ ...options, backup, brokers }),
     repairs: new Repairs({ ...options, ...parts, localId, brokers, archive, backupHold, stopping }),
   };
 }

@@ -13,6 +13,7 @@ import {
   type ObjectStore,
   type StoredObject,
 } from '../shell/store/object-store.ts';
+import type { ObjectVersion, VersionedStore } from '../shell/store/versioned-store.ts';
 import { joinPieces } from './s3-body.ts';
 import { checkedKey, deleteInBatches, StoreCalls } from './store-calls.ts';
 
@@ -42,7 +43,13 @@ export interface S3Page {
   readonly token: string | undefined;
 }
 
+export type VersionRequest =
+  | { readonly what: 'policy'; readonly key: string }
+  | { readonly what: 'list'; readonly prefix: string; readonly after: string; readonly limit: number }
+  | { readonly what: 'get' | 'lock'; readonly version: ObjectVersion };
+
 export type S3Job =
+  | { readonly kind: 'versions'; readonly request: VersionRequest }
   | { readonly kind: 'put'; readonly key: string; readonly bytes: Uint8Array<ArrayBuffer> }
   | { readonly kind: 'get'; readonly key: string; readonly range: ByteRange | undefined }
   | ({ readonly kind: 'list' } & PageRequest)
@@ -76,6 +83,12 @@ const keysPerDelete = 250;
 const pageSizes = { min: 20, max: 1_000 };
 
 export class S3Store implements ObjectStore, AsyncDisposable {
+  readonly versions: VersionedStore = {
+    policy: (key, signal) => this.#readVersions({ what: 'policy', key }, signal),
+    list: (prefix, after, limit, signal) => this.#readVersions({ what: 'list', prefix, after, limit }, signal),
+    get: (version, signal) => this.#readVersions({ what: 'get', version }, signal),
+    lockedUntilMs: (version, signal) => this.#readVersions({ what: 'lock', version }, signal),
+  };
   readonly #options: S3Options;
   readonly #calls: StoreCalls;
   readonly #inFlight = new Map<number, (response: S3Response) => void>();
@@ -145,6 +158,10 @@ export class S3Store implements ObjectStore, AsyncDisposable {
       yield page.objects;
       token = page.token;
     } while (token !== undefined);
+  }
+
+  #readVersions<Result>(request: VersionRequest, signal: AbortSignal): Promise<Result> {
+    return this.#call('inspect old versions', signal, () => ({ kind: 'versions', request }), 'reads');
   }
 
   /** The job is built only once the call has a slot, so a waiting put holds no copy. */

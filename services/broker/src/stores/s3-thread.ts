@@ -18,6 +18,7 @@ import { createClient } from './s3-client.ts';
 import { explainFailure, isTransient, type S3Failure, statusOf } from './s3-failures.ts';
 import { noteFinishedUpload } from './s3-garbage.ts';
 import type { PageRequest, S3Job, S3Options, S3Page, S3Request, S3Response, S3ThreadOptions } from './s3-store.ts';
+import { readVersions } from './s3-versions.ts';
 import { isValidKey } from './store-calls.ts';
 
 // The SDK's warnings would break the broker's JSON log. This affects only this thread.
@@ -33,7 +34,13 @@ const {
   retryMs = 6_000,
   isTestedNode,
 } = workerData as S3ThreadOptions;
-const permissions = { put: 's3:PutObject', get: 's3:GetObject', list: 's3:ListBucket', delete: 's3:DeleteObject' };
+const permissions = {
+  put: 's3:PutObject',
+  get: 's3:GetObject',
+  list: 's3:ListBucket',
+  delete: 's3:DeleteObject',
+  versions: 'the actions that read versions, locks and lifecycle rules',
+};
 const attemptsMin = 3;
 /** A store that refuses this many single deletes in a row is not asked for the rest of the batch. */
 const refusalsMax = 20;
@@ -52,7 +59,10 @@ port.on('message', async ({ id, job }: S3Request) => {
   running.set(id, controller);
   try {
     const result = await perform(job, controller.signal);
-    port.postMessage({ id, result } satisfies S3Response, result instanceof Uint8Array ? [result.buffer] : []);
+    port.postMessage(
+      { id, result } satisfies S3Response,
+      result instanceof Uint8Array ? [result.buffer as ArrayBuffer] : [],
+    );
   } catch (error) {
     const isObjectFailure = error instanceof ObjectFailure;
     const failure = isObjectFailure ? error.message : explain(error as S3Failure, job.kind);
@@ -67,7 +77,8 @@ function explain(error: S3Failure, kind: S3Job['kind']): string {
   return explainFailure(error, { bucket, endpoint, proxy, permission: permissions[kind] });
 }
 
-async function perform(job: S3Job, abortSignal: AbortSignal): Promise<Uint8Array<ArrayBuffer> | S3Page | undefined> {
+async function perform(job: S3Job, abortSignal: AbortSignal): Promise<unknown> {
+  if (job.kind === 'versions') return readVersions(job.request, { client, bucket, root, abortSignal });
   if (job.kind === 'get') return get(job.key, job.range, abortSignal);
   if (job.kind === 'list') return retried(() => listPage(job, abortSignal), abortSignal);
   if (job.kind === 'delete') await deleteAll(job.keys, abortSignal);

@@ -95,7 +95,9 @@ export class History {
       if (index <= first) return index === first;
       const [before, after] = [points[index - 1], points[index + 1]];
       const isBorder = before?.edition !== point.edition || after?.edition !== point.edition;
-      return isBorder || point.timeMs >= nowMs - denseMs || slotOf(before) !== slotOf(point);
+      // Otherwise, what an idle cluster has rewritten would expire only with the next period's point.
+      const precedesPause = slotOf(after) > slotOf(point) + 1;
+      return isBorder || precedesPause || point.timeMs >= nowMs - denseMs || slotOf(before) !== slotOf(point);
     });
   }
 }

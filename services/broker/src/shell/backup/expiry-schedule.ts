@@ -10,6 +10,7 @@ import type { MetadataWatch } from '@fleetmq/metadata/link';
 import type { Clock, Logger } from '@fleetmq/shared';
 import { SupervisedTask } from '@fleetmq/shared/internal';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
+import { expiryPeriodMs } from '../../domain/removal-lag.ts';
 import type { Archive } from '../store/archive.ts';
 import type { CloneGuard } from './clone-guard.ts';
 import { expire } from './expiry.ts';
@@ -27,10 +28,6 @@ export interface ExpiryScheduleOptions {
   readonly signal: AbortSignal;
 }
 
-function periodMsOf({ retentionMs }: ExpiryScheduleOptions): number {
-  return Math.min(retentionMs / 4, 3_600_000);
-}
-
 export class ExpirySchedule extends SupervisedTask {
   readonly #options: ExpiryScheduleOptions;
   readonly #wall: BoundedWall;
@@ -38,7 +35,7 @@ export class ExpirySchedule extends SupervisedTask {
 
   constructor(options: ExpiryScheduleOptions) {
     const { clock, logger } = options;
-    const backoff = { baseMs: options.intervalMs, maxMs: periodMsOf(options) };
+    const backoff = { baseMs: options.intervalMs, maxMs: expiryPeriodMs(options.retentionMs) };
     // A stall is not reported here. Listing a large store takes long, and the backup itself reports an unresponsive
     // store.
     const stallMs = Number.POSITIVE_INFINITY;
@@ -58,7 +55,7 @@ export class ExpirySchedule extends SupervisedTask {
     // Nothing expires while a restore is unfinished, because it may need the oldest objects.
     if (clock.monotonicMs() < this.#dueAtMs || watch.image.topics().some(backupRestoreIdOf)) return;
     await this.#expire(nowMs);
-    this.#dueAtMs = clock.monotonicMs() + periodMsOf(this.#options);
+    this.#dueAtMs = clock.monotonicMs() + expiryPeriodMs(this.#options.retentionMs);
   }
 
   async #expire(nowMs: number): Promise<void> {

@@ -78,7 +78,7 @@ export class Compactor {
     const replicas = [...this.#options.partitions.all()].filter(
       ({ config, isImporting }) => config.compacts || (!isImporting && (config.isErasable || config.isQueue)),
     );
-    await this.#task.forEach(replicas, async (replica) => {
+    const cleaning = this.#task.forEach(replicas, async (replica) => {
       try {
         await this.#clean(replica);
       } catch (error) {
@@ -89,7 +89,8 @@ export class Compactor {
         throw error;
       }
     });
-    await this.#cleanTimes.publish(this.#options.scrubJournal);
+    // A log that fails must not hold back the times of the others.
+    await cleaning.finally(() => this.#cleanTimes.publish(this.#options.scrubJournal));
   }
 
   async #clean(replica: Replica): Promise<void> {

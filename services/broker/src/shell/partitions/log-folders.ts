@@ -5,6 +5,7 @@
  */
 import { type Clock, type Disk, isDomainError, type Logger } from '@fleetmq/shared';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
+import type { SetAside } from '../../domain/erasure-status/disk-holders.ts';
 
 export interface LogFoldersOptions {
   readonly disk: Disk;
@@ -53,6 +54,20 @@ export class LogFolders {
   /** The logs on disk. Other names are ignored. */
   async list(): Promise<LogId[]> {
     return (await this.#options.disk.list(logsFolder)).flatMap((name) => logAt(pathOfLog(name)) ?? []);
+  }
+
+  /** Returns the logs, and parts of logs, that are in `strays/` and `kept/`. */
+  async listSetAside(): Promise<(LogId & SetAside)[]> {
+    const { disk, strayRetentionMs } = this.#options;
+    const found: (LogId & SetAside)[] = [];
+    for (const folder of [straysFolder, keptFolder]) {
+      for (const name of await disk.list(folder)) {
+        const [log] = name.split('.').flatMap((part) => logAt(pathOfLog(part)) ?? []);
+        const expiresMs = folder === keptFolder ? Number.POSITIVE_INFINITY : setAsideMs(name) + strayRetentionMs;
+        if (log !== undefined) found.push({ ...log, path: `${folder}/${name}`, expiresMs });
+      }
+    }
+    return found;
   }
 
   /** Call it as a job of this directory. With `keep`, the log is never deleted. */
@@ -111,8 +126,7 @@ export class LogFolders {
       await this.run(folder, async () => (this.#unremoved.has(folder) ? this.remove(folder) : undefined));
     }
     for (const name of (await this.run(straysFolder, () => disk.list(straysFolder))) ?? []) {
-      const since = Number(name.slice(name.lastIndexOf('.') + 1));
-      if (this.#wall.earliestMs() - since < strayRetentionMs) continue;
+      if (this.#wall.earliestMs() - setAsideMs(name) < strayRetentionMs) continue;
       await this.run(name, () => disk.remove(`${straysFolder}/${name}`));
     }
   }
@@ -138,6 +152,10 @@ export class LogFolders {
     this.#jobs.set(folder, settled);
     return running;
   }
+}
+
+function setAsideMs(stray: string): number {
+  return Number(stray.slice(stray.lastIndexOf('.') + 1)) || 0;
 }
 
 export function pathOfLog(folder: string): string {

@@ -169,6 +169,14 @@ export class Partitions {
     }
   }
 
+  /** Returns the logs on the disk that no replica uses. */
+  async listUnused(): ReturnType<LogFolders['listSetAside']> {
+    const unassigned = (await this.#folders.list())
+      .filter(({ topicId, partition }) => this.find(topicId, partition) === undefined)
+      .map((log) => ({ ...log, path: this.#folders.pathOf(folderOf(log)), expiresMs: Number.POSITIVE_INFINITY }));
+    return [...unassigned, ...(await this.#folders.listSetAside())];
+  }
+
   /** Removes the directories that were set aside long enough ago. */
   removeOldStrays(): Promise<void> {
     return this.#folders.removeOldStrays();

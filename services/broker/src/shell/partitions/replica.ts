@@ -86,6 +86,8 @@ export class Replica {
   neededJobs: { readonly runs: UnfinishedRuns; readonly leaderEpoch: number; readonly endOffset: number } | undefined;
   /** This broker's disk has no record that was erased, replaced or finished before this time. Undefined if that is unknown. */
   cleanTimeMs: number | undefined;
+  /** The partition epoch in which `cleanTimeMs` was found. */
+  cleanEpoch: number | undefined;
   /** The latest state from the controllers. Either field may change while the replica waits for its log. */
   #newest: { readonly assignment: Assignment; readonly minInsyncReplicas: number } | undefined;
   #log: PartitionLog | undefined;
@@ -138,6 +140,11 @@ export class Replica {
       this.config.compacts ||
       (this.config.isQueue === true && log !== undefined && log.compactedOffset > log.startOffset)
     );
+  }
+
+  /** Whether a restore or an import is still filling the topic with old records. */
+  get isRestoring(): boolean {
+    return this.#options.isRestoring?.() === true;
   }
 
   /** Whether an import keeps the topic closed. Only the import then decides what is trimmed or compacted. */

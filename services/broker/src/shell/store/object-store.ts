@@ -6,6 +6,7 @@
  * BACKUP_STORE_FAILED error, whose message names the store and the cause, and never contains a credential.
  */
 import { DomainError } from '@fleetmq/shared';
+import type { VersionedStore } from './versioned-store.ts';
 
 /**
  * The store itself works, but it cannot read or delete certain objects, for example because they are archived or
@@ -46,6 +47,8 @@ export type Budget = 'reads' | 'uploads';
  * A key is relative to the store's URL, and consists of ASCII names separated by `/`. The default budget is `uploads`.
  */
 export interface ObjectStore {
+  /** Absent if this kind of store keeps nothing of a deleted object. */
+  readonly versions?: VersionedStore;
   /**
    * Stores the pieces as one object, durably and atomically. The caller must not change them until the promise settles.
    */

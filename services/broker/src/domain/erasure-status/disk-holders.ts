@@ -1,0 +1,148 @@
+/**
+ * Decides what on a broker's disk may still hold erased data, and for how long gateways may serve what they have read there.
+ * A replica stops being a holder only when it has confirmed the removal, and never because its deadline has passed.
+ */
+import type { TopicConfig } from '@fleetmq/metadata';
+import { workMinMs } from './deadlines.ts';
+import { dated, type Holder, type Inquiry, undated } from './holder.ts';
+
+/** A segment with records before the log's start, which no reader and no erasure reaches. */
+export interface TrimmedSegment {
+  readonly firstAppendMs: number;
+  readonly lastAppendMs: number;
+  /** Whether it also has records after the start, for whose sake it stays. */
+  readonly isNeeded: boolean;
+}
+
+export interface ReplicaEvidence {
+  readonly name: string;
+  readonly config: TopicConfig;
+  readonly isLeader: boolean;
+  /** See `Replica.cleanTimeMs`. It is 0 if unknown. */
+  readonly cleanTimeMs: number;
+  /** False only if the log is known to have all the records that it ever had. */
+  readonly mayHaveRemoved: boolean;
+  /** The last such segment. */
+  readonly trimmed: TrimmedSegment | undefined;
+}
+
+/** A log or file that no replica uses. */
+export interface SetAside {
+  /** Relative to the data directory. */
+  readonly path: string;
+  /** Infinite if the broker never deletes it. */
+  readonly expiresMs: number;
+}
+
+export interface DiskEvidence {
+  readonly brokerId: number;
+  /** Whether compaction is turned off, or all deletions are paused. */
+  readonly isPaused: boolean;
+  readonly replicas: readonly ReplicaEvidence[];
+  readonly setAside: readonly SetAside[];
+}
+
+const namesMax = 3;
+
+/** Returns whether brokers track the removals of such a topic. */
+export function isTracked({ isErasable, isQueue, compacts }: TopicConfig): boolean {
+  return isErasable === true || isQueue === true || compacts;
+}
+
+export function diskHolders(disk: DiskEvidence, inquiry: Inquiry): Holder[] {
+  return [
+    ...uncleanHolders(disk, inquiry),
+    ...untrackedHolders(disk),
+    ...trimmedHolders(disk, inquiry),
+    ...setAsideHolders(disk, inquiry),
+  ].map((holder) => ({ ...holder, brokerId: disk.brokerId }));
+}
+
+/** Even a broker without a replica may have a log that has been reassigned or set aside. */
+export function unreachableHolder(brokerId: number): Holder {
+  const text = `Broker ${brokerId} is down or does not respond, so its disk may have the data. Start it, or remove it from the cluster and wipe its disk.`;
+  return { ...undated('disk', text), brokerId };
+}
+
+/** A gateway's copy expires by its age alone (the gateway's domain/cache-age.ts), so this holder does end by the clock. */
+export function cacheHolders(config: TopicConfig, inquiry: Inquiry): Holder[] {
+  const { compacts, isErasable, deleteRetentionMs, maxCompactionLagMs = 0 } = config;
+  const ages = [...(compacts ? [deleteRetentionMs / 2] : []), ...(isErasable ? [maxCompactionLagMs] : [])];
+  const untilMs = inquiry.disksMs + Math.min(...ages);
+  if (ages.length === 0 || untilMs <= inquiry.nowMs) return [];
+  return [dated('cache', 'Gateways may serve the data from memory to callers of Pull.', untilMs, inquiry)];
+}
+
+function uncleanHolders({ brokerId, replicas, isPaused }: DiskEvidence, inquiry: Inquiry): Holder[] {
+  const unclean = replicas.filter(({ config, cleanTimeMs }) => isTracked(config) && cleanTimeMs <= inquiry.settledMs);
+  if (unclean.length === 0) return [];
+  const text = `Broker ${brokerId} may have the data in ${listOf(unclean.map(({ name }) => name))}.`;
+  if (!isPaused) return [dated('disk', text, inquiry.disksMs, inquiry)];
+  const advice = 'Set broker.compaction-bytes-per-second above 0, or see fleetmq cluster health for paused deletions.';
+  return [undated('disk', `${text} It is not compacting its logs. ${advice}`)];
+}
+
+function untrackedHolders({ brokerId, replicas }: DiskEvidence): Holder[] {
+  const untracked = replicas.filter(({ config, mayHaveRemoved }) => !isTracked(config) && mayHaveRemoved);
+  if (untracked.length === 0) return [];
+  const text = `Broker ${brokerId} and the backup may have deleted records of ${listOf(untracked.map(({ name }) => name))}.`;
+  return [undated('disk', `${text} Set erasable=true on the topic to get a date.`)];
+}
+
+function trimmedHolders({ brokerId, replicas }: DiskEvidence, inquiry: Inquiry): Holder[] {
+  const found = replicas.flatMap((replica) => {
+    const { name, config, trimmed } = replica;
+    // A queue's sweeps also remove the jobs before the start.
+    if (trimmed === undefined || config.isQueue || !mayPrecede(trimmed, replica, inquiry)) return [];
+    return [{ name, dueMs: trimmed.isNeeded ? expiryOf(trimmed, config) : inquiry.erasedAtMs }];
+  });
+  if (found.length === 0) return [];
+  const text = `Broker ${brokerId} has deleted records in a segment of ${listOf(found.map(({ name }) => name))}, which is removed only as a whole.`;
+  const untilMs = Math.max(...found.map(({ dueMs }) => dueMs)) + retentionDelayMs(inquiry);
+  const unlimited =
+    'Let retention.ms apply to the topic, or delete the rest of the segment with fleetmq topic delete-records.';
+  return [dated('disk', text, untilMs, inquiry, { unlimited })];
+}
+
+/**
+ * Returns whether the segment may have been trimmed before the erasure. Retention constantly moves the start into a segment
+ * of a follower, whose boundaries differ from its leader's, and of a log whose records expire singly. That must not keep
+ * every erasure open for the topic's whole retention.
+ */
+function mayPrecede(
+  { firstAppendMs }: TrimmedSegment,
+  { config, isLeader }: ReplicaEvidence,
+  { erasedAtMs, nowMs }: Inquiry,
+): boolean {
+  if (firstAppendMs > erasedAtMs) return false;
+  if (isLeader && !config.expiresRecords) return true;
+  const firstExpiryMs = firstAppendMs + retentionOf(config);
+  return firstExpiryMs <= erasedAtMs || firstExpiryMs > nowMs;
+}
+
+/** An active segment takes further records until `segment.ms`. */
+function expiryOf({ firstAppendMs, lastAppendMs }: TrimmedSegment, config: TopicConfig): number {
+  return Math.max(lastAppendMs, firstAppendMs + config.segmentMs) + retentionOf(config);
+}
+
+function retentionOf({ deletes, retentionMs }: TopicConfig): number {
+  return (deletes ? retentionMs : undefined) ?? Number.POSITIVE_INFINITY;
+}
+
+/** The first check may only request the segment's backup. */
+function retentionDelayMs({ schedule }: Inquiry): number {
+  return 2 * schedule.retentionCheckMs + 2 * schedule.backup.intervalMs + workMinMs;
+}
+
+function setAsideHolders({ brokerId, setAside }: DiskEvidence, inquiry: Inquiry): Holder[] {
+  const groups = Map.groupBy(setAside, ({ expiresMs }) => Number.isFinite(expiresMs));
+  return Array.from(groups.values(), (group) => {
+    const text = `The data directory of broker ${brokerId} has ${listOf(group.map(({ path }) => path))}, which no replica uses.`;
+    const untilMs = Math.max(...group.map(({ expiresMs }) => expiresMs)) + retentionDelayMs(inquiry);
+    return dated('set-aside', text, untilMs, inquiry, { unlimited: 'Salvage what you need there, and delete it.' });
+  });
+}
+
+function listOf(names: readonly string[]): string {
+  return names.slice(0, namesMax).join(', ') + (names.length > namesMax ? ` and ${names.length - namesMax} more` : '');
+}

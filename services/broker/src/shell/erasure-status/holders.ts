@@ -1,0 +1,121 @@
+/**
+ * GetErasureStatus: the backup coordinator asks every broker about its disk, and reads the stores. Whatever cannot be inspected
+ * is reported as a holder. A store's errors go to the log, because they name its URL, which the caller may not know.
+ */
+import { BackupPeerService } from '@fleetmq/gen/broker/backup';
+import type { BrokerImage, MetadataImage } from '@fleetmq/metadata';
+import { isDomainError, type Logger } from '@fleetmq/shared';
+import type { BrokerConfig } from '../../config.ts';
+import { cacheHolders, isTracked, unreachableHolder } from '../../domain/erasure-status/disk-holders.ts';
+import type { Holder } from '../../domain/erasure-status/holder.ts';
+import {
+  backupHolder,
+  type Obstacle,
+  otherBackupHolder,
+  tieredHolder,
+  unknownVersions,
+  unreadableStore,
+  versionsHolder,
+} from '../../domain/erasure-status/store-holders.ts';
+import { holderFromProto } from '../../wire/erasure-holders.ts';
+import type { Backup } from '../backup/backup.ts';
+import { type ClusterBackup, formatTime, listStores } from '../backup/catalog.ts';
+import type { BrokerCalls } from '../cluster/broker-calls.ts';
+import { ignoreDomainError } from '../store/best-effort.ts';
+import { backupEvidence, earlierBackups, scopeIn } from './backup-evidence.ts';
+import type { TopicInquiry } from './inquiry.ts';
+import { versionEvidence } from './version-evidence.ts';
+
+export interface ErasureHoldersOptions {
+  readonly config: Pick<BrokerConfig, 'backup'>;
+  readonly watch: { readonly image: MetadataImage; readonly version: number };
+  readonly backup: Backup;
+  readonly brokers: BrokerCalls;
+  readonly logger: Logger;
+}
+
+const brokerTimeoutMs = 10_000;
+/** Expiry may delete a point between its listing and its reading. */
+const attemptsMax = 3;
+
+export class ErasureHolders {
+  readonly #options: ErasureHoldersOptions;
+
+  constructor(options: ErasureHoldersOptions) {
+    this.#options = options;
+  }
+
+  async list(inquiry: TopicInquiry, signal: AbortSignal): Promise<Holder[]> {
+    const { image } = this.#options.watch;
+    const { config, topic } = inquiry;
+    if (config.localRetention !== undefined) return [tieredHolder];
+    const holders = await Promise.all([
+      ...image.brokers().map((broker) => this.#onDisk(broker, inquiry)),
+      cacheHolders(config, inquiry),
+      image.partitions(topic.topicId).some(({ remote }) => remote !== undefined) ? [tieredHolder] : [],
+      this.#orElse(unreadableStore, signal, () => this.#inStores(inquiry, signal)),
+    ]);
+    return holders.flat();
+  }
+
+  async #onDisk({ brokerId, state }: BrokerImage, { topic, erasedAtMs }: TopicInquiry): Promise<Holder[]> {
+    const { brokers, watch } = this.#options;
+    if (state === 'fenced') return [unreachableHolder(brokerId)];
+    const request = { topic: topic.name, erasedTimeMs: BigInt(erasedAtMs), metadataVersion: BigInt(watch.version) };
+    const response = await brokers
+      .call(brokerId, BackupPeerService.method.listDiskHolders, request, brokerTimeoutMs)
+      .catch(ignoreDomainError);
+    return response ? response.holders.map(holderFromProto) : [unreachableHolder(brokerId)];
+  }
+
+  async #inStores(inquiry: TopicInquiry, signal: AbortSignal): Promise<Holder[]> {
+    const { backup, config, watch } = this.#options;
+    if (!isTracked(inquiry.config) || (!backup.isOn && config.backup['restore-url'] === undefined)) return [];
+    const { own: archive, source } = backup.stores();
+    const failures: string[] = [];
+    const backups = await listStores({ own: archive?.forReads(), source: source?.forReads() }, '', failures, signal);
+    if (failures.length > 0) return [unreadableStore];
+    const own = backups.find(({ isOwn }) => isOwn);
+    const holders = backup.isOn ? await this.#inOwnBackup(own, inquiry, signal) : [];
+    for (const other of earlierBackups(backups, watch.image.cluster, inquiry)) {
+      const scope = await scopeIn(other, inquiry, signal);
+      if (scope.length === 0 || (await backupEvidence(other, { ...inquiry, scope }, signal)).state === 'gone') continue;
+      const isReplaced =
+        config.backup['restore-on-start'] && !other.isSource && own?.replaces?.includes(other.clusterId);
+      holders.push(otherBackupHolder(other.clusterId, isReplaced ? own?.startedMs : undefined, inquiry));
+    }
+    return holders;
+  }
+
+  async #inOwnBackup(own: ClusterBackup | undefined, live: TopicInquiry, signal: AbortSignal): Promise<Holder[]> {
+    const { backup } = this.#options;
+    const inquiry = { ...live, scope: [...live.scope, ...(own ? await scopeIn(own, live, signal) : [])] };
+    const evidence = own && (await backupEvidence(own, inquiry, signal));
+    const current = backupHolder(evidence ?? { state: 'unclean' }, obstacleOf(backup), inquiry);
+    const old = await this.#orElse(unknownVersions, signal, async () => {
+      const versions = await versionEvidence(backup.archive(), current ? undefined : own?.history, inquiry, signal);
+      return versions === undefined ? [] : [versionsHolder(versions, current, inquiry, formatTime)];
+    });
+    return current === undefined ? old : [current, ...old];
+  }
+
+  async #orElse(unknown: Holder, signal: AbortSignal, inspect: () => Promise<Holder[]>): Promise<Holder[]> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await inspect();
+      } catch (error) {
+        if (!isDomainError(error) || signal.aborted) throw error;
+        if (error.code === 'BACKUP_CORRUPT' && attempt < attemptsMax) continue;
+        this.#options.logger.warn({ reason: error.message }, 'the store could not be inspected for erased data');
+        return [unknown];
+      }
+    }
+  }
+}
+
+function obstacleOf({ coordinator, restores, facts }: Backup): Obstacle | undefined {
+  if (coordinator.isHeld) return 'held';
+  if (facts.problem !== undefined) return 'failing';
+  if (restores.unfinished.length > 0) return 'restore';
+  return facts.expiryProblem === undefined ? undefined : 'expiry';
+}
