@@ -187,6 +187,7 @@ const historyTrials = [
   'takeover',
   'relay',
   'queue',
+  'removal',
 ] as const;
 
 export type HistoryTrial = (typeof historyTrials)[number];

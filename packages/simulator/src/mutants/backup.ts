@@ -10,6 +10,8 @@ import {
   History,
   Identity,
   Lineages,
+  OffsetRuns,
+  RewritePass,
   Rounds,
   Term,
   UploadBatch,
@@ -18,6 +20,7 @@ import {
 import { Queue, QueueCoordinator } from '@fleetmq/coordinator';
 import { EvictedIds } from '@fleetmq/coordinator/sim';
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
+import { removalRules } from '../fleet/backup/removal-model.ts';
 import { isChange } from '../fleet/queues/storage-counts.ts';
 import type { BackupSeed, FleetSeedPart } from '../fleet/seed.ts';
 import type { FleetScript } from '../fleet/stage.ts';
@@ -63,6 +66,9 @@ const restartLeader: FleetScript = async (stage) => {
   await stage.failover(leader);
   stage.start(leader);
 };
+
+/** The chunks are too large for a base, which would remove old rows too. */
+const removal = { fixed: briefly({ trial: 'removal', chunkBytes: 65_536 }), script: restartLeader };
 
 const doNothing = () => async () => undefined;
 export const ignoreArchive = (): (() => void) =>
@@ -334,5 +340,52 @@ export const backupMutants: readonly FleetMutant[] = [
     fixed: briefly({ trial: 'queue' }),
     script: restartLeader,
     apply: () => patch(EvictedIds.prototype, 'slotsOf', () => () => []),
+  },
+  {
+    name: 'earlier-points-read-copies',
+    about: 'a rewritten chunk replaces its original in the points that precede it too',
+    caughtBy: removalRules.keeps,
+    ...removal,
+    apply: () =>
+      method(RewritePass.prototype, 'positionAt').withAnswer((position) => ({ ...position, rewrittenRound: 1e9 })),
+  },
+  {
+    name: 'rewriting-drops-neighbors',
+    about: 'a rewritten chunk also loses the record before a removed one',
+    caughtBy: removalRules.keeps,
+    ...removal,
+    apply: () =>
+      method(OffsetRuns.prototype, 'hasAll').withArguments(([start, end]) => [start, Math.max(end, start + 2)]),
+  },
+  {
+    name: 'rewriting-ignores-markers',
+    about: 'a pass compares the chunks with new erasure markers, but not the earlier ones that they cover',
+    caughtBy: removalRules.isClean,
+    ...removal,
+    apply: () => method(RewritePass.prototype, 'onMarkers').withArguments(() => [[]]),
+  },
+  {
+    name: 'interrupted-pass-counts',
+    about: "after a restart or failover, a leader takes its predecessor's unfinished pass as finished",
+    caughtBy: removalRules.isClean,
+    ...removal,
+    apply: () => {
+      const seen = new WeakSet<RewritePass>();
+      return method(RewritePass.prototype, 'positionAt').withArguments(([position, round], pass) => {
+        if (position.rewriting && !seen.has(pass)) pass.onListed([], position);
+        seen.add(pass);
+        return [position, round];
+      });
+    },
+  },
+  {
+    name: 'originals-never-expire',
+    about: 'expiry does not see the copies of chunks, and so keeps their originals',
+    caughtBy: removalRules.leaves,
+    ...removal,
+    apply: () =>
+      method(Archive.prototype, 'scan').withAnswer(async function* (pages) {
+        for await (const names of pages) yield names.filter((name) => !name.endsWith('-r'));
+      }),
   },
 ];

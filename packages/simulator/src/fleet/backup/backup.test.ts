@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { newWorld } from '../../run-world.ts';
 import { runFleet } from '../run.ts';
-import { backup, unchanged } from '../seed.ts';
+import { backup, fleetSeed, unchanged } from '../seed.ts';
+import { playHistoryTrial } from './histories.ts';
+import { removalTopics } from './removal-model.ts';
 
 test('a backup seed uploads, expires and restores, and is deterministic', async () => {
   const drawn = backup(1);
@@ -44,4 +47,14 @@ test('a backup seed uploads, expires and restores, and is deterministic', async 
     assert.ok(counts.get(name) > 0, `the seed has not shown "${name}"`);
   }
   assert.equal((await runFleet({ seed: 1, fixed })).traceHash, traceHash);
+});
+
+test('the removal trial rewrites the chunks of every kind of topic, during restarts and restores', async () => {
+  const drawn = backup(10);
+  const world = newWorld({ ...fleetSeed(10), ...drawn, backup: { ...drawn.backup, trial: 'removal' } }, {});
+  await playHistoryTrial(world, undefined);
+  assert.equal(world.failure, undefined, JSON.stringify(world.failure));
+  const rewritten = removalTopics.map((topic) => `rewritten chunks of ${topic}`);
+  for (const name of [...rewritten, 'restarts during a pass', 'concurrent restores', 'rehearsed restores'])
+    assert.ok(world.counts.get(`removal: ${name}`) > 0, `the trial has not shown "${name}"`);
 });

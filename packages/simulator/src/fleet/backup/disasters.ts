@@ -92,11 +92,11 @@ function isOvertaken({ history, newest }: ClusterBackup, { reportedMs }: Disaste
 }
 
 /** Reads what the leaders would append, and ends the open transactions as the plan says. */
-async function rehearse(
+export async function rehearse(
   backup: ClusterBackup,
   timeMs: number | undefined,
   random: Random,
-  image = new MetadataImage(),
+  image: MetadataImage = new MetadataImage(),
 ): Promise<Restored> {
   const { archive } = backup;
   const request = { clusterId: archive.clusterId, topic: '', newName: '', replicationFactor: 0, config: new Map() };

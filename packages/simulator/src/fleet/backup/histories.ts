@@ -10,13 +10,14 @@ import { type FleetWorld, topicName } from '../world.ts';
 import { CloneTrial, cloneRetentionMs } from './clone-trial.ts';
 import { rehearseNewest } from './disasters.ts';
 import { QueueTrial } from './queue-trial.ts';
+import { RemovalTrial, removalRetentionMs } from './removal-trial.ts';
 import { Site, type SiteChange, type Snapshot, siteChanges } from './site.ts';
 import { TakeoverTrial } from './takeover-trial.ts';
 import { playTrial } from './trial.ts';
 
 const intervalMs = 500;
 const idleIntervals = 60;
-const brokerCounts: Partial<Record<HistoryTrial, number>> = { takeover: 1, relay: 3 };
+const brokerCounts: Partial<Record<HistoryTrial, number>> = { takeover: 1, relay: 3, removal: 3 };
 
 export async function playHistoryTrial(first: FleetWorld, print: ((line: string) => void) | undefined): Promise<void> {
   const backup = first.seed.backup as BackupSeed;
@@ -33,14 +34,17 @@ export async function playHistoryTrial(first: FleetWorld, print: ((line: string)
   const own = trial === 'clone' || trial === 'takeover' ? expiring : lasting;
   // A duplicated poll leases jobs that no worker receives, and the trial does not expect them to die.
   const network = { ...first.seed.network, lossRate: 0, straggleRate: 0, duplicateRate: 0 };
+  const removing = { ...backup, intervalMs, ...expiring, retentionMs: removalRetentionMs };
   const fixed = {
     brokers,
     backup: { ...backup, intervalMs, ...own },
     ...(trial === 'queue' && { network, doubledRate: 0 }),
+    ...(trial === 'removal' && { network, doubledRate: 0, clockDrift: 0, backup: removing }),
   };
   await playTrial(first, { kind: 'history trial', name: trial, fixed, print }, (world, sites) => {
     if (trial === 'clone') return new CloneTrial(world, sites);
     if (trial === 'queue') return new QueueTrial(world, sites);
+    if (trial === 'removal') return new RemovalTrial(world, sites);
     return trial === 'takeover' ? new TakeoverTrial(world, sites) : new Play(world, sites);
   });
 }

@@ -35,7 +35,7 @@ const interrupted = 'interrupted';
 const rule = 'a restored queue has exactly its unfinished jobs';
 
 /** The metadata of an empty cluster that can restore change records. */
-class EmptyTarget extends MetadataImage {
+export class EmptyTarget extends MetadataImage {
   override get cluster(): ClusterImage {
     return { ...super.cluster, features: new Map([[jobChangesLevel.name, jobChangesLevel.level]]) };
   }

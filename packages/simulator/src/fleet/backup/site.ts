@@ -90,6 +90,10 @@ export class Site implements Disposable {
     return topic && image?.partitions(topic.topicId)[0];
   }
 
+  topicIdOf(name: string): string | undefined {
+    return this.#image?.topicByName(name)?.topicId;
+  }
+
   /** Drops what a broker sends to the other brokers and the controllers. */
   cutOff(id: number): Disposable {
     const { network } = this.#world;
@@ -108,11 +112,15 @@ export class Site implements Disposable {
     return this;
   }
 
-  /** Stops or crashes the coordinator, sometimes for long enough that another broker takes over. */
-  async restartCoordinator(): Promise<void> {
+  restartCoordinator(): Promise<void> {
+    return this.restart(1);
+  }
+
+  /** Stops or crashes a broker, sometimes for long enough that another one takes over. */
+  async restart(id: number): Promise<void> {
     const { scheduler, seed } = this.#world;
     const random = this.#world.random(`restart at ${scheduler.time.nowMs}`);
-    const [seat, kind] = [this.brokers.seat(1), oneOf(random, ['stop', 'kill', 'power-loss'] as const)];
+    const [seat, kind] = [this.brokers.seat(id), oneOf(random, ['stop', 'kill', 'power-loss'] as const)];
     if (kind === 'stop') await this.brokers.stop(seat);
     else this.brokers.crash(seat, kind);
     await scheduler.time.pass(random.next() * 2 * seed.sessionTimeoutMs);

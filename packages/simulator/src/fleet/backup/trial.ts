@@ -19,7 +19,7 @@ interface Script<Name> {
 
 const withinMs = 180_000;
 
-/** A failure, the trace and the counters of jobs are added to those of the main run. */
+/** A failure, the trace and the counters of jobs and removals are added to those of the main run. */
 export async function playTrial<Name extends string>(
   first: FleetWorld,
   { kind, name, fixed, print }: Trial<Name>,
@@ -42,7 +42,7 @@ export async function playTrial<Name extends string>(
   first.trace.note(`${kind} ${world.trace.hash}`);
   first.counts.add(`${kind}: ${name}`);
   for (const [counter, count] of world.counts.entries()) {
-    if (counter.startsWith('jobs: ')) first.counts.add(counter, count);
+    if (/^(jobs|removal): /.test(counter)) first.counts.add(counter, count);
   }
   const { failure } = world;
   if (failure) first.fail(failure.kind, failure.name, `at ${failure.atMs.toFixed(3)} ms of ${name}: ${failure.text}`);
