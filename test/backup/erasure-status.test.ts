@@ -8,7 +8,7 @@ import { objectsOf, restore, startBackedUp, storeDirectory, write } from './clus
 
 const hourMs = 3_600_000;
 const stepMs = hourMs / 4;
-const broker = { 'backup.retention-ms': 4 * hourMs, 'backup.chunk-ms': stepMs, 'broker.compaction-check-ms': 100 };
+const broker = { 'backup.retention-ms': 4 * hourMs, 'backup.chunk-ms': 2 * stepMs, 'broker.compaction-check-ms': 100 };
 const messages = { partitions: 1, config: { erasable: 'true', 'retention.ms': '-1', 'max.compaction.lag.ms': '2h' } };
 const todos = { partitions: 1, config: { 'cleanup.policy': 'compact', 'delete.retention.ms': '1h' } };
 
@@ -54,7 +54,7 @@ test('on three brokers and across a failover, the data has a holder while it exi
     for (const { path } of [store, data]) assert.notDeepEqual(filesWith(path, `ann in ${topic}`), []);
   }
 
-  /** The next step must not pass a holder's date, so this waits for the work that is due by then. */
+  /** The next step must not pass a holder's date, so this approaches it slowly until the holder is gone. */
   const check = async (topic, { erasedAtMs, goneByMs }) => {
     let holders = [];
     const isDue = ({ kind, untilMs }) => kind !== 'cache' && untilMs < fleet.clock.wallMs() + stepMs;
@@ -62,6 +62,8 @@ test('on three brokers and across a failover, the data has a holder while it exi
       () => `the removal of ${JSON.stringify(holders)}`,
       async () => {
         ({ holders } = await admin.erasureStatus(topic, { erasedAtMs }));
+        const leftMs = Math.min(...holders.filter(isDue).map(({ untilMs }) => untilMs - fleet.clock.wallMs()));
+        if (leftMs > 30_000 && leftMs < stepMs) fleet.clock.advance(Math.floor(leftMs / 4));
         return !holders.some(isDue);
       },
     );
