@@ -4,6 +4,7 @@
  * docs/operating/backup.md has the formula.
  */
 import type { TopicConfig } from '@fleetmq/metadata';
+import { queuesTopic } from '@fleetmq/shared';
 import { chunkLimitsOf } from '../backup/position.ts';
 import { rewritePeriodMs } from '../backup/rewrite.ts';
 import { type BackupSettings, cleanTimePeriodMs, expiryPeriodMs, removalLagMs } from '../removal-lag.ts';
@@ -31,7 +32,7 @@ export interface Deadlines {
 export const workMinMs = 30_000;
 /** A pass over the chunks takes four rounds if none of them fails. */
 const roundsAllowed = 10;
-const foldDelayMaxMs = 7_200_000;
+const queueDelayMaxMs = 3_600_000;
 
 export function deadlinesOf(
   erasedAtMs: number,
@@ -40,7 +41,10 @@ export function deadlinesOf(
 ): Deadlines {
   const { retentionMs, chunkMs } = schedule.backup;
   const marginMs = backupMarginMs(schedule);
-  const settledMs = erasedAtMs + Math.max(...logs.map(({ name, config }) => foldDelayMs(name, config, schedule)));
+  const settledMs = logs.reduce(
+    (timeMs, { name, config }) => timeMs + queueDelayMs(name, config, schedule),
+    erasedAtMs,
+  );
   const uploadedMs = settledMs + marginMs;
   const disksMs = settledMs + Math.max(...logs.map(({ name, config }) => diskDelayMs(name, config, schedule)));
   // Partitions share their tails, so another topic can need one for the broker's whole `backup.chunk-ms`.
@@ -55,11 +59,12 @@ export function expiredMs(pointMs: number, schedule: Schedule): number {
 }
 
 /**
- * A queue's state keeps the errors of finished jobs until their pages are folded (shell/queues/queue-maintenance.ts). That takes
- * an eighth of the lag or an hour, which this allows twice, because a new coordinator begins again.
+ * A queue's state keeps the errors of finished jobs until their pages are folded, and is compacted only once its idle records are
+ * backed up. Each takes up to an eighth of a lag: the first that of the queue, and the second that of the state (shell/queues/).
  */
-function foldDelayMs(name: string, config: TopicConfig, { backup }: Schedule): number {
-  return config.isQueue ? Math.min((removalLagMs(name, config, backup) ?? 0) / 4, foldDelayMaxMs) : 0;
+function queueDelayMs(name: string, config: TopicConfig, { backup }: Schedule): number {
+  if (!config.isQueue && name !== queuesTopic) return 0;
+  return Math.min((removalLagMs(name, config, backup) ?? 0) / 8, queueDelayMaxMs);
 }
 
 function diskDelayMs(name: string, config: TopicConfig, { backup, compactionCheckMs }: Schedule): number {

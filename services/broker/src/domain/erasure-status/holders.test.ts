@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { effectiveTopicConfig } from '@fleetmq/metadata';
+import { queuesTopic } from '@fleetmq/shared';
 import { History } from '../backup/history.ts';
 import { emptyPosition, keyOf } from '../backup/position.ts';
 import { deadlinesOf } from './deadlines.ts';
@@ -22,7 +23,11 @@ const expiring = { ...erasable, retentionMs: 100 * hour, segmentMs: 10 * hour };
 const table = configOf({ 'cleanup.policy': 'compact' });
 const queue = configOf({ 'cleanup.policy': 'queue' });
 const inquiryAt = (hours, config = erasable) => ({
-  ...deadlinesOf(erasedAtMs, [{ name: 't', config }], schedule),
+  ...deadlinesOf(
+    erasedAtMs,
+    [{ name: 't', config }, ...(config.isQueue ? [{ name: queuesTopic, config: table }] : [])],
+    schedule,
+  ),
   schedule,
   nowMs: at(hours),
 });
