@@ -111,7 +111,7 @@ export const preReleaseTests: readonly string[] = [
   'test/foreign/scram',
   'test/security/sha512-upgrade',
   'test/kafka/import-logins',
-  'test/queues/{following,options,parked}',
+  'test/queues/{erasing,following,options,parked}',
   'packages/schema/src/compatibility/{json-modes,json-schema}',
   'services/broker/src/{shell/tiering/piece-reader,stores/{s3-store,stores}}',
   'test/fleet/{group-run,partition-limits,recreated-topic}',

@@ -330,6 +330,8 @@ export interface CompactionRequest extends MaintenanceTime {
 export interface CompactionReport {
   /** Each key has at most one record below this offset. */
   readonly cleanedTo: Offset;
+  /** With `isNeeded`: this pass has removed every unneeded record below this offset. Absent if it had to leave a batch intact. */
+  readonly thinnedTo?: Offset;
   /** Whether the key map filled up before the end of the compactable range. If so, run another pass immediately. */
   readonly hasMore: boolean;
   readonly readBytes: number;

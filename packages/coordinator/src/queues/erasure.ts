@@ -3,6 +3,7 @@
  * a running job until its lease ends, an ID until its duplicates have been read, and the tombstone of an unread job.
  */
 import type { Queue } from './queue.ts';
+import { noticeMs } from './results.ts';
 import { isFinished, isTombstone, type Job, type NewJob, type QueueMoment } from './values.ts';
 
 /** The other tombstones are left for cancellations. */
@@ -31,6 +32,17 @@ export function eraseJob(queue: Queue, fields: NewJob, moment: QueueMoment): voi
   forgetTexts(left);
   if (isTombstone(left)) left.isErased = true;
   index.update(left);
+}
+
+/**
+ * Returns the tombstones whose unread records may leave the disks. A job that was only cancelled gets its result when it is read, so its record
+ * stays for as long as that result would. A cancelled replacement stays until it is read, because it must still replace the older job.
+ */
+export function removableTombstones({ index, table }: Queue, partition: number, moment: QueueMoment): Job[] {
+  const expiredMs = moment.wallMs - Math.max(moment.settings.keepResultsMs, noticeMs);
+  return [...index.tombstones]
+    .filter((job) => job.partition === partition && job.offset >= table.cursor(partition))
+    .filter(({ isErased, dueMs, ifPending }) => isErased || (dueMs <= expiredMs && ifPending !== 'replace'));
 }
 
 function forgetTexts(job: Job): void {

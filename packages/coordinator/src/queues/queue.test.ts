@@ -784,9 +784,8 @@ describe('the options of metadata.version 20', () => {
           here.add();
           here.report(here.lease()[0], isDead ? 'rejected' : 'completed');
         }
-        const { runs } = unfinishedRunsOf(here.queue, 0, here.timeMs);
-        assert.equal(runs !== undefined, dies.includes(true) && dies.includes(false, dies.indexOf(true)));
-        if (runs === undefined) return;
+        const { runs, hasHoles } = unfinishedRunsOf(here.queue, 0);
+        assert.equal(hasHoles, dies.includes(true) && dies.includes(false, dies.indexOf(true)));
         const [needed, isNeeded] = [new UnfinishedRuns(runs), (offset) => dies[offset] ?? true];
         const range = (from, count) => Array.from({ length: count }, (_, index) => from + index);
         assert.equal(needed.hasAny(start, start + length + 1), range(start, length + 1).some(isNeeded));

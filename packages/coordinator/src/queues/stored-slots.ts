@@ -88,8 +88,11 @@ export class StoredSlots {
   }
 }
 
-/** Whether the value is a page or a change that only a cluster at metadata.version 22 may hold. */
+/** Whether the value is a page, a change or a block of results that only a cluster at metadata.version 22 may hold. */
 export function isVersioned(value: Uint8Array): boolean {
+  const opened = unlessMalformed(() => openAttachment(value));
+  if (opened?.kind === attachmentKind.results)
+    return unlessMalformed(() => decodeResults(opened.reader))?.some(({ subject }) => subject !== undefined) === true;
   return (unlessMalformed(() => partNameOf(value))?.version ?? 0) > 0;
 }
 

@@ -5,56 +5,67 @@
 import { WireReader, WireWriter } from '@fleetmq/shared';
 import { unfinishedOffsets } from './overview.ts';
 import type { Queue } from './queue.ts';
-import type { Job } from './values.ts';
 
 /** This fits in a request, and holds about a million runs. */
 const bytesMax = 3 * 1_048_576;
 /** A job that will finish within this time is simply waited for. */
 const parkedMs = 60_000;
 
-/** Returns undefined unless a parked job precedes finished ones. `jobCount` is the number of jobs that were visited. */
-export function unfinishedRunsOf(
-  queue: Queue,
-  partition: number,
-  wallMs: number,
-): { readonly runs: Uint8Array | undefined; readonly jobCount: number } {
-  const [offset] = unfinishedOffsets(queue, partition);
-  if (offset === undefined || !isParked(queue.table.getLoaded({ partition, offset }), wallMs))
-    return { runs: undefined, jobCount: 0 };
-  // If the runs are too many, those with few finished jobs between them are joined, and those jobs stay on disk.
-  for (let gapMax = 0; ; gapMax = 4 * gapMax + 3) {
-    const encoded = encodeRuns(unfinishedOffsets(queue, partition), queue.table.cursor(partition), gapMax);
-    if (encoded !== undefined) return encoded;
-  }
+interface JobList {
+  readonly runs: Uint8Array;
+  /** The number of jobs that were visited. */
+  readonly jobCount: number;
+  /** Whether a finished job follows an unfinished one, so that trimming cannot remove it. */
+  readonly hasHoles: boolean;
+  /** False if the runs were too many. Those with few finished jobs between them are then joined, and those jobs stay on disk. */
+  readonly isExact: boolean;
 }
 
-/** An evicted job counts as parked. */
-function isParked(job: Job | undefined, wallMs: number): boolean {
+/** Whether the partition's oldest unfinished job is parked. An evicted job counts as parked. */
+export function startsWithParked(queue: Queue, partition: number, wallMs: number): boolean {
+  const [offset] = unfinishedOffsets(queue, partition);
+  if (offset === undefined) return false;
+  const job = queue.table.getLoaded({ partition, offset });
   return job === undefined || job.state === 'archived' || Math.max(wallMs, job.dueMs) >= job.addedMs + parkedMs;
 }
 
-/** Returns undefined if the runs exceed `bytesMax`. */
-function encodeRuns(
-  offsets: Iterable<number>,
-  cursor: number,
-  gapMax: number,
-): { readonly runs: Uint8Array | undefined; readonly jobCount: number } | undefined {
-  const writer = WireWriter.transient(256);
-  let [start, end, jobCount, firstOffset] = [0, 0, 0, 0];
-  for (const offset of offsets) {
-    if (jobCount++ === 0) {
-      writer.varint(offset);
-      firstOffset = start = offset;
-    } else if (offset > end + gapMax) {
-      if (writer.length >= bytesMax) return undefined;
-      writer.varint(end - start).varint(offset - end);
-      start = offset;
-    }
-    end = offset + 1;
+/** `cancelled` has the offsets of unread or running jobs that count as finished. */
+export function unfinishedRunsOf(queue: Queue, partition: number, cancelled: readonly number[] = []): JobList {
+  for (let gapMax = 0; ; gapMax = 4 * gapMax + 3) {
+    const list = encodeRuns(queue, partition, new Set(cancelled), gapMax);
+    if (list !== undefined) return list;
   }
-  if (cursor - firstOffset <= jobCount) return { runs: undefined, jobCount };
-  writer.varint(end - start).varint(Math.max(0, cursor - end));
-  return { runs: writer.finish().slice(), jobCount };
+}
+
+/** The last run is a finished one. Returns undefined if the runs exceed `bytesMax`. */
+function encodeRuns(queue: Queue, partition: number, cancelled: ReadonlySet<number>, gapMax: number): JobList | undefined {
+  const writer = WireWriter.transient(256);
+  let [start, end, jobCount] = [0, 0, 0];
+  let hasHoles = false;
+  const keep = (startOffset: number, endOffset: number): void => {
+    if (writer.length === 0) {
+      writer.varint(startOffset);
+      start = startOffset;
+    } else if (startOffset > end + gapMax) {
+      writer.varint(end - start).varint(startOffset - end);
+      start = startOffset;
+      hasHoles = true;
+    }
+    end = endOffset;
+  };
+  for (const offset of unfinishedOffsets(queue, partition)) {
+    jobCount++;
+    if (!cancelled.has(offset)) keep(offset, offset + 1);
+    if (writer.length > bytesMax) return undefined;
+  }
+  let unreadOffset = queue.table.cursor(partition);
+  for (const offset of [...cancelled].sort((left, right) => left - right)) {
+    if (offset > unreadOffset) keep(unreadOffset, offset);
+    unreadOffset = Math.max(unreadOffset, offset + 1);
+  }
+  keep(unreadOffset, Number.POSITIVE_INFINITY);
+  if (writer.length > bytesMax) return undefined;
+  return { runs: writer.finish().slice(), jobCount, hasHoles, isExact: gapMax === 0 };
 }
 
 export class UnfinishedRuns {

@@ -235,8 +235,9 @@ test('runs that are too many for a request are joined, and still cover every job
     summary: { states, rememberedCount: 0 },
   }));
   const end = 52_000 * 128;
-  const table = { pagesOf: () => pages, getLoaded: () => undefined, cursor: () => end };
-  const { runs } = unfinishedRunsOf({ table }, 0, 0);
+  const table = { pagesOf: () => pages, cursor: () => end };
+  const { runs, isExact } = unfinishedRunsOf({ table }, 0);
+  assert.equal(isExact, false);
   const needed = new UnfinishedRuns(runs);
   assert.deepEqual(
     [needed.countBefore(end), needed.hasAny(end - 130, end - 129), needed.hasAny(end - 129, end)],

@@ -91,7 +91,7 @@ export class Harness {
   }
 
   /** `time` is a delay header that precedes `delay`, and `sentMs` is the record's own timestamp. */
-  add({ key, time, delay, sentMs, id, partition = 0, addedMs = this.timeMs, ...options } = {}) {
+  add({ key, time, delay, sentMs, id, partition = 0, addedMs = this.timeMs, owner, ...options } = {}) {
     const offset = this.queue.table.cursor(partition);
     const headers = [
       [jobDelayHeader, time],
@@ -102,7 +102,7 @@ export class Harness {
       .filter(([, value]) => value !== undefined)
       .map(([name, value]) => ({ key: name, value: bytes(value) }));
     const record = { offset, key: key && bytes(key), headers, hasTimestamp: sentMs !== undefined, timestampMs: sentMs };
-    const fields = jobOfRecord(partition, record, addedMs, this.settings);
+    const fields = { ...jobOfRecord(partition, record, addedMs, this.settings), ...owner };
     const job = this.loaded((needs) => needs.add(fields)).add(fields);
     this.queue.table.setCursor(partition, offset + 1);
     return job;

@@ -92,7 +92,8 @@ export class Compaction {
     // No records of aborted transactions remain in the rewritten range, and any earlier read of them has already looked
     // up their transactions.
     state.parts.producers.transactions.forgetBelow(rewrittenEnd);
-    return this.#report(pass.cleanedTo, this.#mapEnd < end);
+    const report = this.#report(pass.cleanedTo, this.#mapEnd < end);
+    return this.#request.isNeeded && pass.isComplete ? { ...report, thinnedTo: this.#mapEnd } : report;
   }
 
   /**

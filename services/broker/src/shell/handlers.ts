@@ -231,6 +231,7 @@ function createCoordinators(
       memoryBytes: config.queues['memory-bytes'],
       memoryBudget: options.memoryBudget,
       isSecured: config.security.mode === 'secured',
+      backupRetentionMs: config.backup['retention-ms'],
       peers: queuePeers,
       latest: options.latest,
       isDeletionPaused,

@@ -30,6 +30,16 @@ import { DurabilityWaiters, type TellDurable } from './durability-waiters.ts';
 import { LogJobs } from './log-jobs.ts';
 import { PendingBytes } from './pending-bytes.ts';
 
+/** See RetainJobsRequest. */
+export interface NeededJobs {
+  readonly runs: UnfinishedRuns;
+  readonly leaderEpoch: number;
+  /** Where the runs end, or the high watermark when they arrived if that was lower. Every later record is kept. */
+  readonly endOffset: number;
+  readonly completeTimeMs: number;
+  readonly onlyForSweep: boolean;
+}
+
 /** Receives a replica's events. Its methods must not throw or wait. */
 export interface ReplicaListener {
   /** Called when followers have more to receive: batches, a newer high watermark or a newer log start offset. */
@@ -83,7 +93,7 @@ export class Replica {
   /** Why the log last rolled back its writes. */
   lastRollback: DomainError | undefined;
   /** For a queue: the records that its coordinator last needed. Another leader epoch may have reused their offsets. */
-  neededJobs: { readonly runs: UnfinishedRuns; readonly leaderEpoch: number; readonly endOffset: number } | undefined;
+  neededJobs: NeededJobs | undefined;
   /** This broker's disk has no record that was erased, replaced or finished before this time. Undefined if that is unknown. */
   cleanTimeMs: number | undefined;
   /** The partition epoch in which `cleanTimeMs` was found. */

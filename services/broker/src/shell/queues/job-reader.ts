@@ -77,6 +77,8 @@ export class JobReader {
   /** Undefined if the last read succeeded. */
   problem: string | undefined;
   logStartOffset = 0;
+  /** Unlike `logStartOffset`, this goes back if a new leader had not learned of the last trimming. */
+  leaderStartOffset = 0;
   highWatermark: number;
   /** The monotonic time at which the reader last saw the high watermark advance, or 0. */
   grewAtMs = 0;
@@ -114,6 +116,10 @@ export class JobReader {
   get stall(): string | undefined {
     const stall = this.#isWaiting ? undefined : this.#task.stall;
     return this.problem ?? (stall && notReadable(this.#options.partition, stall).message);
+  }
+
+  get hasRecords(): boolean {
+    return this.leaderStartOffset < this.highWatermark;
   }
 
   /** The number of offsets that have not been read, including those that an open transaction holds up. */
@@ -369,6 +375,7 @@ export class JobReader {
     const { nextOffset, logStartOffset, lastStableOffset } = found;
     this.problem = undefined;
     this.#endOffset = lastStableOffset;
+    this.leaderStartOffset = logStartOffset;
     // A restore or an unclean election can shorten the log. A response that was merely overtaken must not count.
     if (found.highWatermark < knownEnd) queue.cancelledIds.truncate(partition, found.highWatermark);
     if (found.highWatermark > this.highWatermark) this.grewAtMs = this.#options.clock.monotonicMs();

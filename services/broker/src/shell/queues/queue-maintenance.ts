@@ -13,6 +13,8 @@ type MaintenanceOptions = Pick<JobReaderOptions, 'peers' | 'clock' | 'logger' | 
 /** A backup or a replica may hold up trimming, so it is repeated, but less often the longer the queue has not changed. */
 const trimMsMin = 10_000;
 const trimMsMax = 300_000;
+/** A page's changes are folded within this time, because its older records keep the errors of finished jobs. */
+const foldMs = 3_600_000;
 /** The interval and the window of the tally's samples. */
 const sampleMs = 5_000;
 const sampledMs = 60_000;
@@ -31,6 +33,9 @@ export class QueueMaintenance {
   #changedAtMs = Number.NEGATIVE_INFINITY;
   #sampledAtMs: number;
   #trimAtMs: number;
+  #foldAtMs: number;
+  /** How many more ticks it takes to look at every updated value since the last change. */
+  #sweepsLeft: number;
   #quietSinceMs: number;
   /** Between these wall-clock times, nothing is due. */
   #idleFromMs = 0;
@@ -44,6 +49,9 @@ export class QueueMaintenance {
     this.#sampledAtMs = clock.monotonicMs();
     this.#quietSinceMs = this.#sampledAtMs;
     this.#trimAtMs = this.#sampledAtMs + trimMsMin;
+    // An earlier coordinator may have left changes, and frequent failovers must not put off their folding.
+    this.#foldAtMs = this.#sampledAtMs + trimMsMax;
+    this.#sweepsLeft = runner.queue.values.sweepsPerRound;
     const task = { name: 'queue maintenance', clock, logger, signal, backoff: { baseMs: 0, maxMs: 0 } };
     this.#task = new SupervisedTask(task, () => this.#store());
   }
@@ -53,7 +61,7 @@ export class QueueMaintenance {
   }
 
   isTickDue(nowMs: number, wallMs: number): boolean {
-    return this.#isTickRequested || nowMs >= this.#trimAtMs || wallMs >= this.#idleUntilMs || wallMs < this.#idleFromMs;
+    return this.#isTickRequested || nowMs >= Math.min(this.#trimAtMs, this.#foldAtMs) || wallMs >= this.#idleUntilMs || wallMs < this.#idleFromMs;
   }
 
   /** Makes the queue tick within a second. */
@@ -71,7 +79,9 @@ export class QueueMaintenance {
   onChanged(): void {
     this.#changedAtMs = this.#options.clock.monotonicMs();
     this.#quietSinceMs = this.#changedAtMs;
-    this.#trimAtMs = Math.min(this.#trimAtMs, this.#changedAtMs + trimMsMin);
+    this.#sweepsLeft = this.#runner.queue.values.sweepsPerRound;
+    this.#trimAtMs = Math.min(this.#trimAtMs, this.#changedAtMs + this.#withinLag(trimMsMin));
+    this.#foldAtMs = Math.min(this.#foldAtMs, this.#changedAtMs + this.#withinLag(foldMs));
     this.requestTick();
   }
 
@@ -86,6 +96,8 @@ export class QueueMaintenance {
     const { queue, backlogIds, pager, readers } = this.#runner;
     const { nowMs, wallMs } = moment;
     queue.sweep();
+    this.#sweepsLeft--;
+    this.#keepDeadlines(nowMs);
     queue.tally.sample(moment);
     this.#sampledAtMs = nowMs;
     backlogIds.sweep();
@@ -97,24 +109,41 @@ export class QueueMaintenance {
       const holdsUpExpiry = reader.unreadCount === 0 && reader.readUpToMs < Math.min(expiryMs, wallMs - expiryRetryMs);
       if ((expiryMs <= wallMs && holdsUpExpiry) || reader.problem !== undefined) reader.refresh();
     }
-    this.#isTickRequested = queue.table.hasChanges || nowMs < this.#changedAtMs + settleMs;
+    this.#isTickRequested = queue.table.hasChanges || this.#sweepsLeft > 0 || nowMs < this.#changedAtMs + settleMs;
     this.#idleFromMs = wallMs;
     this.#idleUntilMs = Math.min(neededAtMs, expiryMs > wallMs ? expiryMs : wallMs + expiryRetryMs);
   }
 
+  get #hasRecords(): boolean {
+    return this.#runner.readers.some(({ hasRecords }) => hasRecords);
+  }
+
+  /** Limits a delay to an eighth of the queue's lag. The replicas need the rest. */
+  #withinLag(delayMs: number): number {
+    return Math.min(delayMs, (this.#runner.removalLagMs ?? never) / 8);
+  }
+
+  /** Without any change of the queue's state, its lag may have been lowered, or a failover may have brought records back. */
+  #keepDeadlines(nowMs: number): void {
+    const { queue, pager } = this.#runner;
+    if (this.#hasRecords) this.#trimAtMs = Math.min(this.#trimAtMs, nowMs + this.#withinLag(trimMsMax));
+    if (this.#foldAtMs !== never) this.#foldAtMs = Math.min(this.#foldAtMs, nowMs + this.#withinLag(foldMs));
+    if (nowMs < this.#foldAtMs) return;
+    this.#foldAtMs = never;
+    for (const page of queue.table.pages()) queue.table.foldChanges(page);
+    pager.want([]);
+  }
+
   async #store(): Promise<void> {
-    const { queue, readers } = this.#runner;
+    const { queue, removalLagMs } = this.#runner;
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs >= this.#trimAtMs) {
-      const hasRecords = readers.some(
-        ({ logStartOffset }, partition) => logStartOffset < queue.table.cursor(partition),
-      );
       const delayMs = Math.min(Math.max(trimMsMin, (nowMs - this.#quietSinceMs) / 2), trimMsMax);
       // This time stays if trimming fails.
-      this.#trimAtMs = nowMs + trimMsMin;
+      this.#trimAtMs = nowMs + this.#withinLag(trimMsMin);
       this.#logLimits();
-      await this.#trimmer.run();
-      if (this.#changedAtMs < nowMs) this.#trimAtMs = hasRecords ? nowMs + delayMs : never;
+      await this.#trimmer.run(removalLagMs === undefined ? undefined : this.#withinLag(trimMsMax) / 2);
+      if (this.#changedAtMs < nowMs) this.#trimAtMs = this.#hasRecords ? nowMs + this.#withinLag(delayMs) : never;
     }
     if (queue.table.hasChanges) await this.#runner.commit();
   }

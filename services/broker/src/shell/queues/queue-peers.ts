@@ -52,6 +52,7 @@ export interface QueuePeersOptions extends RemoteWaitsOptions {
 }
 
 export type { JobsRead, LogExtent, ReadResult };
+export type JobList = Pick<RetainJobsRequest, 'leaderEpoch' | 'runs' | 'completeTimeMs' | 'onlyForSweep'>;
 
 /** This many reads first wait in calls of their own, which is cheaper for a busy partition. */
 const ownWaitsMax = 16;
@@ -128,11 +129,15 @@ export class QueuePeers {
     await brokers.call(leaderId, QueuePeerService.method.trimJobs, request, callTimeoutMs);
   }
 
+  leaderEpochOf({ topicId, partition }: QueuePartition): number {
+    return this.#options.brokers.image.partition(topicId as TopicId, partition)?.leaderEpoch ?? 0;
+  }
+
   /** Tells every replica which records are needed. One that is unreachable learns it the next time. */
-  async retain(place: QueuePartition, runs: Uint8Array): Promise<void> {
+  async retain(place: QueuePartition, list: JobList): Promise<void> {
     const { localId, brokers } = this.#options;
-    const { replicas = [], leaderEpoch = 0 } = brokers.image.partition(place.topicId as TopicId, place.partition) ?? {};
-    const request = { version: apiVersion, ...place, leaderEpoch, runs, completeTimeMs: 0n, onlyForSweep: false };
+    const { replicas = [] } = brokers.image.partition(place.topicId as TopicId, place.partition) ?? {};
+    const request = { version: apiVersion, ...place, ...list };
     const tell = async (brokerId: BrokerId): Promise<unknown> =>
       brokerId === localId
         ? this.retainLocal(request)
@@ -140,17 +145,16 @@ export class QueuePeers {
     await Promise.all(replicas.map((brokerId) => tell(brokerId).catch(ignoreDomainError)));
   }
 
-  retainLocal({
-    topicId,
-    partition,
-    leaderEpoch,
-    runs: bytes,
-  }: Omit<RetainJobsRequest, '$typeName' | 'version'>): void {
+  retainLocal(list: QueuePartition & JobList): void {
+    const { topicId, partition, leaderEpoch, onlyForSweep } = list;
     const replica = this.#options.partitions.find(topicId, partition);
     if (!replica?.config.isQueue || replica.state.leaderEpoch !== leaderEpoch) return;
-    const runs = new UnfinishedRuns(bytes);
-    replica.neededJobs = { runs, leaderEpoch, endOffset: Math.min(runs.endOffset, replica.state.highWatermark) };
-    this.#options.compact();
+    const runs = new UnfinishedRuns(list.runs);
+    const endOffset = Math.min(runs.endOffset, replica.state.highWatermark);
+    // A replica that is behind has yet to copy some of the finished jobs.
+    const completeTimeMs = endOffset < runs.endOffset ? 0 : Number(list.completeTimeMs);
+    replica.neededJobs = { runs, leaderEpoch, endOffset, completeTimeMs, onlyForSweep };
+    if (!onlyForSweep) this.#options.compact();
   }
 
   /** Rejects like `read`. */

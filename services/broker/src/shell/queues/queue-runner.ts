@@ -48,6 +48,7 @@ export interface QueueRunnerOptions
   readonly hasJobOptions: () => boolean;
   readonly hasJobUpdates: () => boolean;
   readonly hasChangeRecords: () => boolean;
+  readonly removalLagMs: (topic: TopicImage) => number | undefined;
 }
 
 /** A job that can start within this time gets a timer. A tick comes before anything that is further away. */
@@ -66,6 +67,7 @@ export class QueueRunner implements Disposable {
   readonly scheduler: Scheduler;
   readonly pager: Pager;
   readonly maintenance: QueueMaintenance;
+  removalLagMs: number | undefined;
   readonly #options: QueueRunnerOptions;
   readonly #stopping = new AbortController();
   readonly #waiters: WaitingPolls;
@@ -206,6 +208,7 @@ export class QueueRunner implements Disposable {
     this.#topic = topic;
     this.#settings = effectiveQueueConfig(topic);
     this.#levels = levelsOf(this.#options);
+    this.removalLagMs = this.#options.removalLagMs(topic);
     while (this.readers.length < topic.partitionCount) {
       const reader = new JobReader({
         ...this.#options,

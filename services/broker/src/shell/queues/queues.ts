@@ -15,6 +15,7 @@ import {
 import { replayedBytesMax } from '@fleetmq/coordinator/internal';
 import {
   assertRestored,
+  effectiveTopicConfig,
   hasLevel,
   isQueue,
   type ListenerName,
@@ -23,11 +24,12 @@ import {
   requireLevel,
   type TopicImage,
 } from '@fleetmq/metadata';
-import { endUsersLevel, jobChangesLevel, jobOptionsLevel, jobUpdatesLevel } from '@fleetmq/metadata/internal';
+import { endUsersLevel, jobChangesLevel, jobOptionsLevel, jobUpdatesLevel, removalLevel } from '@fleetmq/metadata/internal';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { DomainError, isDomainError, queuesTopic, Semaphore, type TopicId } from '@fleetmq/shared';
 import type { MemoryBudget } from '@fleetmq/shared/internal';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
+import { removalLagMs } from '../../domain/removal-lag.ts';
 import { locateTopic } from '../../domain/topics.ts';
 import { Coordinators, type CoordinatorsOptions } from '../coordinators/coordinators.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
@@ -41,6 +43,7 @@ export interface QueuesOptions extends CoordinatorsOptions {
   readonly memoryBytes: number;
   readonly memoryBudget: MemoryBudget;
   readonly isSecured: boolean;
+  readonly backupRetentionMs: number;
   readonly peers: QueuePeers;
   readonly latest: Pick<LatestMetadata, 'reach'>;
   /** True while the controllers' metadata may have lost topics. */
@@ -85,6 +88,7 @@ export class Queues implements Disposable {
       hasJobOptions: () => hasLevel(options.watch.image.cluster.features, jobOptionsLevel),
       hasJobUpdates: () => hasLevel(options.watch.image.cluster.features, jobUpdatesLevel),
       hasChangeRecords: () => hasLevel(options.watch.image.cluster.features, jobChangesLevel),
+      removalLagMs: (topic) => this.#removalLagMs(topic),
       wall: new BoundedWall(options.clock),
       cache: this.#memory.records,
       loads: new Semaphore(loadsMax),
@@ -153,6 +157,14 @@ export class Queues implements Disposable {
       'INVALID_CONFIG',
       `${name} is a topic and not a queue; create queues with "fleetmq queue create"`,
     );
+  }
+
+  /** A queue's lag depends neither on its replication factor, nor on whether the backup is on. */
+  #removalLagMs(topic: TopicImage): number | undefined {
+    const { watch, backupRetentionMs: retentionMs } = this.#options;
+    const { cluster } = watch.image;
+    if (!hasLevel(cluster.features, removalLevel)) return undefined;
+    return removalLagMs(topic.name, effectiveTopicConfig(topic, cluster, 1), { isOn: true, retentionMs });
   }
 
   #createCoordinator(): QueueCoordinator {
