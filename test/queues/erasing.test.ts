@@ -28,7 +28,9 @@ async function erase({ admin }, validateOnly = false) {
 
 function holders({ path }, text) {
   const files = readdirSync(path, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-  return files.map(({ parentPath, name }) => join(parentPath, name)).filter((file) => readFileSync(file).includes(text));
+  return files
+    .map(({ parentPath, name }) => join(parentPath, name))
+    .filter((file) => readFileSync(file).includes(text));
 }
 
 const listed = ({ admin }, options) =>
@@ -87,7 +89,7 @@ async function fillUntouched(client) {
 test('erased, discarded and expired data leaves the disk and the store after a restart, and the rest is restored', async () => {
   using store = storeDirectory();
   using data = storeDirectory();
-  let expected;
+  let expected = [];
   {
     const broker = { 'backup.retention-ms': 4 * hourMs, 'broker.compaction-check-ms': 200 };
     await using fleet = await startBackedUp(store.path, { broker, storage: { folder: data.path } });
@@ -107,7 +109,8 @@ test('erased, discarded and expired data leaves the disk and the store after a r
     assert.deepEqual(await erase(client, true), { count: 0, notErased: [] });
     await fleet.broker(1).kill();
     await fleet.broker(1).start();
-    const left = () => [data, store].flatMap((place) => ['ann', 'cy'].flatMap((user) => holders(place, `text of ${user}`)));
+    const left = () =>
+      [data, store].flatMap((place) => ['ann', 'cy'].flatMap((user) => holders(place, `text of ${user}`)));
     const isGone = async () => {
       fleet.clock.advance(hourMs / 4);
       await client.admin.backup.sync();

@@ -38,8 +38,8 @@ function eraseResultsAndRemains(here, user) {
     results.erase(block, new Set(block.results.filter(({ subject }) => subject === user)));
   }
   here.store();
-  for (const page of table.pages()) table.foldChanges(page);
   values.sweep();
+  for (const page of table.pages()) table.foldChanges(page);
   here.evict();
 }
 
@@ -66,10 +66,17 @@ test("erasing leaves nothing of a user's jobs in any state, and the others as if
 
     here.failOver();
     const cancelled = [...removableTombstones(here.queue, 0, here.moment), ...here.queue.index.stopping];
-    const needed = new UnfinishedRuns(unfinishedRunsOf(here.queue, 0, cancelled.map(({ offset }) => offset)).runs);
+    const needed = new UnfinishedRuns(
+      unfinishedRunsOf(
+        here.queue,
+        0,
+        cancelled.map(({ offset }) => offset),
+      ).runs,
+    );
     for (const [offset, [owner, last]] of [...all, ['bob', 'unread']].entries()) {
       assert.equal(needed.hasAny(offset, offset + 1), owner === 'bob' && last !== 'completed');
-      if (owner === 'bob' && last === 'completed') assert.deepEqual(here.fate(offset).result.bytes, bytes('bob result'));
+      if (owner === 'bob' && last === 'completed')
+        assert.deepEqual(here.fate(offset).result.bytes, bytes('bob result'));
       if (owner === 'bob' || last !== 'running') continue;
       here.report(leases[offset], 'running', { update: { value: bytes(owner), requestId: 2 } });
       here.report(leases[offset], offset % 2 ? 'completed' : 'rejected', { error: owner, result: bytes(owner) });
@@ -80,7 +87,12 @@ test("erasing leaves nothing of a user's jobs in any state, and the others as if
 
     const count = (...states) => all.filter(([owner, last]) => owner === 'bob' && states.includes(last)).length;
     const delayed = count('delayed', 'failed');
-    assert.deepEqual(here.counts, { waiting: count('unread'), delayed, running: count('running'), dead: count('rejected') });
+    assert.deepEqual(here.counts, {
+      waiting: count('unread'),
+      delayed,
+      running: count('running'),
+      dead: count('rejected'),
+    });
   });
   fc.assert(property, { numRuns: 40 });
 });

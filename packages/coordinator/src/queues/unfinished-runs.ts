@@ -38,7 +38,12 @@ export function unfinishedRunsOf(queue: Queue, partition: number, cancelled: rea
 }
 
 /** The last run is a finished one. Returns undefined if the runs exceed `bytesMax`. */
-function encodeRuns(queue: Queue, partition: number, cancelled: ReadonlySet<number>, gapMax: number): JobList | undefined {
+function encodeRuns(
+  queue: Queue,
+  partition: number,
+  cancelled: ReadonlySet<number>,
+  gapMax: number,
+): JobList | undefined {
   const writer = WireWriter.transient(256);
   let [start, end, jobCount] = [0, 0, 0];
   let hasHoles = false;

@@ -16,7 +16,8 @@ export function light(queue: Partial<QueueSeed>, faultsMs = 15_000): QueuesSeedP
 }
 
 export function trial(name: TrialName, faultsMs = 6_000): QueuesSeedPart {
-  return light({ trials: [name], addEveryMs: 3_000, failureRate: 0.05, lookAhead: 3 }, faultsMs);
+  const removalLagMs = name === 'erasure' ? 8_000 : undefined;
+  return light({ trials: [name], addEveryMs: 3_000, failureRate: 0.05, lookAhead: 3, removalLagMs }, faultsMs);
 }
 
 type QueueSettings = QueueMoment['settings'];

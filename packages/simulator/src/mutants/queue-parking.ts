@@ -1,4 +1,4 @@
-/** Mutants of evicted pages, the order of overdue jobs, and the other rules of release 0.6.0. */
+/** Mutants of evicted pages, the order of overdue jobs, erasing, and the other rules of release 0.6.0. */
 import { JobReader, QueueRunner } from '@fleetmq/broker/sim';
 import { Queue } from '@fleetmq/coordinator';
 import { attachmentKind, EvictedIds, JobTable, Schedule } from '@fleetmq/coordinator/sim';
@@ -25,6 +25,26 @@ function scripted(name: TrialName, script = failOverAt(3_000), loadedBytes = 0):
 const parkedInMemory = scripted('parked', failOverAt(1_000), Number.POSITIVE_INFINITY);
 
 export const queueParkingMutants: readonly FleetMutant[] = [
+  {
+    name: 'erased-errors-stay-in-pages',
+    about: "a page is not folded after an erasure, so its older records keep the job's error",
+    caughtBy: 'a clean replica has no erased job',
+    ...scripted('erasure', failOverAt(3_000), Number.POSITIVE_INFINITY),
+    apply: () => patch(JobTable.prototype, 'foldChanges', () => () => undefined),
+  },
+  {
+    name: 'erased-unread-jobs-stay',
+    about: 'the list of unfinished jobs claims to be complete without the erased jobs of the backlog',
+    caughtBy: 'a clean replica has no erased job',
+    ...scripted('erasure'),
+    apply: () =>
+      patch(Queue.prototype, 'sweep', (sweep) => {
+        return function (this: Queue) {
+          for (const job of this.index.tombstones) delete job.isErased;
+          Reflect.apply(sweep, this, []);
+        };
+      }),
+  },
   {
     name: 'overdue-jobs-go-last',
     about: 'an overdue job starts after those that were added without a delay, even later',

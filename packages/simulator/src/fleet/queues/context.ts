@@ -1,6 +1,7 @@
 /** What a queue's producer and workers share in a run. */
 import type { CreateQueueOptions } from '@fleetmq/client';
 import type { Random } from '@fleetmq/shared';
+import type { BrokerSeat } from '../broker-seat.ts';
 import type { FleetWorld } from '../world.ts';
 import type { JobLedger } from './ledger.ts';
 import type { QueueSeed } from './seed.ts';
@@ -9,6 +10,7 @@ export interface QueueContext {
   readonly world: FleetWorld;
   readonly seed: QueueSeed;
   readonly ledger: JobLedger;
+  readonly seats: readonly BrokerSeat[];
   readonly random: Random;
   /** Whether the faults have ended. */
   readonly isCalm: () => boolean;

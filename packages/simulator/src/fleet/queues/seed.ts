@@ -39,6 +39,8 @@ export interface QueueSeed {
   readonly prefetch?: number;
   /** The workload injects no faults of its own, so the coordinator and the workers keep running. */
   readonly isSteady?: boolean;
+  /** The `max.compaction.lag.ms` of the queues and their state, so that replicas sweep during a run. */
+  readonly removalLagMs?: number | undefined;
   readonly trials?: readonly TrialName[];
 }
 
@@ -62,6 +64,7 @@ const trialNames = [
   'urgent',
   'removed',
   'results',
+  'erasure',
 ] as const;
 
 export type TrialName = (typeof trialNames)[number];
@@ -80,7 +83,7 @@ export function queues(seed: number): QueuesSeedPart {
   const isAtLevel20 = seed % 3 !== 0;
   const trials = seed % 3 === 2 ? trialNames.filter((_, index) => (Math.floor(seed / 3) + index) % 3 === 0) : [];
   const loadedBytes = [undefined, 0, 0, 8_192, 0, undefined, 0][seed % 7];
-  const startsAtLevel21 = seed % 4 === 1 && !trials.includes('removed');
+  const startsAtLevel21 = seed % 4 === 1 && !trials.includes('removed') && !trials.includes('erasure');
   return {
     queue: {
       partitions: pick(1, 2, 3),
@@ -103,6 +106,7 @@ export function queues(seed: number): QueuesSeedPart {
       prefetch: seed % 5 < 2 ? 6 : 0,
       // At level 21, a page with a running job stays in memory, so the main queue evicts little.
       trials: startsAtLevel21 && trials.length === 0 ? ['urgent'] : trials,
+      removalLagMs: trials.includes('erasure') || (isAtLevel20 && seed % 5 > 2) ? 8_000 : undefined,
       tearRate: pick(0, 0.01, 0.03),
       loadMaxMs: pick(0, 10, 60),
     },

@@ -26,6 +26,7 @@ import { backoffMs, type QueueSeed } from './seed.ts';
 import { ThinnedLogs } from './thinned-logs.ts';
 import { DebounceTrial } from './trials/debounce.ts';
 import { DrainTrial } from './trials/drain.ts';
+import { ErasureTrial } from './trials/erasure.ts';
 import { ExpiryTrial } from './trials/expiry.ts';
 import { HoldTrial } from './trials/hold.ts';
 import { ListingTrial } from './trials/listing.ts';
@@ -70,6 +71,7 @@ const trials = {
   urgent: UrgentTrial,
   removed: RemovedTrial,
   results: ResultsTrial,
+  erasure: ErasureTrial,
 };
 const bounds = { timeoutMs: 6_000 };
 const thinnedWithinMs = 45_000;
@@ -99,13 +101,13 @@ export class QueueWorkload {
     const ledger = new JobLedger(world, parts.invariants.lost, seed.runningLimit);
     this.#world = world;
     this.#parts = parts;
-    this.#context = { world, seed, ledger, random, isCalm: () => this.#isCalm };
+    this.#context = { world, seed, ledger, seats: parts.brokers.seats, random, isCalm: () => this.#isCalm };
     this.#times = new FaultTimes({ ...world, seed: { ...world.seed, faultEveryMs: 3_000 } }, random);
     this.#admin = openClient(world, clientNumberOf('queue operator'), true).admin;
     this.#follower = new JobFollower(this.#context);
     this.#sides = seed.hasSchedules ? [new Schedules(this.#context)] : [];
     if (seed.trials?.length) {
-      const viaGateway = random.next() < 0.5 || seed.trials.includes('purge');
+      const viaGateway = random.next() < 0.5 || seed.trials.includes('purge') || seed.trials.includes('erasure');
       const client = openClient(world, clientNumberOf('queue trials'), viaGateway);
       this.#sides.push(...seed.trials.map((name) => new trials[name](name, this.#context, client)));
     }
@@ -122,7 +124,10 @@ export class QueueWorkload {
     const { replicationFactor, minInsyncReplicas } = this.#world.seed;
     const { partitions, attempts, leaseMs, hasDefaultLease, rateLimit, runningLimit, keepsResults } =
       this.#context.seed;
+    const { removalLagMs } = this.#context.seed;
+    const lag = removalLagMs === undefined ? {} : { 'max.compaction.lag.ms': String(removalLagMs) };
     const config = {
+      ...lag,
       'min.insync.replicas': String(minInsyncReplicas),
       'segment.bytes': '4096',
       'max.message.bytes': '4096',
@@ -141,7 +146,7 @@ export class QueueWorkload {
       await this.#admin.queues.create(side.name, { ...common, attempts: 100, ...side.settings });
       await side.prepare?.();
     }
-    const set = { 'segment.bytes': '16384', 'max.message.bytes': '16384', 'delete.retention.ms': '5000' };
+    const set = { ...lag, 'segment.bytes': '16384', 'max.message.bytes': '16384', 'delete.retention.ms': '5000' };
     liftInternalLimits(...Object.keys(set));
     await this.#admin.alterTopicConfig(queuesTopic, { set });
     // The ledger judges the queue's trimming instead.

@@ -147,6 +147,11 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
     return Math.max(0, state.leader.highWatermark - Math.max(this.#idleFromOffset, log.compactedOffset));
   }
 
+  /** Makes the backup upload the idle records that have been written so far. */
+  backUpIdleRecords(): void {
+    this.#idleFromOffset = Math.max(this.#idleFromOffset, this.#options.replica.log?.endOffset ?? 0);
+  }
+
   /**
    * Resolves with the result of `decide` once it is safe to send. Rejects with the error that `decide` threw, once that
    * is equally safe, or with the partition's error.

@@ -61,7 +61,12 @@ export class QueueMaintenance {
   }
 
   isTickDue(nowMs: number, wallMs: number): boolean {
-    return this.#isTickRequested || nowMs >= Math.min(this.#trimAtMs, this.#foldAtMs) || wallMs >= this.#idleUntilMs || wallMs < this.#idleFromMs;
+    return (
+      this.#isTickRequested ||
+      nowMs >= Math.min(this.#trimAtMs, this.#foldAtMs) ||
+      wallMs >= this.#idleUntilMs ||
+      wallMs < this.#idleFromMs
+    );
   }
 
   /** Makes the queue tick within a second. */

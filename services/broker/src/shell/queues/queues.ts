@@ -24,7 +24,13 @@ import {
   requireLevel,
   type TopicImage,
 } from '@fleetmq/metadata';
-import { endUsersLevel, jobChangesLevel, jobOptionsLevel, jobUpdatesLevel, removalLevel } from '@fleetmq/metadata/internal';
+import {
+  endUsersLevel,
+  jobChangesLevel,
+  jobOptionsLevel,
+  jobUpdatesLevel,
+  removalLevel,
+} from '@fleetmq/metadata/internal';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { DomainError, isDomainError, queuesTopic, Semaphore, type TopicId } from '@fleetmq/shared';
 import type { MemoryBudget } from '@fleetmq/shared/internal';
@@ -57,6 +63,7 @@ const loadsMax = 16;
 const replaysMax = 2;
 /** How often a coordinator whose workers only wait confirms that it has not been replaced. */
 const confirmMs = 10_000;
+const idleBackupMaxMs = 3_600_000;
 
 export class Queues implements Disposable {
   readonly coordinators: Coordinators<QueueCoordinator, QueueRecord>;
@@ -76,6 +83,7 @@ export class Queues implements Disposable {
   /** The cluster's settings and feature levels, as the runners last saw them. */
   #cluster: unknown;
   #isDisposed = false;
+  #idleBackedUpAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: QueuesOptions) {
     this.#options = options;
@@ -224,6 +232,16 @@ export class Queues implements Disposable {
       if (runner.hasWaitingPolls) awaited.add(runner.host);
     }
     for (const host of awaited) this.#confirmLeadership(host, nowMs);
+    this.#backUpIdleRecords(nowMs);
+  }
+
+  /** A segment is compacted only once it is backed up, so idle records at its end would keep finished jobs' data on the disks forever. */
+  #backUpIdleRecords(nowMs: number): void {
+    const topic = this.#options.watch.image.topicByName(queuesTopic);
+    const lagMs = topic && this.#removalLagMs(topic);
+    if (lagMs === undefined || nowMs < this.#idleBackedUpAtMs + Math.min(lagMs / 8, idleBackupMaxMs)) return;
+    this.#idleBackedUpAtMs = nowMs;
+    for (const host of this.coordinators.hosts()) host.backUpIdleRecords();
   }
 
   /** A coordinator that was replaced unnoticed would keep its workers waiting. This write then fails, which ends the host. */
