@@ -20,6 +20,7 @@ export const subjects: Readonly<Record<string, RegExp>> = {
   controllers: /controller|raft|quorum|metadata|rebalance|fleet\/(migrate|moves|partition-limits)/,
   'data path': /^packages\/(record|rpc)\/|produce|fetch|fleet\/(hostile|isolation|live-load|memory|old-gen|scale)/,
   disks: /^packages\/log\/|disk|storage-guard|repair|corrupt|lost-files|\/host\b|broker\/src\/faults/,
+  erasing: /eras(e|ing|ure)|removal/,
   groups: /group|consum|liveness|transaction|recreated-topic/,
   health: /conditions|health|monitoring|runbooks/,
   installs: /install(?!.*(nestjs|outbox))|^scripts\/(package|prepare)|^apps\/cli\/bin\//,

@@ -88,7 +88,7 @@ export const preReleaseTests: readonly string[] = [
   'test/kafka/{isolation,large-requests}',
   'test/{liveness,queues}/faults',
   'test/schemas/restarts',
-  'test/shop/{cluster,memory}',
+  'test/shop/{cluster,erasing,memory}',
   'test/streaming/{client,load-kill,oracle,query-processes}',
   'test/tiering/{capacity,clones,costs,faults,kafka,readers,restore,status,upkeep}',
   // These run whole seeds to test the simulator itself, and CI runs seeds of every scenario anyway.
@@ -100,7 +100,7 @@ export const preReleaseTests: readonly string[] = [
   'test/{backup,security}/cli',
   'test/browser/{download,live,proxy}',
   'test/console/{backup,open,queues,records,secured}',
-  'test/docs/guides/{authentication,backup,browsers,data,deployment,kafka,other-languages,runbooks,security}',
+  'test/docs/guides/{authentication,backup,browsers,data,deployment,erasing,kafka,other-languages,runbooks,security}',
   'test/examples/{chat,languages,workers}',
   // The slowest variants of features that have other end-to-end tests.
   'apps/cli/src/dev',

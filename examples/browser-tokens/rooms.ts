@@ -1,6 +1,6 @@
 /** Decides who may do what: the grants of a page's token, and the changes that a page must ask the backend for. */
 import { randomUUID } from 'node:crypto';
-import { codec } from '@fleetmq/client/node';
+import { codec, isDomainError } from '@fleetmq/client/node';
 import { hasAccount } from './accounts.ts';
 import { client, Refusal } from './service.ts';
 
@@ -56,14 +56,12 @@ export async function deleteMessage(user: string, room: string, partition: numbe
   await requireMember(user, room);
   if (!Number.isSafeInteger(partition) || partition < 0) throw new Refusal(400, 'The partition is invalid.');
   if (!Number.isSafeInteger(offset) || offset < 0) throw new Refusal(400, 'The offset is invalid.');
-  // The signal ends the wait for an offset that does not exist.
-  const bounds = { from: { last: 1 }, until: offset + 1, signal: AbortSignal.timeout(10_000) };
-  const lookup = client.consumer({ assignment: [{ topic: 'chat.messages', partition }], onlyKeys: [room], ...bounds });
-  for await (const record of lookup) {
-    if (record.offset !== offset) continue;
+  try {
     // The gateway has recorded the subject, so a page cannot have forged it.
-    if (record.subject !== user) throw new Refusal(403, 'You can delete only your own messages.');
-    await client.admin.erase('chat.messages', { key: room, partition, offset });
+    await client.admin.erase('chat.messages', { key: room, partition, offset, ifSubject: user });
+  } catch (error) {
+    if (!isDomainError(error) || !['INVALID_REQUEST', 'PARTITION_NOT_FOUND'].includes(error.code)) throw error;
+    throw new Refusal(403, 'You can delete only your own messages.');
   }
 }
 

@@ -24,6 +24,10 @@ const { client } = fleet;
 const { admin } = client;
 const producer = client.producer();
 const strings = { key: codec.string, value: codec.string };
+const commands = commandsFor(fleet.url);
+const by = (subject) => ({ headers: { 'fleetmq-subject': subject } });
+const slowly = { 'max.compaction.lag.ms': '1h' };
+const hurry = (topic) => admin.alterTopicConfig(topic, { set: { 'max.compaction.lag.ms': 1 } });
 
 function create(topic, partitions = 1, config = {}) {
   return admin.createTopic(topic, { partitions, config: { erasable: true, 'max.compaction.lag.ms': 1, ...config } });
@@ -126,7 +130,7 @@ test('an offset is erased only where it is certain which record it means', async
   for (const options of [{ offset: undefined }, { offest: 1 }, { offset: -1 }, { key: '' }])
     await assert.rejects(admin.erase('spread', { key: 'room', ...options }), { code: 'INVALID_REQUEST' });
   await admin.erase('spread', { key: 'room', offset: 1 });
-  await commandsFor(fleet.url).succeed(['topic', 'erase', 'spread', '-k', 'room', '--offset', '0', '-p', '0', '--yes']);
+  await commands.succeed(['topic', 'erase', 'spread', '-k', 'room', '--offset', '0', '-p', '0', '--yes']);
   await untilValues('spread', ['other', 'twin 1']);
 
   await using writer = client.transactionalProducer({ transactionalId: 'open' });
@@ -146,6 +150,7 @@ test('a table drops an erased key, and no older value returns', async () => {
   await admin.erase('profiles', { key: 'bob', offset: 2 });
   await table.sync();
   assert.deepEqual([table.get('ann'), table.get('bob')], [undefined, 'new']);
+  assert.equal(await commands.succeed(['topic', 'values', 'profiles']), 'bob\tnew\n');
   await admin.alterTopicConfig('profiles', { set: { 'max.compaction.lag.ms': 1 } });
   await untilValues('profiles', ['new']);
 });
@@ -162,4 +167,102 @@ test('the setting is needed, has a finite lag, is permanent, and excludes queues
   await assert.rejects(create('tiered', 1, { 'remote.storage.enable': true }), invalid(/store cannot be erased/));
   await assert.rejects(create('jobs', 1, { 'cleanup.policy': 'queue' }), invalid(/queue/));
   await assert.rejects(admin.clusterConfig.alter({ set: { erasable: true } }), invalid(/cluster-wide/));
+});
+
+test("ifSubject erases only that author's record, and a repeat writes nothing", async () => {
+  await create('authored');
+  for (const subject of ['zoë', 'bob']) await producer.send('authored', subject, { key: 'room', ...by(subject) });
+  await producer.send('authored', 'backend', { key: 'room' });
+  const own = { key: 'room', partition: 0, offset: 0, ifSubject: 'zoë' };
+  const mistakes = [
+    { offset: 1 },
+    { offset: 2 },
+    { offset: 2, ifSubject: '' },
+    { ifSubject: undefined },
+    { partition: undefined },
+    { subject: 'zoë' },
+  ];
+  for (const mistake of mistakes)
+    await assert.rejects(admin.erase('authored', { ...own, ...mistake }), { code: 'INVALID_REQUEST' });
+  await assert.rejects(admin.erase('authored', { key: 'room', partition: 0, ifSubject: 'zoë' }), /offset/);
+  await admin.erase('authored', own);
+  await untilValues('authored', ['backend', 'bob']);
+  await admin.erase('authored', own);
+  assert.equal((await admin.listOffsets('authored', 'latest'))[0].offset, 4);
+});
+
+test('a search erases exactly what it selects, and continues after an interruption', async () => {
+  await create('searched', 2, slowly);
+  const keys = ['room', 'ann', 'ann/1', 'anna/1', undefined];
+  const subjects = ['ann', 'anna', 'bob'];
+  const records = Array.from({ length: 6_000 }, (_, at) => {
+    const isSelected = at % 3 === 0 || [1, 2].includes(at % 5);
+    return {
+      topic: 'searched',
+      partition: at % 2,
+      key: keys[at % 5],
+      value: `${isSelected} ${at}`,
+      ...by(subjects[at % 3]),
+    };
+  });
+  const kept = records.map(({ value }) => value).filter((value) => value.startsWith('false'));
+  await client.producer({ compression: 'zstd' }).send(records);
+  const anyOf = [{ subject: 'ann' }, { key: 'ann' }, { keyPrefix: 'ann/' }];
+  const countLeft = async () => (await admin.erase('searched', { anyOf, dryRun: true })).count;
+  assert.equal(await countLeft(), 6_000 - kept.length);
+
+  let erased = 0;
+  const interrupt = ({ count }) => {
+    erased = count;
+    if (count > 0) throw new Error('killed');
+  };
+  await assert.rejects(admin.erase('searched', { anyOf, onProgress: interrupt }), /killed/);
+  const fractions = [];
+  const { count } = await admin.erase('searched', { anyOf, onProgress: ({ fraction }) => fractions.push(fraction) });
+  assert.deepEqual([erased + count, await countLeft()], [6_000 - kept.length, 0]);
+  assert.ok(fractions.length > 3 && fractions.at(-1) === 1);
+  assert.deepEqual(fractions, fractions.toSorted());
+  const inRoom = await valuesOf('searched', { onlyKeys: ['room'] });
+  assert.deepEqual(inRoom, kept.filter((value) => /[05]$/.test(value)).sort());
+  await hurry('searched');
+  await untilValues('searched', kept.sort());
+});
+
+test("a subject's rows leave a table, unless someone else has written them since", async () => {
+  await create('shared', 1, { 'cleanup.policy': 'compact', ...slowly });
+  for (const subject of ['ann', 'bob']) await producer.send('shared', subject, { key: 'first', ...by(subject) });
+  for (const subject of ['bob', 'ann']) await producer.send('shared', subject, { key: 'second', ...by(subject) });
+  assert.equal((await admin.erase('shared', { subject: 'ann' })).count, 2);
+  assert.equal(await commands.succeed(['topic', 'values', 'shared']), 'first\tbob\n');
+});
+
+test('a search that could select too much is refused', async () => {
+  await create('guarded');
+  const mistakes = [
+    { subject: '' },
+    { subject: undefined },
+    { keyPrefix: '' },
+    { subject: 'a', key: 'b' },
+    { subject: 'a', keyPrefix: 'b' },
+    { subject: 'a', partition: 0 },
+  ];
+  for (const options of [...mistakes, ...mistakes.map((entry) => ({ anyOf: [entry] })), { anyOf: [] }, { anyOf: [{}] }])
+    await assert.rejects(admin.erase('guarded', options), { code: 'INVALID_REQUEST' }, JSON.stringify(options));
+  for (const flags of [[], ['--key-prefix', '']])
+    assert.equal((await commands.execute(['erase', 'guarded', '--yes', ...flags])).code, 2);
+});
+
+test('the command names what it cannot erase, erases the rest, and its advice works', async () => {
+  await create('ready');
+  await admin.createTopic('unready');
+  for (const topic of ['ready', 'unready']) await producer.send(topic, 'text', by('a,b'));
+  const erase = ['erase', 'unready', 'ready', '--subject', 'a,b'];
+  assert.equal((await commands.execute(erase)).code, 2);
+  const { code, out } = await commands.execute([...erase, 'missing', '--yes']);
+  assert.notEqual(code, 0);
+  assert.match(out, /^ready +1 +20.*^missing: not erased: .*has no date/ms);
+  await commands.succeed(/^unready: .*try: fleetmq (.*)\)$/m.exec(out)[1].split(' '));
+  assert.match(await commands.succeed([...erase, '--status']), /^unready +1 +no date.*has not been erased/ms);
+  await commands.succeed([...erase, '--yes']);
+  assert.match(await commands.succeed([...erase, '--status']), /^unready: until 20.*gone everywhere by 20/ms);
 });

@@ -18,6 +18,7 @@ import { addConsume } from './grammar/consume.ts';
 import { addContext } from './grammar/context.ts';
 import { addController } from './grammar/controller.ts';
 import { addDev } from './grammar/dev.ts';
+import { addErase } from './grammar/erase.ts';
 import { addGroup } from './grammar/group.ts';
 import { addImport } from './grammar/import.ts';
 import { addLoad } from './grammar/load.ts';
@@ -48,6 +49,7 @@ const groups = [
   addBench,
   addGroup,
   addQueue,
+  addErase,
   addTransactions,
   addCluster,
   addBroker,

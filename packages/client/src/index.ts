@@ -34,6 +34,8 @@ export type {
 } from './admin/cluster-config.ts';
 export type { Condition } from './admin/conditions.ts';
 export type { EraseOptions } from './admin/erase.ts';
+export type { EraseProgress, EraseResult, EraseSelectedOptions, EraseSelector } from './admin/erase-selected.ts';
+export type { ErasureHolder, ErasureStatus } from './admin/erasure-status.ts';
 export type { Features, UpdateFeaturesOptions } from './admin/features.ts';
 export type { GroupDescription, Groups, ListGroupsOptions, ResetOptions } from './admin/groups.ts';
 export type { Leaders, WantedLeader } from './admin/leaders.ts';

@@ -8,6 +8,7 @@ import type { LogConfig } from './config.ts';
 import type { Damage, OffsetRange } from './damage/damage.ts';
 import type { RepairRequest } from './damage/repair.ts';
 import type { EpochEnd, EpochEntry } from './epochs.ts';
+import type { ErasureProgress } from './erasure/progress.ts';
 import type { ErasureReport, ErasureRequest } from './erasure/request.ts';
 import type { FramePart, FramePartRequest } from './frame-part.ts';
 import type { OpenSegments } from './open-segments.ts';
@@ -111,11 +112,9 @@ export interface PartitionLog {
   /** This log's own compaction has changed nothing from this offset on. */
   readonly compactedOffset: Offset;
   /** How far the erasure markers have been applied (erasure/progress.ts). */
-  readonly erasures?: {
-    readonly appliedTo: number;
-    readonly markersEnd: number;
-    readonly pendingSinceMs: number | undefined;
-  };
+  readonly erasures?: Readonly<
+    Pick<ErasureProgress, 'appliedTo' | 'completeTo' | 'incomplete' | 'markersEnd' | 'pendingSinceMs'>
+  >;
   /** The leader epoch of the last frame, or 0 if the log is empty. */
   readonly lastEpoch: LeaderEpoch;
   /**

@@ -7,7 +7,7 @@ import type { ValidatedBatch } from './validate.ts';
 
 /** Returns the marker as a batch that is ready to append. */
 export function erasureBatch({ key, fromOffset, toOffset }: Erasure): ValidatedBatch {
-  assert(key.length > 0 && fromOffset < toOffset, 'an erasure needs a key and at least one offset');
+  assert(fromOffset < toOffset, 'an erasure needs at least one offset');
   const fields = {
     producerId: 0n,
     producerEpoch: 0,

@@ -4,6 +4,7 @@ import type { BatchHeader } from './header.ts';
 import { attribute } from './layout.ts';
 
 export interface Erasure {
+  /** Empty for records without a key. */
   readonly key: Uint8Array;
   readonly fromOffset: number;
   /** Exclusive. */

@@ -20,6 +20,7 @@ import { BackupService } from '@fleetmq/gen/client/backup';
 import { CallService } from '@fleetmq/gen/client/calls';
 import { ConditionService } from '@fleetmq/gen/client/conditions';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
+import { ErasureService } from '@fleetmq/gen/client/erasure';
 import { FeedService } from '@fleetmq/gen/client/feeds';
 import { ImportService } from '@fleetmq/gen/client/import';
 import { KeyService } from '@fleetmq/gen/client/keys';
@@ -47,6 +48,15 @@ const readTopics: readonly Permission[] = [['READ', 'topic']];
 const anyone: Rule = { clients: 'anyone' };
 const authenticated: Rule = { clients: 'authenticated' };
 const needs = <Request>(...all: Need<Request>[]): Rule<Request> => ({ ...authenticated, needs: all });
+
+const erasesInPartition = {
+  ...needs<{ topicPartition?: { topic: string } | undefined }>([
+    'DELETE',
+    'topic',
+    (r) => r.topicPartition?.topic ?? '',
+  ]),
+  endUsers: 'refuse',
+} as const;
 
 /** An empty name means that the request does not use such a resource. */
 const ifSet = (name: string): string[] => (name === '' ? [] : [name]);
@@ -122,14 +132,7 @@ const clientRules = [
     subscribe: { ...fetch, needs: [['READ', 'group', (r) => ifSet(r.groupId)]] },
     listOffsets: { ...authenticated, each: describeTopics, nodes: ['broker', 'gateway'], ...byKeyGrant },
     deleteRecords: { ...authenticated, each: [['DELETE', 'topic']] },
-    eraseRecords: {
-      ...needs<{ topicPartition?: { topic: string } | undefined }>([
-        'DELETE',
-        'topic',
-        (r) => r.topicPartition?.topic ?? '',
-      ]),
-      endUsers: 'refuse',
-    },
+    eraseRecords: erasesInPartition,
     repairPartition: administrator,
     joinGroup: {
       ...authenticated,
@@ -251,6 +254,7 @@ const clientRules = [
     getRestore: administrator,
     getErasureStatus: { ...needs<{ topic: string }>(['DELETE', 'topic', (r) => r.topic]), endUsers: 'refuse' },
   }),
+  ...rulesOf(ErasureService, { eraseSelected: erasesInPartition }),
   ...rulesOf(ImportService, {
     listImports: administrator,
     createImportTopic: { ...administrator, isAudited: true },

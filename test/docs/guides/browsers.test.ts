@@ -97,7 +97,10 @@ test('the browser guide works as written', needsChromium, async (t) => {
   await chat.until('shown.length >= 2');
   assert.deepEqual(await chat.value('shown'), [120, 121]);
   const erase = guide.take('admin.erase');
-  for (const { partition, offset } of [theirs, mine]) await guide.runJs(erase, { partition, offset });
+  await assert.rejects(guide.runJs(erase, { partition: theirs.partition, offset: theirs.offset }), {
+    code: 'INVALID_REQUEST',
+  });
+  await guide.runJs(erase, { partition: mine.partition, offset: mine.offset });
   await chat.until('hidden.length');
   assert.partialDeepStrictEqual(await chat.value('hidden[0]'), { fromOffset: mine.offset, toOffset: mine.offset + 1 });
 

@@ -110,6 +110,7 @@ function variantsOf({ clusterId, queueId, controllerPort, login }: ClusterFacts)
     DescribeGroup: outsider,
     ResetOffsets: outsider,
     EraseRecords: { key: 'key', offset: 0 },
+    EraseSelected: { selector: { subjects: 'ann' } },
     KeepMembers: { members: { partitionCount: 1 } },
     JoinClassicGroup: {
       joinId: 'join',

@@ -17,6 +17,8 @@ import type { ClusterConfig } from './cluster-config.ts';
 import type { Condition } from './conditions.ts';
 import { deferredSections } from './deferred-sections.ts';
 import type { EraseOptions } from './erase.ts';
+import type { EraseResult, EraseSelectedOptions } from './erase-selected.ts';
+import type { ErasureStatus } from './erasure-status.ts';
 import type { Features } from './features.ts';
 import type { Groups } from './groups.ts';
 import type { Leaders } from './leaders.ts';
@@ -291,15 +293,30 @@ export class Admin {
   /**
    * Erases one record, or without `offset` all earlier records of the key, in a topic with `erasable: true`. It resolves once
    * the erasure is committed, and the replicas remove the bytes within the topic's `max.compaction.lag.ms`. In a compacted
-   * topic, the values that the record has replaced are erased with it. `timeoutMs` applies to each request.
+   * topic, the values that the record has replaced are erased with it. In a queue, it erases the key's jobs.
+   * `timeoutMs` applies to each request.
    *
-   * @throws INVALID_REQUEST if the key has no record at `offset`, or if `partition` is needed to tell which is meant.
+   * @throws INVALID_REQUEST if the key has no record at `offset`, if `ifSubject` did not write it, or if `partition` is needed to tell which is meant.
    * @throws INVALID_CONFIG if the topic is not erasable.
    * @example
    * await client.admin.erase('messages', { key: 'room-7', offset: 1042, partition: 3 });
    */
-  erase(topic: string, options: EraseOptions): Promise<void> {
+  erase(topic: string, options: EraseOptions): Promise<void>;
+  /**
+   * Searches an erasable topic or any queue, and erases all that an end user wrote, or all that has a key prefix. Jobs go with their
+   * errors, saved values and results. It can be repeated after any failure. `timeoutMs` applies to each request.
+   *
+   * @example
+   * const { count, goneByMs, notErased } = await client.admin.erase('messages', { subject: 'ann' });
+   */
+  erase(topic: string, options: EraseSelectedOptions): Promise<EraseResult>;
+  erase(topic: string, options: EraseOptions | EraseSelectedOptions): Promise<unknown> {
     return this.#topics.erase(topic, options);
+  }
+
+  /** Says what may still hold the data that was erased, deleted or finished in a topic or queue by `erasedAtMs`, which defaults to now. */
+  erasureStatus(topic: string, options?: CallBounds & { readonly erasedAtMs?: number }): Promise<ErasureStatus> {
+    return this.#topics.erasureStatus(topic, options);
   }
 
   /**

@@ -48,7 +48,7 @@ export class AdminCalls implements CheckMode {
 
   /** Retries freely: the call only reads, or a second attempt changes nothing more. */
   idempotent<Result>(options: CallBounds, run: Run<Result>, attemptMinMs = 2_000): Promise<Result> {
-    this.#assertGateway();
+    this.assertGateway();
     return this.#metadata.call({ ...this.bounds(options), attemptMinMs }, run);
   }
 
@@ -59,11 +59,11 @@ export class AdminCalls implements CheckMode {
     run: Run<Result>,
     isDone?: Run<boolean>,
   ): Promise<Result | undefined> {
-    this.#assertGateway();
+    this.assertGateway();
     return await this.#metadata.call(this.bounds(options), orDone(doneCode, run, isDone));
   }
 
-  #assertGateway(): void {
+  assertGateway(): void {
     if (this.#metadata.viaGateway) return;
     throw new DomainError('UNIMPLEMENTED', 'brokers do not serve admin calls: connect to a gateway with { url }');
   }

@@ -22,6 +22,7 @@ const methods: { readonly [Name in keyof Sections]: { [Key in keyof Sections[Nam
     listOffsets: 'call',
     deleteRecords: 'call',
     erase: 'call',
+    erasureStatus: 'call',
     repairPartition: 'call',
   },
   nodes: {

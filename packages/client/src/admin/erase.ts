@@ -1,20 +1,35 @@
 /**
- * Implements `admin.erase`. It first asks the leaders what they have, and then erases exactly that, so that a retry cannot
+ * Implements `admin.erase`. For a key, it first asks the leaders what they have, and then erases exactly that, so that a retry cannot
  * reach a newer record. A key can be in any partition, so it asks all of them unless the caller names one.
  */
-import { ConsumerService, type EraseRecordsRequest, ErasureTarget } from '@fleetmq/gen/client/consumer';
+
+import { create } from '@bufbuild/protobuf';
+import {
+  AuthoredOffsetSchema,
+  ConsumerService,
+  type EraseRecordsRequest,
+  ErasureTarget,
+} from '@fleetmq/gen/client/consumer';
 import { chunksOf, DomainError, partitionOfKey } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkCall } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { topicName } from '../producer/append.ts';
-import type { Metadata } from '../rpc/metadata.ts';
+import type { Metadata, TopicView } from '../rpc/metadata.ts';
 import { askLeaders } from '../rpc/offsets.ts';
 import { type Plain, plainSerde } from '../values/serde.ts';
 import { idRule } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';
+import {
+  type EraseResult,
+  type EraseSelectedOptions,
+  eraseSelected,
+  keyRule,
+  searchNames,
+  subjectRule,
+} from './erase-selected.ts';
 
-/** The options of `admin.erase`. */
+/** The options of `admin.erase` for one record or one key. */
 export interface EraseOptions extends CallBounds {
   /** The key as it is stored: text, or the bytes that its codec has produced. */
   readonly key: Plain;
@@ -22,6 +37,8 @@ export interface EraseOptions extends CallBounds {
   readonly offset?: number;
   /** The record's partition. By default, every partition is searched. */
   readonly partition?: number;
+  /** Erases the record only if this end user wrote it. It needs `partition` and `offset`. */
+  readonly ifSubject?: string;
 }
 
 interface Survey {
@@ -30,19 +47,55 @@ interface Survey {
   readonly endOffset: bigint;
 }
 
-const keyRule = is.rule(
-  'text or bytes, and not empty',
-  (value) => (typeof value === 'string' || value instanceof Uint8Array) && value.length > 0,
-);
 const offsetRule = is.integer(0, Number.MAX_SAFE_INTEGER);
 const callsAtOnce = 32;
 
-export async function erase(calls: AdminCalls, metadata: Metadata, topic: string, given: EraseOptions): Promise<void> {
-  const options = checkEraseOptions(topic, given);
-  const { offset, partition: named } = options;
+export async function erase(
+  calls: AdminCalls,
+  metadata: Metadata,
+  topic: string,
+  given: EraseOptions | EraseSelectedOptions,
+): Promise<EraseResult | undefined> {
+  checkArgument('topic', topic, topicName);
+  if (isSearch(given)) return await eraseSelected(calls, metadata, topic, given);
+  const options = checkEraseOptions(given);
   const key = Uint8Array.from(plainSerde.encode(options.key));
+  const view = await metadata.refresh(topic, calls.bounds(options));
+  const eraseIn = view.cleanupPolicy === 'queue' ? eraseInQueue : eraseInTopic;
+  await eraseIn(calls, metadata, view, { ...options, key });
+  return undefined;
+}
+
+function isSearch(given: EraseOptions | EraseSelectedOptions): given is EraseSelectedOptions {
+  return searchNames.some((name) => name in Object(given));
+}
+
+/** This form has no result, so it fails if something is left. */
+async function eraseInQueue(
+  calls: AdminCalls,
+  metadata: Metadata,
+  { name }: TopicView,
+  options: EraseOptions,
+): Promise<void> {
+  if (options.offset !== undefined || options.partition !== undefined) {
+    const text = `${name} is a queue, whose jobs are erased by key or subject: to remove one job, cancel or discard it`;
+    throw new DomainError('INVALID_CONFIG', text);
+  }
+  const { notErased } = await eraseSelected(calls, metadata, name, {
+    anyOf: [{ key: options.key }],
+    ...calls.bounds(options),
+  });
+  if (notErased.length > 0) throw new DomainError('INVALID_REQUEST', `not all was erased in ${name}: ${notErased[0]}`);
+}
+
+async function eraseInTopic(
+  calls: AdminCalls,
+  metadata: Metadata,
+  { name: topic, topicId, partitions }: TopicView,
+  options: EraseOptions & { readonly key: Uint8Array },
+): Promise<void> {
+  const { key, offset, partition: named, ifSubject } = options;
   const bounds = calls.bounds(options);
-  const { topicId, partitions } = await metadata.refresh(topic, bounds);
   const call = async (partition: number, records: EraseRecordsRequest['records'], validateOnly: boolean) => {
     const topicPartition = { topic, partition };
     const request = { clientId: calls.clientId, topicPartition, topicId, key, records, validateOnly };
@@ -54,6 +107,11 @@ export async function erase(calls: AdminCalls, metadata: Metadata, topic: string
     );
     return { ...(response as NonNullable<typeof response>), partition };
   };
+  if (ifSubject !== undefined) {
+    const value = create(AuthoredOffsetSchema, { offset: BigInt(offset as number), subject: ifSubject });
+    await call(named as number, { case: 'authored', value }, false);
+    return;
+  }
   const recordsBefore = (endOffset: bigint): EraseRecordsRequest['records'] =>
     offset === undefined ? { case: 'beforeOffset', value: endOffset } : { case: 'offset', value: BigInt(offset) };
 
@@ -73,15 +131,20 @@ export async function erase(calls: AdminCalls, metadata: Metadata, topic: string
 }
 
 /** Always strict, because a misspelled or undefined `offset` would erase all of the key's records. */
-function checkEraseOptions(topic: string, given: EraseOptions): EraseOptions {
-  checkArgument('topic', topic, topicName);
+function checkEraseOptions(given: EraseOptions): EraseOptions {
   const options = checkCall({ isStrict: true }, 'erase()', given, {
     key: keyRule,
     offset: offsetRule,
     partition: idRule,
+    ifSubject: subjectRule,
   });
   checkArgument('key', options.key, keyRule);
   if ('offset' in given) checkArgument('offset', given.offset, offsetRule);
+  if ('ifSubject' in given) {
+    checkArgument('ifSubject', given.ifSubject, subjectRule);
+    checkArgument('offset', given.offset, offsetRule);
+    checkArgument('partition', given.partition, idRule);
+  }
   return options;
 }
 

@@ -19,6 +19,8 @@ import type { Run } from '../rpc/or-done.ts';
 import { checkChanges, checkPartitions, createTopicRules, idRule, offsetRule, toSettings } from './arguments.ts';
 import { type AdminCalls, allPages } from './calls.ts';
 import { type EraseOptions, erase } from './erase.ts';
+import type { EraseResult, EraseSelectedOptions } from './erase-selected.ts';
+import { type ErasureStatus, erasureStatus } from './erasure-status.ts';
 import { type PartitionRepair, type RepairOptions, repairPartition, sourceRule } from './repair.ts';
 import type {
   ConfigChanges,
@@ -181,8 +183,12 @@ export class Topics {
     return requests.map(({ topic, partition }, index) => ({ topic, partition, offset: offsets[index] as Offset }));
   }
 
-  erase(topic: string, options: EraseOptions): Promise<void> {
+  erase(topic: string, options: EraseOptions | EraseSelectedOptions): Promise<EraseResult | undefined> {
     return erase(this.#calls, this.#metadata, topic, options);
+  }
+
+  erasureStatus(topic: string, options: CallBounds & { readonly erasedAtMs?: number } = {}): Promise<ErasureStatus> {
+    return erasureStatus(this.#calls, topic, options);
   }
 
   async repairPartition(target: PartitionRef, given: RepairOptions = {}): Promise<PartitionRepair> {

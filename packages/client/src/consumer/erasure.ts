@@ -12,6 +12,7 @@ export interface ConsumedErasure<Key> {
   readonly offset: number;
   /** The decoded key. Reading it throws whatever the `key` codec throws. */
   readonly key: Key;
+  /** Empty if the record had no key. */
   readonly keyBytes: Uint8Array;
   readonly fromOffset: number;
   readonly toOffset: number;

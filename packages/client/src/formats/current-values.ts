@@ -15,7 +15,7 @@ interface ValuesOptions extends PageOptions {
 }
 
 export interface CurrentValues {
-  /** The newest committed record of each key that is not deleted, sorted by key. */
+  /** The newest committed record of each key that is not deleted or erased, sorted by key. */
   readonly records: readonly QueryRecord[];
   /** The `from` of the next page, if there is one. */
   readonly next: string | undefined;
@@ -51,6 +51,7 @@ async function fill(page: ValuesPage, client: Client, topic: string, options: Va
       assignment,
       until: 'end',
       outOfRange: 'earliest',
+      onErase: (erasure) => page.erase(erasure),
       signal,
       unavailableTimeoutMs,
     });

@@ -2,7 +2,10 @@
  * Collects the newest value of each key within a memory limit. Pure. When the values outgrow the limit, the page gives
  * up its highest keys, so it is always exact for the range of keys that it still covers.
  */
+
+import { erases } from '@fleetmq/record/internal';
 import { toLatin1 } from '@fleetmq/shared/internal';
+import type { ConsumedErasure } from '../consumer/erasure.ts';
 import type { ConsumedRecord } from '../consumer/record.ts';
 
 export type RawRecord = Pick<
@@ -57,6 +60,13 @@ export class ValuesPage {
     const others = this.#byKey.get(key)?.filter(({ partition }) => partition !== record.partition) ?? [];
     this.#set(key, record.valueBytes === undefined ? others : others.concat(copyOf(record)));
     if (this.#bytes > this.#bytesMax) this.#shrink();
+  }
+
+  erase(erasure: ConsumedErasure<unknown>): void {
+    const key = toLatin1(erasure.keyBytes);
+    const isKept = ({ partition, offset }: RawRecord): boolean =>
+      partition !== erasure.partition || !erases(erasure, offset);
+    this.#set(key, this.#byKey.get(key)?.filter(isKept) ?? []);
   }
 
   /** Sorted by the bytes of their keys, and then by partition. */

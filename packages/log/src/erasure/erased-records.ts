@@ -1,6 +1,6 @@
 /** The erasure markers of one pass, and the records that they cover. */
 import type { RecordView } from '@fleetmq/record';
-import { type Erasure, erases } from '@fleetmq/record/internal';
+import type { Erasure } from '@fleetmq/record/internal';
 import { toLatin1 } from '@fleetmq/shared/internal';
 
 interface Range {
@@ -11,6 +11,8 @@ interface Range {
 export class ErasedRecords {
   /** The ranges of each key, disjoint and in ascending order. */
   readonly #byKey = new Map<string, Range[]>();
+  /** The ranges of all keys together. */
+  readonly #all: readonly Range[];
   /** The first and the last offset that any marker covers, the latter exclusive. */
   readonly fromOffset: number;
   readonly toOffset: number;
@@ -18,22 +20,32 @@ export class ErasedRecords {
   constructor(erasures: readonly Erasure[]) {
     for (const [key, ranges] of Map.groupBy(erasures, (each) => toLatin1(each.key)))
       this.#byKey.set(key, merged(ranges));
-    this.fromOffset = erasures.reduce((least, { fromOffset }) => Math.min(least, fromOffset), Infinity);
-    this.toOffset = erasures.reduce((most, { toOffset }) => Math.max(most, toOffset), 0);
+    this.#all = merged(erasures);
+    this.fromOffset = this.#all[0]?.fromOffset ?? Number.POSITIVE_INFINITY;
+    this.toOffset = this.#all.at(-1)?.toOffset ?? 0;
   }
 
   has({ key, offset }: RecordView): boolean {
-    const ranges = key && this.#byKey.get(toLatin1(key));
-    if (ranges === undefined) return false;
-    let low = 0;
-    let high = ranges.length - 1;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((ranges[middle] as Range).toOffset <= offset) low = middle + 1;
-      else high = middle;
-    }
-    return erases(ranges[low] as Range, offset);
+    const ranges = this.#byKey.get(key === undefined ? '' : toLatin1(key));
+    return ranges !== undefined && overlaps(ranges, offset, offset + 1);
   }
+
+  /** Whether the marker of any key covers one of these offsets. */
+  mayHave(fromOffset: number, toOffset: number): boolean {
+    return overlaps(this.#all, fromOffset, toOffset);
+  }
+}
+
+function overlaps(ranges: readonly Range[], fromOffset: number, toOffset: number): boolean {
+  let low = 0;
+  let high = ranges.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((ranges[middle] as Range).toOffset <= fromOffset) low = middle + 1;
+    else high = middle;
+  }
+  const range = ranges[low];
+  return range !== undefined && range.fromOffset < toOffset;
 }
 
 function merged(erasures: readonly Erasure[]): Range[] {

@@ -22,6 +22,8 @@ import { type FrameMeans, thinFrame } from './thin-frame.ts';
 const markerBytesMax = 16 * 1024 * 1024;
 const markerOverheadBytes = 256;
 const intactMax = 100;
+/** A batch that could not be thinned is tried again after the markers' delay, but no sooner than this. */
+const retryMinMs = 60_000;
 /** A rewritten segment is merged with the one before it up to this size, because each pass may seal a small one. */
 const mergedBytesMax = 4 * 1024 * 1024;
 
@@ -50,22 +52,25 @@ export class ErasurePass {
   async run(): Promise<ErasureReport> {
     const progress = this.#progress;
     const { nowMs, delayMs } = this.#request;
+    const { incomplete } = progress;
+    if (incomplete !== undefined && Math.abs(nowMs - incomplete.triedAtMs) >= Math.max(delayMs, retryMinMs))
+      progress.retry(incomplete);
     if (progress.pendingSinceMs === undefined) await this.#findFirstMarker();
     // An append time in the future came from an incorrect clock, and must not postpone erasing.
     if (progress.pendingSinceMs !== undefined && Math.abs(nowMs - progress.pendingSinceMs) >= delayMs)
-      await this.#applyMarkers();
+      await this.#applyMarkers(progress.pendingSinceMs);
     // The report must show the markers that had to wait for the backup.
     if (progress.pendingSinceMs === undefined) await this.#findFirstMarker();
     // This limits what a restart has to search for markers to about one segment.
     const { segments } = this.#access.state.parts;
-    if (progress.stored < Math.min(progress.appliedTo, segments.active?.baseOffset ?? 0)) await this.#save();
+    if (progress.stored < Math.min(progress.completeTo, segments.active?.baseOffset ?? 0)) await this.#save();
     return {
       hasMore: this.#hasMore,
       readBytes: this.#rewriter.readBytes,
       removedRecords: this.#removedRecords,
       removedBytes: this.#rewriter.removedBytes,
       pendingSinceMs: progress.pendingSinceMs,
-      intactOffsets: [...this.#intactOffsets],
+      intactOffsets: progress.incomplete?.intactOffsets ?? [],
     };
   }
 
@@ -103,8 +108,9 @@ export class ErasurePass {
     return reached;
   }
 
-  async #applyMarkers(): Promise<void> {
-    const { removableEnd = Number.POSITIVE_INFINITY, removeCopies } = this.#request;
+  async #applyMarkers(sinceMs: number): Promise<void> {
+    const { removableEnd = Number.POSITIVE_INFINITY, removeCopies, nowMs } = this.#request;
+    const offset = this.#progress.appliedTo;
     const erasures: Erasure[] = [];
     let bytes = 0;
     const reached = await this.#eachMarker(Math.min(this.#committedEnd, removableEnd), (erasure) => {
@@ -123,6 +129,8 @@ export class ErasurePass {
     }
     await removeCopies?.();
     this.#advance(reached);
+    if (this.#intactOffsets.size > 0)
+      this.#progress.incomplete ??= { offset, sinceMs, triedAtMs: nowMs, intactOffsets: [...this.#intactOffsets] };
     await this.#save();
     this.#hasMore = bytes >= markerBytesMax;
   }
@@ -142,7 +150,7 @@ export class ErasurePass {
     const filter = this.#progress.filters.get(segment);
     return erasures
       .filter(({ fromOffset, toOffset }) => fromOffset < segment.endOffset && toOffset > segment.baseOffset)
-      .filter(({ key }) => filter?.mayHave(key) ?? true);
+      .filter(({ key }) => key.length === 0 || (filter?.mayHave(key) ?? true));
   }
 
   /** Whether the segment has an erased record. If the markers span all of it, this also builds its filter. */
@@ -217,7 +225,7 @@ export class ErasurePass {
   /** Returns undefined if the batch has no records in the markers' range, or they cannot be decoded. */
   async #open(cursor: FrameCursor, erased: ErasedRecords) {
     const { recordCount, baseOffset, endOffset } = cursor.trailer;
-    if (recordCount === 0 || endOffset <= erased.fromOffset || baseOffset >= erased.toOffset) return undefined;
+    if (recordCount === 0 || !erased.mayHave(baseOffset, endOffset)) return undefined;
     const batch = await openFrame(cursor, this.#means.codecs);
     if (batch === undefined) this.#noteIntact(cursor);
     return batch;

@@ -132,10 +132,37 @@ test('a record that a repair has brought back is erased again', async () => {
   assert.deepEqual(await textsOf(log), ['1:b=2']);
 });
 
-test('a batch that cannot be decoded stays, and is reported', async () => {
+for (const isRestarted of [false, true]) {
+  test(`a batch that cannot be decoded is reported until ${isRestarted ? 'a restart' : 'a retry'} erases it`, async () => {
+    const disk = new MemoryDisk();
+    let log = await openTestLog(disk);
+    const codecs = new Map();
+    await write(log, keyedBatch(['a=1'], { codec: nodeCodecs.get(codecId.lz4) }), markerOf('a', 0, 1));
+    assert.deepEqual((await erase(log, { codecs })).intactOffsets, [0]);
+    await write(log, keyedBatch(['b=2']), markerOf('b', 2, 3));
+    assert.partialDeepStrictEqual(await erase(log, { codecs }), { removedRecords: 1, intactOffsets: [0] });
+    assert.deepEqual((await erase(log, { codecs, nowMs: 100_000 })).intactOffsets, [0]);
+    assert.partialDeepStrictEqual(await erase(log, { nowMs: 101_000 }), { readBytes: 0, intactOffsets: [0] });
+    if (isRestarted) {
+      await log.close();
+      log = await openTestLog(disk);
+    }
+    assert.deepEqual((await erase(log, { nowMs: isRestarted ? 102_000 : 200_000 })).intactOffsets, []);
+    assert.deepEqual([await textsOf(log), log.erasures.completeTo], [[], 4]);
+  });
+}
+
+test('a batch that no marker covers is not decoded, and a marker without a key covers a record without one', async () => {
   const log = await openTestLog(new MemoryDisk());
-  await write(log, keyedBatch(['a=1'], { codec: nodeCodecs.get(codecId.lz4) }), markerOf('a', 0, 1));
-  assert.deepEqual((await erase(log, { codecs: new Map() })).intactOffsets, [0]);
+  await write(
+    log,
+    keyedBatch(['a=1']),
+    keyedBatch(['b=2'], { codec: nodeCodecs.get(codecId.lz4) }),
+    keyedBatch(['=3', '=4']),
+  );
+  await write(log, markerOf('a', 0, 1), markerOf('', 2, 3));
+  assert.deepEqual((await erase(log, { codecs: new Map() })).intactOffsets, []);
+  assert.deepEqual(await textsOf(log), ['1:b=2', '3:=4']);
 });
 
 test('a producer cannot send a marker, and its erasure field means nothing', () => {

@@ -2,7 +2,7 @@
  * Tracks which erasure markers of a log have been applied (docs/internals/storage-format.md, "erasure"). Appends report
  * their markers, so a log without new ones is not read. Only a log that has been asked to apply erasures has the file.
  *
- * Invariant: `stored <= appliedTo`. If the file is missing or corrupt, every marker is applied again, which is harmless.
+ * Invariant: `stored <= completeTo`. If the file is missing or corrupt, every marker is applied again, which is harmless.
  */
 import { assert } from '@fleetmq/shared';
 import { erasureName, newEnvelope, openEnvelope, sealEnvelope } from '../files.ts';
@@ -11,10 +11,21 @@ import type { KeyFilter } from './key-filter.ts';
 
 const magic = 'FMQX';
 
+/** Markers that have left a batch intact. Later markers do not wait for them. */
+export interface IncompleteErasure {
+  /** The offset and the append time of the first of the markers that were applied together. */
+  readonly offset: number;
+  readonly sinceMs: number;
+  readonly triedAtMs: number;
+  /** The first offsets of up to 100 batches that could not be thinned. */
+  readonly intactOffsets: readonly number[];
+}
+
 export class ErasureProgress {
   readonly #folder: LogFolder;
-  /** Every marker below this offset has been applied. */
+  /** Every marker below this offset has been applied, as far as `incomplete` allows. */
   appliedTo: number;
+  incomplete: IncompleteErasure | undefined;
   /** The `appliedTo` that a restart would find. */
   stored: number;
   /** The log has no marker from this offset on. */
@@ -41,15 +52,27 @@ export class ErasureProgress {
     return progress;
   }
 
+  /** No marker below this offset has to be applied again. */
+  get completeTo(): number {
+    return Math.min(this.appliedTo, this.incomplete?.offset ?? this.appliedTo);
+  }
+
+  /** Makes the markers from the incomplete ones on pending again. */
+  retry({ offset }: IncompleteErasure): void {
+    this.appliedTo = Math.min(this.appliedTo, offset);
+    this.pendingSinceMs = undefined;
+  }
+
   /** Records that no marker below `offset` remains to be applied. */
   advance(offset: number): void {
     if (offset <= this.appliedTo) return;
+    if (this.appliedTo === this.completeTo) this.incomplete = undefined;
     this.appliedTo = offset;
     this.pendingSinceMs = undefined;
   }
 
   save(): Promise<void> {
-    return this.#store(this.appliedTo);
+    return this.#store(this.completeTo);
   }
 
   /** Call this before the frames from `offset` on are truncated or replaced. */
@@ -62,7 +85,7 @@ export class ErasureProgress {
   }
 
   async #store(offset: number): Promise<void> {
-    assert(offset <= this.appliedTo, `erasures are applied up to offset ${this.appliedTo}, not ${offset}`);
+    assert(offset <= this.completeTo, `erasures are applied up to offset ${this.completeTo}, not ${offset}`);
     const { disk, path, checksum } = this.#folder;
     await disk.writeFileAtomic(`${path}/${erasureName}`, sealEnvelope(newEnvelope(magic).varint(offset), checksum));
     this.stored = offset;

@@ -28,6 +28,6 @@ export interface ErasureReport {
   readonly removedBytes: number;
   /** The append time of the oldest marker that is still waiting, if the pass has found one. */
   readonly pendingSinceMs: number | undefined;
-  /** The first offsets of up to 100 batches that could not be thinned. No later pass returns to them. */
+  /** The first offsets of up to 100 batches that could not be thinned. Every pass reports them until a retry succeeds. */
   readonly intactOffsets: readonly number[];
 }

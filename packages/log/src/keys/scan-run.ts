@@ -79,6 +79,7 @@ class Scan {
     const { checksum } = this.#resources.ports;
     const erasure = erasureOf(batch.header);
     if (erasure !== undefined) {
+      if (erasure.key.length === 0) return;
       markers.add(storedKey(erasure.key, checksum), batch.baseOffset);
       markers.writer.varint(erasure.fromOffset).varint(erasure.toOffset);
       return;

@@ -10,6 +10,7 @@ import type { ProducerStateService } from '@fleetmq/gen/broker/producer_state';
 import type { SuspicionService } from '@fleetmq/gen/broker/suspicion';
 import type { BackupService } from '@fleetmq/gen/client/backup';
 import type { ConsumerService } from '@fleetmq/gen/client/consumer';
+import type { ErasureService } from '@fleetmq/gen/client/erasure';
 import type { ImportService } from '@fleetmq/gen/client/import';
 import type { ProducerService } from '@fleetmq/gen/client/producer';
 import type { QueueService } from '@fleetmq/gen/client/queue';
@@ -112,6 +113,7 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     startRestore: safe,
     getRestore: safe,
   } satisfies ServiceTraits<typeof BackupService>,
+  'rustmq.client.ErasureService': { eraseSelected: safe } satisfies ServiceTraits<typeof ErasureService>,
   'rustmq.client.ImportService': {
     listImports: safe,
     createImportTopic: safe,

@@ -1,5 +1,5 @@
 /**
- * ConsumerService. The fetch calls work on raw bytes and the others on decoded messages. Group calls are in groups.ts.
+ * ConsumerService. The fetch calls work on raw bytes and the others on decoded messages. Others are in groups.ts and erasure.ts.
  */
 
 import { create } from '@bufbuild/protobuf';
@@ -14,14 +14,13 @@ import { readsCommitted } from '../domain/committed.ts';
 import { assertConsumer, assertPartitionCount, assertTopicCount, boundFetch } from '../domain/fetch.ts';
 import { Reading } from '../shell/fetch/reading.ts';
 import { deleteRecords } from '../shell/partitions/delete-records.ts';
-import { eraseRecords } from '../shell/partitions/erase-records.ts';
-import { erasedRecordsOf, erasureTargets } from '../wire/erasure.ts';
 import { decodeFetch, decodeFetchBatch, decodeSubscribe, fetchMessage, type PartitionAnswer } from '../wire/fetch.ts';
 import { deletedToProto, failedDeletion, failedOffset, locatedToProto, positionOf, targetOf } from '../wire/offsets.ts';
 import type { RpcContext } from './context.ts';
+import { erasureCalls } from './erasure.ts';
 import { groupCalls } from './groups.ts';
 
-/** How long DeleteRecords and EraseRecords wait for the in-sync replicas, unless the request has a shorter timeout. */
+/** How long DeleteRecords waits for the in-sync replicas, unless the request has a shorter timeout. */
 const deleteTimeoutMs = 29_000;
 
 export function consumerRoutes(context: RpcContext): ServiceRoutes {
@@ -63,7 +62,7 @@ export function consumerRoutes(context: RpcContext): ServiceRoutes {
         return request.replacesFetch && listener === 'internal' ? responses : counted(context, call, responses);
       },
     },
-    { ...offsetCalls(context, assertCount), ...groupCalls(context) },
+    { ...offsetCalls(context, assertCount), ...erasureCalls(context), ...groupCalls(context) },
   );
 }
 
@@ -91,10 +90,7 @@ async function* counted(
   }
 }
 
-type OffsetCalls = Pick<
-  ServiceImpl<typeof ConsumerService>,
-  'listOffsets' | 'deleteRecords' | 'eraseRecords' | 'repairPartition'
->;
+type OffsetCalls = Pick<ServiceImpl<typeof ConsumerService>, 'listOffsets' | 'deleteRecords' | 'repairPartition'>;
 
 function offsetCalls(context: RpcContext, assertCount: (count: number) => void): OffsetCalls {
   const { fetcher, recordAges, tiering, listener } = context;
@@ -146,13 +142,6 @@ function offsetCalls(context: RpcContext, assertCount: (count: number) => void):
         }),
       );
       return create(DeleteRecordsResponseSchema, { partitions });
-    },
-    async eraseRecords(request) {
-      const target = targetOf(request.topicPartition);
-      const ask = { ...request, target, records: erasedRecordsOf(request), timeoutMs: deleteTimeoutMs };
-      const { found, endOffset } = await eraseRecords(context, ask);
-      const partitionCount = context.image.topicByName(target.topic)?.partitionCount ?? 0;
-      return { ...(found && { target: erasureTargets[found] }), endOffset: BigInt(endOffset), partitionCount };
     },
     async repairPartition(request) {
       const { topic, partition } = targetOf(request.topicPartition);

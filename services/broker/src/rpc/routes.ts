@@ -15,6 +15,7 @@ import type { BrokerNode } from '../shell/node.ts';
 import { backupPeerRoutes, backupRoutes } from './backup.ts';
 import { consumerRoutes } from './consumer.ts';
 import type { RpcContext } from './context.ts';
+import { erasureRoutes } from './erasure.ts';
 import { healthRoutes } from './health.ts';
 import { idleMemberRoutes } from './idle-members.ts';
 import { importRoutes } from './import.ts';
@@ -84,6 +85,7 @@ function internalRoutes(context: RpcContext): readonly ServiceRoutes[] {
     backupRoutes(context),
     backupPeerRoutes(context),
     importRoutes(context),
+    erasureRoutes(context),
   ];
 }
 

@@ -1,6 +1,7 @@
-/** Converts the request and the result of EraseRecords. */
+/** Converts the requests and the results of EraseRecords and EraseSelected. */
 import { type EraseRecordsRequest, ErasureTarget } from '@fleetmq/gen/client/consumer';
 import { DomainError, toOffset } from '@fleetmq/shared';
+import { type ErasureSelector, erasureSelectorOf } from '../domain/erasure-selector.ts';
 
 export const erasureTargets = {
   found: ErasureTarget.FOUND,
@@ -10,8 +11,27 @@ export const erasureTargets = {
 
 export function erasedRecordsOf({
   records,
-}: EraseRecordsRequest): { readonly offset: number } | { readonly beforeOffset: number } {
+}: EraseRecordsRequest):
+  | { readonly offset: number; readonly author?: ErasureSelector }
+  | { readonly beforeOffset: number } {
   if (records.case === 'offset') return { offset: toOffset(records.value) };
   if (records.case === 'beforeOffset') return { beforeOffset: Number(records.value) };
-  throw new DomainError('INVALID_REQUEST', 'EraseRecords needs offset or before_offset');
+  if (records.case === 'authored') {
+    const { offset, subject } = records.value;
+    return { offset: toOffset(offset), author: erasureSelectorOf({ subjects: [subject], keys: [], keyPrefixes: [] }) };
+  }
+  throw new DomainError('INVALID_REQUEST', 'EraseRecords needs offset, before_offset or authored');
+}
+
+interface Offsets<Value> {
+  readonly fromOffset: Value;
+  readonly toOffset: Value;
+}
+
+export function searchedOffsetsOf(offsets: Offsets<bigint>): Offsets<number> {
+  return { fromOffset: Number(offsets.fromOffset), toOffset: Number(offsets.toOffset) };
+}
+
+export function searchedOffsetsToProto(offsets: Offsets<number>): Offsets<bigint> {
+  return { fromOffset: BigInt(offsets.fromOffset), toOffset: BigInt(offsets.toOffset) };
 }

@@ -13,6 +13,7 @@ import { adminRoutes } from './admin.ts';
 import { backupRoutes } from './backup.ts';
 import { conditionRoutes } from './conditions.ts';
 import { consumerRoutes } from './consumer.ts';
+import { erasureRoutes } from './erasure.ts';
 import { feedRoutes } from './feeds.ts';
 import { importRoutes } from './import.ts';
 import { keyRoutes } from './keys.ts';
@@ -55,6 +56,7 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
     conditionRoutes(new ConditionCollector({ ...ports, ...node, incarnationId: node.reporter.incarnationId })),
     backupRoutes(node.upstreams),
     importRoutes(node),
+    erasureRoutes(node),
     adminRoutes(node),
     streamingRoutes(node),
     node.logins.routes,

@@ -8,7 +8,7 @@
 import type { CompactionReport, CompactionRequest, PartitionLog } from '@fleetmq/log';
 import type { Codecs } from '@fleetmq/record';
 import { isDomainError, type Offset, pause, type Timers } from '@fleetmq/shared';
-import { type Conditions, SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
+import { type Conditions, type Finding, SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
 import type { BrokerConfig } from '../../config.ts';
 import type { BrokerMetrics } from '../metrics.ts';
 import type { Partitions } from '../partitions/partitions.ts';
@@ -36,8 +36,6 @@ export interface CompactorOptions extends Supervision {
 const queueByteWeight = 1 / 8;
 /** An erasure is reported as overdue this long after `max.compaction.lag.ms`, which may be shorter than a round. */
 const overdueMs = 60_000;
-/** How long a batch that could not be erased stays among the conditions. */
-const intactReportMs = 86_400_000;
 
 export class Compactor {
   readonly #options: CompactorOptions;
@@ -49,6 +47,7 @@ export class Compactor {
   constructor(options: CompactorOptions) {
     this.#options = options;
     this.#task = new SupervisedTask({ ...options, name: 'log compaction' }, () => this.#round());
+    options.conditions?.watch(() => intactBatches(options.partitions));
     // The backup skips a topic that is being imported, whose records may be removed once the import has verified them.
     this.#ages = new LogAges(options.clock, (replica) =>
       replica.isImporting
@@ -103,6 +102,7 @@ export class Compactor {
     const timeMs = Math.min(
       nowMs,
       log.erasures?.pendingSinceMs ?? nowMs,
+      log.erasures?.incomplete?.sinceMs ?? nowMs,
       this.#jobRemovals.get(log)?.cleanTimeMs ?? nowMs,
     );
     await this.#cleanTimes.note(replica, lagMs, nowMs, timeMs);
@@ -139,11 +139,8 @@ export class Compactor {
     this.#count(report);
     const { removedRecords, intactOffsets, pendingSinceMs = nowMs } = report;
     if (removedRecords > 0) logger.info({ partition: name, removedRecords }, 'erased records removed');
-    if (intactOffsets.length > 0) {
-      const message = `${name} may still have erased records in the batch at offset ${intactOffsets[0]}, which cannot be rewritten`;
+    if (log.erasures?.incomplete?.triedAtMs === nowMs)
       logger.error({ partition: name, intactOffsets }, 'erased records could not be removed');
-      conditions?.note({ code: 'TASK_FAILING', key: `erased batches of ${name}`, message }, intactReportMs);
-    }
     if (nowMs - pendingSinceMs > lagMs + overdueMs) {
       const message = `${name} has kept erased records for longer than max.compaction.lag.ms, because its backup or its replicas are behind`;
       conditions?.note({ code: 'TASK_FAILING', key: `erasing ${name}`, message });
@@ -201,6 +198,15 @@ export class Compactor {
     signal.throwIfAborted();
     this.#task.progressed();
     await pause(timers, (bytes * 1_000) / config.broker['compaction-bytes-per-second'], signal);
+  }
+}
+
+function* intactBatches(partitions: Partitions): Generator<Finding> {
+  for (const { name, log } of partitions.all()) {
+    const offset = log?.erasures?.incomplete?.intactOffsets[0];
+    if (offset === undefined) continue;
+    const message = `${name} may still have erased records in the batch at offset ${offset}, which cannot be rewritten`;
+    yield { code: 'TASK_FAILING', key: `erased batches of ${name}`, message };
   }
 }
 

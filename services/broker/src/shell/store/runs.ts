@@ -55,8 +55,11 @@ export async function* scanLog(source: Source, from: number, upTo: number): Asyn
     // Compaction merges gaps, so the last frame can end after `upTo`.
     if (read.nextOffset <= next) read = await readLog(source, next, source.log.endOffset, 1);
     if (read.nextOffset <= next) throw noFrameAt(next);
-    yield read.bytes;
-    read.lease?.release();
+    try {
+      yield read.bytes;
+    } finally {
+      read.lease?.release();
+    }
     next = read.nextOffset;
   }
 }

@@ -1,0 +1,47 @@
+/**
+ * Remembers in a table when `fleetmq erase` last finished with each selector and topic, because the status counts from that time. The
+ * keys are hashes, so the table is not a list of former users. Without a receipt, the status counts from now, which is never too early.
+ */
+import { createHash } from 'node:crypto';
+import { type Client, codec, type EraseSelector } from '@fleetmq/client';
+import { isDomainError } from '@fleetmq/shared';
+
+export const receiptsTopic = 'fleetmq-erasures';
+
+const codecs = { key: codec.string, value: codec.json<number>() };
+
+export async function writeReceipts(
+  client: Client,
+  topic: string,
+  selectors: readonly EraseSelector[],
+  erasedAtMs: number,
+): Promise<void> {
+  const { admin } = client;
+  // Looking first lets a user without the CREATE permission write to a table that exists.
+  if (!(await admin.listTopics({ prefix: receiptsTopic })).some(({ name }) => name === receiptsTopic)) {
+    await admin
+      .createTopic(receiptsTopic, { partitions: 1, config: { 'cleanup.policy': 'compact' } })
+      .catch((error: unknown) => {
+        if (!isDomainError(error) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error;
+      });
+  }
+  await using producer = client.producer(codecs);
+  await producer.send(keysOf(topic, selectors).map((key) => ({ topic: receiptsTopic, key, value: erasedAtMs })));
+}
+
+/** Returns the latest time, or undefined if a selector has no receipt. */
+export async function readReceipts(
+  client: Client,
+  topic: string,
+  selectors: readonly EraseSelector[],
+): Promise<number | undefined> {
+  const onlyKeys = keysOf(topic, selectors);
+  await using receipts = await client.table(receiptsTopic, { ...codecs, onlyKeys });
+  const times = [...receipts.values()];
+  return times.length === onlyKeys.length ? Math.max(...times) : undefined;
+}
+
+function keysOf(topic: string, selectors: readonly EraseSelector[]): string[] {
+  const texts = new Set(selectors.map((selector) => JSON.stringify([topic, selector])));
+  return Array.from(texts, (text) => createHash('sha256').update(text).digest('base64url'));
+}

@@ -1,0 +1,39 @@
+/** The options and help of `fleetmq erase`. */
+import { type Command, Option } from 'commander';
+import { parseTime } from '../arguments/time.ts';
+import { UsageError } from '../failure.ts';
+import type { Terminal } from '../terminal.ts';
+import { checked, clusterCommand, destructive, examples, lazyActions, onlyWith, repeatable } from './options.ts';
+
+export function addErase(program: Command, terminal: Terminal): void {
+  const action = lazyActions(terminal, () => import('../commands/erase.ts'));
+  const texts = repeatable(collectText);
+  destructive(clusterCommand(program, 'erase <topics...>', "erase one user's data from these topics and queues"))
+    .option('--subject <id>', 'all that this end user wrote (repeatable)', texts)
+    .option('-k, --key <key>', 'all that has this key, whoever wrote it (repeatable)', texts)
+    .option('--key-prefix <text>', 'all that has a key with this prefix, whoever wrote it (repeatable)', texts)
+    .addOption(
+      new Option('--status', 'erase nothing, and show what still holds the data and until when').conflicts('dryRun'),
+    )
+    .option(
+      '--erased-at <time>',
+      'for --status: when a program erased the data (default: when this command did)',
+      checked(parseTime),
+    )
+    .hook('preAction', onlyWith('--erased-at', '--status'))
+    .addHelpText(
+      'after',
+      examples(
+        'fleetmq erase messages todos reports --subject ann --key-prefix ann/ --dry-run',
+        'fleetmq erase messages todos reports --subject ann --key-prefix ann/',
+        'fleetmq erase messages todos reports --subject ann --key-prefix ann/ --status',
+      ),
+    )
+    .action(action((m) => m.erase));
+}
+
+/** An ID may contain commas, so this is not a list. An empty one usually comes from an unset variable. */
+function collectText(text: string, before: readonly string[] = []): readonly string[] {
+  if (text === '') throw new UsageError('it must not be empty');
+  return [...before, text];
+}

@@ -1,0 +1,57 @@
+/** ErasureService, and the call of ConsumerService that erases records. */
+import type { ServiceImpl } from '@connectrpc/connect';
+import type { ConsumerService } from '@fleetmq/gen/client/consumer';
+import { ErasureService } from '@fleetmq/gen/client/erasure';
+import { requireLevel } from '@fleetmq/metadata';
+import { removalLevel } from '@fleetmq/metadata/internal';
+import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
+import { erasureSelectorOf } from '../domain/erasure-selector.ts';
+import { eraseRecords } from '../shell/erasure/erase-records.ts';
+import { eraseSelected } from '../shell/erasure/erase-selected.ts';
+import { erasedRecordsOf, erasureTargets, searchedOffsetsOf, searchedOffsetsToProto } from '../wire/erasure.ts';
+import { targetOf } from '../wire/offsets.ts';
+import type { RpcContext } from './context.ts';
+
+/** How long a marker waits for the in-sync replicas. */
+const timeoutMs = 29_000;
+
+export function erasureCalls(context: RpcContext): Pick<ServiceImpl<typeof ConsumerService>, 'eraseRecords'> {
+  return {
+    async eraseRecords(request) {
+      const target = targetOf(request.topicPartition);
+      const params = { ...request, target, records: erasedRecordsOf(request), timeoutMs };
+      const { found, endOffset } = await eraseRecords(context, params);
+      const partitionCount = partitionCountOf(context, target.topic);
+      return { ...(found && { target: erasureTargets[found] }), endOffset: BigInt(endOffset), partitionCount };
+    },
+  };
+}
+
+export function erasureRoutes(context: RpcContext): ServiceRoutes {
+  return typedRoutes(ErasureService, {
+    async eraseSelected(request) {
+      context.assertServing();
+      requireLevel(context.image.cluster.features, removalLevel);
+      const target = targetOf(request.topicPartition);
+      const selector = erasureSelectorOf(request.selector);
+      const offsets = request.offsets && searchedOffsetsOf(request.offsets);
+      const { count, remaining, unreadable } = await eraseSelected(context, {
+        ...request,
+        target,
+        selector,
+        offsets,
+        timeoutMs,
+      });
+      return {
+        count,
+        ...(remaining && { remaining: searchedOffsetsToProto(remaining) }),
+        ...(unreadable && { unreadable: searchedOffsetsToProto(unreadable) }),
+        partitionCount: partitionCountOf(context, target.topic),
+      };
+    },
+  });
+}
+
+function partitionCountOf({ image }: RpcContext, topic: string): number {
+  return image.topicByName(topic)?.partitionCount ?? 0;
+}

@@ -1,0 +1,42 @@
+/** Follows docs/using/erasing.md, after the setup of the browser guide. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { blocksToRun, Guide, needsBash, readyLineOf } from '../testing/guide.ts';
+
+test("the guide to deleting a user's data works as written", needsBash, async () => {
+  await using guide = new Guide('docs/using/erasing.md');
+  const server = guide.start('fleetmq server --security.mode secured --listen.client.port 0');
+  const address = new URL((await readyLineOf(server)).url).host;
+  const setup = (part) => blocksToRun('docs/using/browsers.md').find(({ text }) => text.includes(part)).text;
+  await guide.run(setup('fleetmq login').replace('fleetmq login', `$& --url ${address}`));
+  await guide.run(setup('topic create messages'));
+  await guide.runJs(setup('const backend').replace('127.0.0.1:7600', address));
+  await using backend = guide.value('backend');
+  for (const user of ['ann', 'bob', 'cy']) {
+    await backend
+      .producer()
+      .send([
+        { topic: 'messages', key: 'lobby', value: user, headers: { 'fleetmq-subject': user } },
+        ...['inbox', 'reports'].map((topic) => ({ topic, key: user, value: user })),
+        ...['todos', 'members'].map((topic) => ({ topic, key: `${user}/1`, value: user })),
+      ]);
+  }
+  const countsIn = (output) => Array.from(output.matchAll(/^\w+ +(\d+) +20/gm), ([, count]) => Number(count));
+
+  await guide.sh('erasable=true');
+  await guide.js('revokeTokens');
+  assert.deepEqual(countsIn(await guide.sh('--dry-run')), Array(10).fill(1));
+  await guide.js('admin.erase');
+  assert.deepEqual(guide.value('[count, notErased, goneByMs > erasedAtMs]'), [1, [], true]);
+  const status = await guide.sh('--status');
+  assert.deepEqual(countsIn(status), Array(5).fill(0));
+  assert.match(status, /will be gone everywhere by/);
+  await guide.js('erasureStatus');
+  assert.ok(guide.value('holders').some(({ kind }) => kind === 'disk'));
+  const { records } = await backend.history({ topic: 'messages', onlyKeys: ['lobby'] });
+  assert.deepEqual(
+    records.map(({ subject }) => subject),
+    ['cy'],
+  );
+  guide.end();
+});
