@@ -4,7 +4,15 @@ import { QueueStates } from './queue-states.ts';
 
 test('a plan holds a limited amount of state, however many queues there are', () => {
   const states = new QueueStates(100_000);
-  const range = { startOffset: 0, endOffset: 5, baseEndOffset: 0, chunkEndOffset: 0, firstRound: 1, lastRound: 1 };
+  const range = {
+    startOffset: 0,
+    endOffset: 5,
+    baseEndOffset: 0,
+    chunkEndOffset: 0,
+    firstRound: 1,
+    lastRound: 1,
+    rewrittenRound: 0,
+  };
   const sizes = [45_000, 50_000, 45_000, 4_000, 45_000];
   for (const [offset, size] of sizes.entries()) {
     const value = new Uint8Array(size).fill(2, 1, 2);
