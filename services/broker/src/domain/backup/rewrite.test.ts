@@ -113,3 +113,10 @@ test('runs agree with every set of six offsets', () => {
     }
   }
 });
+
+test('the next pass returns to the markers that have left a batch intact', () => {
+  const log = { erasedOffset: 40, markersEnd: 35 };
+  const markers = { 30: [{ fromOffset: 10, toOffset: 20 }] };
+  const { after: position } = run({ ...log, retryOffset: 34 }, { markers });
+  assert.deepEqual(run(log, { position, markers }).starts, [30, 10]);
+});

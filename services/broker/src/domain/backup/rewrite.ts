@@ -15,6 +15,8 @@ export interface LogRemovals {
   readonly cleanTimeMs: number;
   /** The erasure markers below this offset have been applied. */
   readonly erasedOffset: number;
+  /** The markers from this offset on will be applied again, because a batch could not be rewritten. */
+  readonly retryOffset?: number | undefined;
   /** The log has no erasure marker from this offset on. */
   readonly markersEnd: number;
   readonly compactedOffset: number;
@@ -64,7 +66,8 @@ export class RewritePass<Chunk extends ChunkName = ChunkName> {
     const thinningChecksum = checksum.crc32(new TextEncoder().encode(thinning.join()));
     const isThinner = thinningChecksum !== position.thinningChecksum;
     const erasedOffset = Math.min(log.erasedOffset, position.chunkEndOffset);
-    this.#outcome = { cleanTimeMs: log.cleanTimeMs, erasedOffset, thinningChecksum };
+    const completeOffset = Math.min(erasedOffset, log.retryOffset ?? erasedOffset);
+    this.#outcome = { cleanTimeMs: log.cleanTimeMs, erasedOffset: completeOffset, thinningChecksum };
     this.#changed = [
       { fromOffset: 0, toOffset: isThinner ? Math.max(trimmedOffset, log.compactedOffset) : 0 },
       { fromOffset: position.erasedOffset, toOffset: Math.min(erasedOffset, log.markersEnd) },

@@ -135,9 +135,16 @@ export class Rewriter {
 
 function removalsOf({ log, cleanTimeMs = 0 }: Job): LogRemovals {
   const { compactedOffset } = log;
-  const { appliedTo: erasedOffset = 0, markersEnd = 0 } = log.erasures ?? {};
+  const { appliedTo: erasedOffset = 0, markersEnd = 0, incomplete } = log.erasures ?? {};
   const compacted = log.segmentAges().filter(({ baseOffset }) => baseOffset < compactedOffset);
-  return { cleanTimeMs, erasedOffset, markersEnd, compactedOffset, compactedSizes: compacted.map(({ size }) => size) };
+  return {
+    cleanTimeMs,
+    erasedOffset,
+    retryOffset: incomplete?.offset,
+    markersEnd,
+    compactedOffset,
+    compactedSizes: compacted.map(({ size }) => size),
+  };
 }
 
 /** Returns an error that the next round would only get again, and throws any other. */
