@@ -29,6 +29,7 @@ export const queueParkingMutants: readonly FleetMutant[] = [
     name: 'erased-errors-stay-in-pages',
     about: "a page is not folded after an erasure, so its older records keep the job's error",
     caughtBy: 'a clean replica has no erased job',
+    seed: 2,
     ...scripted('erasure', failOverAt(3_000), Number.POSITIVE_INFINITY),
     apply: () => patch(JobTable.prototype, 'foldChanges', () => () => undefined),
   },

@@ -2,7 +2,7 @@
  * Checks erasing. A round gives a new user and a bystander jobs in every state, and erases the user. From then on, a replica whose clean
  * time is later must not have the user's texts, and in the end every replica must have such a time. It needs `QueueSeed.removalLagMs`.
  */
-import { type CreateQueueOptions, type RunningJob, type JobPosition, NonRetriableError } from '@fleetmq/client';
+import { type CreateQueueOptions, type JobPosition, NonRetriableError, type RunningJob } from '@fleetmq/client';
 import { QueueService } from '@fleetmq/gen/client/queue';
 import { queuesTopic } from '@fleetmq/shared';
 import { wallStartMs } from '../../../process.ts';
@@ -43,7 +43,10 @@ export class ErasureTrial extends Trial {
     await this.pass(2_000 * random.next());
     // The queue stays paused after the last round, so its backlog is never read.
     await this.until('the queue to pause', () => this.admin.queues.pause(this.name).then(() => true));
-    for (let left = 3; left > 0; left--) texts.push(await this.#addPair(prefix, 'waits'));
+    texts.push(await this.#addPair(prefix, 'waits'));
+    for (let left = 4; left > 0; left--) await this.add('fills the look-ahead', { key: `other/${left}` });
+    await this.until('the queue to read ahead', () => this.describe());
+    texts.push(await this.#addPair(prefix, 'unread'));
     await this.#erase(prefix);
     // No broker's clock is further ahead than this.
     this.#erasures.push({ texts, timeMs: wallStartMs + world.scheduler.time.nowMs * (1 + world.seed.clockDrift) });
