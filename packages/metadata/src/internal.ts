@@ -32,5 +32,6 @@ export {
   segmentMarker,
   segmentSettingAt,
 } from './retention-granularity.ts';
+export * from './servers.ts';
 export { isOfRevokedSubject } from './subject-revocations.ts';
 export { copyOrigin } from './values.ts';

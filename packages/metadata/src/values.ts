@@ -24,6 +24,7 @@ import type { ImportPosition } from './imports.ts';
 import { describeClosedTopic, importIdOf } from './imports.ts';
 import type { RemoteLog } from './remote-log.ts';
 import type { SecurityEntry } from './security.ts';
+import type { ServerRegistry } from './servers.ts';
 
 /** Which listener of a node an address belongs to. */
 export type ListenerName = 'client' | 'internal' | 'ops';
@@ -94,6 +95,10 @@ export interface TopicImage {
   readonly schemas?: readonly SchemaVersion[];
   /** The highest schema version that the topic has ever had, so that no number is reused. */
   readonly lastSchemaVersion?: number;
+  /** The replication factor, if it was chosen explicitly. Requires metadata.version 22. */
+  readonly chosenReplicas?: number;
+  /** An operator has assigned replicas, so the cluster keeps their order. Requires metadata.version 22. */
+  readonly manuallyPlaced?: true;
 }
 
 /** One version of the schema of a topic's values. `common/schema.proto` describes the fields. */
@@ -159,6 +164,8 @@ export interface ReassignmentImage {
   readonly endedAtMs: number;
   /** The rate at which each broker may send to the replicas that this reassignment adds. Absent if unthrottled. */
   readonly bytesPerSecondMax?: number;
+  /** The cluster started it, because a server joined or is leaving. Requires metadata.version 22. */
+  readonly automatic?: true;
 }
 
 export interface ClusterImage {
@@ -174,6 +181,8 @@ export interface ClusterImage {
   readonly configVersion: MetadataVersion;
   /** The latest restore of another cluster's whole backup. Requires metadata.version 20. */
   readonly origin?: ClusterOrigin;
+  /** Absent until the first invitation has been created. Requires metadata.version 22. */
+  readonly servers?: ServerRegistry;
 }
 
 /** `controller/metadata_log.proto` describes the fields. */

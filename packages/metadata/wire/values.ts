@@ -53,6 +53,7 @@ import {
 } from '@fleetmq/shared';
 import { remoteLogFromProto, remoteLogToProto } from './remote-log.ts';
 import { schemaFromProto, schemaToProto } from './schemas.ts';
+import { registryFromProto, registryToProto } from './servers.ts';
 
 const protoStates: Readonly<Record<BrokerState, ProtoState>> = {
   fenced: ProtoState.FENCED,
@@ -156,6 +157,8 @@ export function topicFromMessage(message: TopicState): TopicImage {
     }),
     ...(message.schemas.length > 0 && { schemas: message.schemas.map(schemaFromProto) }),
     ...(message.lastSchemaVersion > 0 && { lastSchemaVersion: message.lastSchemaVersion }),
+    ...(message.chosenReplicas > 0 && { chosenReplicas: message.chosenReplicas }),
+    ...(message.manuallyPlaced && { manuallyPlaced: true }),
   };
 }
 
@@ -255,6 +258,7 @@ export function reassignmentFromMessage(message: ReassignmentState): Reassignmen
     cancelledPartitions,
     endedAtMs: toSafeInteger<number>(message.endedAtMs, 'end of a reassignment'),
     ...(bytesPerSecondMax === 0 ? {} : { bytesPerSecondMax }),
+    ...(message.automatic && { automatic: true }),
   };
 }
 
@@ -266,6 +270,7 @@ export function clusterStateMessage(cluster: ClusterImage): ClusterState {
     features: Object.fromEntries(cluster.features),
     configVersion: BigInt(cluster.configVersion),
     ...(cluster.origin && { origin: cluster.origin }),
+    ...(cluster.servers && { servers: registryToProto(cluster.servers) }),
   });
 }
 
@@ -277,6 +282,7 @@ export function clusterFromMessage(message: ClusterState): ClusterImage {
     features: new Map(Object.entries(message.features)),
     configVersion: toSafeInteger<MetadataVersion>(message.configVersion, 'version of the settings'),
     ...(message.origin && { origin: copyOrigin(message.origin) }),
+    ...(message.servers && { servers: registryFromProto(message.servers) }),
   };
 }
 

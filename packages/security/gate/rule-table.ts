@@ -39,6 +39,7 @@ import { ServerReflection } from '@fleetmq/gen/grpc/reflection/v1/reflection';
 import { ServerReflection as AlphaReflection } from '@fleetmq/gen/grpc/reflection/v1alpha/reflection';
 import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import type { AclOperation } from '@fleetmq/metadata';
+import { DomainError } from '@fleetmq/shared';
 import { type Need, type Permission, type Rule, rulesOf } from './rule.ts';
 
 const allNodes = ['controller', 'broker', 'gateway'] as const;
@@ -362,6 +363,16 @@ const adminRules = rulesOf(AdminService, {
   cancelReassignment: alterCluster,
   updateFeatures: alterCluster,
   electLeaders: alterCluster,
+  listServers: describeCluster,
+  removeServer: alterCluster,
+  inviteServer: {
+    ...alterCluster,
+    // A server receives the CA's key, which would outlast the token and exceed its scope.
+    vetoes(_request, { restriction }) {
+      if (restriction?.subject.scope === undefined) return;
+      throw new DomainError('UNAUTHORIZED', 'a scoped token cannot invite a server: log in as an administrator');
+    },
+  },
 });
 
 const anyNode: Rule = { nodes: allNodes };

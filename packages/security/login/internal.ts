@@ -1,2 +1,3 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
 export * from './scoped-ids.ts';
+export * from './secret-digest.ts';

@@ -57,6 +57,8 @@ export const controllerSchema = z.strictObject({
     'interval-ms': duration({ default: '5min', min: 0, max: '24h' }),
     /** A broker is rebalanced only if it is missing more than this share of its preferred partitions. */
     'imbalance-percent': count({ default: 10, min: 0, max: 100 }),
+    /** The rate at which each server copies replicas when servers join or leave. It rises while writes outrun it. */
+    'bytes-per-second': rate({ default: '32 MiB', min: '1 KiB', max: '1 TiB' }),
   }),
   schemas: z
     .strictObject({

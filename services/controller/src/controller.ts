@@ -36,6 +36,7 @@ import {
   nodeTimers,
   openDataFolder,
   Readiness,
+  type ServiceContext,
   startOps,
 } from '@fleetmq/shared/node';
 import { observeProcess, RunRecord } from '@fleetmq/shared/runtime/internal';
@@ -63,6 +64,8 @@ export interface ControllerPorts {
   readonly dataLoss?: AbortController | undefined;
   /** For brokers in the same process: one that is known to be running is never fenced for late heartbeats. */
   readonly isBrokerRunning?: ((brokerId: number) => boolean) | undefined;
+  /** See `ServiceContext`. */
+  readonly server?: ServiceContext['server'];
   /** Hooks that tests run between the steps of the Raft driver. Disabled by default. */
   readonly failpoint?: Failpoints;
 }

@@ -10,7 +10,7 @@ export const controllerService: ServiceDefinition<typeof controllerSchema, Contr
   name: 'controller',
   schema: controllerSchema,
   logLevel: (config) => config.log.level,
-  async start(config, { logger, fail, dataLoss, isBrokerRunning }) {
+  async start(config, { logger, fail, dataLoss, isBrokerRunning, server }) {
     if (config.quorum.recover) {
       await recoverQuorum(config, logger);
       return undefined;
@@ -19,6 +19,7 @@ export const controllerService: ServiceDefinition<typeof controllerSchema, Contr
       logger,
       dataLoss,
       isBrokerRunning,
+      server,
       onFatal: (error) => fail('the Raft log or the state machine failed', error),
     });
   },

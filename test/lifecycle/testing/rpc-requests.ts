@@ -214,7 +214,14 @@ export function requestsOf(method: DescMethod, facts: ClusterFacts): Uint8Array[
 /** The methods whose requests name something absent or outdated, by the running cluster's error. */
 const expectedErrors = {
   BACKUP_NOT_FOUND: ['RestorePartitions', 'GetRestore', 'StartRestore'],
-  BROKER_NOT_FOUND: ['DrainBroker', 'UnregisterBroker', 'AllocateProducerIds', 'HeartbeatBroker', 'MigratePartition'],
+  BROKER_NOT_FOUND: [
+    'DrainBroker',
+    'UnregisterBroker',
+    'RemoveServer',
+    'AllocateProducerIds',
+    'HeartbeatBroker',
+    'MigratePartition',
+  ],
   GROUP_NOT_FOUND: [
     'DeleteGroup',
     'DeleteOffsets',
@@ -223,7 +230,7 @@ const expectedErrors = {
     'DescribeClassicGroup',
     'DescribeConsumerGroup',
   ],
-  INVALID_REQUEST: ['AddPeer', 'AddController', 'RemovePeer', 'RemoveController', 'ReplaceController'],
+  INVALID_REQUEST: ['AddPeer', 'InviteServer', 'AddController', 'RemovePeer', 'RemoveController', 'ReplaceController'],
   NOT_AVAILABLE: ['CopyBackupFile'],
   NOT_ENOUGH_REPLICAS: ['TransferController', 'TransferControllerLeadership'],
   REASSIGNMENT_NOT_FOUND: ['CancelReassignment'],

@@ -2,6 +2,7 @@
  * The public face of administration, which the files in `admin/` implement. Most calls go to a gateway, which forwards
  * them to the controller leader; a client connected only to brokers gets UNIMPLEMENTED for those.
  */
+
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import { MetadataService, type TopicSummary } from '@fleetmq/gen/client/metadata';
 import type { BrokerMetadata, ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
@@ -30,6 +31,7 @@ import type { Quotas } from './quotas.ts';
 import type { Reassignments } from './reassignments.ts';
 import type { PartitionRepair, RepairOptions } from './repair.ts';
 import type { Schemas } from './schemas.ts';
+import type { Servers } from './servers.ts';
 import type { Topics } from './topics.ts';
 import type { Transactions } from './transactions.ts';
 import type {
@@ -83,6 +85,8 @@ export class Admin {
   readonly metrics: Metrics;
   /** Reports on the backup, verifies it and restores from it. */
   readonly backup: Backup;
+  /** Invites, lists and removes the machines of a cluster of `fleetmq server` processes. */
+  readonly servers: Servers;
 
   constructor(deps: AdminDeps) {
     const sections = (deps.parts.loaded(adminPart)?.createSections ?? deferredSections)(deps, this);
@@ -102,6 +106,7 @@ export class Admin {
     this.quotas = sections.quotas;
     this.metrics = sections.metrics;
     this.backup = sections.backup;
+    this.servers = sections.servers;
   }
 
   /**

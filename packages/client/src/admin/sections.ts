@@ -1,4 +1,5 @@
 /** Builds the sections of the admin API. */
+
 import { Acls } from './acls.ts';
 import { Backup } from './backup.ts';
 import { AdminCalls, type AdminDeps } from './calls.ts';
@@ -12,6 +13,7 @@ import { Queues } from './queues.ts';
 import { Quotas } from './quotas.ts';
 import { Reassignments } from './reassignments.ts';
 import { Schemas } from './schemas.ts';
+import { Servers } from './servers.ts';
 import { Topics } from './topics.ts';
 import { Transactions } from './transactions.ts';
 import { Users } from './users.ts';
@@ -34,6 +36,7 @@ export interface Sections {
   readonly quotas: Quotas;
   readonly metrics: Metrics;
   readonly backup: Backup;
+  readonly servers: Servers;
 }
 
 export function createSections(deps: AdminDeps, admin: TopicAdmin): Sections {
@@ -54,5 +57,6 @@ export function createSections(deps: AdminDeps, admin: TopicAdmin): Sections {
     quotas: new Quotas(calls),
     metrics: new Metrics(calls),
     backup: new Backup(calls),
+    servers: new Servers(calls),
   };
 }

@@ -185,6 +185,9 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     updateFeatures: unsafe,
     electLeaders: unsafe,
     unregisterBroker: unsafe,
+    inviteServer: unsafe,
+    removeServer: unsafe,
+    listServers: safe,
   } satisfies ServiceTraits<typeof AdminService>,
 };
 

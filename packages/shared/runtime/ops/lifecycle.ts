@@ -39,6 +39,8 @@ export interface ServiceContext {
   readonly isBrokerRunning?: ((brokerId: number) => boolean) | undefined;
   /** Shared by the services of one process. Without it, each use of memory has only its own limit. */
   readonly memoryBudget?: MemoryBudget | undefined;
+  /** Set in a `fleetmq server` with `cluster.address`: its client port, and its CA's certificate as PEM, or '' in open mode. */
+  readonly server?: { readonly host: string; readonly port: number; ca(): string } | undefined;
 }
 
 export interface ServiceDefinition<Schema extends ConfigSchema, Service extends AsyncDisposable = AsyncDisposable> {

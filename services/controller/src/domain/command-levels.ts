@@ -25,6 +25,7 @@ import {
   importPositionsLevel,
   kafkaAclsLevel,
   kafkaOperations,
+  serversLevel,
   sha512Level,
   subjectRevocationLevel,
 } from '@fleetmq/metadata/internal';
@@ -72,6 +73,7 @@ function requirementsOf(command: MetadataCommand): readonly Requirement[] {
         ...when(command.restoreId !== undefined, 10, 'a restore'),
         ...(importIdOf(command) === undefined ? [] : [importLevel]),
         ...when(command.name === queuesTopic, 11, 'a queue'),
+        ...when(command.chosenReplicas !== undefined, serversLevel.level, 'recording the choice of replicas'),
       ];
     case 'finish-restore':
       return [command.imported === undefined ? { level: 10, what: 'a restore' } : importPositionsLevel];
@@ -80,6 +82,9 @@ function requirementsOf(command: MetadataCommand): readonly Requirement[] {
         tieringLevel,
         ...(command.remote.spans.some(({ producerIdShift }) => producerIdShift !== undefined) ? [borrowingLevel] : []),
       ];
+    case 'alter-servers':
+    case 'adjust-reassignment':
+      return [serversLevel];
     case 'demote-broker':
       return [demotionLevel];
     case 'alter-schemas':
@@ -93,6 +98,7 @@ function requirementsOf(command: MetadataCommand): readonly Requirement[] {
       return [
         { level: 2, what: 'reassigning replicas' },
         ...when(command.bytesPerSecondMax !== undefined, 3, 'throttling a reassignment'),
+        ...when(command.chosenBy !== undefined, serversLevel.level, 'recording the choice of replicas'),
       ];
     case 'cancel-reassignment':
       return [{ level: 2, what: 'canceling a reassignment' }];

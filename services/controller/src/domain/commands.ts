@@ -16,8 +16,9 @@ import type {
   SchemaVersion,
   SecurityEntry,
   SlowPart,
+  TopicImage,
 } from '@fleetmq/metadata';
-import type { ImportPosition } from '@fleetmq/metadata/internal';
+import type { ImportPosition, ServerRegistry } from '@fleetmq/metadata/internal';
 import type {
   BrokerEpoch,
   BrokerId,
@@ -83,7 +84,7 @@ export interface DemoteBroker extends BrokerLife {
   readonly slow?: SlowPart;
 }
 
-export interface CreateTopic {
+export interface CreateTopic extends Pick<TopicImage, 'chosenReplicas' | 'manuallyPlaced'> {
   readonly kind: 'create-topic';
   readonly name: string;
   readonly topicId: TopicId;
@@ -194,6 +195,23 @@ export interface StartReassignment {
   readonly moves: readonly ReplicaMove[];
   /** Limits the rate at which each broker sends to the new replicas. If absent, there is no throttle. */
   readonly bytesPerSecondMax?: number;
+  /** Who chose the replicas. Absent for a drain, and in a cluster without registered servers. */
+  readonly chosenBy?: 'operator' | 'planner';
+}
+
+/** Changes a running reassignment that could not finish otherwise. */
+export interface AdjustReassignment {
+  readonly kind: 'adjust-reassignment';
+  readonly reassignmentId: string;
+  readonly bytesPerSecondMax?: number;
+  /** A broker that will not return, which is taken out of the target replicas. */
+  readonly abandonedId?: BrokerId;
+}
+
+export interface AlterServers {
+  readonly kind: 'alter-servers';
+  /** Precondition: it has the next revision. */
+  readonly registry: ServerRegistry;
 }
 
 export interface CancelReassignment {
@@ -267,6 +285,8 @@ export type MetadataCommand =
   | SetClusterId
   | StartReassignment
   | CancelReassignment
+  | AdjustReassignment
+  | AlterServers
   | SetFeatures
   | ElectProven
   | ElectUnclean

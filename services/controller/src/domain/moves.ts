@@ -57,6 +57,20 @@ export function broughtBack(partition: PartitionImage, stateOf: StateOf): Partit
     : changePartition(partition, { replicas, inSyncReplicas, move: 'none' });
 }
 
+/**
+ * Stops a reassignment from waiting for a broker that is out of sync and will not return. An in-sync replica that was to be
+ * removed takes its place, if there is one. Unlike a cancellation, this works after the source replicas have been lost.
+ */
+export function withoutTarget(partition: PartitionImage, abandonedId: BrokerId): PartitionImage {
+  const { move, leaderId, inSyncReplicas } = partition;
+  if (!move?.targetReplicas.includes(abandonedId)) return partition;
+  if (leaderId === noBroker || inSyncReplicas.includes(abandonedId)) return partition;
+  const substitutes = inSyncReplicas.filter((brokerId) => !move.targetReplicas.includes(brokerId)).slice(0, 1);
+  const targetReplicas = [...move.targetReplicas.filter((brokerId) => brokerId !== abandonedId), ...substitutes];
+  const leaving = move.sourceReplicas.filter((brokerId) => !targetReplicas.includes(brokerId));
+  return changePartition(partition, { replicas: [...targetReplicas, ...leaving], move: { ...move, targetReplicas } });
+}
+
 function placedOn(
   partition: PartitionImage,
   replicas: readonly BrokerId[],

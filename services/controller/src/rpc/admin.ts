@@ -39,6 +39,7 @@ import type { MemberChanges } from '../shell/quorum/member-changes.ts';
 import type { Quorum } from '../shell/quorum/quorum.ts';
 import type { LinearReads } from '../shell/raft/linear-reads.ts';
 import type { Proposals } from '../shell/raft/propose.ts';
+import type { ServerAdmin } from '../shell/servers/server-admin.ts';
 import type { DiskReserve } from '../shell/storage/disk-reserve.ts';
 import {
   clusterChangeFromProto,
@@ -54,6 +55,7 @@ import { electedLeaderToProto, leaderChoiceFromProto } from '../wire/leaders.ts'
 import { listReassignments, plannedMoveToProto, wishFromProto } from '../wire/reassignments.ts';
 import { type SchemaCallsOptions, schemaCalls } from './admin-schemas.ts';
 import { type SecurityCallsOptions, securityCalls } from './admin-security.ts';
+import { serverCalls } from './admin-servers.ts';
 
 export interface AdminRoutesOptions extends SecurityCallsOptions, SchemaCallsOptions {
   readonly topics: TopicAdmin;
@@ -65,6 +67,7 @@ export interface AdminRoutesOptions extends SecurityCallsOptions, SchemaCallsOpt
   readonly reassignments: ReassignmentAdmin;
   readonly features: FeatureAdmin;
   readonly leaders: LeaderAdmin;
+  readonly servers: ServerAdmin;
   readonly proposals: Pick<Proposals, 'propose' | 'suspension'>;
   readonly reserve: Pick<DiskReserve, 'freeBytesIfFull'>;
 }
@@ -140,6 +143,7 @@ export function adminRoutes(options: AdminRoutesOptions): ServiceRoutes {
     },
     ...securityCalls(options),
     ...schemaCalls(options),
+    ...serverCalls(options.servers),
   });
 }
 

@@ -5,7 +5,7 @@ import type { RaftOptions } from '@fleetmq/raft';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import type { Checksum, Clock, Logger, Random, Timers } from '@fleetmq/shared';
 import type { Conditions, StorageGuard } from '@fleetmq/shared/internal';
-import type { DataFolder } from '@fleetmq/shared/node';
+import type { DataFolder, ServiceContext } from '@fleetmq/shared/node';
 import type { ControllerConfig } from '../config.ts';
 import type { PeerAddress } from '../domain/peers.ts';
 import type { Failpoints } from './raft/failpoint.ts';
@@ -20,6 +20,8 @@ export interface NodePorts {
   readonly onFatal: (error: unknown) => void;
   /** See `ServiceContext`. */
   readonly dataLoss?: AbortController | undefined;
+  /** See `ServiceContext`. */
+  readonly server?: ServiceContext['server'];
   readonly failpoint?: Failpoints | undefined;
   readonly isBrokerRunning?: ((brokerId: number) => boolean) | undefined;
   /** Overrides how the other controllers are reached. By default, the node connects to their addresses. */

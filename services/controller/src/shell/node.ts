@@ -16,6 +16,7 @@ import { watchController } from './metadata/controller-conditions.ts';
 import { StateMachine } from './metadata/state-machine.ts';
 import type { NodePorts, Start } from './node-ports.ts';
 import { createRaft, openStorage, type RaftParts } from './node-raft.ts';
+import { createServers, type ServerParts } from './node-servers.ts';
 import { createServices, type ServiceParts } from './node-services.ts';
 import { AddressBook } from './quorum/address-book.ts';
 import { guardFolder } from './storage/guarded-folder.ts';
@@ -23,7 +24,7 @@ import type { DiskRaftStorage } from './storage/raft-storage.ts';
 
 export type { NodePorts } from './node-ports.ts';
 
-export interface ControllerNode extends AsyncDisposable, RaftParts, ServiceParts {
+export interface ControllerNode extends AsyncDisposable, RaftParts, ServiceParts, ServerParts {
   readonly controllerId: number;
   /** Read-only, because only the driver may write. */
   readonly storage: DiskRaftStorage;
@@ -52,11 +53,13 @@ export async function createNode(
   requireKnown(storage, new AddressBook(endpoints, stateMachine.membership));
   const raft = await createRaft(start, storage, stateMachine);
   const services = createServices(start, stateMachine, raft);
+  const { servers, planner } = createServers(start, raft, services);
   const { leadership, clusterName } = raft;
   stateMachine.addListener({
     onEvents: (events, version, timestampMs) => {
       services.feed.add(events, version, timestampMs);
       services.reassignments.onEvents(events);
+      planner.onChange();
       clusterName.check();
     },
     onRestore: () => {
@@ -75,6 +78,7 @@ export async function createNode(
       raft.addresses.update(membership);
       raft.memberStatus.check();
       services.feed.membersChanged();
+      planner.onChange();
     },
   });
   clusterName.check();
@@ -94,6 +98,8 @@ export async function createNode(
     guard,
     ...raft,
     ...services,
+    servers,
+    planner,
     start: () => raft.driver.start(),
     [Symbol.asyncDispose]: () => parts.disposeAsync(),
   };

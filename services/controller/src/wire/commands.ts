@@ -6,6 +6,7 @@
 
 import { create, fromBinary, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import {
+  type AdjustReassignmentCommand,
   type ChangeIsrCommand,
   type MetadataCommand as CommandMessage,
   type CreateTopicCommand,
@@ -19,6 +20,8 @@ import {
   type ProvenReplica as ProvenReplicaMessage,
   type RegisterBrokerCommand,
   type ReplicaMove as ReplicaMoveMessage,
+  type StartReassignmentCommand,
+  type UnfenceBrokerCommand,
 } from '@fleetmq/gen/controller/metadata_log';
 import type { AlterRemoteLogCommand } from '@fleetmq/gen/controller/remote_log';
 import type { AlterSecurityCommand } from '@fleetmq/gen/controller/security_state';
@@ -34,6 +37,7 @@ import {
   securityEntryToProto,
   topicIdFromProto,
 } from '@fleetmq/metadata/wire';
+import { registryFromProto, registryToProto } from '@fleetmq/metadata/wire/internal';
 import {
   type BrokerEpoch,
   DomainError,
@@ -45,6 +49,7 @@ import {
   unreachable,
 } from '@fleetmq/shared';
 import type {
+  AdjustReassignment,
   AlterRemoteLog,
   AlterSecurity,
   Assignment,
@@ -123,11 +128,12 @@ function commandCase(command: MetadataCommand): CommandCase {
       const { clusterId, features, firstProducerId = 0n } = command;
       return { case: 'setClusterId', value: { clusterId, features: toObject(features), firstProducerId } };
     }
-    case 'start-reassignment': {
-      const { reassignmentId, moves, bytesPerSecondMax = 0 } = command;
-      const value = { reassignmentId, moves: moves.map(moveToProto), bytesPerSecondMax: BigInt(bytesPerSecondMax) };
-      return { case: 'startReassignment', value };
-    }
+    case 'start-reassignment':
+      return { case: 'startReassignment', value: startToProto(command) };
+    case 'adjust-reassignment':
+      return { case: 'adjustReassignment', value: adjustmentToProto(command) };
+    case 'alter-servers':
+      return { case: 'alterServers', value: registryToProto(command.registry) };
     case 'cancel-reassignment':
       return { case: 'cancelReassignment', value: { reassignmentId: command.reassignmentId } };
     case 'elect-proven':
@@ -163,11 +169,7 @@ function commandFromProto(message: CommandMessage): MetadataCommand {
     case 'fenceBroker':
       return { kind: 'fence-broker', ...lifeFromProto(command.value) };
     case 'unfenceBroker':
-      return {
-        kind: 'unfence-broker',
-        ...lifeFromProto(command.value),
-        ...(command.value.cancelDrain ? { cancelDrain: true } : {}),
-      };
+      return unfenceFromProto(command.value);
     case 'unregisterBroker':
       return { kind: 'unregister-broker', brokerId: brokerIdFromProto(command.value.brokerId) };
     case 'demoteBroker':
@@ -204,11 +206,12 @@ function commandFromProto(message: CommandMessage): MetadataCommand {
       const first = firstProducerId || undefined;
       return { kind: 'set-cluster-id', clusterId, features: toMap(features), firstProducerId: first };
     }
-    case 'startReassignment': {
-      const { reassignmentId, moves, bytesPerSecondMax } = command.value;
-      const throttle = throttleFromProto(bytesPerSecondMax);
-      return { kind: 'start-reassignment', reassignmentId, moves: moves.map(moveFromProto), ...throttle };
-    }
+    case 'startReassignment':
+      return startFromProto(command.value);
+    case 'adjustReassignment':
+      return adjustmentFromProto(command.value);
+    case 'alterServers':
+      return { kind: 'alter-servers', registry: registryFromProto(command.value) };
     case 'cancelReassignment':
       return { kind: 'cancel-reassignment', reassignmentId: command.value.reassignmentId };
     case 'electProven':
@@ -258,7 +261,16 @@ function finishRestoreToProto({ restoreId, origin, imported: progress = [] }: Fi
   return { restoreId, imported, ...(origin && { origin }) };
 }
 
-function createTopicToProto({ name, topicId, assignments, config, internal, restoreId = '' }: CreateTopic) {
+function createTopicToProto({
+  name,
+  topicId,
+  assignments,
+  config,
+  internal,
+  restoreId = '',
+  chosenReplicas = 0,
+  manuallyPlaced,
+}: CreateTopic) {
   return {
     name,
     topicId,
@@ -266,6 +278,8 @@ function createTopicToProto({ name, topicId, assignments, config, internal, rest
     config: toObject(config),
     internal,
     restoreId,
+    chosenReplicas,
+    manuallyPlaced: manuallyPlaced ?? false,
   };
 }
 
@@ -276,6 +290,8 @@ function createTopicFromProto({
   config,
   internal,
   restoreId,
+  chosenReplicas,
+  manuallyPlaced,
 }: CreateTopicCommand): CreateTopic {
   return {
     kind: 'create-topic',
@@ -285,6 +301,8 @@ function createTopicFromProto({
     config: toMap(config),
     internal,
     ...(restoreId !== '' && { restoreId }),
+    ...(chosenReplicas > 0 && { chosenReplicas }),
+    ...(manuallyPlaced && { manuallyPlaced }),
   };
 }
 
@@ -303,6 +321,10 @@ function securityToProto({ put, remove, onlyIfNoUsers }: AlterSecurity) {
 
 function securityFromProto({ put, remove, onlyIfNoUsers }: AlterSecurityCommand): AlterSecurity {
   return { kind: 'alter-security', put: put.map(securityEntryFromProto), remove, onlyIfNoUsers };
+}
+
+function unfenceFromProto({ cancelDrain, ...life }: UnfenceBrokerCommand): MetadataCommand {
+  return { kind: 'unfence-broker', ...lifeFromProto(life), ...(cancelDrain && { cancelDrain }) };
 }
 
 function demoteFromProto({ slow, ...life }: DemoteBrokerCommand): DemoteBroker {
@@ -370,6 +392,47 @@ function assignmentToProto(assignment: Assignment): { replicas: number[] } {
 
 export function assignmentFromProto(message: { readonly replicas: readonly number[] }): Assignment {
   return message.replicas.map(brokerIdFromProto);
+}
+
+function startToProto({ reassignmentId, moves, bytesPerSecondMax = 0, chosenBy }: StartReassignment) {
+  return {
+    reassignmentId,
+    moves: moves.map(moveToProto),
+    bytesPerSecondMax: BigInt(bytesPerSecondMax),
+    chosenBy: chosenBy ?? '',
+  };
+}
+
+function startFromProto({
+  reassignmentId,
+  moves,
+  bytesPerSecondMax,
+  chosenBy,
+}: StartReassignmentCommand): StartReassignment {
+  return {
+    kind: 'start-reassignment',
+    reassignmentId,
+    moves: moves.map(moveFromProto),
+    ...throttleFromProto(bytesPerSecondMax),
+    ...((chosenBy === 'operator' || chosenBy === 'planner') && { chosenBy }),
+  };
+}
+
+function adjustmentToProto({ reassignmentId, bytesPerSecondMax = 0, abandonedId }: AdjustReassignment) {
+  return { reassignmentId, bytesPerSecondMax: BigInt(bytesPerSecondMax), abandonedId: abandonedId ?? 0 };
+}
+
+function adjustmentFromProto({
+  reassignmentId,
+  bytesPerSecondMax,
+  abandonedId,
+}: AdjustReassignmentCommand): AdjustReassignment {
+  return {
+    kind: 'adjust-reassignment',
+    reassignmentId,
+    ...throttleFromProto(bytesPerSecondMax),
+    ...(abandonedId !== 0 && { abandonedId: brokerIdFromProto(abandonedId) }),
+  };
 }
 
 function moveToProto({ topicId, partition, targetReplicas, sourceReplicas }: ReplicaMove) {

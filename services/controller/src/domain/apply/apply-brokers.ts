@@ -12,6 +12,7 @@
  * The last in-sync replica cannot register with a new data directory, because it would lead with an empty log
  * (KIP-966). `lost-logs.ts` works out what a registration reveals about the disk.
  */
+
 import {
   type BrokerImage,
   type BrokerState,
@@ -33,6 +34,7 @@ import { type BrokerStates, handedOver, type StateOf, withBroker, withoutBroker,
 import { lostSince } from '../lost-logs.ts';
 import { MinInsync } from '../min-insync.ts';
 import { arrived, MoveTally } from '../moves.ts';
+import { wasRemoved } from '../servers/registry.ts';
 import { type Applied, type ApplyContext, type MetadataView, metadataLevel } from '../view.ts';
 
 export function applyRegisterBroker(
@@ -44,6 +46,10 @@ export function applyRegisterBroker(
   const before = view.broker(brokerId);
   if (before !== undefined && before.incarnationId === command.incarnationId) {
     return { events: [], result: before.brokerEpoch };
+  }
+  if (before === undefined && wasRemoved(view, brokerId)) {
+    const text = `server ${brokerId} was removed from the cluster: join again with an empty data directory and a new invitation`;
+    throw new DomainError('INVALID_REQUEST', text);
   }
   if (before !== undefined && before.diskId !== command.diskId) checkNewDisk(view, before);
   const leaving = lostSince(before, command, metadataLevel(view));

@@ -1,5 +1,6 @@
 /**
- * Applies the cluster-wide commands, which set the cluster ID, raise feature levels and allocate producer IDs.
+ * Applies the cluster-wide commands, which set the cluster ID, raise feature levels, allocate producer IDs and register
+ * servers.
  *
  * Invariants: the cluster ID is set once; a feature level only increases, and only to a level that every registered
  * broker supports; a producer ID is allocated once. Controllers are not part of this metadata, so
@@ -7,7 +8,7 @@
  */
 import { compareText, levelOf, unsupportedFeature } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
-import type { AllocateProducerIds, ProducerIdBlock, SetClusterId, SetFeatures } from '../commands.ts';
+import type { AllocateProducerIds, AlterServers, ProducerIdBlock, SetClusterId, SetFeatures } from '../commands.ts';
 import type { Applied, MetadataView } from '../view.ts';
 import { requireLife } from './apply-brokers.ts';
 
@@ -60,4 +61,19 @@ export function applySetFeatures(view: MetadataView, command: SetFeatures): Appl
   if (isSame) return { events: [], result: undefined };
   const sorted = new Map([...features].sort(([left], [right]) => compareText(left, right)));
   return { events: [{ kind: 'cluster-changed', cluster: { ...view.cluster, features: sorted } }], result: undefined };
+}
+
+/** The leader computes the new registry (`servers/registry.ts`). Of two changes to the same revision, the first wins. */
+export function applyAlterServers(view: MetadataView, { registry }: AlterServers): Applied<undefined> {
+  const { revision = 0, servers = [] } = view.cluster.servers ?? {};
+  if (registry.revision !== revision + 1) {
+    throw new DomainError('STALE_EPOCH', 'the list of servers was changed by another request');
+  }
+  for (const { serverId } of servers) {
+    const isRemoved = !registry.servers.some((each) => each.serverId === serverId);
+    if (isRemoved && view.broker(serverId) !== undefined) {
+      throw new DomainError('STALE_EPOCH', `the broker of server ${serverId} has registered again`);
+    }
+  }
+  return { events: [{ kind: 'cluster-changed', cluster: { ...view.cluster, servers: registry } }], result: undefined };
 }

@@ -68,6 +68,8 @@ export function applyCreateTopic(view: MetadataView, command: CreateTopic): Appl
     internal: command.internal,
     partitionCount: assignments.length,
     ...(command.restoreId !== undefined && { restoreId: command.restoreId }),
+    ...(command.chosenReplicas !== undefined && { chosenReplicas: command.chosenReplicas }),
+    ...(command.manuallyPlaced && { manuallyPlaced: true }),
   };
   return {
     events: [{ kind: 'topic-changed', topic }, ...newPartitions(view, topicId, 0, assignments)],

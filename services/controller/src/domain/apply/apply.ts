@@ -22,11 +22,11 @@ import {
   applyUnfenceBroker,
   applyUnregisterBroker,
 } from './apply-brokers.ts';
-import { applyAllocateProducerIds, applySetClusterId, applySetFeatures } from './apply-cluster.ts';
+import { applyAllocateProducerIds, applyAlterServers, applySetClusterId, applySetFeatures } from './apply-cluster.ts';
 import { applyDemoteBroker } from './apply-demotion.ts';
 import { applyChangeIsr, applyElectLeader, applyFailReplica } from './apply-partitions.ts';
 import { applyElectProven } from './apply-proven.ts';
-import { applyCancelReassignment, applyStartReassignment } from './apply-reassignments.ts';
+import { applyAdjustReassignment, applyCancelReassignment, applyStartReassignment } from './apply-reassignments.ts';
 import { applyAlterRemoteLog } from './apply-remote-log.ts';
 import { applyAlterSecurity } from './apply-security.ts';
 import {
@@ -108,6 +108,10 @@ function decide(view: MetadataView, command: MetadataCommand, context: ApplyCont
       return applyStartReassignment(view, command, context);
     case 'cancel-reassignment':
       return applyCancelReassignment(view, command, context);
+    case 'adjust-reassignment':
+      return applyAdjustReassignment(view, command, context);
+    case 'alter-servers':
+      return applyAlterServers(view, command);
     case 'elect-proven':
       return applyElectProven(view, command, context);
     case 'elect-unclean':

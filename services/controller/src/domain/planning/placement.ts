@@ -15,6 +15,7 @@
 
 import { type BrokerId, DomainError } from '@fleetmq/shared';
 import type { Assignment } from '../commands.ts';
+import { isLeaving } from '../servers/registry.ts';
 import type { MetadataView } from '../view.ts';
 import { type BrokerLimits, countOn, internalPartitions } from './capacity.ts';
 
@@ -84,7 +85,8 @@ export function brokerLoads(view: MetadataView, limits?: BrokerLimits): readonly
   return view.brokers().map(({ brokerId, rackId, state }) => {
     const { replicaCount, preferredCount } = view.holding(brokerId);
     const replicasMax = (limits?.get(brokerId) ?? Number.POSITIVE_INFINITY) + countOn(internal, brokerId);
-    return { brokerId, rackId, isActive: state === 'active', replicaCount, replicasMax, leaderCount: preferredCount };
+    const isActive = state === 'active' && !isLeaving(view, brokerId);
+    return { brokerId, rackId, isActive, replicaCount, replicasMax, leaderCount: preferredCount };
   });
 }
 

@@ -9,6 +9,7 @@
 import {
   assertNoConflict,
   assertSafeForInternal,
+  hasLevel,
   isInternalTopic,
   isQueue,
   isTopicSettingName,
@@ -24,13 +25,15 @@ import {
   validateClusterConfig,
   validateTopicConfig,
 } from '@fleetmq/metadata';
+import { serversLevel } from '@fleetmq/metadata/internal';
 import { type BrokerId, DomainError, isTopicName, type TopicId } from '@fleetmq/shared';
 import { possibleLeaders } from '../apply/apply-proven.ts';
 import { alteredConfig } from '../apply/apply-topics.ts';
 import type { AddPartitions, AlterConfig, Assignment, CreateTopic } from '../commands.ts';
+import { soleServerOf } from '../servers/registry.ts';
 import type { MetadataView } from '../view.ts';
 import type { BrokerLimits } from './capacity.ts';
-import { brokerLoads, placePartitions } from './placement.ts';
+import { brokerLoads, type PlacementRequest, placePartitions } from './placement.ts';
 
 export interface PlanLimits {
   /** The limit on partitions per topic, at most 100,000. Default 10,000. */
@@ -91,6 +94,7 @@ export function planCreateTopic(view: MetadataView, plan: CreateTopicPlan, limit
     config,
     internal,
     ...(restoreId !== undefined && { restoreId }),
+    ...(hasLevel(view.cluster.features, serversLevel) && choiceOf(view, plan, limits)),
   };
 }
 
@@ -118,7 +122,7 @@ export function planAddPartitions(view: MetadataView, plan: AddPartitionsPlan, l
   const assignments =
     plan.assignments.length > 0
       ? plan.assignments
-      : placePartitions({
+      : place(view, {
           brokers: brokerLoads(view, limits.brokers),
           partitionCount: added,
           replicationFactor: view.replicationFactor(topic.topicId),
@@ -214,8 +218,36 @@ function chooseAssignments(
   const brokers = brokerLoads(view, isInternalTopic(plan.name) ? undefined : limits.brokers);
   const activeCount = brokers.filter(({ isActive }) => isActive).length;
   if (activeCount === 0) throw new DomainError('NOT_AVAILABLE', 'no broker is active', { retryAfterMs: 500 });
-  const replicationFactor = plan.replicationFactor ?? Math.min(limits.replicationFactorDefault, activeCount);
-  return placePartitions({ brokers, partitionCount, replicationFactor });
+  const usual = plan.replicationFactor ?? Math.min(limits.replicationFactorDefault, activeCount);
+  const staysOnOne = soleServerOf(view) !== undefined && choiceOf(view, plan, limits).chosenReplicas === undefined;
+  // A topic's own min.insync.replicas is a request for that many replicas.
+  const fewest = Number(normalizeTopicConfig(plan.config).get('min.insync.replicas') ?? 1);
+  return place(view, { brokers, partitionCount, replicationFactor: staysOnOne ? Math.min(usual, fewest) : usual });
+}
+
+/** Until a cluster of servers has grown to three, the loss of a newcomer must not take a partition's only replica. */
+function place(view: MetadataView, request: PlacementRequest): readonly Assignment[] {
+  const soleId = request.replicationFactor === 1 ? soleServerOf(view) : undefined;
+  const sole = request.brokers.find(({ brokerId }) => brokerId === soleId);
+  return placePartitions(sole === undefined ? request : { ...request, brokers: [sole] });
+}
+
+/**
+ * Returns what the caller has chosen explicitly. Brokers always name a factor for internal, restored and imported topics,
+ * which they limit to the size of the cluster, so it counts as a choice only if the default would differ.
+ */
+function choiceOf(
+  view: MetadataView,
+  { name, restoreId, assignments, replicationFactor }: CreateTopicPlan,
+  { replicationFactorDefault }: PlanLimits,
+): Pick<CreateTopic, 'chosenReplicas' | 'manuallyPlaced'> {
+  if (assignments[0] !== undefined) return { chosenReplicas: assignments[0].length, manuallyPlaced: true };
+  if (replicationFactor === undefined) return {};
+  if (!isInternalTopic(name) && restoreId === undefined) return { chosenReplicas: replicationFactor };
+  const activeCount = view.brokers().filter(({ state }) => state === 'active').length;
+  const possible = soleServerOf(view) === undefined ? Math.min(replicationFactorDefault, activeCount) : 1;
+  const isDefault = replicationFactor >= possible && replicationFactor <= replicationFactorDefault;
+  return isDefault ? {} : { chosenReplicas: replicationFactor };
 }
 
 function checkAssignmentCount(assignments: readonly Assignment[], expected: number): void {

@@ -86,7 +86,7 @@ export class ReassignmentAdmin {
   }
 
   async start(wishes: readonly ReassignmentTarget[], call: MoveOptions): Promise<StartedReassignment> {
-    return await this.#start(call, (image, brokers) => planReassignment(image, wishes, brokers));
+    return await this.#start(call, (image, brokers) => planReassignment(image, wishes, brokers), 'operator');
   }
 
   /** Moves every replica off the broker. */
@@ -148,6 +148,7 @@ export class ReassignmentAdmin {
   #start(
     call: MoveOptions,
     plan: (image: MetadataImage, brokers: BrokerLimits) => readonly PlannedMove[],
+    chosenBy?: 'operator',
   ): Promise<StartedReassignment> {
     const { bytesPerSecondMax } = call;
     const throttle = bytesPerSecondMax === undefined ? {} : { bytesPerSecondMax };
@@ -155,7 +156,8 @@ export class ReassignmentAdmin {
       call,
       (image, brokers): PlannedReassignment => {
         requireLevel(image.cluster.features, { name: 'metadata.version', level: 2, what: 'reassigning replicas' });
-        return { kind: 'start-reassignment', reassignmentId: '', moves: plan(image, brokers), ...throttle };
+        const choice = image.cluster.servers && chosenBy && { chosenBy };
+        return { kind: 'start-reassignment', reassignmentId: '', moves: plan(image, brokers), ...throttle, ...choice };
       },
       (planned) => this.#carryOut(planned, call),
     );

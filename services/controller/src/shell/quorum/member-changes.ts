@@ -169,6 +169,20 @@ export class MemberChanges implements Disposable {
     await this.#options.proposals.propose(step, next, { what: `removing controller ${controllerId}`, signal });
   }
 
+  /**
+   * Promotes learners that have caught up, in one joint change. Promoted one at a time, the second of three voters would be
+   * indispensable until the third had followed.
+   */
+  async promoteTogether(ids: readonly number[], signal: AbortSignal): Promise<void> {
+    const { driver, proposals } = this.#options;
+    const other = ids.find((id) => !driver.confState.learners.includes(id));
+    if (other !== undefined) throw new DomainError('STALE_EPOCH', `controller ${other} is no longer a learner`);
+    const changes = ids.map((nodeId) => ({ type: 'ConfChangeAddNode' as const, nodeId }));
+    const step: ConfStep = { kind: 'joint', transition: 'ConfChangeTransitionJointExplicit', changes };
+    const next = ids.reduce(withoutPromotion, this.#current());
+    await proposals.propose(step, next, { what: `promoting controller ${ids.join(', ')}`, signal });
+  }
+
   async #newcomer(request: JoinRequest, signal: AbortSignal): Promise<Member> {
     this.#options.leadership.requireReady();
     const notThere = refusalOfAddress(request);
@@ -309,7 +323,8 @@ export class MemberChanges implements Disposable {
     const leaving = votersOutgoing.filter((id) => !voters.includes(id) && !learners.includes(id));
     const next = leaving.reduce(withoutMember, this.#current());
     const step: ConfStep = { kind: 'joint', transition: 'ConfChangeTransitionAuto', changes: [] };
-    this.#propose(step, next, `leaving the joint configuration, without controller ${leaving.join(', ')}`);
+    const without = leaving.length > 0 ? `, without controller ${leaving.join(', ')}` : '';
+    this.#propose(step, next, `leaving the joint configuration${without}`);
   }
 
   /** A leader that is being replaced transfers leadership, if another voter is active to finish the replacement. */

@@ -90,13 +90,14 @@ async function createTopic(session: KafkaSession, topic: NewTopic, validateOnly:
     partitionCount: partitionCount === -1 ? session.node.config.kafka['num-partitions'] : partitionCount,
     replicationFactor: Math.max(0, replicas),
   };
+  let replicaCount = shape.replicationFactor;
   if (replicas === -1 && topic.configs.some((each) => each.name === 'min.insync.replicas')) {
     // The setting is capped at the replication factor, which the controllers choose.
     const preview = await session.call(method.createTopic, { name, validateOnly: true });
-    shape.replicationFactor = preview.topic?.partitions[0]?.replicas.length ?? 0;
+    replicaCount = preview.topic?.partitions[0]?.replicas.length ?? 0;
   }
   const { cluster } = session.image;
-  const settings = toOwnSettings(topic.configs, cluster, shape.replicationFactor);
+  const settings = toOwnSettings(topic.configs, cluster, replicaCount);
   const created = await session.call(method.createTopic, {
     ...shape,
     config: Object.fromEntries(settings),
