@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
-import { describe, test } from 'node:test';
+import { describe, mock, test } from 'node:test';
 import { Code, ConnectError, createRouterTransport, type Transport } from '@connectrpc/connect';
 import { ErrorResponseSchema } from '@fleetmq/gen/common/errors';
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { DomainError, type ErrorName, errorNumber } from '@fleetmq/shared';
+import { HandClock } from '@fleetmq/shared/testing';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { ControllerCalls, type ControllerCallsOptions, nextStep } from './index.ts';
 import { ports } from './testing/ports.ts';
 
@@ -46,7 +48,7 @@ function cluster(behaviours: Record<number, Behaviour[]>, options: Partial<Contr
   });
   const call = async (callOptions: Parameters<ControllerCalls['unary']>[2] = {}): Promise<bigint> =>
     (await calls.unary(ControllerBrokerService.method.getClusterConfig, {}, callOptions)).metadataVersion;
-  return { call, asked };
+  return { call, asked, calls };
 }
 
 describe('controller calls', () => {
@@ -61,6 +63,32 @@ describe('controller calls', () => {
     const { call, asked } = cluster({ 1: [() => 1n], 2: [() => 2n] }, { leaderId: () => 2 });
     assert.equal(await call(), 2n);
     assert.deepEqual(asked, [2]);
+  });
+
+  test('leave a frozen leader for its successor, unless they must not be repeated', async () => {
+    const thawed = Promise.withResolvers<bigint>();
+    const { call, asked, calls } = cluster(
+      { 1: [() => thawed.promise], 2: [() => 2n], 3: [() => 3n] },
+      { leaderId: () => 1 },
+    );
+    const repeatable = call({ idempotent: true });
+    const unique = call();
+    await waitFor('both calls arrive', () => asked.length === 2);
+    calls.redirect(3);
+    assert.equal(await repeatable, 3n);
+    thawed.resolve(1n);
+    assert.equal(await unique, 1n);
+    assert.equal(await call(), 3n);
+  });
+
+  test('end their backoff when there is a new leader', async () => {
+    const { timers, clock } = new HandClock();
+    const after = mock.method(timers, 'after');
+    const { call, calls } = cluster({ 1: [failing('NOT_LEADER')], 2: [() => 2n], 3: [() => 3n] }, { timers, clock });
+    const response = call();
+    await waitFor('the backoff', () => after.mock.callCount() === 1);
+    calls.redirect(3);
+    assert.equal(await response, 3n);
   });
 
   test('use newly discovered controllers', async () => {

@@ -4,6 +4,8 @@
  *
  * A call is retried only if the previous attempt certainly had no effect, or if the caller marks it `idempotent`.
  * Otherwise a lost connection fails the call with TIMEOUT, because its outcome is unknown.
+ *
+ * News of another leader ends every backoff, and every idempotent attempt elsewhere, because a frozen leader never responds.
  */
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import type { Transport } from '@connectrpc/connect';
@@ -18,6 +20,7 @@ import {
   type Random,
   silentLogger,
   type Timers,
+  whenAborted,
 } from '@fleetmq/shared';
 import { authorityOf, type ControllerAddress, parseAddress } from './addresses.ts';
 import { errorOf } from './errors.ts';
@@ -65,9 +68,12 @@ export class ControllerCalls {
   readonly #options: ControllerCallsOptions;
   readonly #logger: Logger;
   #next = 0;
+  #redirects = 0;
   /** The controller that last served a call, or the one that the last NOT_LEADER response named. */
   #leader: ControllerAddress | undefined;
   readonly #refusals = new Refusals();
+  /** The attempts that a new leader ends, with their controllers' IDs, and the backoffs, which have none. */
+  readonly #interruptible = new Map<AbortController, number | undefined>();
 
   constructor(options: ControllerCallsOptions) {
     assert(options.controllers.length > 0, 'at least one controller address is required');
@@ -81,6 +87,16 @@ export class ControllerCalls {
    */
   refusedMs(): number {
     return this.#refusals.ageMs(this.#controllers, this.#options.clock.monotonicMs());
+  }
+
+  /** Call this when another controller has become the leader. */
+  redirect(leaderId: number): void {
+    const leader = this.#controllers.find(({ controllerId }) => controllerId === leaderId);
+    if (leader === undefined) return;
+    this.#leader = leader;
+    this.#redirects++;
+    const reason = new DomainError('NOT_AVAILABLE', `controller ${leaderId} has taken over`, { outcomeUnknown: true });
+    for (const [abort, controllerId] of this.#interruptible) if (controllerId !== leaderId) abort.abort(reason);
   }
 
   /**
@@ -101,10 +117,11 @@ export class ControllerCalls {
     for (let attempt = 1; ; attempt++) {
       const address = this.#choose(attempt);
       const leftMs = deadlineMs - clock.monotonicMs();
+      const redirects = this.#redirects;
       let error: DomainError;
       try {
         const answer = await this.#attempt(method, input, { ...options, signal, timeoutMs: leftMs }, address);
-        this.#leader = address;
+        this.#noteLeader(address, redirects);
         this.#refusals.note(address, undefined, clock.monotonicMs());
         return answer;
       } catch (thrown) {
@@ -114,14 +131,40 @@ export class ControllerCalls {
       this.#refusals.note(address, error, clock.monotonicMs());
       const next = nextStep(error, options.idempotent ?? false);
       if (next === 'throw') throw error;
-      this.#leader = hintedBy(error, address);
+      this.#noteLeader(hintedBy(error, address), redirects);
       if (next === 'unknown') throw outcomeUnknown(method.name, error);
       this.#logger.debug({ controller: authorityOf(address), code: error.code, attempt }, `retrying ${method.name}`);
       const isHinted = this.#leader !== undefined;
       const delayMs = isHinted && !wasHinted ? 0 : (error.retryAfterMs ?? backoffMs(attempt, backoff, random));
       wasHinted = isHinted;
       if (clock.monotonicMs() + delayMs >= deadlineMs) throw unanswered(method.name, timeoutMs, error);
-      await pause(timers, delayMs, signal);
+      await this.#untilRedirected(undefined, signal, (either) => pause(timers, delayMs, either));
+    }
+  }
+
+  /** The result of an attempt is outdated if a redirect has come since its start. */
+  #noteLeader(leader: ControllerAddress | undefined, redirectsAtStart: number): void {
+    if (this.#redirects === redirectsAtStart) this.#leader = leader;
+  }
+
+  /** Runs `work` with a signal that also aborts when any controller but this one takes over. */
+  async #untilRedirected<Result>(
+    controllerId: number | undefined,
+    signal: AbortSignal,
+    work: (signal: AbortSignal) => Promise<Result>,
+  ): Promise<Result> {
+    if (signal.aborted) return await work(signal);
+    const abort = new AbortController();
+    const unlink = whenAborted(signal, () => abort.abort(signal.reason));
+    this.#interruptible.set(abort, controllerId);
+    try {
+      return await work(abort.signal);
+    } catch (thrown) {
+      // Connect's own transports report any abort as a cancellation.
+      throw abort.signal.aborted && !signal.aborted ? abort.signal.reason : thrown;
+    } finally {
+      this.#interruptible.delete(abort);
+      unlink();
     }
   }
 
@@ -138,7 +181,9 @@ export class ControllerCalls {
     }
     const timeoutMs = options.idempotent === true ? Math.min(options.timeoutMs, attemptTimeoutMs) : options.timeoutMs;
     const transport = transportOf(address);
-    const answer = await transport.unary(method, options.signal, Math.ceil(timeoutMs), options.headers, input);
+    const send = (signal: AbortSignal) => transport.unary(method, signal, Math.ceil(timeoutMs), options.headers, input);
+    const { idempotent, signal } = options;
+    const answer = await (idempotent ? this.#untilRedirected(address.controllerId, signal, send) : send(signal));
     return answer.message;
   }
 

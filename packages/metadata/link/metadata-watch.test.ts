@@ -69,6 +69,25 @@ describe('metadata watch', () => {
     assert.deepEqual(image.snapshot(), controller.image.snapshot());
   });
 
+  test('returns to the controller of its own process, and announces a new leader', async () => {
+    const [remote, local] = [new FakeController(), new FakeController()];
+    Object.assign(local, { term: 2, leaderId: 2 });
+    let localId = 0;
+    const leaders: number[] = [];
+    for (const each of [remote, local]) each.append(3, cluster('c'));
+    await using watch = watching([remote, local], { localControllerId: () => localId, silenceMaxMs: 3_600_000 });
+    watch.onNewLeader((leaderId) => leaders.push(leaderId));
+    await watch.waitForVersion(3, soon());
+    assert.equal(local.requests.length, 0);
+    localId = 2;
+    for (const each of [remote, local]) each.append(4, broker(1));
+    local.append(5, broker(2));
+    local.append(6, broker(3));
+    await watch.waitForVersion(6, soon());
+    assert.deepEqual(leaders, [2]);
+    assert.equal(local.requests.length, 1);
+  });
+
   test('an image that is not locked is empty until it is loaded', async () => {
     await using watch = watching([new FakeController()]);
     assert.deepEqual(watch.image.topics(), []);

@@ -60,6 +60,11 @@ export interface MetadataWatchOptions {
   readonly timers: Timers;
   readonly random: Random;
   readonly logger?: Logger;
+  /**
+   * Returns the ID of the controller in this process while it has current metadata, and otherwise 0. The watch returns to that
+   * one, which cannot freeze or be cut off without this node.
+   */
+  readonly localControllerId?: (() => number) | undefined;
   /** Makes every read of `image` except `version` throw NOT_AVAILABLE until it is loaded (P45). Default false. */
   readonly locksImage?: boolean;
   /**
@@ -98,6 +103,8 @@ type SupportListener = (error: DomainError | undefined) => void;
 const controllersMax = 64;
 /** Longer than the watch waits for a silent controller before it tries the next. */
 const staleMs = 10_000;
+/** The least time between two returns to the local controller, in case it keeps ending the watch. */
+const returnPauseMs = 10_000;
 
 export class MetadataWatch implements AsyncDisposable {
   readonly #options: MetadataWatchOptions;
@@ -115,6 +122,10 @@ export class MetadataWatch implements AsyncDisposable {
   #stamp = 0;
   #term = 0;
   #leaderId = 0;
+  /** The last `#leaderId` other than 0. */
+  #knownLeaderId = 0;
+  readonly #leaderListeners: ((leaderId: number) => void)[] = [];
+  #returnedAtMs = Number.NEGATIVE_INFINITY;
   #parts: MetadataSnapshotImage[] = [];
   /** The controllers that have reported WRONG_CLUSTER since the last message from our own cluster. */
   readonly #strangers = new Map<string, DomainError>();
@@ -190,6 +201,11 @@ export class MetadataWatch implements AsyncDisposable {
     };
   }
 
+  /** Calls `listener` when one controller has replaced another as the leader. */
+  onNewLeader(listener: (leaderId: number) => void): void {
+    this.#leaderListeners.push(listener);
+  }
+
   onSupportChange(listener: SupportListener): void {
     this.#supportListeners.add(listener);
   }
@@ -243,11 +259,23 @@ export class MetadataWatch implements AsyncDisposable {
     }
   }
 
-  /** Picks the least recently tried controller. An index would not work, because any message may reorder the list. */
+  /** Returns the local controller if the watch may return to it now. */
+  #localController(): ControllerAddress | undefined {
+    const { localControllerId, clock } = this.#options;
+    if (localControllerId === undefined || clock.monotonicMs() - this.#returnedAtMs < returnPauseMs) return undefined;
+    return this.#controllers.find(({ controllerId }) => controllerId === localControllerId());
+  }
+
+  /**
+   * Picks the local controller, or else the least recently tried one. An index would not work, because any message may reorder
+   * the list.
+   */
   #choose(): ControllerAddress {
     const askedAt = new Map(this.#controllers.map((each) => [each, this.#askedAt.get(authorityOf(each)) ?? 0]));
     const oldest = Math.min(...askedAt.values());
-    const chosen = this.#controllers.find((each) => askedAt.get(each) === oldest) as ControllerAddress;
+    const local = this.#localController();
+    if (local !== undefined) this.#returnedAtMs = this.#options.clock.monotonicMs();
+    const chosen = local ?? (this.#controllers.find((each) => askedAt.get(each) === oldest) as ControllerAddress);
     this.#askedAt = new Map([...askedAt].map(([each, at]) => [authorityOf(each), at]));
     this.#askedAt.set(authorityOf(chosen), ++this.#asked);
     return chosen;
@@ -277,6 +305,8 @@ export class MetadataWatch implements AsyncDisposable {
       timer.cancel();
       if (message === undefined || !this.#accept(message, address)) break;
       heard = true;
+      const local = message.snapshotPart ? undefined : this.#localController();
+      if (local !== undefined && authorityOf(local) !== authorityOf(address)) break;
       timer = timers.after(silenceMaxMs, onSilence);
     }
     // A transport may keep an abandoned stream open until the server ends it. Only the signal reliably closes it.
@@ -380,6 +410,14 @@ export class MetadataWatch implements AsyncDisposable {
     this.#term = term;
     this.#leaderId = message.leaderId;
     this.#receiveControllers(message.controllers);
+    this.#announceLeader(message.leaderId);
+  }
+
+  #announceLeader(leaderId: number): void {
+    const previousId = this.#knownLeaderId;
+    if (leaderId === 0 || leaderId === previousId) return;
+    this.#knownLeaderId = leaderId;
+    if (previousId !== 0) for (const listener of this.#leaderListeners) listener(leaderId);
   }
 
   /** A controller leaves an address empty if it does not know it. */

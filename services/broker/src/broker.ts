@@ -73,6 +73,7 @@ export interface BrokerPorts {
   readonly poisonBuffers: boolean;
   /** See `ServiceContext`. */
   readonly localLanes?: ServiceContext['localLanes'];
+  readonly localControllerId?: ServiceContext['localControllerId'];
   /** See `ServiceContext`. */
   readonly dataLoss?: ServiceContext['dataLoss'];
   /** See `ServiceContext`. */

@@ -18,13 +18,14 @@ export const brokerService: ServiceDefinition<typeof brokerSchema, Broker> = {
   logLevel: (config) => config.log.level,
   stopDeadlineMs: (config) =>
     config.broker['drain-ms'] + Math.max(closeMs, (config.backup?.['shutdown-ms'] ?? 0) + closeMs / 2),
-  async start(config, { logger, stopping, fail, localLanes, dataLoss, memoryBudget }) {
+  async start(config, { logger, stopping, fail, localLanes, localControllerId, dataLoss, memoryBudget }) {
     const { partitions, 'open-segments': openSegments } = config.limits;
     await checkOpenFiles(openSegments + partitions + defaultListenerLimits.connectionsMax, logger);
     return await createBroker(config, {
       logger,
       stopping,
       localLanes,
+      localControllerId,
       dataLoss,
       memoryBudget,
       onFatal: (error) => fail('the broker hit an unrecoverable error', error),

@@ -67,6 +67,7 @@ export interface GatewayPorts {
   readonly onOtherCluster?: (error: DomainError) => void;
   /** See `ServiceContext`. The listeners must be there before the gateway starts. */
   readonly localLanes?: ServiceContext['localLanes'];
+  readonly localControllerId?: ServiceContext['localControllerId'];
   readonly assertWritable?: ServiceContext['assertWritable'];
   /** See `ServiceContext`. */
   readonly dataLoss?: ServiceContext['dataLoss'];

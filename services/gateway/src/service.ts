@@ -10,7 +10,10 @@ export const gatewayService: ServiceDefinition<typeof gatewaySchema, Gateway> = 
   schema: gatewaySchema,
   logLevel: (config) => config.log.level,
   stopDeadlineMs: (config) => config.limits['drain-ms'] + 5_000,
-  async start(config, { logger, stopping, fail, localLanes, assertWritable, dataLoss, memoryBudget }) {
+  async start(
+    config,
+    { logger, stopping, fail, localLanes, localControllerId, assertWritable, dataLoss, memoryBudget },
+  ) {
     await checkOpenFiles(connectionsMaxOf(config), logger);
     const onOtherCluster = (error: unknown): void =>
       fail('the controllers now belong to a different cluster; the gateway must restart', error);
@@ -18,6 +21,7 @@ export const gatewayService: ServiceDefinition<typeof gatewaySchema, Gateway> = 
       ...nodePorts(logger),
       onOtherCluster,
       localLanes,
+      localControllerId,
       assertWritable,
       dataLoss,
       memoryBudget,

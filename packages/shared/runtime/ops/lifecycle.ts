@@ -31,6 +31,8 @@ export interface ServiceContext {
   readonly stopping: AbortSignal;
   /** Reports a fatal error, which shuts the service down with exit code 1. */
   readonly fail: (reason: string, error?: unknown) => void;
+  /** Returns the ID of the controller in the same process while it has current metadata, and otherwise 0. */
+  readonly localControllerId?: (() => number) | undefined;
   /** Throws while a single-node server must accept no changes, because another one may have taken over. */
   readonly assertWritable?: (() => void) | undefined;
   /** Shared by the services of one process, and aborted when one of them loses its data directory. */

@@ -278,5 +278,6 @@ function reasonOf(error: unknown): DomainError {
 }
 
 function refused(to: number): DomainError {
-  return new DomainError('NOT_AVAILABLE', `nothing is listening at ${to}`, { outcomeUnknown: false });
+  const cause = { code: 'ECONNREFUSED' };
+  return new DomainError('NOT_AVAILABLE', `nothing is listening at ${to}`, { outcomeUnknown: false, cause });
 }

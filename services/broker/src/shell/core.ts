@@ -210,7 +210,7 @@ function createLink(
     'failures' | 'logEnds' | 'moves' | 'unassigned' | 'freeBytesIfFull' | 'isDeletionPaused' | 'peers' | 'meter'
   >,
 ): ControllerLink {
-  return new ControllerLink({
+  const created = new ControllerLink({
     ...link,
     ...reports,
     localId: config.node.id,
@@ -224,6 +224,8 @@ function createLink(
     logger,
     heartbeatMs: config.broker['heartbeat-ms'],
   });
+  watch.onNewLeader(() => created.beatSoon());
+  return created;
 }
 
 function createReplicator(

@@ -63,6 +63,8 @@ export interface BrokerNodePorts
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
+  /** See `ServiceContext`. */
+  readonly localControllerId?: (() => number) | undefined;
   readonly checksum: Checksum;
   readonly logger: Logger;
   /** Returns the transport to the controller or broker at `http://host:port`. It is called again for each operation. */
@@ -274,13 +276,14 @@ type Links = Pick<BrokerNode, 'watch' | 'calls' | 'latest' | keyof ClientAccess>
 
 /** Sets up the clients for the controllers, without sending anything yet. */
 function linkControllers(config: BrokerConfig, ports: BrokerNodePorts, opened: AsyncDisposableStack): Links {
-  const { clock, timers, random, logger, transportAt } = ports;
+  const { clock, timers, random, logger, transportAt, localControllerId } = ports;
   const controllers = parseControllers(config.controllers);
   const transportOf = (address: ControllerAddress) => transportAt(`http://${authorityOf(address)}`);
-  const shared = { controllers, transportOf, clock, timers, random, logger };
+  const shared = { controllers, transportOf, clock, timers, random, logger, localControllerId };
   const watch = opened.use(new MetadataWatch({ ...shared, watcher: `broker-${config.node.id}`, locksImage: true }));
   const known = () => watch.controllers;
   const calls = new ControllerCalls({ ...shared, known, leaderId: () => watch.leaderId });
+  watch.onNewLeader((leaderId) => calls.redirect(leaderId));
   const latest = new LatestMetadata({ watch, calls, clock, timers, logger });
   const { gate, logins } = createClientAccess({
     ...ports,

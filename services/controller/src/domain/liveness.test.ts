@@ -84,3 +84,23 @@ for (const [name, heardAtMs, report, fencedAtMs] of [
     assert.equal(nowMs, fencedAtMs);
   });
 }
+
+// This leader is elected at time 0, and gets the report at once.
+for (const [name, controllerHeardAtMs, report, fencedAtMs] of [
+  ['a killed server only gets the time to respond to the new leader', -400, { closed: true, ageMs: 400 }, 325],
+  ['the session of a frozen server began before the election', -1_800, { closed: false, ageMs: 1_500 }, 1_200],
+  ['silence counts only as far as a peer confirms it', -60_000, { closed: false, ageMs: 1_500 }, 1_000],
+  ['a silent controller alone shortens no session', -60_000, undefined, 3_000],
+  ['a broker whose controller responds has time to find the leader', 10, { closed: true, ageMs: 400 }, 975],
+  ['a server that has thawed gets a whole session', 10, { closed: false, ageMs: 1_500 }, 3_000],
+]) {
+  test(name, () => {
+    let nowMs = 0;
+    const processSilenceMs = () => nowMs - controllerHeardAtMs;
+    const liveness = new Liveness({ sessionTimeoutMs: 3_000, heartbeatMs: 500, processSilenceMs });
+    const suspect = broker(1, 5);
+    if (report !== undefined) assert.equal(liveness.suspect({ ...suspect, ...report }, nowMs), fencedAtMs);
+    while (liveness.overdue([suspect], nowMs).length === 0) nowMs += 25;
+    assert.equal(nowMs, fencedAtMs);
+  });
+}

@@ -8,6 +8,9 @@
  *
  * A broker whose connection to a peer has closed is fenced as soon as it misses one heartbeat. That only saves time: a wrong
  * suspicion costs a failover, whose safety rests on epochs.
+ *
+ * In a cluster of servers, a broker fails together with a controller, which may have been the leader. If peers have lost the
+ * broker, and its controller does not respond to the new leader either, the silence before the election counts too.
  */
 
 import type { BrokerImage } from '@fleetmq/metadata';
@@ -20,16 +23,33 @@ interface Heard {
   readonly atMs: number;
 }
 
+interface Suspicion {
+  readonly brokerEpoch: BrokerEpoch;
+  /** Whether a connection has closed, or a peer has seen a whole session of silence. */
+  readonly isStrong: boolean;
+  /** When the peer last had a response, at the earliest. */
+  readonly sinceMs: number;
+}
+
+interface LivenessOptions {
+  readonly sessionTimeoutMs: number;
+  readonly heartbeatMs?: number;
+  /** Returns the time since the last message from the controller in this broker's process. Separate services have none. */
+  readonly processSilenceMs?: ((brokerId: BrokerId) => number) | undefined;
+}
+
 export class Liveness {
+  readonly #options: LivenessOptions;
   readonly #sessionTimeoutMs: number;
   readonly #heard = new Map<BrokerId, Heard>();
   /** How long a suspected broker may be silent. */
   readonly #graceMs: number;
   /** A broker's next heartbeat clears it. */
-  readonly #suspects = new Map<BrokerId, BrokerEpoch>();
+  readonly #suspects = new Map<BrokerId, Suspicion>();
   #startMs = 0;
 
-  constructor(options: { readonly sessionTimeoutMs: number; readonly heartbeatMs?: number }) {
+  constructor(options: LivenessOptions) {
+    this.#options = options;
     this.#graceMs = 1.3 * Math.max(options.heartbeatMs ?? 0, options.sessionTimeoutMs / 6);
     this.#sessionTimeoutMs = options.sessionTimeoutMs;
   }
@@ -39,6 +59,13 @@ export class Liveness {
     this.#heard.clear();
     this.#suspects.clear();
     this.#startMs = nowMs;
+  }
+
+  /** Call this after this process has stalled, because heartbeats may be waiting unread in its sockets. */
+  excuse(stallMs: number, nowMs: number): void {
+    const shifted = (atMs: number): number => Math.min(nowMs, atMs + stallMs);
+    this.#startMs = shifted(this.#startMs);
+    for (const [brokerId, heard] of this.#heard) this.#heard.set(brokerId, { ...heard, atMs: shifted(heard.atMs) });
   }
 
   /** Records that the broker registered or sent a heartbeat. */
@@ -56,9 +83,13 @@ export class Liveness {
   suspect(peer: LostPeer, nowMs: number): number | undefined {
     // The last heartbeat of a dead broker can arrive after its connections have closed.
     const isRefuted = this.isHeard(peer, peer.ageMs - this.#graceMs / 4, nowMs);
-    if (isRefuted || (!peer.closed && peer.ageMs < this.#sessionTimeoutMs)) return undefined;
-    this.#suspects.set(peer.brokerId, peer.brokerEpoch);
-    return Math.max(0, this.#allowedSilenceMs(peer) - this.silenceMs(peer, nowMs));
+    if (isRefuted) return undefined;
+    const { brokerId, brokerEpoch, closed, ageMs } = peer;
+    const isStrong = closed || ageMs >= this.#sessionTimeoutMs || this.#suspicionOf(peer)?.isStrong === true;
+    // Peers send one ping per heartbeat interval.
+    const sinceMs = nowMs - ageMs - (this.#options.heartbeatMs ?? 0);
+    this.#suspects.set(brokerId, { brokerEpoch, isStrong, sinceMs });
+    return Math.max(0, this.#remainingMs(peer, nowMs));
   }
 
   /** Whether this leader has heard from this incarnation of the broker within the last `withinMs`. */
@@ -91,14 +122,25 @@ export class Liveness {
   overdue(brokers: readonly BrokerImage[], nowMs: number): readonly BrokerImage[] {
     const registered = new Set(brokers.map(({ brokerId }) => brokerId));
     for (const brokerId of this.#heard.keys()) if (!registered.has(brokerId)) this.#heard.delete(brokerId);
-    return brokers.filter(
-      (broker) => broker.state !== 'fenced' && this.silenceMs(broker, nowMs) >= this.#allowedSilenceMs(broker),
-    );
+    return brokers.filter((broker) => broker.state !== 'fenced' && this.#remainingMs(broker, nowMs) <= 0);
   }
 
-  #allowedSilenceMs({ brokerId, brokerEpoch }: BrokerLife): number {
-    if (this.#suspects.get(brokerId) !== brokerEpoch) return this.#sessionTimeoutMs;
+  #suspicionOf({ brokerId, brokerEpoch }: BrokerLife): Suspicion | undefined {
+    const suspicion = this.#suspects.get(brokerId);
+    return suspicion?.brokerEpoch === brokerEpoch ? suspicion : undefined;
+  }
+
+  /** Returns how much longer the broker may be silent. */
+  #remainingMs(life: BrokerLife, nowMs: number): number {
+    const suspicion = this.#suspicionOf(life);
+    const silenceMs = this.silenceMs(life, nowMs);
+    const allowedMs = Math.min(this.#sessionTimeoutMs, suspicion?.isStrong ? this.#graceMs : this.#sessionTimeoutMs);
+    if (suspicion === undefined || this.#heard.has(life.brokerId)) return allowedMs - silenceMs;
+    const processSilenceMs = this.#options.processSilenceMs?.(life.brokerId) ?? 0;
     // A broker also needs time to find a new leader.
-    return Math.min(this.#sessionTimeoutMs, this.#graceMs * (this.#heard.has(brokerId) ? 1 : 1.5));
+    if (processSilenceMs <= silenceMs) return Math.min(this.#sessionTimeoutMs, 1.5 * allowedMs) - silenceMs;
+    // Its controller needs less, because the leader calls it.
+    const wholeSilenceMs = Math.max(silenceMs, Math.min(processSilenceMs, nowMs - suspicion.sinceMs));
+    return Math.max(allowedMs - wholeSilenceMs, this.#graceMs / 2 - silenceMs);
   }
 }

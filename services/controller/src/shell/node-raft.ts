@@ -17,6 +17,7 @@ import { AddressBook } from './quorum/address-book.ts';
 import { ClusterName } from './quorum/cluster-name.ts';
 import { Quorum } from './quorum/quorum.ts';
 import { watchForDiskStall } from './raft/disk-stall-watch.ts';
+import { LeaderProbe, type LeaderProbeOptions } from './raft/leader-probe.ts';
 import { LeadershipState } from './raft/leadership.ts';
 import { LinearReads } from './raft/linear-reads.ts';
 import { Proposals } from './raft/propose.ts';
@@ -115,7 +116,7 @@ export async function createRaft(start: Start, storage: DiskRaftStorage, stateMa
   });
   const known = { controllerId, driver, storage, identity, leadership, addresses, membership, appliedIndex };
   const quorum = new Quorum({ ...known, clock, timers, logger: ports.logger, electionTimeoutMs });
-
+  probeLeader(start, { driver, transportTo, silenceMs: (id) => quorum.silenceOfMs(id) });
   opened.defer(whenAborted(guard.lost, () => void withdraw(driver, quorum, forgetLeader)));
 
   const loaded = opened.use(new LoadedMetadata({ stateMachine, leadership, transportTo, clock, timers }));
@@ -147,6 +148,14 @@ async function withdraw(driver: RaftDriver, quorum: Quorum, forgetLeader: () => 
   await quorum.handOver();
   await driver.stop();
   forgetLeader();
+}
+
+function probeLeader(
+  { config, ports, opened }: Start,
+  parts: Pick<LeaderProbeOptions, 'driver' | 'transportTo' | 'silenceMs'>,
+): void {
+  const timing = { heartbeatMs: config.raft['heartbeat-ms'], electionTimeoutMs: config.raft['election-timeout-ms'] };
+  opened.use(new LeaderProbe({ ...ports, ...parts, ...timing, controllerId: config.node.id }));
 }
 
 function createPeers(

@@ -40,6 +40,8 @@ export interface GatewayNodePorts extends Pick<ClientAccessDeps, 'deriveCredenti
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
+  /** See `ServiceContext`. */
+  readonly localControllerId?: (() => number) | undefined;
   readonly checksum: Checksum;
   readonly logger: Logger;
   /** Evaluates the expressions of queries and loads. */
@@ -181,10 +183,10 @@ function linkControllers(
   config: GatewayConfig,
   ports: GatewayNodePorts,
 ): Pick<GatewayNode, 'watch' | 'calls' | 'latest'> {
-  const { clock, timers, random, logger, transportAt, onOtherCluster } = ports;
+  const { clock, timers, random, logger, transportAt, onOtherCluster, localControllerId } = ports;
   const controllers = parseControllers(config.controllers);
   const transportOf = (address: ControllerAddress) => transportAt(`http://${authorityOf(address)}`);
-  const toControllers = { controllers, transportOf, clock, timers, random, logger };
+  const toControllers = { controllers, transportOf, clock, timers, random, logger, localControllerId };
   const watch = new MetadataWatch({ ...toControllers, watcher: 'gateway', locksImage: true, onOtherCluster });
   const calls = new ControllerCalls({
     ...toControllers,
@@ -192,6 +194,7 @@ function linkControllers(
     leaderId: () => watch.leaderId,
     foreignError: (address) => watch.foreignError(address),
   });
+  watch.onNewLeader((leaderId) => calls.redirect(leaderId));
   const latest = new LatestMetadata({ watch, calls, clock, timers, logger });
   return { watch, calls, latest };
 }

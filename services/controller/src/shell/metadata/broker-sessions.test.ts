@@ -142,6 +142,12 @@ class Cluster implements Disposable {
     await this.#sessions.register(this.machine.registration(broker, { clean }), signal);
   }
 
+  /** Blocks the event loop. Its timers then run before it reads any socket. */
+  stall(forMs: number): void {
+    this.#nowMs += forMs;
+    this.#look();
+  }
+
   /** Advances time while `brokers` and `behind` send heartbeats. Those in `behind` have no metadata yet. */
   async pass(untilMs: number, brokers: readonly number[], behind: readonly number[] = []): Promise<void> {
     const { signal } = new AbortController();
@@ -204,6 +210,15 @@ test('P25: a leader that is isolated again much later transfers leadership again
   cluster.elect();
   await cluster.pass(46_000, []);
   assert.deepEqual([cluster.fenced, cluster.handedOver], [[], 2]);
+});
+
+test("a stall of the leader's own event loop does not count as a broker's silence", async () => {
+  using cluster = new Cluster(false);
+  await cluster.pass(1_800, [1, 2]);
+  cluster.stall(1_400);
+  assert.deepEqual(cluster.fenced, []);
+  await cluster.pass(4_100, [1, 2]);
+  assert.deepEqual(cluster.fenced, [3]);
 });
 
 test('P14: a process with a copy of the data directory cannot replace a live broker', async () => {

@@ -2,9 +2,9 @@
  * Manages broker sessions on the leader: registration, heartbeats, and fencing when a session expires.
  *
  * Heartbeats are not written to the log; only their consequences are (fence, unfence, drain and leadership transfer).
- * Sessions use the monotonic clock. After an election, or a pause of this process, every broker gets a full session
- * timeout, because the missed heartbeats may be this node's fault. `domain/liveness.ts` decides which sessions have
- * expired, and `domain/apply/apply-brokers.ts` applies the result.
+ * Sessions use the monotonic clock. After an election, or a long pause of this process, every broker gets a full session
+ * timeout, because the missed heartbeats may be this node's fault. A shorter pause does not count as silence.
+ * `domain/liveness.ts` decides which sessions have expired, and `domain/apply/apply-brokers.ts` applies the result.
  */
 
 import type { BrokerImage } from '@fleetmq/metadata';
@@ -51,6 +51,8 @@ export interface BrokerSessionsOptions {
   readonly slowMs: number;
   /** The session of a broker that is known to be running does not expire. */
   readonly isRunning?: ((brokerId: BrokerId) => boolean) | undefined;
+  /** See `LivenessOptions`. */
+  readonly processSilenceMs?: ((brokerId: BrokerId) => number) | undefined;
   /** Receives a broker's reassignment progress for the partitions that it leads. Must not throw. */
   readonly onMoving: (beat: Heartbeat) => void;
   /** Transfers controller leadership, and resolves with whether another controller took over. */
@@ -299,6 +301,7 @@ export class BrokerSessions implements Disposable {
       this.#liveness.restart(nowMs);
       return;
     }
+    if (pauseMs > this.#checkMs / 2) this.#liveness.excuse(pauseMs, nowMs);
     const brokers = view().brokers();
     const overdue = this.#liveness.overdue(brokers, nowMs).filter(({ brokerId }) => !isRunning?.(brokerId));
     if (overdue.length > 0 && this.#liveness.isDeaf(brokers, nowMs) && this.#handsOver(nowMs)) return;

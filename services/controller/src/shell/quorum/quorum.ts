@@ -57,6 +57,11 @@ export class Quorum {
     return this.#options.clock.monotonicMs() - newest;
   }
 
+  /** Returns the time since the last message from this controller, or Infinity if none has arrived. */
+  silenceOfMs(controllerId: number): number {
+    return this.#options.clock.monotonicMs() - (this.#heardAtMs.get(controllerId) ?? Number.NEGATIVE_INFINITY);
+  }
+
   /** Whether a log that ends with this entry is more up to date than this node's. */
   isBehind({ index, term }: EntryId): boolean {
     const { storage } = this.#options;

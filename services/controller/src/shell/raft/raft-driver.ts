@@ -114,6 +114,11 @@ export class RaftDriver {
     if (!this.#isQuiet) this.#call(() => this.#raft.campaign());
   }
 
+  /** Lets a follower vote at once. The leader's next message undoes it. */
+  forgetLeader(): void {
+    this.#call(() => this.#raft.forgetLeader());
+  }
+
   /** Stops the loops, letting in-flight writes finish. Idempotent. */
   async stop(): Promise<void> {
     this.#halt();
