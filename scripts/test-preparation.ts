@@ -28,12 +28,12 @@ export const preparations: readonly Preparation[] = [
   {
     name: 'npm archives',
     neededBy:
-      /^test\/(install\/(archives|client|global|managers|nestjs(-versions)?|outbox-recipes|readme|release|vendored)|shop\/(cluster|memory|server))\./,
+      /^test\/(install\/(archives|client|global|managers|nestjs(-versions)?|outbox-recipes|readme|release|vendored)|shop\/(cluster|growth|memory|server))\./,
     program: 'test/install/testing/prepare.ts',
   },
   {
     name: 'installs of the shop',
-    neededBy: /^test\/shop\/(cluster|memory|server)\./,
+    neededBy: /^test\/shop\/(cluster|growth|memory|server)\./,
     program: 'test/shop/prepare.ts',
   },
   {

@@ -42,6 +42,11 @@ test('the order repeats for one commit, and each test but the longest comes earl
   const neverEarly = new Set(files).difference(new Set(early.flat()));
   assert.deepEqual(
     [...neverEarly],
-    ['test/install/managers.test.ts', 'test/shop/cluster.test.ts', 'test/shop/memory.test.ts'],
+    [
+      'test/install/managers.test.ts',
+      'test/shop/cluster.test.ts',
+      'test/shop/growth.test.ts',
+      'test/shop/memory.test.ts',
+    ],
   );
 });

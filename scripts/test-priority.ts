@@ -9,7 +9,7 @@ import { root } from './tools.ts';
 const recentCommits = 50;
 const touchedPerOther = 3;
 /** Each of these takes about a quarter of an hour, so it would use up a short run and still not finish. */
-const longest = /^test\/(install\/managers|shop\/(cluster|memory))\./;
+const longest = /^test\/(install\/managers|shop\/(cluster|growth|memory))\./;
 
 /** Each pattern matches the paths of a subject's sources, pages and tests. A path can have several subjects. */
 export const subjects: Readonly<Record<string, RegExp>> = {

@@ -88,7 +88,7 @@ export const preReleaseTests: readonly string[] = [
   'test/kafka/{isolation,large-requests}',
   'test/{liveness,queues}/faults',
   'test/schemas/restarts',
-  'test/shop/{cluster,erasing,memory}',
+  'test/shop/{cluster,erasing,growth,memory}',
   'test/streaming/{client,load-kill,oracle,query-processes}',
   'test/tiering/{capacity,clones,costs,faults,kafka,readers,restore,status,upkeep}',
   // These run whole seeds to test the simulator itself, and CI runs seeds of every scenario anyway.

@@ -71,6 +71,10 @@ export class Application {
     return this.#ledgers.values().reduce((sum, { counts }) => sum + counts[step], 0);
   }
 
+  takeLongestWaitMs(): number {
+    return Math.max(...this.#ledgers.values().map((ledger) => ledger.takeLongestWaitMs()));
+  }
+
   /** Waits until every feature has delivered all that it has acknowledged, and a new unit. Returns the last to do so. */
   async catchUp(): Promise<string> {
     let slowest = '';

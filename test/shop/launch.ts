@@ -10,7 +10,7 @@ import { createRunGroup, removeGroup } from './site/cgroups.ts';
 
 /** The rush takes minutes of CPU time, so it runs only if it is named. */
 const names = Object.keys(events).filter((name) => name !== 'rush');
-export const defaults = { isCluster: false, names, seed: 1, unitsPerSecond: 2, memoryMiB: 512 };
+export const defaults = { isCluster: false, grows: false, names, seed: 1, unitsPerSecond: 2, memoryMiB: 512 };
 
 /** Resolves with whether the shop passed. The directory `out` receives the logs and report.json. */
 export async function launchShop(

@@ -9,7 +9,9 @@ export class Ledger {
   nextUnit = 0;
   readonly #name: string;
   readonly #mayRepeat: boolean;
-  readonly #waiting = new Set<number>();
+  /** When each unit without a response was submitted. */
+  readonly #waiting = new Map<number, number>();
+  #longestWaitMs = 0;
   readonly #acknowledgedAtMs = new Map<number, number>();
   readonly #delivered = new Set<number>();
 
@@ -22,15 +24,23 @@ export class Ledger {
     this.counts[step]++;
     if (step === 'submitted') {
       this.nextUnit = unit + 1;
-      this.#waiting.add(unit);
+      this.#waiting.set(unit, nowMs);
     } else if (step === 'delivered') {
       assert.ok(Number.isInteger(unit) && unit < this.nextUnit, `${this.#name}: ${unit} was never submitted`);
       assert.ok(this.#mayRepeat || !this.#delivered.has(unit), `${this.#name}: unit ${unit} was delivered twice`);
       this.#delivered.add(unit);
     } else {
+      this.#longestWaitMs = Math.max(this.#longestWaitMs, nowMs - (this.#waiting.get(unit) ?? nowMs));
       this.#waiting.delete(unit);
       if (step === 'acknowledged') this.#acknowledgedAtMs.set(unit, nowMs);
     }
+  }
+
+  /** Returns the longest wait for a response since the last call. */
+  takeLongestWaitMs(): number {
+    const waitMs = this.#longestWaitMs;
+    this.#longestWaitMs = 0;
+    return waitMs;
   }
 
   acknowledgedBefore(end: number): number[] {
@@ -39,7 +49,7 @@ export class Ledger {
 
   /** Says what is missing until every unit before `end` has failed or is delivered, and a later one is delivered too. */
   whyBehind(end: number): string | undefined {
-    const waiting = [...this.#waiting].filter((unit) => unit < end);
+    const waiting = [...this.#waiting.keys()].filter((unit) => unit < end);
     if (waiting.length > 0) return `${this.#name}: no response for ${waiting}`;
     const undelivered = this.acknowledgedBefore(end).filter((unit) => !this.#delivered.has(unit));
     if (undelivered.length > 0) return `${this.#name}: acknowledged but not delivered: ${undelivered}`;

@@ -17,6 +17,7 @@ const flag = { type: 'boolean', default: false };
 const { values: flags } = readArguments('shop', {
   options: {
     cluster: flag,
+    grow: flag,
     events: text,
     minutes: text,
     outage: text,
@@ -30,6 +31,7 @@ const { values: flags } = readArguments('shop', {
 });
 const options = {
   isCluster: flags.cluster,
+  grows: flags.grow,
   names: flags.events?.split(',') ?? defaults.names,
   minutes: numberOf('minutes'),
   outageSeconds: numberOf('outage'),
@@ -41,6 +43,8 @@ const known = Object.keys(events);
 const unknown = options.names.find((name) => !known.includes(name));
 if (unknown !== undefined) refuse('shop', `unknown event "${unknown}": expected one of ${known.join(', ')}`);
 if (options.names.lastIndexOf('upgrade') > 0) refuse('shop', 'upgrade can only be the first event');
+if (flags.grow && (flags.cluster || flags.events || flags.minutes))
+  refuse('shop', '--grow has its own machines and events: leave out --cluster, --events and --minutes');
 const missing = missingRequirement();
 if (missing !== undefined) refuse('shop', missing);
 if (flags.check) process.exit(0);

@@ -1,24 +1,38 @@
 /** Measures what the servers use during each event, and formats that as the rows of a table. */
+import { loadavg } from 'node:os';
 import type { Application } from './application.ts';
 import type { Site } from './site/site.ts';
 
-const columns = [
+const seconds = (ms: number | undefined) => (ms === undefined ? '' : (ms / 1_000).toFixed(1));
+
+const commonColumns = [
   ['event'.padEnd(18), (row) => row.event.padEnd(18)],
   ['took s', (row) => (row.tookMs / 1_000).toFixed(0)],
-  ['caught up s', (row) => (row.catchUpMs / 1_000).toFixed(1)],
+  ['caught up s', (row) => seconds(row.catchUpMs)],
   ['slowest'.padStart(8), (row) => row.slowest],
   ['units', (row) => row.units],
   ['failed', (row) => row.failed],
+  ['longest s', (row) => seconds(row.longestWaitMs)],
   ['peak MiB', (row) => (row.peakBytes / 2 ** 20).toFixed(0)],
+];
+const costColumns = [
   ['CPU ms/unit', (row) => (row.cpuMs / row.units).toFixed(1)],
   ['written B/unit', (row) => (row.writtenBytes / row.units).toFixed(0)],
   ['backup B/unit', (row) => (row.uploadedBytes / row.units).toFixed(0)],
 ];
+const delayColumns = [
+  ['write s', (row) => seconds(row.writeMs)],
+  ['moved s', (row) => seconds(row.movedWriteMs)],
+  ['return s', (row) => seconds(row.returnWriteMs)],
+  ['load', (row) => row.loadAverage.toFixed(1)],
+];
 
-export const heading: string = columns.map(([title]) => title).join('  ');
-
-export function formatRow(row): string {
-  return columns.map(([title, format]) => String(format(row)).padStart(title.length)).join('  ');
+export function createTable(grows: boolean) {
+  const columns = [...commonColumns, ...(grows ? delayColumns : costColumns)];
+  return {
+    heading: columns.map(([title]) => title).join('  '),
+    formatRow: (row) => columns.map(([title, format]) => String(format(row)).padStart(title.length)).join('  '),
+  };
 }
 
 /** Returns a function that returns the usage since its previous call. */
@@ -38,6 +52,8 @@ export function createMeter(site: Site, application: Application) {
     const usages = site.services.map((service) => service.takeUsage());
     return {
       ...Object.fromEntries(increases),
+      longestWaitMs: application.takeLongestWaitMs(),
+      loadAverage: loadavg()[0],
       cpuMs: sum(usages.map(({ cpuMs }) => cpuMs)),
       peakBytes: Math.max(...usages.map(({ peakBytes }) => peakBytes)),
       usedBytes: sum(site.machines.map(({ disk }) => disk.usedBytes)),

@@ -4,7 +4,7 @@ import { needsChromium } from '../browser/testing/chromium.ts';
 import { hasCommit } from '../releases/testing/checkout.ts';
 import { createRunGroup, removeGroup } from './site/cgroups.ts';
 
-const programs = ['traefik', 'weed', 'ip', 'mkfs.ext4', 'unshare'];
+const programs = ['traefik', 'weed', 'ip', 'mkfs.ext4', 'unshare', 'nsenter'];
 
 /** Returns the reason why this machine cannot run the shop, if there is one. */
 export function missingRequirement(): string | undefined {

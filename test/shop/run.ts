@@ -9,37 +9,44 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { print } from '../../scripts/tools.ts';
 import { Application, setUpShop } from './application.ts';
 import { events } from './events.ts';
-import { createMeter, formatRow, heading } from './report.ts';
+import { growthEvents } from './growth.ts';
+import { createMeter, createTable } from './report.ts';
 import { Site } from './site/site.ts';
 
 assert.equal(process.pid, 1, 'start this with `npm run shop`');
-const { isCluster, names, minutes, outageSeconds, seed, unitsPerSecond, memoryMiB, group } = JSON.parse(
+const { isCluster, grows, names, minutes, outageSeconds, seed, unitsPerSecond, memoryMiB, group } = JSON.parse(
   process.argv[2],
 );
 const random = seededRandom(seed);
 const below = (count: number) => Math.floor(random.next() * count);
+const outageMs = () => 1_000 * (outageSeconds ?? 3 + below(10));
 /** A cluster's upgrade takes minutes, which would leave every short soak no time for other events. */
 const skipsUpgrade = minutes !== undefined && names.length > 1 && seed % 2 === 0;
 const release = names[0] === 'upgrade' && !skipsUpgrade ? 'last' : 'current';
-const site = new Site({ isCluster, release, group, limitBytes: memoryMiB * 2 ** 20 });
+const site = new Site({ isCluster, grows, release, group, limitBytes: memoryMiB * 2 ** 20 });
 const application = new Application(unitsPerSecond);
 const measure = createMeter(site, application);
+const { heading, formatRow } = createTable(grows);
 const rows = [];
 
 print(`Starting ${isCluster ? 'a cluster' : 'one server'} of the ${release} release, with seed ${seed}`, heading);
 await site.open();
 await setUpShop(site);
 application.start();
-await check('start');
-for (const name of minutes === undefined ? names : seededOrder()) {
-  const machine = site.machines[below(site.machines.length)];
-  writeFileSync('events.log', `${new Date().toISOString()} ${name} ${machine.services[0].host}\n`, { flag: 'a' });
-  await events[name]({ site, application, machine, outageMs: 1_000 * (outageSeconds ?? 3 + below(10)) });
-  await check(name);
-}
+await check({ event: 'start' });
+for await (const outcome of grows ? growthEvents(site, application, outageMs) : namedEvents()) await check(outcome);
 const usedPerUnit = Math.round(rows.at(-1).usedBytes / application.count('acknowledged'));
 print(`The shop has passed ${rows.length - 1} events. The disks hold ${usedPerUnit} bytes per unit.`);
 process.exit(0);
+
+async function* namedEvents() {
+  for (const name of minutes === undefined ? names : seededOrder()) {
+    const machine = site.machines[below(site.machines.length)];
+    writeFileSync('events.log', `${new Date().toISOString()} ${name} ${machine.services[0].host}\n`, { flag: 'a' });
+    await events[name]({ site, application, machine, outageMs: outageMs() });
+    yield { event: name };
+  }
+}
 
 /** Goes through the events in shuffled rounds until the time is over. There is only one upgrade. */
 function* seededOrder() {
@@ -52,14 +59,14 @@ function* seededOrder() {
   }
 }
 
-async function check(event: string): Promise<void> {
+async function check(outcome: { event: string }): Promise<void> {
   const endedMs = performance.now();
   const slowest = await application.catchUp();
   const catchUpMs = performance.now() - endedMs;
   await using client = await site.connect();
   await application.checkStored(client);
   await waitUntilHealthy(client);
-  rows.push({ event, catchUpMs, slowest, ...measure() });
+  rows.push({ ...outcome, catchUpMs, slowest, ...measure() });
   writeFileSync('report.json', JSON.stringify(rows, null, 2));
   print(formatRow(rows.at(-1)));
 }

@@ -15,17 +15,17 @@ export class Service {
   readonly role: Role;
   readonly host: string;
   readonly #limited: string[];
-  readonly #flags: string[];
+  readonly #settings: object;
   #daemon: Daemon | undefined;
   #countedCpuMs = 0;
   #usage = { cpuMs: 0, peakBytes: 0 };
 
-  constructor({ role, id, host, settings, group, limitBytes }) {
+  constructor({ role, id, host, settings, group, limitBytes, enter = [] }) {
     this.name = `${role}-${id}`;
     this.role = role;
     this.host = host;
-    this.#flags = Object.entries(settings).flatMap(([name, value]) => [`--${name}`, String(value)]);
-    this.#limited = createLimitedGroup(join(group, this.name), limitBytes);
+    this.#settings = settings;
+    this.#limited = [...createLimitedGroup(join(group, this.name), limitBytes), ...enter];
     const [program, ...args] = [...this.#limited, process.execPath, '-p', 'process.constrainedMemory()'];
     assert.equal(Number(execFileSync(program, args)), limitBytes, 'Node sees the memory limit');
   }
@@ -34,8 +34,15 @@ export class Service {
     return this.role === 'server' || this.role === 'gateway';
   }
 
+  /** Changes settings for the next start. An undefined value removes one. */
+  configure(settings: object): void {
+    Object.assign(this.#settings, settings);
+  }
+
   async start(fleetmq: readonly string[], env: NodeJS.ProcessEnv): Promise<void> {
-    this.#daemon = new Daemon(this.name, [...this.#limited, ...fleetmq, 'server', ...this.#flags], { env });
+    const settings = Object.entries(this.#settings).filter(([, value]) => value !== undefined);
+    const flags = settings.flatMap(([name, value]) => [`--${name}`, String(value)]);
+    this.#daemon = new Daemon(this.name, [...this.#limited, ...fleetmq, 'server', ...flags], { env });
     this.#countedCpuMs = 0;
     const isReady = async () => (await fetch(`http://${this.host}:${opsPorts[this.role]}/readyz`)).ok;
     await waitFor(`${this.name} is ready`, isReady, { intervalMs: 200, retryErrors: true });
@@ -61,6 +68,7 @@ export class Service {
 
   /** The files are described in proc(5). */
   #countUsage(): void {
+    if (this.#daemon === undefined) return;
     const directory = `/proc/${this.#daemon.child.pid}`;
     const [, fields] = readFileSync(`${directory}/stat`, 'utf8').split(') ');
     const [userTicks, systemTicks] = fields.split(' ').slice(11).map(Number);

@@ -23,7 +23,7 @@ export function settingsOf(role: Role, id: number, dataFolder: string): Record<s
   const behindProxy = {
     'listen.client.host': host,
     // A connection within one machine comes from the address that it goes to.
-    'listen.client.trusted-proxies': host,
+    'listen.client.trusted-proxies': `${host},${proxyHost}`,
     'kafka.advertise.client.host': proxyHost,
     'kafka.advertise.client.port': kafkaPort,
   };

@@ -34,7 +34,8 @@ export class Store {
   }
 
   async goOnline(): Promise<void> {
-    await once(this.#relay.listen(storePort, '127.0.0.1'), 'listening');
+    // The run's network is private, and its machines may have namespaces of their own.
+    await once(this.#relay.listen(storePort, '0.0.0.0'), 'listening');
   }
 
   goOffline(): void {

@@ -12,12 +12,12 @@ import { kafkaPort, proxyHost } from './settings.ts';
 const routes = blocksToRun('docs/operating/deployment.md').find(({ text }) => text.includes('/etc/traefik'));
 
 export class Traefik {
-  readonly #allGateways: readonly string[];
+  readonly #allGateways: Set<string>;
   readonly #readyGateways = new Set<string>();
   #daemon: Daemon | undefined;
 
   constructor(gateways: readonly string[]) {
-    this.#allGateways = gateways;
+    this.#allGateways = new Set(gateways);
   }
 
   start(): void {
@@ -37,6 +37,7 @@ export class Traefik {
   }
 
   add(host: string): void {
+    this.#allGateways.add(host);
     this.#readyGateways.add(host);
     this.configure();
   }
@@ -55,7 +56,7 @@ export class Traefik {
     const tls = { stores: { default: { defaultCertificate } } };
     const { http, tcp } = parse(routes.text);
     http.services.fleetmq.loadBalancer.servers = hosts.map((host) => ({ url: `https://${host}:7600` }));
-    tcp.services.kafka.loadBalancer.servers = this.#allGateways.map((host) => ({ address: `${host}:7600` }));
+    tcp.services.kafka.loadBalancer.servers = [...this.#allGateways].map((host) => ({ address: `${host}:7600` }));
     mkdirSync('traefik', { recursive: true });
     replaceFile('traefik/fleetmq.yaml', stringify({ tls, tcp, ...(hosts.length > 0 && { http }) }));
   }
