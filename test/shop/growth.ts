@@ -100,9 +100,9 @@ async function startProbe(site: Site, firstGateway: number): Promise<DelayProbe>
 /** Makes every machine lead its partitions again after an earlier fault. Returns the ID of the controllers' leader. */
 async function balanceLeaders(site: Site): Promise<number> {
   await using client = await site.connect();
-  await client.admin.electLeaders();
+  await client.admin.leaders.elect([]);
   const { controllers } = await client.admin.describeCluster();
-  return controllers.find(({ isLeader }) => isLeader).id;
+  return controllers.find(({ leader }) => leader).controllerId;
 }
 
 async function waitForThree(site: Site): Promise<void> {

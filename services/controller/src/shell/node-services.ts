@@ -66,7 +66,7 @@ export function createServices(start: Start, stateMachine: StateMachine, raft: R
       // A configuration object that was written for an earlier release lacks this setting.
       slowMs: config.broker['slow-ms'] ?? 0,
       isRunning: ports.isBrokerRunning,
-      processSilenceMs: ports.isBrokerRunning && ((brokerId) => quorum.silenceOfMs(brokerId)),
+      processSilenceMs: ports.server && ((brokerId) => quorum.silenceOfMs(brokerId)),
       onMoving: (beat) => reassignments.onMoving(beat, beat.moving),
       handOver: () => quorum.handOver(),
     }),
