@@ -68,6 +68,8 @@ import type { Plain, Serde } from './values/serde.ts';
 export interface ClientDeps {
   readonly entrance: Entrance;
   readonly pool: ChannelPool;
+  /** Receives the channels that add the client's credentials to those of `pool`. */
+  readonly onPool?: ((pool: ChannelPool) => void) | undefined;
   readonly codecs: Codecs;
   readonly checksum: Checksum;
   /** Runs a function after pending I/O has been started. */
@@ -142,17 +144,15 @@ export class Client implements AsyncDisposable {
     const { denials } = this.#session;
     this.#ports = { ...ports, denials };
     if (auth !== undefined && !allowPlaintextAuth) deps.entrance.urls.forEach(assertEncrypted);
+    const pool = createChannelPool((url) => {
+      const retries = denials && denialRetries(denials, ports.clock);
+      const channel = intercept(watched.channel(url), retries, authentication(url, this.#session, allowPlaintextAuth));
+      return tracing?.channel(channel) ?? channel;
+    });
+    deps.onPool?.(pool);
     this.#metadata = new Metadata({
       entrance: deps.entrance,
-      pool: createChannelPool((url) => {
-        const retries = denials && denialRetries(denials, ports.clock);
-        const channel = intercept(
-          watched.channel(url),
-          retries,
-          authentication(url, this.#session, allowPlaintextAuth),
-        );
-        return tracing?.channel(channel) ?? channel;
-      }),
+      pool,
       ports: this.#ports,
       clientId,
       timeoutMs,

@@ -11,6 +11,7 @@ import { nodeChecksum } from '@fleetmq/shared/runtime/checksum';
 import { Client, whenReached } from './client.ts';
 import { type ClientOptions, checkConnectOptions, modeOf } from './client-options.ts';
 import { allParts } from './node/all-parts.ts';
+import { DownGateways } from './node/down-gateways.ts';
 import { laneChannel } from './node/lane-channel.ts';
 import { TlsFailures } from './node/tls-failures.ts';
 import { checkTls, type TlsOptions, tlsRule } from './node/tls-options.ts';
@@ -49,6 +50,8 @@ export interface NodeConnectOptions extends ClientOptions {
 const receiveBufferBytes = 2 * 1024 * 1024;
 /** With the default `connectTimeoutMs`, detects a hung or disconnected server within 8 s, so that calls can be retried elsewhere. */
 const keepaliveMs = 3000;
+/** With several gateways, a silent one must be under suspicion by the time that the cluster fences its machine's broker. */
+const earlyPingMs = 750;
 /** Subscriptions to one server. */
 const subscriptionsMax = 65_536;
 
@@ -90,7 +93,8 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
   }
   const tls = checked.tls && checkTls(modeOf(checked), checked.tls);
   const entrance = parseAddresses(url === undefined ? 'brokers' : 'url', url ?? brokers, tls !== undefined);
-  const connecting = { connectTimeoutMs, keepalive: { intervalMs: keepaliveMs, timeoutMs: connectTimeoutMs }, tls };
+  const down = entrance.kind === 'gateway' && entrance.urls.length > 1 ? new DownGateways(entrance.urls) : undefined;
+  const connecting = { connectTimeoutMs, keepalive: keepaliveOf(connectTimeoutMs, down), tls };
   const calls = createRpcPool({ ...connecting, limits: { receiveBufferBytes } });
   // Subscriptions have their own connections, so that they never use up the streams or the memory of other calls.
   const limits = { receiveBufferBytes, callsMax: subscriptionsMax };
@@ -111,12 +115,20 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
   const client = new Client(checked, {
     entrance,
     pool,
+    onPool: (channels) => down?.use(channels),
     codecs: nodeCodecs,
     checksum: nodeChecksum,
     later: setImmediate,
     parts: allParts,
   });
   return ping ? await whenReached(client, { timeoutMs, signal }) : client;
+}
+
+/** An earlier PING gets a longer timeout, so that a gateway that is only busy has as much time. */
+function keepaliveOf(timeoutMs: number, down: DownGateways | undefined) {
+  if (down === undefined) return { intervalMs: keepaliveMs, timeoutMs };
+  const isDown = (hosts: readonly string[]): Promise<boolean> => down.isDown(hosts);
+  return { intervalMs: earlyPingMs, timeoutMs: Math.min(timeoutMs + keepaliveMs - earlyPingMs, 2 ** 31 - 1), isDown };
 }
 
 export * from './index.ts';

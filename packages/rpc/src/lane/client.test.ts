@@ -151,6 +151,31 @@ test('a peer that vanishes under an open call is found by PING', async () => {
   });
 });
 
+test('a silent peer is given up before the PING times out, once it is known to be down', async () => {
+  let isMuted = false;
+  await using server = await startLane({ unary: async () => bytesOf('ok') });
+  await using proxy = await startPeer((socket) => {
+    const upstream = net.connect(server.port, '127.0.0.1');
+    upstream.on('error', () => undefined);
+    socket.pipe(upstream);
+    upstream.on('data', (chunk) => isMuted || socket.write(chunk));
+    socket.on('close', () => upstream.destroy());
+  });
+  const asked: (readonly string[])[] = [];
+  const isDown = async (hosts: readonly string[]) => isMuted && asked.push(hosts) > 1;
+  await using client = createLaneTransport({ baseUrl: proxy.url, keepalive: { intervalMs: 30, isDown } });
+  await client.rawUnary(unaryMethod, bytesOf('a'));
+  isMuted = true;
+  await assert.rejects(client.rawUnary(unaryMethod, bytesOf('b')), {
+    code: 'NOT_AVAILABLE',
+    message: /machine is down/,
+  });
+  assert.deepEqual(
+    asked.map(([, address]) => address),
+    ['127.0.0.1', '127.0.0.1'],
+  );
+});
+
 test('a long answer that comes in bursts is no silence, though the answer to a PING is behind it', async () => {
   await using server = await startLane({ unary: async () => new Uint8Array(600_000) });
   await using line = await startPeer((socket) => {

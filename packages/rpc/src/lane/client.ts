@@ -64,7 +64,12 @@ export interface LaneTransportOptions {
    * While calls are open, a peer that is silent for `intervalMs` (default 30 s) gets a PING, and must respond within
    * `timeoutMs` (default 10 s).
    */
-  readonly keepalive?: { readonly intervalMs?: number; readonly timeoutMs?: number };
+  readonly keepalive?: {
+    readonly intervalMs?: number;
+    readonly timeoutMs?: number;
+    /** Asked repeatedly while a PING is late, with the peer's name and IP address. True ends the wait. It must not reject. */
+    readonly isDown?: (hosts: readonly string[]) => Promise<boolean>;
+  };
   /** The timeout for opening a connection, including the TLS and HTTP/2 handshakes. Default 5 s. */
   readonly connectTimeoutMs?: number;
   /** Memory that Node lets one HTTP/2 session use, in MiB. Default 64. */
@@ -153,6 +158,7 @@ class LaneClient implements LaneTransport {
       connectTimeoutMs: options.connectTimeoutMs ?? 5_000,
       keepaliveMs: options.keepalive?.intervalMs ?? 30_000,
       keepaliveTimeoutMs: options.keepalive?.timeoutMs ?? 10_000,
+      isDown: options.keepalive?.isDown,
       streamWindowBytes: options.windows?.streamBytes ?? 1024 * 1024,
       connectionWindowBytes: options.windows?.connectionBytes ?? 16 * 1024 * 1024,
       sessionMemoryMiB: options.sessionMemoryMiB ?? 64,

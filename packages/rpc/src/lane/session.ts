@@ -19,6 +19,7 @@ import type * as net from 'node:net';
 import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timers';
 import * as tls from 'node:tls';
 import { ConnectionError, DomainError } from '@fleetmq/shared';
+import { afterPoll } from './after-poll.ts';
 import { type ClientTls, openSocket, reasonOf, watchOpening } from './client-socket.ts';
 import { PingPatience } from './ping-patience.ts';
 
@@ -45,6 +46,8 @@ export interface SessionOptions {
   readonly keepaliveMs: number;
   /** How long the peer has to acknowledge a PING. Default 10 s. */
   readonly keepaliveTimeoutMs: number;
+  /** See `keepalive.isDown` in `client.ts`. */
+  readonly isDown?: ((hosts: readonly string[]) => Promise<boolean>) | undefined;
   /** Flow control window of each stream. Default 1 MiB. */
   readonly streamWindowBytes: number;
   /** Flow control window of the connection. Default 16 MiB. */
@@ -62,6 +65,10 @@ const assumedStreamsMax = 100;
 
 /** How long a closing connection has to flush its last frames. */
 const closeMs = 250;
+
+/** A PING is late after this share of its timeout. */
+const lateShare = 1 / 8;
+const inquiryPauseMs = 200;
 
 interface Connection {
   readonly session: http2.ClientHttp2Session;
@@ -245,7 +252,7 @@ export class LaneSession {
       answerBy = undefined;
       // Any received byte shows that the peer is alive. On a slow link the acknowledgment is queued after other data, and
       // after GOAWAY no PING is sent.
-      if (socket.bytesRead !== bytesAsked) return;
+      if (session.destroyed || socket.bytesRead !== bytesAsked) return;
       cut(connection, new Error(`no response to a PING within ${patience.ms} ms`));
       patience.noteLoss();
     };
@@ -255,8 +262,10 @@ export class LaneSession {
       if (connection.openCalls === 0 && session.closed && isSilent) socket.destroy();
       if (connection.openCalls === 0 || !isSilent || answerBy !== undefined || session.destroyed) return;
       bytesAsked = bytesSeen;
-      answerBy = setTimeout(lose, patience.ms);
+      // After a stall of this process, the acknowledgment may be waiting unread.
+      answerBy = setTimeout(() => afterPoll(lose), patience.ms);
       if (session.closed) return;
+      this.#inquire(connection, bytesAsked, lateShare * patience.ms);
       session.ping((error, durationMs) => {
         clearTimeout(answerBy);
         answerBy = undefined;
@@ -268,6 +277,25 @@ export class LaneSession {
       clearInterval(timer);
       clearTimeout(answerBy);
     };
+  }
+
+  /** Keeps asking whether the peer is known to be down, until it sends more than `bytesRead` or the connection ends. */
+  #inquire(connection: Connection, bytesRead: number, delayMs: number): void {
+    const { isDown } = this.#options;
+    if (isDown === undefined) return;
+    const { session, socket } = connection;
+    const isSilent = (): boolean => !session.destroyed && socket.bytesRead === bytesRead;
+    const ask = async (): Promise<void> => {
+      if (!isSilent()) return;
+      if (!(await isDown([this.#url.hostname, socket.remoteAddress ?? this.#url.hostname]))) {
+        this.#inquire(connection, bytesRead, inquiryPauseMs);
+      } else if (isSilent()) {
+        cut(connection, new Error('no response to a PING, and the cluster reports that its machine is down'));
+        // The report may be wrong, and the link only slow.
+        this.#patience.noteLoss();
+      }
+    };
+    setTimeout(ask, delayMs).unref();
   }
 }
 
