@@ -65,8 +65,7 @@ export function createServices(start: Start, stateMachine: StateMachine, raft: R
       heartbeatMs: config.broker['heartbeat-ms'],
       // A configuration object that was written for an earlier release lacks this setting.
       slowMs: config.broker['slow-ms'] ?? 0,
-      isRunning: ports.isBrokerRunning,
-      processSilenceMs: ports.server && ((brokerId) => quorum.silenceOfMs(brokerId)),
+      ...sharedProcesses(start, raft),
       onMoving: (beat) => reassignments.onMoving(beat, beat.moving),
       handOver: () => quorum.handOver(),
     }),
@@ -113,6 +112,12 @@ export function createServices(start: Start, stateMachine: StateMachine, raft: R
     removal,
     leaders,
   };
+}
+
+/** What a controller knows about brokers because a server runs both, under one ID. */
+function sharedProcesses({ ports }: Start, { quorum }: RaftParts) {
+  const processSilenceMs = ports.server && ((brokerId: number) => quorum.silenceOfMs(brokerId));
+  return { isRunning: ports.isBrokerRunning, processSilenceMs };
 }
 
 function createFeed({ config, ports }: Start, stateMachine: StateMachine, raft: RaftParts): MetadataFeed {
