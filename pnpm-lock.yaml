@@ -73,6 +73,9 @@ importers:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
+      '@connectrpc/connect':
+        specifier: 'catalog:'
+        version: 2.4.1(@bufbuild/protobuf@2.17.0)
       '@fleetmq/broker':
         specifier: workspace:*
         version: link:../../services/broker
@@ -100,6 +103,9 @@ importers:
       '@fleetmq/record':
         specifier: workspace:*
         version: link:../../packages/record
+      '@fleetmq/rpc':
+        specifier: workspace:*
+        version: link:../../packages/rpc
       '@fleetmq/security':
         specifier: workspace:*
         version: link:../../packages/security

@@ -154,7 +154,7 @@ export const searchTerms: Readonly<Record<string, string>> = {
   'operating/runbooks#replace-a-lost-broker': 'dead node, failed disk',
   'operating/runbooks#rebalance-the-cluster': 'uneven load or disk usage, hot broker',
   'operating/runbooks#reassign-partitions': 'change the replication factor, move a partition',
-  'operating/runbooks#grow-a-single-node-into-a-cluster': 'go from one server to three, add high availability',
+  'operating/deployment#from-one-server-to-three': 'go from one server to three, add high availability',
   'operating/runbooks#the-administrators-password-is-lost': 'forgot or reset the admin password, locked out',
   'operating/runbooks#disk-problems': 'corruption, checksum or I/O error',
   'operating/runbooks#free-disk-space': 'disk full, no space left, ENOSPC, usage keeps growing, purge a topic',

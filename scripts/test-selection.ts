@@ -56,6 +56,7 @@ export const extendedTests: readonly string[] = [
   'services/gateway/src/{membership,stalled-member}',
   'test/backup/{erase,erased,queues}',
   'test/console/schemas',
+  'test/docs/guides/servers',
   'test/contract/lag-and-size',
   'test/end-users/{access,denials,jobs,limits,revocation,rooms,writes}',
   'test/fleet/{backup-frees-disk,bad-records,codecs,erase,group-subscribe,journal,proxy-outages}',

@@ -120,7 +120,7 @@ const questions = {
   'visibility timeout': 'using/queues#running-workers',
   'add more partitions to a topic': 'using/concepts#how-many-partitions',
   'rotate API keys': 'using/authentication#rotating-a-password',
-  'go from one server to three': 'operating/runbooks#grow-a-single-node-into-a-cluster',
+  'go from one server to three': 'operating/deployment#from-one-server-to-three',
   "only let a user subscribe to their own clinic's updates": 'using/browsers',
   'avoid sending the same email twice': 'using/queues#duplicates-and-debouncing',
   'limit how many jobs run at the same time': 'using/queues#rate-limits using/queues#running-workers',

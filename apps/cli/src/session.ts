@@ -16,6 +16,8 @@ export interface ConnectionOptions extends QuietOption, TargetOptions {
   readonly isTimeoutExplicit?: boolean;
   /** Waits even the default timeout for a gateway that is still starting. */
   readonly waitsForGateway?: boolean;
+  /** Fails over to the cluster's other servers. */
+  readonly discoversGateways?: boolean;
 }
 
 export interface OutputOptions extends QuietOption {
@@ -81,7 +83,7 @@ async function reach(terminal: Terminal, options: ConnectionOptions, connection:
 /** Returns a client whose cluster has responded within `withinMs`. */
 async function openClient(
   terminal: Terminal,
-  { timeout }: ConnectionOptions,
+  { timeout, discoversGateways }: ConnectionOptions,
   { target, credentials, logsInLater = false }: Connection,
   withinMs: number,
 ): Promise<Client> {
@@ -97,6 +99,7 @@ async function openClient(
     timeoutMs: timeout,
     connectTimeoutMs: Math.max(withinMs, pingTimeoutMs),
     signal,
+    discoverGateways: discoversGateways,
     ping: false,
   });
   opened.use(client);

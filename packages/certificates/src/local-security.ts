@@ -16,6 +16,10 @@ import { type Authority, createAuthority, issueCertificate, nodeNameOf } from '.
 export interface LocalCluster {
   readonly controllers: number;
   readonly brokers: number;
+  /** The ID of the first controller and the first broker. Default: 1. */
+  readonly firstId?: number;
+  /** The address at which other machines reach these nodes. */
+  readonly host?: string;
 }
 
 export interface LocalSecurity extends FleetSecurityFiles {
@@ -57,11 +61,12 @@ export async function prepareLocalCertificates(
 
   const filesOf = (node: NodeIdentity) => directoryFiles(directory, nodeNameOf(node));
   const numbered = (role: NodeIdentity['role'], length: number) =>
-    Array.from({ length }, (_, index): NodeIdentity => ({ role, id: index + 1 }));
+    Array.from({ length }, (_, index): NodeIdentity => ({ role, id: (cluster.firstId ?? 1) + index }));
   const nodes = [...numbered('controller', cluster.controllers), ...numbered('broker', cluster.brokers)];
   await Promise.all(
     [...nodes, { role: 'gateway' } as const].map(async (node) => {
       const hosts = [...loopbackHosts, ...(node.role === 'gateway' ? gatewayHosts : [])];
+      if (cluster.host !== undefined) hosts.push(cluster.host);
       await saveCertificate(filesOf(node), await issueCertificate(authority, { node, hosts }));
     }),
   );

@@ -11,6 +11,7 @@ import { nodeChecksum } from '@fleetmq/shared/runtime/checksum';
 import { Client, whenReached } from './client.ts';
 import { type ClientOptions, checkConnectOptions, modeOf } from './client-options.ts';
 import { allParts } from './node/all-parts.ts';
+import { DiscoveredGateways } from './node/discovered-gateways.ts';
 import { DownGateways } from './node/down-gateways.ts';
 import { laneChannel } from './node/lane-channel.ts';
 import { TlsFailures } from './node/tls-failures.ts';
@@ -37,6 +38,11 @@ export interface NodeConnectOptions extends ClientOptions {
    * certificate comes from a public CA needs only an `https://` address.
    */
   readonly tls?: TlsOptions | undefined;
+  /**
+   * With `url`, also fails over to the other servers of a cluster that has grown by invitation, including those that join later. The
+   * client must be able to reach each at its `cluster.address`. Default false.
+   */
+  readonly discoverGateways?: boolean | undefined;
   /** Whether `connect` waits until the cluster responds. Default true. */
   readonly ping?: boolean | undefined;
   /**
@@ -84,6 +90,7 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
     url: is.anything,
     brokers: is.anything,
     tls: tlsRule,
+    discoverGateways: is.boolean,
     ping: is.boolean,
     connectTimeoutMs: is.number(1),
   });
@@ -93,7 +100,9 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
   }
   const tls = checked.tls && checkTls(modeOf(checked), checked.tls);
   const entrance = parseAddresses(url === undefined ? 'brokers' : 'url', url ?? brokers, tls !== undefined);
-  const down = entrance.kind === 'gateway' && entrance.urls.length > 1 ? new DownGateways(entrance.urls) : undefined;
+  const discovered = checked.discoverGateways && url !== undefined ? new DiscoveredGateways(entrance.urls) : undefined;
+  const hasOthers = discovered !== undefined || (url !== undefined && entrance.urls.length > 1);
+  const down = hasOthers ? new DownGateways(discovered ?? entrance) : undefined;
   const connecting = { connectTimeoutMs, keepalive: keepaliveOf(connectTimeoutMs, down), tls };
   const calls = createRpcPool({ ...connecting, limits: { receiveBufferBytes } });
   // Subscriptions have their own connections, so that they never use up the streams or the memory of other calls.
@@ -110,10 +119,13 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
         ),
         tlsFailures.watch(baseUrl),
       ),
-    async () => void (await Promise.all([calls.close(), subscriptions.close()])),
+    async () => {
+      discovered?.stop();
+      await Promise.all([calls.close(), subscriptions.close()]);
+    },
   );
   const client = new Client(checked, {
-    entrance,
+    entrance: discovered ?? entrance,
     pool,
     onPool: (channels) => down?.use(channels),
     codecs: nodeCodecs,
@@ -121,7 +133,10 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
     later: setImmediate,
     parts: allParts,
   });
-  return ping ? await whenReached(client, { timeoutMs, signal }) : client;
+  if (ping) await whenReached(client, { timeoutMs, signal });
+  const learned = discovered?.follow(client.admin);
+  if (ping) await learned;
+  return client;
 }
 
 /** An earlier PING gets a longer timeout, so that a gateway that is only busy has as much time. */

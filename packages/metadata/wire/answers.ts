@@ -236,7 +236,13 @@ export function clusterMetadataAnswer(image: MetadataImage, context: ClusterAnsw
     metadataAge: durationToProto(context.ageMs),
     apiVersion,
     serverVersion: context.serverVersion,
+    gateways: gatewaysOf(image),
   });
+}
+
+function gatewaysOf({ cluster }: MetadataImage): string[] {
+  const members = cluster.servers?.servers.filter(({ state }) => state === 'member') ?? [];
+  return members.map(({ host, port }) => `${host.includes(':') ? `[${host}]` : host}:${port}`);
 }
 
 function brokersOf(image: MetadataImage, listener: ListenerName): BrokerMetadata[] {

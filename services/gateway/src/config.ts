@@ -30,6 +30,8 @@ export const gatewaySchema = z.strictObject({
   security: securitySettings,
   listen: z.strictObject({
     client: listenAddress(7600).extend({
+      /** Further addresses to listen on, with the same port. */
+      'other-hosts': setting.list(setting.host).optional(),
       /**
        * PEM files; set both or neither. The listener then serves only TLS, with this certificate instead of the node's.
        */

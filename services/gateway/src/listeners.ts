@@ -65,6 +65,7 @@ async function openClientListener(
   const allowsOrigin = originMatcher(config.cors.origins ?? loopbackOrigins);
   return await security.listen('client', {
     listen: { host: listen.client.host, port: listen.client.port },
+    otherHosts: listen.client['other-hosts'],
     services,
     allowsOrigin,
     limits: serverLimitsOf(config),

@@ -52,6 +52,8 @@ describe('the deployment guide', { skip: needsLinux.skip || lacksSystemd }, () =
   });
 
   test('three machines form a cluster that gives a topic three replicas', async () => {
+    // servers.test.ts runs this block.
+    guide.take('cluster invite');
     for (const role of ['controller', 'broker', 'gateway']) {
       const file = guide.take(`${role}.yaml`);
       for (const id of ids) machines.configure(id, file);

@@ -1,11 +1,12 @@
 /** The result of `fleetmq cluster health`, as JSON and as text. */
-import type { ClusterDescription, Condition } from '@fleetmq/client';
+import type { ClusterDescription, Condition, ServerListing } from '@fleetmq/client';
 import { type backupHealthOf, formatDuration } from '@fleetmq/client/formats';
 import { BrokerState } from '@fleetmq/gen/common/metadata';
 import { concernsNodes } from '@fleetmq/shared/internal';
 import { pageUrl } from '../manual.ts';
 import { countOf } from '../output/words.ts';
 import { lagOf } from './node-tables.ts';
+import { describeActivity } from './servers.ts';
 
 /** Without a controller leader, it has no controllers and its counts are 0. */
 export interface HealthReport {
@@ -22,6 +23,8 @@ export interface HealthReport {
   readonly failedReplicas: number;
   /** Absent if the gateway does not report it, for example because it is older or the caller lacks the permission. */
   readonly backup?: BackupReport;
+  /** Present once the cluster has invited a server. */
+  readonly servers?: ServerListing;
   readonly slowDiskBrokers?: readonly number[];
 }
 
@@ -75,16 +78,18 @@ function messagesOf(conditions: readonly Condition[]): string[] {
 }
 
 export function formatReport(report: HealthReport): string[] {
-  const { healthy, problems, conditions, leaderId, controllers, activeBrokers, brokers, backup } = report;
+  const { healthy, problems, conditions, leaderId, controllers, activeBrokers, brokers, backup, servers } = report;
   const voters = countOf(controllers.filter(({ voter }) => voter).length, 'voting controller');
   const summary = `${voters}, led by ${leaderId}; ${activeBrokers} of ${countOf(brokers, 'broker')} active`;
+  const listed = conditions.filter(({ code }) => servers === undefined || code !== 'CANNOT_LOSE_SERVER');
   const others = (wanted: Condition['severity']): string[] =>
-    messagesOf(conditions.filter(({ unhealthy, severity }) => !unhealthy && severity === wanted));
+    messagesOf(listed.filter(({ unhealthy, severity }) => !unhealthy && severity === wanted));
   return [
     `${healthy ? 'healthy' : 'not healthy'}: ${controllers.length === 0 ? 'no controller leader is reachable' : summary}`,
     ...problems.map((each) => `  ${each}`),
     ...others('error').map((each) => `not judged: ${each}`),
     ...others('warning').map((each) => `warning: ${each}`),
+    ...(servers ? [servers.summary, ...describeActivity(servers)].map((line) => `servers: ${line}`) : []),
     ...(backup ? [formatBackup(backup)] : []),
   ];
 }

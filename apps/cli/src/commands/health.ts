@@ -41,7 +41,7 @@ export async function clusterHealth(terminal: Terminal, options: HealthOptions):
     do {
       const timeout = last === undefined ? options.timeout : Math.min(options.timeout, outageMs);
       const report = await check(terminal, { ...options, timeout }, client, isWatching).then(
-        (whole) => (options.nodes ? judgeOnlyNodes(whole) : whole),
+        (whole) => withServers(options.nodes ? judgeOnlyNodes(whole) : whole, options, client),
         (error: unknown) => withoutResponse(error, last, terminal.interrupted.aborted),
       );
       last = report;
@@ -104,6 +104,12 @@ async function check(
   return reportWith(isHidden ? [...omitted, ...reported] : reported, cluster, backup);
 }
 
+async function withServers(report: HealthReport, options: HealthOptions, { admin }: Client): Promise<HealthReport> {
+  if (report.leaderId === 0) return report;
+  const servers = await ifAvailable(options, (bounds) => admin.servers.list(bounds));
+  return servers?.servers.length ? { ...report, servers } : report;
+}
+
 async function mayDescribeAll(client: Client, bounds: CallBounds): Promise<boolean> {
   const everyTopic = { operation: 'DESCRIBE', resourceType: 'topic', resourceName: '*' } as const;
   const [isAllowed = false] = await client.checkPermissions([everyTopic], bounds);
@@ -127,7 +133,8 @@ function withoutResponse(error: unknown, last: HealthReport | undefined, isInter
   if (last === undefined || !isDomainError(error)) throw error;
   if (isInterrupted) return last;
   if (!error.retriable && error.code !== 'TIMEOUT') throw error;
-  return { ...last, healthy: false, problems: [`the controllers are not responding: ${error.code}`], conditions: [] };
+  const { servers: _outdated, ...known } = last;
+  return { ...known, healthy: false, problems: [`the controllers are not responding: ${error.code}`], conditions: [] };
 }
 
 /** Without a controller leader, the exit code is that of any other command that needs one. */

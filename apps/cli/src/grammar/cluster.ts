@@ -1,6 +1,6 @@
 /** The options and help of `fleetmq cluster`. */
 import type { Command } from 'commander';
-import { collectSetting, parsePositive } from '../arguments/parse.ts';
+import { collectSetting, parseNodeId, parsePositive } from '../arguments/parse.ts';
 import { UsageError } from '../failure.ts';
 import type { Terminal } from '../terminal.ts';
 import {
@@ -30,7 +30,7 @@ export function addCluster(program: Command, terminal: Terminal): void {
   const health = lazyActions(terminal, () => import('../commands/health.ts'));
   const features = lazyActions(terminal, () => import('../commands/features.ts'));
   const rebalance = lazyActions(terminal, () => import('../commands/rebalance.ts'));
-  const cluster = program.command('cluster').description('check, balance, configure and upgrade the cluster');
+  const cluster = program.command('cluster').description('check, grow, balance, configure and upgrade the cluster');
   clusterCommand(cluster, 'describe', 'show the controllers, the brokers and any failed replicas')
     .addHelpText('after', examples('fleetmq cluster describe --url gateway-1:7600,gateway-2:7600'))
     .action(action((m) => m.describeCluster));
@@ -42,6 +42,7 @@ export function addCluster(program: Command, terminal: Terminal): void {
     .hook('preAction', onlyWith('--interval', '--watch', '--exit-when-healthy'))
     .addHelpText('after', examples('fleetmq cluster health', 'fleetmq cluster health --nodes --exit-when-healthy'))
     .action(health((m) => m.clusterHealth));
+  addServerCommands(cluster, terminal);
   destructive(clusterCommand(cluster, 'rebalance', 'spread all replicas and leaders evenly over the brokers'))
     .addOption(throttleOption())
     .option('--batch-size <count>', 'the most partitions that are copied at a time', checked(parseBatchSize), 32)
@@ -69,4 +70,20 @@ export function addCluster(program: Command, terminal: Terminal): void {
       examples('fleetmq cluster upgrade --dry-run', 'fleetmq cluster upgrade --feature metadata.version=5'),
     )
     .action(features((m) => m.upgradeCluster));
+}
+
+function addServerCommands(cluster: Command, terminal: Terminal): void {
+  const action = lazyActions(terminal, () => import('../commands/servers.ts'));
+  clusterCommand(cluster, 'invite', 'print an invitation with which one machine can join')
+    .addOption(durationOption('--lifetime', 'how long it is valid, up to 7d', '1h'))
+    .addHelpText('after', examples('fleetmq cluster invite --lifetime 10m'))
+    .action(action((m) => m.invite));
+  clusterCommand(cluster, 'servers', 'show the servers, and whether the cluster can lose one')
+    .option('--wait', 'first wait until the cluster has finished copying and balancing')
+    .addHelpText('after', examples('fleetmq cluster servers --wait'))
+    .action(action((m) => m.listServers));
+  destructive(clusterCommand(cluster, 'remove-server', 'permanently remove a live or dead server'))
+    .argument('<id>', 'the ID that cluster servers shows', checked(parseNodeId))
+    .addHelpText('after', examples('fleetmq cluster remove-server 2'))
+    .action(action((m) => m.removeServer));
 }

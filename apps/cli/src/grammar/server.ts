@@ -18,7 +18,7 @@ export function addServer(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/server.ts'));
   program
     .command('server')
-    .description('run a durable single-node cluster, or one service of a larger cluster')
+    .description('run a durable server, alone or in a cluster, or one separate service')
     .argument('[settings...]')
     .addOption(new Option('--role <role>', 'run only this service').choices(['controller', 'broker', 'gateway']))
     .allowUnknownOption()
@@ -30,6 +30,7 @@ export function addServer(program: Command, terminal: Terminal): void {
         'fleetmq server --data.folder /var/lib/fleetmq --listen.client.port 8600',
         'fleetmq server --backup.url s3://my-bucket/fleetmq',
         'fleetmq server --security.mode secured --listen.client.host 0.0.0.0 --security.tls.hosts mq.example.com',
+        'fleetmq server --cluster.address 10.0.0.2 --join-file invitation',
         'fleetmq server --role broker --config /etc/fleetmq/broker.yaml',
       ),
     )

@@ -1,7 +1,9 @@
 /**
- * The settings of the single-node server: a few of its own, and those of the three services. A setting that several services
+ * The settings of `fleetmq server`: a few of its own, and those of the three services. A setting that several services
  * have applies to all of them. Settings that connect nodes to each other are left out, because the server assigns them.
  */
+
+import { isIPv6 } from 'node:net';
 import { brokerService } from '@fleetmq/broker/service';
 import { controllerService } from '@fleetmq/controller/service';
 import { gatewayService } from '@fleetmq/gateway/service';
@@ -12,9 +14,18 @@ const ownCertificates = z
   .never('the server issues its own certificates: to show clients another, set listen.client.tls-cert and tls-key')
   .optional();
 
+const clusterAddress = setting.host.refine(
+  (host) => (isIPv6(host) || /^[\w.-]+$/.test(host)) && !/^[0.:]+$|%/.test(host),
+  'expected the IP address or DNS name at which the other machines reach this one, without a scheme or port',
+);
+
 const ownSchema = z.strictObject({
+  /** With this, the server is one machine of a cluster, or can become the first. */
+  cluster: z.strictObject({ address: clusterAddress.optional() }).prefault({}),
+  /** The output of `fleetmq cluster invite`. It is not needed once the server has joined. */
+  'join-file': z.string().min(1).optional(),
   data: z.strictObject({
-    /** Holds `controller-1`, `broker-1` and, in secured mode, `security`. */
+    /** Holds `controller-ID`, `broker-ID`, in secured mode `security`, and in a cluster `cluster.json`. */
     folder: z.string().min(1).default('./data/server'),
   }),
   listen: z.strictObject({

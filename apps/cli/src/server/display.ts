@@ -12,6 +12,8 @@ export interface Summary {
   readonly data: string;
   /** The `backup.url`, unless backup is off. */
   readonly backup: string | undefined;
+  /** Its place in a cluster. */
+  readonly server?: { readonly id: number; readonly address: string } | undefined;
   readonly hasConsole: boolean;
   readonly security: { readonly caFile: string; readonly user: string; readonly passwordFile: string } | undefined;
 }
@@ -33,14 +35,15 @@ interface LoggedError {
   readonly cause?: unknown;
 }
 
-export function formatSummary({ url, kafka, data, backup, hasConsole, security }: Summary): string {
+export function formatSummary({ url, kafka, data, backup, hasConsole, security, server }: Summary): string {
   const rows = [
     ['Console', hasConsole && `${url}/`],
     ['Manual', hasConsole && `${url}/docs/`],
     ['Kafka', kafka],
     ['Data', data],
     ['Backup', backup],
-    ['Login', security && `${security.user}, with the password in ${security.passwordFile}`],
+    ['Server', server && `${server.id}, at ${server.address}`],
+    ['Login', security?.passwordFile && `${security.user}, with the password in ${security.passwordFile}`],
     ['CA', security?.caFile],
     ['PID', String(process.pid)],
   ] as const;

@@ -2,6 +2,7 @@
 
 import { lookup } from 'node:dns/promises';
 import { isIPv4 } from 'node:net';
+import { serverPortOffsets as offsets } from '@fleetmq/metadata/internal';
 import { DomainError } from '@fleetmq/shared';
 import { type FleetPorts, freePorts } from '@fleetmq/shared/runtime/fleet';
 import type { ServerConfig } from './config.ts';
@@ -16,8 +17,16 @@ interface Listener {
 
 const loopback = '127.0.0.1';
 
+export function controllerPortOf(clientPort: number): number {
+  return clientPort + offsets.controller;
+}
+
+export function joinPortOf(controllerPort: number): number {
+  return controllerPort - offsets.controller + offsets.join;
+}
+
 /** Every port keeps its default distance from the gateway's, so one setting moves them all. Port 0 picks unused ones. */
-export async function portsOf({ listen }: ServerConfig): Promise<FleetPorts> {
+export async function portsOf({ listen }: ServerConfig, clusterAddress?: string): Promise<FleetPorts> {
   const base = listen.client.port;
   if (base === 0 && listen.ops.port === undefined) return await freePorts({ controllers: 1, brokers: 1 });
   const ops = listen.ops.port ?? base + 9;
@@ -35,6 +44,7 @@ export async function portsOf({ listen }: ServerConfig): Promise<FleetPorts> {
     );
   }
 
+  const host = clusterAddress ?? loopback;
   const listeners: Listener[] = [];
   const assign = (name: string, host: string, port: number, from: 'client' | 'ops' | 'kafka'): number => {
     const setting = listen[from].port === undefined ? 'client' : from;
@@ -47,14 +57,15 @@ export async function portsOf({ listen }: ServerConfig): Promise<FleetPorts> {
     ops: assign("the gateway's ops listener", listen.ops.host, ops, 'ops'),
   };
   const broker = {
-    client: assign("the broker's client listener", loopback, base + 10, 'client'),
-    internal: assign("the broker's internal listener", loopback, base + 11, 'client'),
+    client: assign("the broker's client listener", host, base + offsets.brokerClient, 'client'),
+    internal: assign("the broker's internal listener", host, base + offsets.brokerInternal, 'client'),
     ops: assign("the broker's ops listener", listen.ops.host, ops + 10, 'ops'),
   };
   const controller = {
-    internal: assign("the controller's internal listener", loopback, base + 21, 'client'),
+    internal: assign("the controller's internal listener", host, controllerPortOf(base), 'client'),
     ops: assign("the controller's ops listener", listen.ops.host, ops + 20, 'ops'),
   };
+  if (clusterAddress !== undefined) assign('the join listener', host, joinPortOf(controller.internal), 'client');
   if (listen.kafka.port !== undefined) assign('the Kafka listener', listen.kafka.host, listen.kafka.port, 'kafka');
   await checkCollisions(listeners);
   return { gateway, brokers: [broker], controllers: [controller] };

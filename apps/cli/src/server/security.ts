@@ -1,10 +1,12 @@
 /**
- * Decides the security mode of the single-node server, and manages its certificates. Each of its three services needs a
- * certificate for its own role, so the server issues them from a CA in its data directory.
+ * Decides the security mode of `fleetmq server`, and manages its certificates. Each of its three services needs a
+ * certificate for its own role, so the server issues them from a CA in its data directory. In a cluster, every
+ * server has the CA's key, so renewing depends on no other machine.
  */
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import {
+  directoryFiles,
   localSecurityDirectory,
   loopbackHosts,
   prepareLocalCertificates,
@@ -13,6 +15,7 @@ import {
 import { DomainError, isDomainError, type Logger } from '@fleetmq/shared';
 import { valueAt } from '@fleetmq/shared/node';
 import type { FleetSecurityFiles } from '@fleetmq/shared/runtime/fleet';
+import type { Membership } from './cluster/membership.ts';
 import type { ServerConfig } from './config.ts';
 
 /** Certificates are valid for a year, and the services reload them without a restart. */
@@ -28,6 +31,7 @@ export async function securityOf(
   config: ServerConfig,
   logger: Logger,
   opened: AsyncDisposableStack,
+  membership?: Membership,
 ): Promise<FleetSecurityFiles | undefined> {
   if (modeOf(config) === 'open') return undefined;
   const { data, security } = config;
@@ -37,8 +41,11 @@ export async function securityOf(
     ...listenersOf(config).map(({ host }) => host),
     ...advertised.map(String),
   ].filter((host) => host !== '0.0.0.0' && host !== '::');
+  if (membership?.hasPeers) requireAuthority(data.folder);
   warnOfNewCredentials(data.folder, logger);
-  const issue = (folder: string) => prepareLocalCertificates(folder, { controllers: 1, brokers: 1 }, hosts);
+  const id = membership?.serverId ?? 1;
+  const nodes = { controllers: 1, brokers: 1, firstId: id, ...(membership && { host: membership.address }) };
+  const issue = (folder: string) => prepareLocalCertificates(folder, nodes, hosts);
   const { caFile, filesOf } = await issue(data.folder).catch((error: unknown) => {
     if (!isDomainError(error) || error.code !== 'INVALID_REQUEST') throw error;
     throw new DomainError('INVALID_CONFIG', `security.tls.hosts: ${error.message}`, { cause: error });
@@ -53,8 +60,19 @@ export async function securityOf(
     await issue(realFolder);
   };
   opened.adopt(keepRenewing(renew, logger), clearInterval);
-  const passwordFile = security.bootstrap['password-file'] ?? (await prepareLocalPassword(data.folder));
-  return { caFile, filesOf, user: security.bootstrap.user, passwordFile };
+  // A server that has joined does not know the administrator's password.
+  const passwordFile = security.bootstrap['password-file'] ?? (id === 1 ? await prepareLocalPassword(data.folder) : '');
+  const ownFilesOf: typeof filesOf = ({ role }) => filesOf(role === 'gateway' ? { role } : { role, id });
+  return { caFile, filesOf: ownFilesOf, user: security.bootstrap.user, passwordFile };
+}
+
+/** A new CA would cut the server off from the others. */
+function requireAuthority(folder: string): void {
+  const directory = localSecurityDirectory(folder);
+  if (Object.values(directoryFiles(directory, 'ca')).every((file) => existsSync(file))) return;
+  const advice =
+    'copy them from another server, or if the cluster was open, create them with fleetmq certs ca and copy them to every server';
+  throw new DomainError('INVALID_CONFIG', `${directory} lacks the cluster's ca.crt and ca.key: ${advice}`);
 }
 
 /** A server that has lost its credentials looks like one that has only run in open mode, so this cannot refuse to start. */
@@ -84,7 +102,8 @@ function keepRenewing(issue: () => Promise<unknown>, logger: Logger): NodeJS.Tim
 /** The listeners through which clients reach the data. */
 function listenersOf({ listen }: ServerConfig): { readonly name: string; readonly host: string }[] {
   const names = listen.kafka.port === undefined ? (['client'] as const) : (['client', 'kafka'] as const);
-  return names.map((name) => ({ name, host: listen[name].host }));
+  const others = listen.client['other-hosts']?.map((host) => ({ name: 'client.other-hosts', host })) ?? [];
+  return [...names.map((name) => ({ name: `${name}.host`, host: listen[name].host })), ...others];
 }
 
 /** Open mode is the default only where forgetting the setting cannot expose data to the network or turn logins off. */
@@ -93,7 +112,7 @@ function modeOf(config: ServerConfig): 'open' | 'secured' {
   if (security.mode !== undefined) return security.mode;
   const exposed = listenersOf(config).find(({ host }) => !loopbackHosts.includes(host));
   if (exposed === undefined && !existsSync(localSecurityDirectory(data.folder))) return 'open';
-  const reason = exposed ? `listen.${exposed.name}.host is ${exposed.host}` : `${data.folder} has run in secured mode`;
+  const reason = exposed ? `listen.${exposed.name} is ${exposed.host}` : `${data.folder} has run in secured mode`;
   const advice = 'set it to secured, or to open to give every client full access';
   throw new DomainError('INVALID_CONFIG', `security.mode is required because ${reason}: ${advice}`);
 }

@@ -1,7 +1,7 @@
 /**
- * The single-node server: a controller, a broker and a gateway in one process. They are the production services, talk to
+ * `fleetmq server`: a controller, a broker and a gateway in one process. They are the production services, talk to
  * each other over loopback and keep their usual data directories, so separate processes can later take over the data.
- * Only the gateway's calls to the broker skip the socket.
+ * Only the gateway's calls to the broker skip the socket. With `cluster.address`, they listen there instead, as one machine of a cluster (`cluster/`).
  * The gateway starts last and stops first, so its readiness is the whole server's.
  */
 
@@ -14,7 +14,16 @@ import { type Controller, controllerService } from '@fleetmq/controller/service'
 import { gatewayService } from '@fleetmq/gateway/service';
 import { assert, DomainError, isDomainError } from '@fleetmq/shared';
 import { type ConfigSchema, type ServiceContext, type ServiceDefinition, valueAt } from '@fleetmq/shared/node';
-import { checkBrokerCount, checkDataFolder, FleetPlan, type FleetRole } from '@fleetmq/shared/runtime/fleet';
+import {
+  checkBrokerCount,
+  checkDataFolder,
+  FleetPlan,
+  type FleetRole,
+  type FleetSecurityFiles,
+  type ListenerAddress,
+} from '@fleetmq/shared/runtime/fleet';
+import { openJoinListener } from './cluster/join-listener.ts';
+import { Membership } from './cluster/membership.ts';
 import { configFor, type ServerConfig, serverSchema } from './config.ts';
 import { formatLogLine, formatSummary, type Summary } from './display.ts';
 import { portsOf } from './ports.ts';
@@ -46,6 +55,9 @@ export const serverService: ServiceDefinition<typeof serverSchema, Server> = {
 
 /** The services start again whenever a successor gives up, so that a failed deployment does not end in an outage. */
 async function startServer(config: ServerConfig, context: ServiceContext): Promise<Server> {
+  checkBackupUrl(backupUrlOf(config), config.data.folder);
+  const membership = await Membership.open(config, context);
+  if (membership !== undefined) return await startServices(membership.configure(config, context), context, membership);
   const first = await startServices(config, context);
   // The links that lead to the data may be removed before a restart.
   const data = { ...config.data, folder: realpathSync(config.data.folder) };
@@ -69,49 +81,60 @@ async function startServer(config: ServerConfig, context: ServiceContext): Promi
   return { ...watch(first), [Symbol.asyncDispose]: async () => (await running)?.[Symbol.asyncDispose]() };
 }
 
-async function startServices(config: ServerConfig, context: ServiceContext): Promise<Server> {
+async function startServices(config: ServerConfig, context: ServiceContext, membership?: Membership): Promise<Server> {
   const { data, listen } = config;
-  checkDirectory(data.folder);
-  const backup = valueAt(config, ['backup', 'url']) as string | undefined;
-  checkBackupUrl(backup, data.folder);
+  if (!membership?.hasPeers) checkDirectory(data.folder);
   const restoresItself = valueAt(config, ['backup', 'restore-on-start']) === true;
-  if (restoresItself) checkSelfRestore(config, backup);
+  if (restoresItself) checkSelfRestore(config, backupUrlOf(config));
   await using opened = new AsyncDisposableStack();
-  const ports = await portsOf(config);
-  const security = await securityOf(config, context.logger, opened);
-  const plan = new FleetPlan({ ports, dataFolder: data.folder, security });
-
+  const ports = await portsOf(config, membership?.address);
+  const security = await securityOf(config, context.logger, opened, membership);
+  const plan = new FleetPlan({
+    ports,
+    dataFolder: data.folder,
+    security,
+    hostOf: membership && (() => membership.address),
+  });
+  const id = membership?.serverId ?? 1;
   const described: Partial<Record<FleetRole, unknown>> = {};
-  const localLanes: ServiceContext['localLanes'] = new Map();
-  const dataLoss = new AbortController();
   let broker: Broker | undefined;
-  const assertWritable = (): void => broker?.backup.assertWritable();
+  const shared: ServiceContext = {
+    ...context,
+    localLanes: new Map(),
+    dataLoss: new AbortController(),
+    assertWritable: () => broker?.backup.assertWritable(),
+    isBrokerRunning: (brokerId) => brokerId === id && broker !== undefined,
+    server: membership && { host: membership.address, port: listen.client.port, ca: () => membership.readCa() },
+  };
+  const flagsOf = (role: FleetRole): string[] => [
+    ...plan.flagsOf(role, 1),
+    `--listen.ops.host=${listen.ops.host}`,
+    ...(membership?.flagsOf(role) ?? []),
+  ];
+
   async function start<Schema extends ConfigSchema, Service extends AsyncDisposable>(
     definition: ServiceDefinition<Schema, Service>,
     ...flags: string[]
   ): Promise<Service> {
     const role = definition.name as FleetRole;
-    const assigned = [...plan.flagsOf(role, 1), `--listen.ops.host=${listen.ops.host}`, ...flags];
-    const own = configFor(definition.schema, config, assigned);
+    const own = configFor(definition.schema, config, [...flagsOf(role), ...flags]);
     context.stopping.throwIfAborted();
-    const service = opened.use(
-      await definition.start(own, {
-        ...context,
-        localLanes,
-        assertWritable,
-        dataLoss,
-        isBrokerRunning: (id) => id === 1 && broker !== undefined,
-        logger: context.logger.child({ role }),
-      }),
-    );
+    const service = opened.use(await definition.start(own, { ...shared, logger: context.logger.child({ role }) }));
     assert(service !== undefined, 'only quorum.recover starts no service');
     described[role] = definition.describe?.(service, own);
     return service;
   }
+
   const controller = await start(controllerService);
   await elect(controller);
-  broker = await start(brokerService, ...singleReplicaFlags).catch((error: unknown) => {
-    throw isDomainError(error) && error.code === 'DUPLICATE_REQUEST' ? lostBrokerDirectory(data.folder, error) : error;
+  if (membership !== undefined) {
+    await membership.onControllerStarted(controller, context, opened);
+    const { security: settings } = configFor(controllerService.schema, config, flagsOf('controller'));
+    await openJoinListener({ controller, membership, settings, logger: context.logger }, opened);
+  }
+  broker = await start(brokerService, ...(membership ? [] : singleReplicaFlags)).catch((error: unknown) => {
+    const isLost = isDomainError(error) && error.code === 'DUPLICATE_REQUEST' && !membership?.hasPeers;
+    throw isLost ? lostBrokerDirectory(data.folder, error) : error;
   });
   const isOpenByDefault = config.security.mode === undefined;
   const lease = restoresItself ? await broker.backup.restoreOnStart(isOpenByDefault, context.stopping) : undefined;
@@ -125,14 +148,11 @@ async function startServices(config: ServerConfig, context: ServiceContext): Pro
   });
   lease?.replaced.throwIfAborted();
 
-  const hasTls = (security !== undefined || listen.client['tls-cert'] !== undefined) && !listen.client.plaintext;
-  const url = `${hasTls ? 'https' : 'http'}://${urlHostOf(listen.client.host)}:${ports.gateway.client}`;
-  context.logger.info({ url }, 'the server is ready');
-  const login = security && { caFile: security.caFile, user: security.user, passwordFile: security.passwordFile };
-  const kafkaListener = listeners.kafka ?? listeners.client;
-  const hasKafka = valueAt(config, ['kafka', 'enabled']) === true;
-  const kafka = hasKafka ? `${urlHostOf(kafkaListener.host)}:${kafkaListener.port}` : undefined;
-  const about = { url, kafka, data: path.resolve(data.folder), backup, security: login };
+  const about = {
+    ...describeServer(config, security, listeners),
+    server: membership && { id, address: membership.address },
+  };
+  context.logger.info({ url: about.url }, 'the server is ready');
   const services = opened.move();
   return {
     description: { ...about, ...described },
@@ -142,10 +162,31 @@ async function startServices(config: ServerConfig, context: ServiceContext): Pro
   };
 }
 
+function describeServer(
+  config: ServerConfig,
+  security: FleetSecurityFiles | undefined,
+  { client, kafka = client }: { readonly client: ListenerAddress; readonly kafka?: ListenerAddress | undefined },
+): Omit<Summary, 'hasConsole'> {
+  const { data, listen } = config;
+  const hasTls = (security !== undefined || listen.client['tls-cert'] !== undefined) && !listen.client.plaintext;
+  return {
+    url: `${hasTls ? 'https' : 'http'}://${urlHostOf(client.host)}:${client.port}`,
+    kafka: valueAt(config, ['kafka', 'enabled']) === true ? `${urlHostOf(kafka.host)}:${kafka.port}` : undefined,
+    data: path.resolve(data.folder),
+    backup: backupUrlOf(config),
+    security: security && { caFile: security.caFile, user: security.user, passwordFile: security.passwordFile },
+  };
+}
+
+function backupUrlOf(config: ServerConfig): string | undefined {
+  return valueAt(config, ['backup', 'url']) as string | undefined;
+}
+
 /** A restarted controller cannot campaign until it has replayed its log, and would then wait for an election timeout. */
-async function elect({ node: { driver } }: Controller): Promise<void> {
+async function elect({ node: { driver, controllerId } }: Controller): Promise<void> {
   for (let tries = 0; tries < 100 && driver.unappliedConfChanges().length > 0; tries++) await delay(5);
-  if (driver.summary().role === 'StateFollower') driver.campaign();
+  const isOnlyVoter = driver.confState.voters.join() === String(controllerId);
+  if (isOnlyVoter && driver.summary().role === 'StateFollower') driver.campaign();
 }
 
 /** A new cluster refuses logins until it has its administrator and then its token keys. The controller logs a failure. */

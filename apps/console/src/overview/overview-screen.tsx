@@ -102,6 +102,7 @@ function Cluster({ cluster, isStale }: { cluster: ClusterDescription; isStale: b
   };
   return (
     <>
+      {!isStale && brokers.length > 1 && <ServerLoss />}
       {backupLine && !isStale && <Notice tone={backupLine.tone}>{backupLine.text}</Notice>}
       {topics?.length === 0 ? (
         <Card>
@@ -137,6 +138,21 @@ function Cluster({ cluster, isStale }: { cluster: ClusterDescription; isStale: b
         <ClusterEvents />
       </div>
     </>
+  );
+}
+
+/** Says whether a cluster that has grown by invitation can lose a machine, and what it is doing to get there. */
+function ServerLoss() {
+  const { value, error } = useResource('servers', ({ admin }, signal) => admin.servers.list({ signal }));
+  if (error !== undefined || !value?.servers.length) return null;
+  const { canLoseServer, summary, activity, donePartitions, totalPartitions } = value;
+  return (
+    <Notice tone={canLoseServer ? 'good' : 'warning'}>
+      Servers: {summary}. {activity && `Now: ${activity}. `}
+      {donePartitions < totalPartitions && (
+        <progress aria-label="Partitions in place" value={donePartitions} max={totalPartitions} />
+      )}
+    </Notice>
   );
 }
 

@@ -38,6 +38,10 @@ export interface ServerStatus {
 export interface ServerListing {
   /** Ordered by ID. Empty until the first invitation has been created. */
   readonly servers: readonly ServerStatus[];
+  /** Whether reads, writes and the quorum would continue if any one server failed now. */
+  readonly canLoseServer: boolean;
+  /** Says the same for people, with the reason and the progress. */
+  readonly summary: string;
   /** What the cluster is doing or waiting for. Empty if nothing is left to do. */
   readonly activity: string;
   /** Whether the cluster is waiting for something that `activity` names, such as a server that is down. */
@@ -86,11 +90,13 @@ export class Servers {
     const response = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.listServers, request, call), 'list servers'),
     );
-    const { activity, isWaiting, donePartitions, totalPartitions } = response;
+    const { canLoseServer, summary, activity, isWaiting, donePartitions, totalPartitions } = response;
     return {
       servers: response.servers.map(({ id, host, port, state, isUp, isVoter, replicaCount }) => {
         return { id, host, port, state: state as ServerStatus['state'], isUp, isVoter, replicaCount };
       }),
+      canLoseServer,
+      summary,
       activity,
       isWaiting,
       donePartitions,

@@ -16,7 +16,7 @@ for (const [name, brokers, isDown] of [
   test(`a silent gateway ${name}`, async () => {
     const asked: string[] = [];
     const unary = () => (brokers ? Promise.resolve({ brokers }) : Promise.reject(new Error('no response')));
-    const gateways = new DownGateways(['http://one:1', 'http://two:1', 'http://three:1']);
+    const gateways = new DownGateways({ urls: ['http://one:1', 'http://two:1', 'http://three:1'] });
     gateways.use({ channel: (url) => asked.push(url) && { unary } });
     assert.equal(await gateways.isDown(['one', '10.0.0.1']), isDown);
     assert.equal(await gateways.isDown(['one', '10.0.0.1']), isDown);

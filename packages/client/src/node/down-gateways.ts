@@ -6,16 +6,17 @@
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { type BrokerMetadata, BrokerState } from '@fleetmq/gen/common/metadata';
 import type { ChannelPool } from '../rpc/channel.ts';
+import type { Entrance } from '../rpc/metadata.ts';
 
 const askTimeoutMs = 500;
 
 export class DownGateways {
   #channels: Pick<ChannelPool, 'channel'> | undefined;
-  readonly #urls: readonly string[];
+  readonly #gateways: Pick<Entrance, 'urls'>;
   #turn = 0;
 
-  constructor(urls: readonly string[]) {
-    this.#urls = urls;
+  constructor(gateways: Pick<Entrance, 'urls'>) {
+    this.#gateways = gateways;
   }
 
   /** The channels must carry the client's credentials. */
@@ -25,7 +26,7 @@ export class DownGateways {
 
   /** Asks the next of the other gateways about the machine with these names and addresses. Never rejects. */
   async isDown(hosts: readonly string[]): Promise<boolean> {
-    const others = this.#urls.filter((url) => !hosts.includes(new URL(url).hostname));
+    const others = this.#gateways.urls.filter((url) => !hosts.includes(new URL(url).hostname));
     const url = others[this.#turn++ % others.length];
     if (url === undefined || this.#channels === undefined) return false;
     try {

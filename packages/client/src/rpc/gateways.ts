@@ -41,13 +41,17 @@ export class Gateways {
   readonly #ports: ClientPorts;
   readonly #reach = new GatewayReach();
   readonly #open = new Set<OpenCall>();
-  #current = 0;
+  #current: number;
   #checkAtMs: number;
   #isChecking = false;
   #timer: Timer | undefined;
 
   /** `channels` must not be empty, and must all use the same kind of transport. */
-  constructor(channels: readonly Channel[], ports: ClientPorts) {
+  constructor(channels: readonly Channel[], ports: ClientPorts, firstAddress?: string) {
+    this.#current = Math.max(
+      0,
+      channels.findIndex(({ address }) => address === firstAddress),
+    );
     this.#channels = channels;
     this.#ports = ports;
     this.#checkAtMs = ports.clock.monotonicMs() + checkPauseMs;

@@ -22,7 +22,7 @@ import { withSignal } from './signals.ts';
 
 /** How the cluster is reached. */
 export type Entrance =
-  /** At least one. The client starts with the first, and `gateways.ts` decides when it moves. */
+  /** At least one. The client starts with the first, and `gateways.ts` decides when it moves. The list may be replaced. */
   | { readonly kind: 'gateway'; readonly urls: readonly string[] }
   /** The client listeners of some brokers, from which the client discovers the others. */
   | { readonly kind: 'brokers'; readonly urls: readonly string[] };
@@ -72,8 +72,8 @@ const dayMs = 86_400_000;
 
 export class Metadata {
   readonly #options: MetadataOptions;
-  /** Undefined if the client connects directly to brokers. */
-  readonly #gateways: Gateways | undefined;
+  #knownUrls: Entrance['urls'] | undefined;
+  #knownGateways: Gateways | undefined;
   readonly #topics = new Map<string, TopicView>();
   readonly #brokers = new Map<number, string>();
   readonly #refreshes = new Map<string, Promise<TopicView>>();
@@ -84,10 +84,18 @@ export class Metadata {
   #turn = 0;
 
   constructor(options: MetadataOptions) {
-    const { entrance, pool, ports } = options;
     this.#options = options;
-    const channels = entrance.kind === 'gateway' ? entrance.urls.map((url) => pool.channel(url)) : undefined;
-    this.#gateways = channels && new Gateways(channels, ports);
+  }
+
+  /** Undefined if the client connects directly to brokers. When the list changes, open calls finish where they are. */
+  get #gateways(): Gateways | undefined {
+    const { entrance, pool, ports } = this.#options;
+    if (entrance.kind === 'gateway' && entrance.urls !== this.#knownUrls) {
+      const channels = entrance.urls.map((url) => pool.channel(url));
+      this.#knownUrls = entrance.urls;
+      this.#knownGateways = new Gateways(channels, ports, this.#knownGateways?.channel.address);
+    }
+    return this.#knownGateways;
   }
 
   get ports(): ClientPorts {

@@ -6,7 +6,7 @@
  * for open calls -> fail the rest with SHUTTING_DOWN -> destroy the sockets. Closing is idempotent.
  */
 
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, createServer, type Server } from 'node:net';
 import type { Interceptor } from '@connectrpc/connect';
 import { type BufferPool, DomainError, type Logger, silentLogger } from '@fleetmq/shared';
 import type { CallObservation, LaneLimits } from '../call/environment.ts';
@@ -45,6 +45,8 @@ export const internalLimits: Partial<RpcServerLimits> = {
 export interface RpcServerOptions {
   /** Port 0 selects a free port. */
   readonly listen: { readonly host: string; readonly port: number };
+  /** Further addresses at which the same port accepts connections. The limit on connections applies to each. */
+  readonly otherHosts?: readonly string[] | undefined;
   /** Without it the listener speaks plaintext. */
   readonly tls?: ServerTls | undefined;
   /** Checks every request except those on the lane, which browsers cannot send. */
@@ -140,6 +142,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
   logPlainPath(logger);
   const parts = createRpcParts(options);
   const handler = await (options.createHandler?.(parts) ?? connectHandler(parts, logger));
+  const others: Server[] = [];
   const server = createSniffingServer(withHostGuard(handler, options.hostGuard), {
     tls: options.tls,
     lane: parts.lane,
@@ -147,12 +150,20 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
     onLimit: options.onLimit,
     logger,
     isRequestStream: parts.isRequestStream,
-    onDrain: parts.beginDrain,
+    onDrain() {
+      for (const other of others) other.close();
+      parts.beginDrain();
+    },
     onDrainDeadline: parts.endCalls,
     ...(options.limits === undefined ? {} : { limits: options.limits }),
   });
   const { host } = options.listen;
-  const port = await listen(server, options.listen);
+  const port = await listen(server, server, options.listen);
+  for (const otherHost of options.otherHosts ?? []) {
+    const other = acceptingFor(server);
+    others.push(other);
+    await listen(other, server, { host: otherHost, port });
+  }
   const scheme = options.tls === undefined ? 'http' : 'https';
   const close = (closeOptions: { readonly drainMs?: number } = {}): Promise<void> => server.drain(closeOptions.drainMs);
   return {
@@ -180,13 +191,19 @@ function withHostGuard(handler: NodeHandler, guard: HostGuard | undefined): Node
   };
 }
 
-function listen(server: SniffingServer, address: RpcServerOptions['listen']): Promise<number> {
+function acceptingFor(owner: SniffingServer): Server {
+  const server = createServer({ noDelay: true }, (socket) => owner.emit('connection', socket));
+  server.maxConnections = owner.maxConnections;
+  return server.on('drop', () => owner.emit('drop'));
+}
+
+function listen(server: Server, owner: SniffingServer, address: RpcServerOptions['listen']): Promise<number> {
   const { host, port } = address;
   return new Promise((resolve, reject) => {
     server.once('error', (error: NodeJS.ErrnoException) => {
       const why = error.code === 'EADDRINUSE' ? 'the port is in use by another process' : error.message;
       const text = `cannot listen on ${host}:${port}: ${why}`;
-      void server.drain(0).then(() => reject(new DomainError('INVALID_CONFIG', text, { cause: error })));
+      void owner.drain(0).then(() => reject(new DomainError('INVALID_CONFIG', text, { cause: error })));
     });
     server.listen({ host, port }, () => resolve((server.address() as AddressInfo).port));
   });

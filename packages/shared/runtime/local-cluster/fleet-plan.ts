@@ -11,6 +11,7 @@ export interface FleetSecurityFiles {
   readonly caFile: string;
   /** The first administrator. */
   readonly user: string;
+  /** Empty if the cluster already has its administrator. */
   readonly passwordFile: string;
   filesOf(node: NodeIdentity): { readonly certFile: string; readonly keyFile: string };
 }
@@ -104,7 +105,7 @@ export class FleetPlan {
       `--security.tls.ca=${caFile}`,
       `--security.tls.cert=${certFile}`,
       `--security.tls.key=${keyFile}`,
-      ...(role === 'controller' && mode === 'secured' ? bootstrap : []),
+      ...(role === 'controller' && mode === 'secured' && passwordFile !== '' ? bootstrap : []),
     ];
   }
 

@@ -33,6 +33,8 @@ export interface ServiceContext {
   readonly fail: (reason: string, error?: unknown) => void;
   /** Returns the ID of the controller in the same process while it has current metadata, and otherwise 0. */
   readonly localControllerId?: (() => number) | undefined;
+  /** Whether the user has given this setting a value. */
+  readonly isSet?: ((key: string) => boolean) | undefined;
   /** Throws while a single-node server must accept no changes, because another one may have taken over. */
   readonly assertWritable?: (() => void) | undefined;
   /** Shared by the services of one process, and aborted when one of them loses its data directory. */
@@ -103,11 +105,13 @@ export async function runService<Schema extends ConfigSchema, Service extends As
     );
   }
   try {
-    const memoryBudget = startProcessBudget((key) => (loaded.origins.get(key)?.kind ?? 'default') !== 'default');
+    const isSet = (key: string): boolean => (loaded.origins.get(key)?.kind ?? 'default') !== 'default';
+    const memoryBudget = startProcessBudget(isSet);
     const service = await definition.start(config, {
       logger,
       stopping: ending.stopping,
       fail: ending.fail,
+      isSet,
       memoryBudget,
     });
     if (service !== undefined) {
@@ -295,7 +299,8 @@ function reportFailedStart(name: string, error: unknown, logger: LeveledLogger):
   }
   const missing = findInChain(error, isMissingAddress);
   if (missing instanceof Error) {
-    const advice = 'start again when the network is up, or correct the host under "listen"';
+    const settings = name === 'server' ? '"listen" or cluster.address' : '"listen"';
+    const advice = `start again when the network is up, or correct the host under ${settings}`;
     say(name, `cannot start: this machine does not have the address to listen on (${missing.message}); ${advice}`);
     return EXIT.failed;
   }

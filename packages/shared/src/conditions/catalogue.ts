@@ -325,6 +325,21 @@ const entries = {
     remedy: 'wait for its producer, or run "fleetmq txn abort ID"',
     runbook: 'a-transaction-is-stuck',
   },
+  BACKUP_STORE_NOT_SHARED: {
+    severity: 'warning',
+    concerns: 'store',
+    meaning:
+      "A broker cannot find the backup's newest restore point, so the backup stops once that broker leads a partition.",
+    remedy: 'give every broker the same backup.url, in a bucket or on a shared file system',
+    runbook: 'the-backup-is-behind',
+  },
+  CANNOT_LOSE_SERVER: {
+    severity: 'warning',
+    concerns: 'nodes',
+    meaning: 'A cluster of several servers would stop, in whole or in part, if the wrong one failed now.',
+    remedy: 'run "fleetmq cluster servers" to see what the cluster is doing or waiting for',
+    runbook: 'add-replace-or-remove-a-server',
+  },
   TOPIC_NOT_REPLICATED: {
     severity: 'warning',
     concerns: 'nodes',

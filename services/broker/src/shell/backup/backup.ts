@@ -48,6 +48,7 @@ import { Restorer, type RestoreTiering } from './restorer.ts';
 import { Restores } from './restores.ts';
 import { Rewriter } from './rewriter.ts';
 import { restoreOnStart } from './self-restore.ts';
+import { otherStoreText, StoreProof } from './store-proof.ts';
 import type { UploadResult } from './upload-batch.ts';
 import { type Upload, Uploader, type UploadRound } from './uploader.ts';
 
@@ -102,6 +103,7 @@ type BackupTiering = RestoreTiering & { tick(): void };
 export interface UploadRequest extends UploadRound {
   readonly brokerId: number;
   readonly backupTimeMs: number;
+  readonly pointRound?: number;
   readonly uploads: readonly Upload[];
   readonly archived: readonly (PartitionRef & { readonly offset: number })[];
 }
@@ -137,6 +139,7 @@ export class Backup implements AsyncDisposable {
   readonly identity: Identity;
   readonly expiry: ExpirySchedule;
   readonly clones: CloneGuard;
+  readonly #proof: StoreProof;
   readonly #options: ReturnType<typeof sharedOptions>;
   readonly #store: MeteredStore | undefined;
   readonly #planExpiry: SupervisedTask;
@@ -165,6 +168,7 @@ export class Backup implements AsyncDisposable {
     this.#options = sharedOptions(options, () => this.archive(), this.#stopping.signal);
     this.#store = meteredStore(options.backupStore, registry, clock);
     this.#lagSinceMs = clock.monotonicMs();
+    this.#proof = new StoreProof(this.#options);
     this.files = new BrokerFiles(this.#options);
     this.#planExpiry = new SupervisedTask({ ...this.#options, name: 'deleting expired restore plans' }, () =>
       this.files.expirePlans(clock.wallMs()),
@@ -247,6 +251,15 @@ export class Backup implements AsyncDisposable {
     const isSilent = (this.#store?.silentMs() ?? 0) >= silenceMaxMs;
     const silence = `${this.#options.storeName} has not responded for over ${silenceMaxMs / 1_000} s`;
     return this.#lease?.problem ?? (isSilent ? silence : this.coordinator.problem);
+  }
+
+  /** Why this broker could not take over the backup from its coordinator, if it could not. */
+  get storeProblem(): string | undefined {
+    const { localId, intervalMs } = this.#options;
+    if (this.coordinator.isCoordinator) return undefined;
+    if (this.#proof.silenceMs < 3 * intervalMs + 2 * uploadBudgetMs) return this.#proof.problem;
+    if (!this.#isActive) return undefined;
+    return `broker ${localId} has a backup.url, but the broker with the lowest ID runs no backup rounds`;
   }
 
   /** The facts from which the backup's health is judged. Only the coordinator knows all of them. */
@@ -378,6 +391,7 @@ export class Backup implements AsyncDisposable {
 
   async upload(request: UploadRequest, callSignal: AbortSignal): Promise<UploadResult[]> {
     const { watch, config } = this.#options;
+    this.#proof.onRound(request);
     const archive = this.archive();
     const signal = AbortSignal.any([callSignal, this.#stopping.signal]);
     if (backupCoordinatorOf(watch.image.brokers())?.brokerId !== request.brokerId) {
@@ -455,6 +469,7 @@ export class Backup implements AsyncDisposable {
       this.#started,
       this.coordinator.stop(),
       this.#planExpiry.stop(),
+      this.#proof.stop(),
       this.restores.idle(),
       ...Array.from(this.#restorers.values(), (each) => each.stop()),
     ]);
@@ -484,8 +499,7 @@ export class Backup implements AsyncDisposable {
     const put: ObjectStore['put'] = async (key, pieces, signal) => {
       isChecked ??= archive.showsTerm(term, signal);
       if (await isChecked) return store.put(key, pieces, signal);
-      const text = `on broker ${localId}, ${storeName} is not the store that broker ${brokerId} writes to: all brokers need the same backup.url, and a directory must be on a shared file system`;
-      throw new DomainError('BACKUP_STORE_FAILED', text);
+      throw new DomainError('BACKUP_STORE_FAILED', otherStoreText(localId, storeName, brokerId));
     };
     return new Archive({ ...store, put }, clusterId, checksum);
   }

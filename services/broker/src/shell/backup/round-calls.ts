@@ -76,6 +76,7 @@ export async function uploadAll(
     term: BigInt(term.term),
     round: BigInt(term.nextRound()),
     backupTimeMs: BigInt(term.completeMs),
+    pointRound: BigInt(term.point?.round ?? 0),
     keepDiverged,
   };
   const byLeader = Map.groupBy(

@@ -200,8 +200,10 @@ function* transactionFindings({ transactions, clock }: BrokerParts): Generator<F
   }
 }
 
-/** The coordinator speaks for the whole backup. */
+/** The coordinator speaks for the whole backup, and any other broker only for its own access to the store. */
 function coordinatedBackupFindings({ backup }: BrokerParts): Finding[] {
+  const message = backup.storeProblem;
+  if (message !== undefined) return [{ code: 'BACKUP_STORE_NOT_SHARED', message }];
   if (!backup.isOn || !backup.coordinator.isCoordinator) return [];
   return backupFindings(backupHealthOf({ ...backup.facts, lagMs: backup.alarmLagMs }));
 }

@@ -1,6 +1,7 @@
 /** Summarizes the servers and the planner's progress for an operator. `ListServersResponse` describes the fields. */
 import type { ServerImage } from '@fleetmq/metadata/internal';
 import type { CopiedBytes } from '../copy-progress.ts';
+import { type LossRisk, lossRiskOf } from './loss-risk.ts';
 import { topicsLeftAlone } from './plan-replicas.ts';
 import type { Plan } from './planner.ts';
 import { controllerOf, isUp, type Situation } from './situation.ts';
@@ -12,7 +13,7 @@ interface ServerStatus extends Pick<ServerImage, 'host' | 'port' | 'state'> {
   readonly replicaCount: number;
 }
 
-export interface ServerReport extends CopiedBytes {
+export interface ServerReport extends CopiedBytes, LossRisk {
   readonly servers: ServerStatus[];
   readonly activity: string;
   readonly isWaiting: boolean;
@@ -48,6 +49,7 @@ export function reportServers(
     donePartitions: view.partitionCount - plan.pendingPartitions,
     totalPartitions: view.partitionCount,
     ...bytes,
+    ...lossRiskOf(situation),
     leftAlone: topicsLeftAlone(view).slice(0, leftAloneMax),
   };
 }

@@ -8,6 +8,7 @@ import type { ControllerConfig } from '../../config.ts';
 import { MinInsync } from '../../domain/min-insync.ts';
 import { isBelowMinInsync } from '../../domain/partition-health.ts';
 import { usageOf } from '../../domain/planning/capacity.ts';
+import { lossRiskOf } from '../../domain/servers/loss-risk.ts';
 import { StalledReassignments } from '../../domain/stalled-reassignments.ts';
 import type { RaftParts } from '../node-raft.ts';
 import type { ServiceParts } from '../node-services.ts';
@@ -39,9 +40,17 @@ function* leaderFindings(parts: ControllerParts): Generator<Finding> {
   if (reserve.freeBytesIfFull !== undefined) yield diskFull('controller', config.node.id, reserve.freeBytesIfFull);
   if (cluster.offlinePartitionCount + cluster.belowMinInsyncPartitionCount > 0) yield* unavailableTopics(image());
   yield* unreplicatedTopics(image());
+  yield* serverLoss(parts);
   const usage = usageOf(image());
   for (const what of ['topics', 'partitions'] as const)
     yield* nearCapacity('cluster', { used: usage[what], max: config.limits[what], what, setting: `limits.${what}` });
+}
+
+function* serverLoss({ image, quorum }: ControllerParts): Generator<Finding> {
+  const view = image();
+  if ((view.cluster.servers?.servers.length ?? 0) < 2) return;
+  const { canLoseServer, summary } = lossRiskOf({ view, controllers: quorum.members(), isJoint: false });
+  if (!canLoseServer) yield { code: 'CANNOT_LOSE_SERVER', subject: 'cluster', message: summary };
 }
 
 function* unavailableTopics(image: MetadataImage): Generator<Finding> {
@@ -58,9 +67,12 @@ function* unavailableTopics(image: MetadataImage): Generator<Finding> {
 
 /** A topic that sets `min.insync.replicas` itself has chosen its durability. An internal one never has. */
 function* unreplicatedTopics(image: MetadataImage): Generator<Finding> {
+  // A cluster of servers raises the other topics itself.
+  const { servers } = image.cluster;
   const brokerCount = image.brokers().filter(({ state }) => state === 'active').length;
   const topics = (brokerCount > 1 ? image.topics() : []).filter(
-    ({ topicId, config, internal }) =>
+    ({ topicId, config, internal, chosenReplicas }) =>
+      (servers === undefined || (servers.hasGrown && chosenReplicas === 1)) &&
       (internal || !config.has('min.insync.replicas')) &&
       image.partitions(topicId).some((each) => replicationFactorOf(each) === 1),
   );

@@ -1,0 +1,114 @@
+/** `fleetmq cluster invite`, `servers` and `remove-server`. The cluster does the work, so interrupting a wait stops nothing. */
+import type { Client, ServerListing, ServerStatus } from '@fleetmq/client';
+import { authorityOf } from '@fleetmq/metadata/link';
+import { confirm, type DestructiveOptions, requireConfirmable } from '../confirm.ts';
+import { Cancelled, Unhealthy } from '../failure.ts';
+import { say } from '../output/notices.ts';
+import { type Column, printOne, table } from '../output/print.ts';
+import { formatBytes } from '../output/words.ts';
+import { type CommonOptions, pause, sayDone, withClient } from '../session.ts';
+import type { Terminal } from '../terminal.ts';
+
+const pollMs = 500;
+/** Progress within one activity is printed at most this often. */
+const progressMs = 5_000;
+
+const columns: Column<ServerStatus>[] = [
+  { title: 'ID', value: ({ id }) => id, align: 'right' },
+  { title: 'ADDRESS', value: authorityOf },
+  { title: 'STATE', value: ({ state }) => state },
+  { title: 'UP', value: ({ isUp }) => (isUp ? 'yes' : 'no') },
+  { title: 'VOTER', value: ({ isVoter }) => (isVoter ? 'yes' : 'no') },
+  { title: 'REPLICAS', value: ({ replicaCount }) => replicaCount, align: 'right' },
+];
+
+export async function invite(
+  terminal: Terminal,
+  options: CommonOptions & { readonly lifetime: number },
+): Promise<void> {
+  const created = await withClient(terminal, options, ({ admin }) =>
+    admin.servers.invite({ lifetimeMs: options.lifetime }),
+  );
+  await printOne(terminal, options.output, created, () => [created.invitation]);
+  const until = new Date(created.expiresAtMs).toISOString();
+  await say(
+    terminal,
+    options,
+    `invitation ${created.invitationId} gives one machine full control of the cluster if it is used by ${until}`,
+  );
+  await say(terminal, options, 'on that machine, run: fleetmq server --cluster.address ADDRESS --join-file FILE');
+}
+
+export async function listServers(
+  terminal: Terminal,
+  options: CommonOptions & { readonly wait?: boolean },
+): Promise<void> {
+  const isDone = ({ activity }: ServerListing): boolean => options.wait !== true || activity === '';
+  const listing = await withClient(terminal, options, (client) => waitUntil(isDone, terminal, options, client));
+  const { servers, canLoseServer, summary, leftAlone } = listing;
+  const none = 'this cluster has not invited a server';
+  await printOne(terminal, options.output, listing, () =>
+    servers.length === 0
+      ? [none]
+      : [
+          table(servers, columns),
+          '',
+          summary,
+          ...describeActivity(listing),
+          ...leftAlone.map(({ topic, reason }) => `topic ${topic} is left alone: ${reason}`),
+        ],
+  );
+  if (options.wait === true && !canLoseServer) throw new Unhealthy(summary || none, 'fleetmq cluster health');
+}
+
+export async function removeServer(terminal: Terminal, id: number, options: DestructiveOptions): Promise<void> {
+  requireConfirmable(terminal, options, `remove server ${id}`);
+  // The server that leaves may be the one that this command is connected to.
+  await withClient(terminal, { ...options, discoversGateways: true }, async (client) => {
+    const { servers } = client.admin;
+    await servers.remove(id, { validateOnly: true });
+    const before = (await servers.list()).servers;
+    const server = before.find((each) => each.id === id);
+    if (server !== undefined) {
+      const warning = before.length <= 3 ? ', after which the cluster cannot lose another' : '';
+      const action = `permanently remove server ${id} at ${authorityOf(server)}${warning}`;
+      if (!(await confirm(terminal, options, { action, plain: { server, removed: false } }))) return;
+      await servers.remove(id);
+      await waitUntil((listing) => listing.servers.every((each) => each.id !== id), terminal, options, client);
+    }
+    await sayDone(terminal, options, `server ${id} is removed: wipe its data directory`, { id, removed: true });
+  });
+}
+
+/** Returns one line, or none if the cluster has nothing to do. */
+export function describeActivity(listing: ServerListing): string[] {
+  const { activity, isWaiting, donePartitions, totalPartitions, copiedBytes, totalBytes } = listing;
+  if (activity === '') return [];
+  if (isWaiting) return [`waiting: ${activity}`];
+  const bytes =
+    totalBytes === 0 ? '' : `, and ${formatBytes(copiedBytes)} of ${formatBytes(totalBytes)} of the next ones`;
+  return [
+    donePartitions === totalPartitions
+      ? activity
+      : `${activity}: ${donePartitions} of ${totalPartitions} partitions are done${bytes}`,
+  ];
+}
+
+async function waitUntil(
+  isDone: (listing: ServerListing) => boolean,
+  terminal: Terminal,
+  options: CommonOptions,
+  { admin }: Client,
+): Promise<ServerListing> {
+  let said = { activity: '', line: '', atMs: 0 };
+  do {
+    const listing = await admin.servers.list({ signal: terminal.interrupted });
+    if (isDone(listing)) return listing;
+    const { activity } = listing;
+    const [line = said.line] = describeActivity(listing);
+    if (line === said.line || (activity === said.activity && performance.now() < said.atMs + progressMs)) continue;
+    said = { activity, line, atMs: performance.now() };
+    await say(terminal, options, line);
+  } while (await pause(terminal, pollMs));
+  throw new Cancelled('interrupted, but the cluster continues', 'fleetmq cluster servers');
+}

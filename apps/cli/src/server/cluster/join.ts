@@ -1,0 +1,107 @@
+/**
+ * A new machine's side of a join. It stores its machine ID before it uses the invitation, and the cluster gives that ID the same
+ * response again, so the join can be repeated after a kill at any step. The secret goes only to a server with a certificate from the
+ * invitation's CA.
+ */
+import { randomBytes } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
+import { ConnectError, createClient } from '@connectrpc/connect';
+import { directoryFiles, localSecurityDirectory, saveCertificate } from '@fleetmq/certificates';
+import { type JoinClusterRequest, type JoinClusterResponse, JoinService } from '@fleetmq/gen/controller/join';
+import type { Invitation } from '@fleetmq/gen/controller/servers';
+import { supportedFeatures } from '@fleetmq/metadata';
+import { createLaneTransport, fromConnectError } from '@fleetmq/rpc';
+import { DomainError, type ErrorName } from '@fleetmq/shared';
+import { openNodeDisk, type ServiceContext } from '@fleetmq/shared/node';
+import { type Member, writeMember } from './member-file.ts';
+
+export interface Joiner {
+  readonly folder: string;
+  readonly address: string;
+  readonly port: number;
+  /** What an earlier attempt has stored. */
+  readonly earlier: Member | undefined;
+}
+
+type Context = Pick<ServiceContext, 'logger' | 'stopping'>;
+type Request = Omit<JoinClusterRequest, '$typeName'>;
+
+const callMs = 10_000;
+const retryMs = 2_000;
+/** The process then exits, and its supervisor tries again. */
+const joinMs = 60_000;
+/** The leader's own decisions, which no retry changes. */
+const refusals: readonly ErrorName[] = ['UNAUTHENTICATED', 'INVALID_REQUEST', 'UNSUPPORTED_VERSION', 'LIMIT_EXCEEDED'];
+
+export function modeOfInvitation({ ca }: Invitation): Member['mode'] {
+  return ca === '' ? 'open' : 'secured';
+}
+
+export async function joinCluster(invitation: Invitation, joiner: Joiner, context: Context): Promise<Member> {
+  const { clusterId, secret } = invitation;
+  const { folder, address, port, earlier } = joiner;
+  const machineId = earlier?.clusterId === clusterId ? earlier.machineId : randomBytes(16).toString('hex');
+  const identity = { format: 1, clusterId, machineId, address, mode: modeOfInvitation(invitation) } as const;
+  if (earlier?.machineId !== machineId)
+    await writeMember(folder, { ...identity, state: 'joining', serverId: 0, peers: [] });
+  const request = {
+    clusterId,
+    secret,
+    machineId,
+    host: address,
+    port,
+    features: Object.fromEntries(supportedFeatures),
+  };
+  const { serverId, peers, caCert, caKey } = await callLeader(invitation, request, context);
+  if (identity.mode === 'secured') {
+    const directory = localSecurityDirectory(folder);
+    await saveCertificate(directoryFiles(directory, 'ca'), { cert: caCert, key: caKey });
+    await (await openNodeDisk(directory)).syncFolder('');
+  }
+  const member = { ...identity, state: 'admitted', serverId, peers } as const;
+  await writeMember(folder, member);
+  context.logger.info({ clusterId, server: serverId }, 'joined the cluster');
+  return member;
+}
+
+async function callLeader(
+  invitation: Invitation,
+  request: Request,
+  { logger, stopping }: Context,
+): Promise<JoinClusterResponse> {
+  const deadlineMs = performance.now() + joinMs;
+  const addresses = new Set(invitation.joinAddresses);
+  const reasons = new Map<string, string>();
+  while (performance.now() < deadlineMs) {
+    for (const address of addresses) {
+      try {
+        return await call(address, invitation, request, stopping);
+      } catch (thrown) {
+        stopping.throwIfAborted();
+        const { code, message, retriable, leaderHint } = fromConnectError(ConnectError.from(thrown));
+        if (refusals.includes(code) && !retriable)
+          throw new DomainError('INVALID_CONFIG', `cannot join the cluster at ${address}: ${message}`);
+        // The leader may have joined after the invitation was created.
+        if (leaderHint) addresses.add(leaderHint);
+        else if (reasons.get(address) !== message)
+          logger.warn({ address, reason: message }, 'cannot join the cluster yet');
+        reasons.set(address, message);
+      }
+    }
+    await delay(retryMs, undefined, { signal: stopping });
+  }
+  const list = Array.from(reasons, ([address, reason]) => `${address}: ${reason}`).join('; ');
+  throw new DomainError('NOT_AVAILABLE', `no server of the invitation's cluster has admitted this one (${list})`);
+}
+
+async function call(
+  address: string,
+  { ca }: Invitation,
+  request: Request,
+  signal: AbortSignal,
+): Promise<JoinClusterResponse> {
+  await using transport = createLaneTransport(
+    ca === '' ? { baseUrl: `http://${address}` } : { baseUrl: `https://${address}`, tls: { ca } },
+  );
+  return await createClient(JoinService, transport).joinCluster(request, { timeoutMs: callMs, signal });
+}

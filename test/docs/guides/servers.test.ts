@@ -1,0 +1,165 @@
+/** Grows a secured server to three as Deployment says, on loopback addresses, and then follows docs/operating/servers.md. */
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, describe, test } from 'node:test';
+import { fromBinary, toBinary } from '@bufbuild/protobuf';
+import { createAuthority } from '@fleetmq/certificates';
+import { codec, connect } from '@fleetmq/client/node';
+import { InvitationSchema } from '@fleetmq/gen/controller/servers';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { blocksToRun, Guide, readyLineOf } from '../testing/guide.ts';
+import { needsLinux, network } from './testing/machines.ts';
+
+const [first, invite, joinWith, wait] = blocksToRun('docs/operating/deployment.md')
+  .find(({ text }) => text.includes('cluster invite'))
+  .text.split(/ *#.*\n/);
+
+describe('a cluster of servers', needsLinux, () => {
+  const stack = new AsyncDisposableStack();
+  const guide = stack.use(new Guide('docs/operating/servers.md'));
+  after(() => stack.disposeAsync());
+  const pathOf = (name) => join(guide.directory, name);
+  const read = (name) => readFileSync(pathOf(name), 'utf8');
+  const servers = {};
+  const started = [];
+  const acknowledged = [];
+  let client: Awaited<ReturnType<typeof connect>>;
+
+  function start(machine, command, store = 'shared') {
+    const settings = `--data.folder m${machine} --backup.url file://${pathOf(store)} --backup.interval-ms 1s --groups.partitions 3`;
+    servers[machine] = guide.start(`${command.replace(/10\.0\.0\.\d/, network + machine)} ${settings}`);
+    started.push(servers[machine]);
+    return servers[machine];
+  }
+  async function kill(machine) {
+    servers[machine].child.kill('SIGKILL');
+    await servers[machine].closed;
+  }
+  async function isRefused(server, reason) {
+    assert.deepEqual(await server.closed, [2, null], server.stderr);
+    assert.match(server.stderr, reason);
+  }
+  async function write(topic = 'orders') {
+    await using producer = client.producer();
+    const records = [0, 1, 2].map((partition) => ({ topic, partition, value: `${acknowledged.length + partition}` }));
+    await producer.send(records);
+    if (topic === 'orders') acknowledged.push(...records.map(({ value }) => value));
+  }
+  const saveInvitation = async () =>
+    writeFileSync(pathOf('invitation'), (await client.admin.servers.invite()).invitation);
+  const hasCondition = async (wanted) => (await client.admin.conditions()).some(({ code }) => code === wanted);
+
+  test('the first server keeps its data and its CA', async () => {
+    const hosts = `--listen.client.host ${network}1 --listen.client.port 0`;
+    await guide.run('mkdir shared local');
+    const { url } = await readyLineOf(start(1, `fleetmq server --security.mode secured ${hosts}`));
+    const auth = { username: 'admin', password: read('m1/security/admin.password').trim() };
+    const login = { tls: { ca: read('m1/security/ca.crt') }, auth, timeoutMs: 120_000 };
+    client = await connect({ url, ...login });
+    await client.admin.createTopic('orders', { partitions: 3 });
+    await write();
+    await client.close();
+    await kill(1);
+    await readyLineOf(start(1, first));
+    client = stack.use(await connect({ url: `${network}1:7600`, discoverGateways: true, ...login }));
+    const urls = [1, 2, 3].map((machine) => `${network}${machine}:7600`);
+    await guide.run(
+      `cp m1/security/ca.crt .; fleetmq login --url ${urls} --tls-ca ca.crt --user admin --password-file m1/security/admin.password`,
+    );
+  });
+
+  test('a joiner reveals nothing to a cluster with another CA, and can be killed before or after its admission', async () => {
+    await guide.run(invite);
+    const [prefix, text] = read('invitation').split(/(?<=^fleetmq-invitation-)/);
+    const forged = {
+      ...fromBinary(InvitationSchema, Buffer.from(text, 'base64url')),
+      ca: (await createAuthority()).cert,
+    };
+    writeFileSync(
+      pathOf('invitation-2'),
+      prefix + Buffer.from(toBinary(InvitationSchema, forged)).toString('base64url'),
+    );
+    await start(2, `${joinWith}-2`).prints(
+      /certificate.*cannot join the cluster yet|cannot join the cluster yet.*certificate/,
+    );
+    await kill(2);
+    assert.equal((await client.admin.servers.list()).servers.length, 1);
+
+    // Putting the file back is the same as losing the response.
+    const joining = read('m2/cluster.json');
+    await start(2, joinWith).prints(/joined the cluster/);
+    await kill(2);
+    for (const name of ['controller-2', 'broker-2', 'security/ca.crt'])
+      rmSync(pathOf(`m2/${name}`), { recursive: true, force: true });
+    writeFileSync(pathOf('m2/cluster.json'), joining);
+    assert.equal((await readyLineOf(start(2, joinWith, 'local'))).server.id, 2);
+    assert.equal(statSync(pathOf('m2/security/ca.key')).mode & 0o777, 0o600);
+    assert.equal(existsSync(pathOf('m2/security/admin.password')), false);
+  });
+
+  test('an invitation works once, and is audited without its secret', async () => {
+    await isRefused(start(3, joinWith), /has already been used/);
+    await servers[1].prints(/invitation created.*invitation used.*join refused/s);
+    const text = read('invitation').trim().slice('fleetmq-invitation-'.length);
+    const secret = Buffer.from(fromBinary(InvitationSchema, Buffer.from(text, 'base64url')).secret);
+    const logs = started.map(({ stdout, stderr }) => stdout + stderr).join();
+    for (const form of [text, secret.toString('hex'), secret.toString('base64')]) assert.ok(!logs.includes(form));
+  });
+
+  test('with two servers, health warns of them and of a local backup directory, and the second can be lost', async () => {
+    await waitFor(
+      'both warnings',
+      async () => (await hasCondition('BACKUP_STORE_NOT_SHARED')) && hasCondition('CANNOT_LOSE_SERVER'),
+    );
+    await client.admin.createTopic('later', { partitions: 3 });
+    await kill(2);
+    await write('later');
+    await write();
+    await readyLineOf(start(2, 'fleetmq server'));
+  });
+
+  test('with the third, the cluster can lose any server', async () => {
+    await saveInvitation();
+    await readyLineOf(start(3, joinWith));
+    assert.match(await guide.run(wait), /the cluster can lose any one server\n$/);
+    assert.equal((await guide.sh('cluster servers')).match(/member +yes +yes/g).length, 3);
+    await waitFor(
+      'the warnings to end',
+      async () => !(await hasCondition('CANNOT_LOSE_SERVER')) && !(await hasCondition('BACKUP_STORE_NOT_SHARED')),
+    );
+    assert.match(await guide.run('fleetmq cluster health --exit-when-healthy'), /^servers: the cluster can lose any/m);
+  });
+
+  test('without the first machine, a client finds the others, and a server restarts with a new certificate', async () => {
+    await kill(1);
+    rmSync(pathOf('m1'), { recursive: true });
+    await write();
+    assert.match((await client.admin.servers.list()).summary, /cannot lose a server now: only 2 running servers/);
+    const serial = () => new X509Certificate(read('m3/security/broker-3.crt')).serialNumber;
+    const before = serial();
+    rmSync(pathOf('invitation'));
+    await kill(3);
+    await readyLineOf(start(3, joinWith));
+    assert.notEqual(serial(), before);
+    await write();
+  });
+
+  test('the first machine is replaced at the same address', async () => {
+    await guide.sh('remove-server');
+    await saveInvitation();
+    assert.equal((await readyLineOf(start(1, joinWith))).server.id, 4);
+    await guide.run(wait);
+    guide.end();
+  });
+
+  test('a live server leaves through its own gateway and stays out, and no record was lost', async () => {
+    await guide.run('fleetmq cluster remove-server 4 --yes');
+    await isRefused(servers[1], /server 4 has been removed/);
+    await isRefused(start(1, joinWith), /server 4 has been removed/);
+    await write();
+    const records = client.consumer({ topic: 'orders', from: 'earliest', until: 'end', value: codec.string });
+    assert.deepEqual((await Array.fromAsync(records, ({ value }) => value)).sort(), acknowledged.sort());
+  });
+});
