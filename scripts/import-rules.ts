@@ -120,7 +120,9 @@ const productRules: Readonly<Record<string, readonly Ban[]>> = {
     ban('**/rpc/** **/wire/** **/shell/**', 'domain/ imports no other layer.'),
   ],
   'services/*/src/wire/**': [
-    only('shared gen/** record record/rows log raft coordinator metadata metadata/wire security'),
+    only(
+      'shared gen/** record record/rows log raft coordinator metadata metadata/wire metadata/wire/internal security',
+    ),
     ban('@connectrpc/** **/rpc/** **/shell/**', 'wire/ only converts values.'),
   ],
   'services/*/src/rpc/**': [

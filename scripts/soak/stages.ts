@@ -47,6 +47,7 @@ export const stages: readonly Stage[] = [
   simulation('backends', 1),
   simulation('health', 1),
   simulation('rooms', 2),
+  simulation('servers', 1),
   simulation('tiering', 2),
   properties(2),
   chaos('controllers', missingChaosRequirement, (seed) => ['--controllers', seed % 2 === 0 ? '3' : '5']),

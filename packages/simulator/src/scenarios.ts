@@ -1,4 +1,5 @@
 /** The scenarios that the simulator can run, each with its mutants. */
+
 import { catchMutant } from './controllers/catch-mutant.ts';
 import { runControllers } from './controllers/run.ts';
 import { backends } from './fleet/backends/seed.ts';
@@ -9,6 +10,7 @@ import { queues } from './fleet/queues/seed.ts';
 import { rooms } from './fleet/rooms/seed.ts';
 import { runFleet } from './fleet/run.ts';
 import { backup, kafka, secured } from './fleet/seed.ts';
+import { runServers } from './fleet/servers/run.ts';
 import { tables } from './fleet/tables/seed.ts';
 import { tiering } from './fleet/tiering/seed.ts';
 import { accessMutants } from './mutants/access.ts';
@@ -26,6 +28,7 @@ import { queueStorageMutants } from './mutants/queue-storage.ts';
 import { queueMutants } from './mutants/queues.ts';
 import { repairMutants } from './mutants/repair.ts';
 import { roomMutants } from './mutants/rooms.ts';
+import { catchServerMutant, serverMutants } from './mutants/servers.ts';
 import { tableMutants } from './mutants/tables.ts';
 import { tieringMutants } from './mutants/tiering.ts';
 import { mutants } from './mutants.ts';
@@ -134,6 +137,13 @@ export const scenarios: readonly Scenario[] = [
     mutants: roomMutants,
     sample: ['membership-ignores-tombstones', 'lookups-ignore-markers'],
     catchMutant: (name, options) => catchFleetMutant(named(roomMutants, name), options),
+  },
+  {
+    name: 'servers',
+    run: runServers,
+    mutants: serverMutants,
+    sample: ['second-server-votes', 'second-server-gets-replicas'],
+    catchMutant: (name, options) => catchServerMutant(named(serverMutants, name), options),
   },
 ];
 

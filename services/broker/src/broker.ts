@@ -78,6 +78,8 @@ export interface BrokerPorts {
   readonly dataLoss?: ServiceContext['dataLoss'];
   /** See `ServiceContext`. */
   readonly memoryBudget?: ServiceContext['memoryBudget'];
+  /** The broker belongs to a server with `cluster.address`, whose cluster adds replicas as it grows. */
+  readonly canGrow?: boolean | undefined;
   /** Called once if the broker cannot continue because a newer incarnation has started. Dispose of the broker then. */
   readonly onFatal: (error: unknown) => void;
   /** Called if a controlled shutdown could not back up the last records. */

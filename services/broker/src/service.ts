@@ -18,7 +18,7 @@ export const brokerService: ServiceDefinition<typeof brokerSchema, Broker> = {
   logLevel: (config) => config.log.level,
   stopDeadlineMs: (config) =>
     config.broker['drain-ms'] + Math.max(closeMs, (config.backup?.['shutdown-ms'] ?? 0) + closeMs / 2),
-  async start(config, { logger, stopping, fail, localLanes, localControllerId, dataLoss, memoryBudget }) {
+  async start(config, { logger, stopping, fail, localLanes, localControllerId, dataLoss, memoryBudget, server }) {
     const { partitions, 'open-segments': openSegments } = config.limits;
     await checkOpenFiles(openSegments + partitions + defaultListenerLimits.connectionsMax, logger);
     return await createBroker(config, {
@@ -28,6 +28,7 @@ export const brokerService: ServiceDefinition<typeof brokerSchema, Broker> = {
       localControllerId,
       dataLoss,
       memoryBudget,
+      canGrow: server !== undefined,
       onFatal: (error) => fail('the broker hit an unrecoverable error', error),
       onLastUploadFailed: () => {
         process.exitCode = 1;

@@ -267,7 +267,7 @@ export class SimCluster {
         'segment-bytes': seed.segmentBytes,
       },
       broker: { 'session-timeout-ms': seed.sessionTimeoutMs, 'heartbeat-ms': seed.brokerHeartbeatMs },
-      balance: { 'interval-ms': 2_000, 'imbalance-percent': 0 },
+      balance: { 'interval-ms': 2_000, 'imbalance-percent': 0, 'bytes-per-second': '16 KiB' },
       limits: { 'watch-history-events': 100 },
       log: {},
     });

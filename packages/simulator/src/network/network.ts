@@ -53,6 +53,8 @@ export interface NetworkOptions extends LinksOptions {
 export class SimNetwork {
   readonly #options: NetworkOptions;
   readonly #endpoints = new Map<number, Endpoint>();
+  /** Further addresses under which a listener can be called, each with its own address. */
+  readonly aliases: Map<number, number> = new Map();
   readonly #links: Links;
   readonly #wire: Wire;
 
@@ -125,7 +127,8 @@ export class SimNetwork {
   }
 
   /** Creates a transport from the process at address `from` to the listener at `to`. */
-  transport(from: number, process: SimProcess, to: number): Transport {
+  transport(from: number, process: SimProcess, address: number): Transport {
+    const to = this.aliases.get(address) ?? address;
     return {
       unary: async (method, signal, timeoutMs, header, input) => {
         if (!process.isAlive) await new Promise(() => undefined);
@@ -144,7 +147,8 @@ export class SimNetwork {
   }
 
   /** Like `transport`, but also supports raw calls. */
-  lane(from: number, process: SimProcess, to: number, windows: Partial<LaneWindows> = {}): LaneTransport {
+  lane(from: number, process: SimProcess, address: number, windows: Partial<LaneWindows> = {}): LaneTransport {
+    const to = this.aliases.get(address) ?? address;
     return new SimLane(this.#wire, { from, to, process, typed: this.transport(from, process, to), windows });
   }
 

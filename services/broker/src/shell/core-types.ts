@@ -58,6 +58,8 @@ export interface CoreOptions extends BackupPorts {
   readonly logger: Logger;
   readonly conditions: Conditions;
   readonly memoryBudget: MemoryBudget;
+  /** The broker belongs to a server with `cluster.address`, whose cluster adds replicas as it grows. */
+  readonly canGrow?: boolean | undefined;
   readonly disk: Disk;
   readonly timedDisk: TimedDisk;
   readonly guard: StorageGuard;

@@ -40,6 +40,8 @@ export interface CoordinatorsOptions {
   readonly partitionCount: number;
   /** Capped at the number of brokers. */
   readonly replicationFactor: number;
+  /** The broker belongs to a server with `cluster.address`, whose cluster adds replicas as it grows. */
+  readonly canGrow?: boolean | undefined;
   /** Throws NOT_AVAILABLE or SHUTTING_DOWN while this broker may not serve requests. */
   readonly assertServing: () => void;
 }
@@ -234,7 +236,7 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
     const { topic: name } = this.#kind;
     const wanted = this.#options.replicationFactor;
     const replicationFactor = Math.min(wanted, watch.image.brokers().length);
-    if (replicationFactor < wanted) {
+    if (replicationFactor < wanted && !this.#options.canGrow) {
       logger.warn(
         { topic: name, replicationFactor, wanted },
         'too few brokers; creating the coordinator topic with a lower replication factor',

@@ -30,7 +30,7 @@ import { type BrokerId, DomainError, isTopicName, type TopicId } from '@fleetmq/
 import { possibleLeaders } from '../apply/apply-proven.ts';
 import { alteredConfig } from '../apply/apply-topics.ts';
 import type { AddPartitions, AlterConfig, Assignment, CreateTopic } from '../commands.ts';
-import { soleServerOf } from '../servers/registry.ts';
+import { dependableCount, soleServerOf } from '../servers/registry.ts';
 import type { MetadataView } from '../view.ts';
 import type { BrokerLimits } from './capacity.ts';
 import { brokerLoads, type PlacementRequest, placePartitions } from './placement.ts';
@@ -218,7 +218,8 @@ function chooseAssignments(
   const brokers = brokerLoads(view, isInternalTopic(plan.name) ? undefined : limits.brokers);
   const activeCount = brokers.filter(({ isActive }) => isActive).length;
   if (activeCount === 0) throw new DomainError('NOT_AVAILABLE', 'no broker is active', { retryAfterMs: 500 });
-  const usual = plan.replicationFactor ?? Math.min(limits.replicationFactorDefault, activeCount);
+  const brokerCount = Math.max(activeCount, dependableCount(view));
+  const usual = plan.replicationFactor ?? Math.min(limits.replicationFactorDefault, brokerCount);
   const staysOnOne = soleServerOf(view) !== undefined && choiceOf(view, plan, limits).chosenReplicas === undefined;
   // A topic's own min.insync.replicas is a request for that many replicas.
   const fewest = Number(normalizeTopicConfig(plan.config).get('min.insync.replicas') ?? 1);

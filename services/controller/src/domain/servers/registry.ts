@@ -34,11 +34,20 @@ export function wasRemoved(view: MetadataView, serverId: number): boolean {
   return serverId >= 1 && serverId < (view.cluster.servers?.nextId ?? 0) && serverOf(view, serverId) === undefined;
 }
 
-/** Until the cluster has grown, returns the one server that it depends on. That is the first, unless it is leaving. */
+/** Until the cluster has grown, returns the one server that it depends on. That is the first, or its successor. */
 export function soleServerOf(view: MetadataView): BrokerId | undefined {
   const registry = view.cluster.servers;
   if (registry === undefined || registry.hasGrown) return undefined;
-  return registry.servers.find(({ state }) => state === 'member')?.serverId;
+  const members = registry.servers.filter(({ state }) => state === 'member').map(({ serverId }) => serverId);
+  return members.find((id) => view.holding(id).replicaCount > 0) ?? members[0];
+}
+
+/** Counts the servers that a new topic's replication relies on, even while they are down. It is 0 until the cluster has grown. */
+export function dependableCount(view: MetadataView): number {
+  const registry = view.cluster.servers;
+  if (!registry?.hasGrown) return 0;
+  return view.brokers().filter(({ brokerId, drained }) => !drained && serverOf(view, brokerId)?.state === 'member')
+    .length;
 }
 
 export function revised(registry: ServerRegistry, change: Partial<ServerRegistry>): ServerRegistry {
