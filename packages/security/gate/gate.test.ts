@@ -114,6 +114,22 @@ describe('forwarded callers', () => {
     await call(describeGroup, empty, request, { node: gateway, headers: headers(3) });
   });
 
+  test('a scoped token cannot invite a server, even if its scope has ALTER on the cluster', async () => {
+    const { inviteServer } = AdminService.method;
+    const { call } = start('secured', acl('ALTER', 'cluster', '*'));
+    const invite = (subject) =>
+      call(inviteServer, empty, bytesOf(inviteServer), {
+        node: gateway,
+        headers: { ...headers(1), 'fleetmq-caller': encodeSubject(subject) },
+      });
+    const scope = [{ operation: 'ALTER', resourceType: 'cluster', resourceName: '*', prefixed: false }];
+    await invite(alice);
+    await assert.rejects(invite({ ...alice, scope }), {
+      code: 'UNAUTHORIZED',
+      message: /a scoped token cannot invite/,
+    });
+  });
+
   test('a gateway forwards what a broker needs to reach the same decision', async () => {
     const { call } = start('secured');
     const forwarded = await call(fetch, async (_, context) => callerHeaders(rightsOf(context)), bytesOf(fetch));
