@@ -60,53 +60,44 @@ export class Admin {
   readonly #topics: Topics;
   readonly #nodes: Nodes;
   /** Moves replicas between brokers. */
-  readonly reassignments: Reassignments;
+  declare readonly reassignments: Reassignments;
   /** Elects partition leaders. */
-  readonly leaders: Leaders;
+  declare readonly leaders: Leaders;
   /** The cluster-wide defaults for topic settings. */
-  readonly clusterConfig: ClusterConfig;
+  declare readonly clusterConfig: ClusterConfig;
   /** The cluster's feature levels, such as `metadata.version`. */
-  readonly features: Features;
+  declare readonly features: Features;
   /** Lists, describes and aborts transactions. */
-  readonly transactions: Transactions;
+  declare readonly transactions: Transactions;
   /** Lists, describes, resets and deletes consumer groups. */
-  readonly groups: Groups;
+  declare readonly groups: Groups;
   /** Creates and describes job queues, and lists, retries and discards their jobs. */
-  readonly queues: Queues;
+  declare readonly queues: Queues;
   /** Sets, checks, reads and deletes the schemas of topics. */
-  readonly schemas: Schemas;
+  declare readonly schemas: Schemas;
   /** Creates, lists and deletes the users who log in with a password. */
-  readonly users: Users;
+  declare readonly users: Users;
   /** Creates, lists, tests and deletes access rules. */
-  readonly acls: Acls;
+  declare readonly acls: Acls;
   /** Limits the throughput of users and clients. */
-  readonly quotas: Quotas;
+  declare readonly quotas: Quotas;
   /** Reports recent throughput, and the size and rates of topics. */
-  readonly metrics: Metrics;
+  declare readonly metrics: Metrics;
   /** Reports on the backup, verifies it and restores from it. */
-  readonly backup: Backup;
+  declare readonly backup: Backup;
   /** Invites, lists and removes the machines of a cluster of `fleetmq server` processes. */
-  readonly servers: Servers;
+  declare readonly servers: Servers;
 
   constructor(deps: AdminDeps) {
-    const sections = (deps.parts.loaded(adminPart)?.createSections ?? deferredSections)(deps, this);
+    const { topics, nodes, ...sections } = (deps.parts.loaded(adminPart)?.createSections ?? deferredSections)(
+      deps,
+      this,
+    );
     this.#deps = deps;
-    this.#topics = sections.topics;
-    this.#nodes = sections.nodes;
-    this.reassignments = sections.reassignments;
-    this.leaders = sections.leaders;
-    this.clusterConfig = sections.clusterConfig;
-    this.features = sections.features;
-    this.transactions = sections.transactions;
-    this.groups = sections.groups;
-    this.queues = sections.queues;
-    this.schemas = sections.schemas;
-    this.users = sections.users;
-    this.acls = sections.acls;
-    this.quotas = sections.quotas;
-    this.metrics = sections.metrics;
-    this.backup = sections.backup;
-    this.servers = sections.servers;
+    this.#topics = topics;
+    this.#nodes = nodes;
+    // Naming each section here would add to a browser's first download.
+    Object.assign(this, sections satisfies Pick<Admin, keyof typeof sections>);
   }
 
   /**

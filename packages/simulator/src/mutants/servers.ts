@@ -1,5 +1,5 @@
 /** Mutants of the planner that adds and removes servers. */
-import { type Action, ServerPlanner, type Situation } from '@fleetmq/controller/sim';
+import { type Action, ServerPlanner, type Situation } from '@fleetmq/controller/internal';
 import { runServers } from '../fleet/servers/run.ts';
 import type { Plot } from '../fleet/servers/story.ts';
 import { type CatchOptions, type CatchResult, searchSeeds } from './catch.ts';
