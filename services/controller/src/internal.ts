@@ -1,5 +1,5 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
 export { BrokerLinks } from './domain/broker-links.ts';
-export type { Action } from '../domain/servers/planner.ts';
-export type { Situation } from '../domain/servers/situation.ts';
-export { ServerPlanner } from '../shell/servers/server-planner.ts';
+export type { Action } from './domain/servers/planner.ts';
+export type { Situation } from './domain/servers/situation.ts';
+export { ServerPlanner } from './shell/servers/server-planner.ts';
