@@ -94,7 +94,7 @@ test("anchors are GitHub's, HTML is text, and a target that the manual cannot ho
 const questions = {
   'how do I retry a failed job': 'using/queues',
   'disk is full': 'operating/runbooks#free-disk-space',
-  "delete a user's data": 'reference/topic-settings#erasing',
+  "delete a user's data": 'using/erasing',
   'run behind nginx': 'operating/deployment#behind-a-reverse-proxy',
   "reset a consumer group's offsets": 'using/consuming#managing-groups',
   'cron job': 'using/queues#schedules',

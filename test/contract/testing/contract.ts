@@ -5,10 +5,11 @@ import type { TestFleet } from '@fleetmq/testkit';
 
 const files = globSync(`${import.meta.dirname}/../../../gen/es/**/*_pb.ts`).sort();
 
-/** Every method of every `rustmq.*` and `fleetmq.*` service. */
+/** Every method of every `rustmq.*` and `fleetmq.*` service, except JoinService, which has a listener of its own and no logins. */
 export const methods: readonly DescMethod[] = (await Promise.all(files.map((file) => import(file))))
   .flatMap((module) => Object.values(module))
   .filter((value) => value.kind === 'service' && /^(rustmq|fleetmq)\./.test(value.typeName))
+  .filter(({ name }) => name !== 'JoinService')
   .flatMap((service) => service.methods);
 
 /** Returns the base URL of each kind of listener, under its name in docs/reference/rpcs.md. */

@@ -1,5 +1,6 @@
 /** Mutants of the backup and of restores. */
 import { create } from '@bufbuild/protobuf';
+import { OffsetRuns, RewritePass } from '@fleetmq/broker/internal';
 import {
   Archive,
   Backup,
@@ -10,8 +11,6 @@ import {
   History,
   Identity,
   Lineages,
-  OffsetRuns,
-  RewritePass,
   Rounds,
   Term,
   UploadBatch,

@@ -1,0 +1,3 @@
+/** Internal to FleetMQ's own packages. Any release may change or remove these names. */
+export { OffsetRuns } from './domain/backup/offset-runs.ts';
+export { RewritePass } from './domain/backup/rewrite.ts';
