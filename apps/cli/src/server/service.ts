@@ -101,6 +101,7 @@ async function startServices(config: ServerConfig, context: ServiceContext, memb
   const shared: ServiceContext = {
     ...context,
     localLanes: new Map(),
+    localControllerId: membership && (() => membership.localControllerId()),
     dataLoss: new AbortController(),
     assertWritable: () => broker?.backup.assertWritable(),
     isBrokerRunning: (brokerId) => brokerId === id && broker !== undefined,

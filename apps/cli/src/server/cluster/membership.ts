@@ -19,6 +19,8 @@ import { type Member, readMember, writeMember } from './member-file.ts';
 import { planStart, removedText } from './start-plan.ts';
 
 const removalCheckMs = 500;
+/** Writes then resume within 3 s after a machine has frozen, and a process may still stall for 2 s. */
+const sessionTimeoutMs = 2_500;
 
 export class Membership {
   readonly folder: string;
@@ -28,6 +30,7 @@ export class Membership {
   #member: Member | undefined;
   readonly #ownController: string;
   #controllers: readonly string[] = [];
+  #node: Controller['node'] | undefined;
 
   private constructor(
     config: ServerConfig,
@@ -73,6 +76,11 @@ export class Membership {
     return this.#member !== undefined;
   }
 
+  /** See `ServiceContext`. */
+  localControllerId(): number {
+    return this.#node?.loaded.isLoaded && this.#node.leadership.leaderId !== 0 ? this.serverId : 0;
+  }
+
   /** Returns the trusted CAs as PEM text, which is empty in open mode. */
   readCa(): string {
     return this.mode === 'open'
@@ -92,7 +100,10 @@ export class Membership {
     if (!isChosen && isLoopback) client.host = this.address;
     else if (!isChosen) client['other-hosts'] = [this.address];
     if (isLoopback && !isSet?.('listen.ops.host')) ops.host = this.address;
-    return { ...config, listen: { ...config.listen, client, ops }, security: { ...config.security, mode: this.mode } };
+    const isTuned = ['broker.session-timeout-ms', 'broker.heartbeat-ms'].some((key) => isSet?.(key));
+    const broker = { ...(valueAt(config, ['broker']) as object), 'session-timeout-ms': sessionTimeoutMs };
+    const security = { ...config.security, mode: this.mode };
+    return { ...config, ...(!isTuned && { broker }), listen: { ...config.listen, client, ops }, security };
   }
 
   /** Returns the flags that replace those of a single server. The controller must start before the other roles. */
@@ -112,6 +123,7 @@ export class Membership {
     context: ServiceContext,
     opened: AsyncDisposableStack,
   ): Promise<void> {
+    this.#node = node;
     this.#controllers = [...new Set([this.#ownController, ...node.addresses.addresses().map(authorityOf)])];
     await this.#update('started');
     const timer = setInterval(() => {
