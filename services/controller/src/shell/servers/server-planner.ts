@@ -36,6 +36,8 @@ export interface ServerPlannerOptions
   readonly bytesPerSecond: number;
 }
 
+type Candidacy = Parameters<Situation['mayLead']>;
+
 /** The interval for noticing what is not in the metadata, such as a learner that has caught up. */
 const checkMs = 1_000;
 /** Metadata changes come in bursts, which share a round. */
@@ -54,7 +56,7 @@ export class ServerPlanner implements AsyncDisposable {
   readonly #options: ServerPlannerOptions;
   readonly #task: SupervisedTask;
   #stalls = new StalledReassignments();
-  #cached: { readonly key: string; readonly plan: Plan } | undefined;
+  #cached: { readonly key: string; readonly plan: Plan; readonly unfit: readonly Candidacy[] } | undefined;
 
   constructor(options: ServerPlannerOptions) {
     const { clock, timers, logger, conditions, leadership } = options;
@@ -121,7 +123,16 @@ export class ServerPlanner implements AsyncDisposable {
   plan(situation: Situation): Plan {
     const { view, controllers, isJoint, fullDisks, stalled } = situation;
     const key = JSON.stringify([view.version, controllers, isJoint, fullDisks, stalled]);
-    if (this.#cached?.key !== key) this.#cached = { key, plan: planServers(situation) };
+    const cached = this.#cached;
+    // A replica can become fit to lead without any change that the key would show.
+    if (cached?.key === key && !cached.unfit.some((each) => situation.mayLead(...each))) return cached.plan;
+    const unfit: Candidacy[] = [];
+    const mayLead = (...candidacy: Candidacy): boolean => {
+      const isFit = situation.mayLead(...candidacy);
+      if (!isFit) unfit.push(candidacy);
+      return isFit;
+    };
+    this.#cached = { key, plan: planServers({ ...situation, mayLead }), unfit };
     return this.#cached.plan;
   }
 
