@@ -74,7 +74,10 @@ export async function removeServer(terminal: Terminal, id: number, options: Dest
       const action = `permanently remove server ${id} at ${authorityOf(server)}${warning}`;
       if (!(await confirm(terminal, options, { action, plain: { server, removed: false } }))) return;
       await servers.remove(id);
-      await waitUntil((listing) => listing.servers.every((each) => each.id !== id), terminal, options, client);
+      const stateIn = (listing: ServerListing) => listing.servers.find((each) => each.id === id)?.state;
+      const after = await waitUntil((listing) => stateIn(listing) !== 'leaving', terminal, options, client);
+      if (stateIn(after) !== undefined)
+        throw new Cancelled(`server ${id} stays, because the reassignment of its replicas was canceled`);
     }
     await sayDone(terminal, options, `server ${id} is removed: wipe its data directory`, { id, removed: true });
   });
