@@ -263,6 +263,9 @@ test('the command names what it cannot erase, erases the rest, and its advice wo
   assert.match(out, /^ready +1 +20.*^missing: not erased: .*has no date/ms);
   await commands.succeed(/^unready: .*try: fleetmq (.*)\)$/m.exec(out)[1].split(' '));
   assert.match(await commands.succeed([...erase, '--status']), /^unready +1 +no date.*has not been erased/ms);
-  await commands.succeed([...erase, '--yes']);
+  assert.match(await commands.succeed([...erase, '--yes']), /^ready: nothing matches/m);
   assert.match(await commands.succeed([...erase, '--status']), /^unready: until 20.*gone everywhere by 20/ms);
+  assert.match(await commands.succeed([...erase, '--status', '--erased-at', '-1h']), /will be gone/);
+  assert.equal((await commands.execute([...erase, '--status', '--erased-at', '2027-01-02'])).code, 2);
+  await assert.rejects(admin.erasureStatus('ready', { erasedAtMs: Date.now() / 1_000 }), /milliseconds/);
 });

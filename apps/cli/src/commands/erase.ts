@@ -37,6 +37,12 @@ export async function erase(terminal: Terminal, names: readonly string[], option
   const anyOf = selectorsOf(options);
   const mode = modeOf(options);
   const action = `permanently erase all that ${anyOf.map(describeSelector).join(' or ')} in ${topics.join(', ')}`;
+  for (const prefix of options.keyPrefix?.filter((each) => /[\p{L}\p{N}]$/u.test(each)) ?? [])
+    await say(
+      terminal,
+      options,
+      `warning: the prefix ${prefix} ends without a separator, so it also selects keys such as ${prefix}1`,
+    );
   if (mode === 'erase') await confirm(terminal, options, { action, plain: {} });
   const outcomes: TopicOutcome[] = [];
   let firstFailure: Failure | undefined;
@@ -132,17 +138,25 @@ async function eraseAndRemember(run: Run, topic: string): Promise<EraseResult> {
 async function searchWithStatus(run: Run, topic: string): Promise<EraseResult> {
   const { terminal, options, client, anyOf } = run;
   const result = await search(run, topic);
-  if (result.count > 0) return result;
-  const erasedAtMs =
-    options.erasedAt?.getTime() ?? (await ifAvailable(options, () => readReceipts(client, topic, anyOf)));
-  if (erasedAtMs !== undefined) return { ...result, ...(await client.admin.erasureStatus(topic, { erasedAtMs })) };
-  const text = `the dates for ${topic} count from now, because the time of this erasure cannot be read from ${receiptsTopic}: give --erased-at`;
+  if (result.count > 0) return { ...result, holders: [] };
+  let reason = 'this command has not erased this data there';
+  const receiptMs = await ifAvailable(
+    options,
+    () => readReceipts(client, topic, anyOf),
+    ({ code, message }) => {
+      if (code !== 'TOPIC_NOT_FOUND') reason = message;
+    },
+  );
+  const erasedAtMs = Math.max(receiptMs ?? 0, options.erasedAt?.getTime() ?? 0);
+  if (erasedAtMs > 0) return { ...result, ...(await client.admin.erasureStatus(topic, { erasedAtMs })) };
+  const text = `the dates for ${topic} count from now, because ${reason}: if you know when it was erased, give --erased-at`;
   await say(terminal, options, text);
   return result;
 }
 
 async function explain({ options, client }: Run, topic: string, error: DomainError): Promise<Failure> {
   const failure = describeFailure(error);
+  if (error.code === 'TOPIC_NOT_FOUND') return { ...failure, advice: 'fleetmq topic list' };
   if (error.code !== 'INVALID_CONFIG') return failure;
   const described = await ifAvailable(options, (bounds) => client.admin.describeTopic(topic, bounds));
   const isTiered = described?.config.some(({ name, value }) => name === 'remote.storage.enable' && value === 'true');

@@ -17,6 +17,8 @@ export interface Report {
   readonly goneByMs: number | undefined;
 }
 
+const nothingFound =
+  'nothing matches. Unless it was erased before, check the spelling, and select what a backend wrote with --key or --key-prefix.';
 const countTitles = { erase: 'ERASED', 'dry-run': 'WOULD ERASE', status: 'NOT ERASED' } as const;
 
 export function reportOf(mode: Mode, outcomes: readonly TopicOutcome[]): Report {
@@ -35,7 +37,8 @@ export function describeReport(mode: Mode, report: Report): Block[] {
     { title: countTitles[mode], value: ({ count }) => count ?? '-', align: 'right' },
     { title: 'GONE BY', value: (outcome) => (isGone(outcome) ? 'gone' : dateOf(outcome.goneByMs)) },
   ];
-  const details = report.topics.flatMap(({ topic, notErased, holders = [] }) => [
+  const details = report.topics.flatMap(({ topic, count, notErased, holders = [] }) => [
+    ...(count === 0 && mode !== 'status' ? [`${topic}: ${nothingFound}`] : []),
     ...notErased.map((text) => `${topic}: not erased: ${text}`),
     ...holders
       .filter(({ untilMs }) => mode === 'status' || untilMs === undefined)
@@ -49,8 +52,10 @@ export function describeReport(mode: Mode, report: Report): Block[] {
 
 function summaryOf(mode: Mode, { topics, isGone, goneByMs }: Report): string {
   if (mode === 'dry-run') return 'This was a dry run, so nothing was erased.';
-  if (isGone) return 'The data is gone from every disk and from the backup.';
-  if (goneByMs !== undefined) return `The data will be gone everywhere by ${dateOf(goneByMs)}.`;
+  const erasedAtMs = Math.min(...topics.map(({ erasedAtMs = 0 }) => erasedAtMs));
+  if (isGone)
+    return `What was erased by ${new Date(erasedAtMs).toISOString()} is gone from every disk and from the backup.`;
+  if (goneByMs !== undefined) return `What has been erased will be gone everywhere by ${dateOf(goneByMs)}.`;
   if (mode === 'status' && topics.some(({ count = 0 }) => count > 0))
     return 'Some of the data has not been erased. To erase it, run this command without --status.';
   return 'Some of the data has no date, for the reasons above.';

@@ -18,7 +18,7 @@ export function addErase(program: Command, terminal: Terminal): void {
     .option(
       '--erased-at <time>',
       'for --status: when a program erased the data (default: when this command did)',
-      checked(parseTime),
+      checked(parseErasureTime),
     )
     .hook('preAction', onlyWith('--erased-at', '--status'))
     .addHelpText(
@@ -36,4 +36,10 @@ export function addErase(program: Command, terminal: Terminal): void {
 function collectText(text: string, before: readonly string[] = []): readonly string[] {
   if (text === '') throw new UsageError('it must not be empty');
   return [...before, text];
+}
+
+/** A day alone would mean its first moment, so the status could call data gone that was erased later that day. */
+function parseErasureTime(text: string): Date {
+  if (/^\d{4}-?\d\d-?\d\d$/.test(text)) throw new UsageError('add the time of day by which the erasure had finished');
+  return parseTime(text);
 }

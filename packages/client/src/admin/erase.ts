@@ -132,12 +132,18 @@ async function eraseInTopic(
 
 /** Always strict, because a misspelled or undefined `offset` would erase all of the key's records. */
 function checkEraseOptions(given: EraseOptions): EraseOptions {
-  const options = checkCall({ isStrict: true }, 'erase()', given, {
-    key: keyRule,
-    offset: offsetRule,
-    partition: idRule,
-    ifSubject: subjectRule,
-  });
+  const options = checkCall(
+    { isStrict: true },
+    'erase()',
+    given,
+    {
+      key: keyRule,
+      offset: offsetRule,
+      partition: idRule,
+      ifSubject: subjectRule,
+    },
+    { hints: { dryRun: 'to count, use anyOf: [{ key }] in place of key' } },
+  );
   checkArgument('key', options.key, keyRule);
   if ('offset' in given) checkArgument('offset', given.offset, offsetRule);
   if ('ifSubject' in given) {

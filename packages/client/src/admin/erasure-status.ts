@@ -35,9 +35,11 @@ export interface ErasureStatus {
 const attemptMinMs = 30_000;
 /** The end of the year 9999, which is the limit of a protobuf timestamp. */
 const timeMaxMs = 253_402_300_799_999;
+/** A time in seconds would mean 1970, and whatever was erased by then is certainly gone. */
+const timeMinMs = 100_000_000_000;
 const timeRule = is.rule(
   'a time in milliseconds since 1970',
-  (value) => typeof value === 'number' && value >= 0 && value <= timeMaxMs,
+  (value) => typeof value === 'number' && value >= timeMinMs && value <= timeMaxMs,
 );
 
 /** `erasedAtMs` is a time by which the erasure was complete. The default is now, by the server's clock. */

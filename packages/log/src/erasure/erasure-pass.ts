@@ -153,7 +153,7 @@ export class ErasurePass {
       .filter(({ key }) => key.length === 0 || (filter?.mayHave(key) ?? true));
   }
 
-  /** Whether the segment has an erased record. If the markers span all of it, this also builds its filter. */
+  /** Whether the segment has an erased record. If it has none, and the markers span all of it, this also builds its filter. */
   async #hasAny(segment: Segment, erased: ErasedRecords): Promise<boolean> {
     const { filters } = this.#progress;
     const committedEnd = this.#committedEnd;
@@ -170,9 +170,9 @@ export class ErasurePass {
         if (record.key !== undefined) filter?.add(record.key);
       };
       if (batch !== undefined) await inSlices(this.#request.timers, eachRecordOf(batch, note));
-      return filter !== undefined || (!hasAny && cursor.trailer.endOffset < erased.toOffset);
+      return !hasAny && cursor.trailer.endOffset < erased.toOffset;
     });
-    if (filter !== undefined) filters.set(segment, filter);
+    if (filter !== undefined && !hasAny) filters.set(segment, filter);
     return hasAny;
   }
 

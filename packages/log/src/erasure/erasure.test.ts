@@ -80,6 +80,15 @@ test('a pass reads only what its markers can affect', async () => {
   assert.equal((await erase(await openTestLog(disk))).readBytes, 0);
 });
 
+test('a segment with erased records is read little more than once', async () => {
+  const log = await openTestLog(new MemoryDisk(), { segmentBytes: 8_000_000 });
+  for (let index = 0; index < 100; index++) await write(log, keyedBatch(['a=1', `b=${'x'.repeat(100_000)}`]));
+  await erase(log);
+  await write(log, markerOf('a', 0, 200));
+  const { removedRecords, readBytes } = await erase(log);
+  assert.ok(removedRecords === 100 && readBytes < 11_000_000, `${readBytes} bytes`);
+});
+
 test('repeated passes do not pile up small segments', async () => {
   const log = await openTestLog(new MemoryDisk());
   for (let round = 0; round < 10; round++) {

@@ -29,8 +29,8 @@ export interface EraseSelectedResult {
 }
 
 /** A call ends once it has read or decompressed this much, or has this many markers to write. */
-const stepBytes = 4 * 1024 * 1024;
-const stepMarkers = 256;
+const stepBytes = 8 * 1024 * 1024;
+const stepMarkers = 512;
 
 /** Resolves once the markers are committed. Rejects with the errors of a write, or INVALID_CONFIG. */
 export async function eraseSelected(
@@ -93,7 +93,12 @@ class SearchStep {
   }
 
   get #isOver(): boolean {
-    return this.#bytes >= stepBytes || this.#markers.size >= stepMarkers || this.#unreadable !== undefined;
+    return this.#bytes >= stepBytes || this.#mustStop;
+  }
+
+  /** Otherwise the step finishes what it has read, because the next would have to read that again. */
+  get #mustStop(): boolean {
+    return this.#bytes >= 4 * stepBytes || this.#markers.size >= stepMarkers || this.#unreadable !== undefined;
   }
 
   /** It stops at the search's end, because on a busy partition it might never reach the end of the log. */
@@ -113,10 +118,11 @@ class SearchStep {
     upTo: number,
     visit: (cursor: FrameCursor) => Promise<void> | void,
   ): Promise<DamagedRangeError | undefined> {
+    if (this.#isOver) return undefined;
     const meter = new StepMeter();
     try {
       for await (const frames of scanLog(this.#leader, from, upTo)) {
-        for (const cursor = new FrameCursor(frames); cursor.next() === 'frame' && !this.#isOver; ) {
+        for (const cursor = new FrameCursor(frames); cursor.next() === 'frame' && !this.#mustStop; ) {
           await visit(cursor);
           this.#bytes += cursor.end - cursor.start;
           if (meter.add(cursor.end - cursor.start)) await nextSlice(this.#timers);

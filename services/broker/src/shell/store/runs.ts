@@ -16,7 +16,8 @@ interface Source {
   readonly log: PartitionLog;
 }
 
-const scanBytes = 256 * 1024;
+/** A frame that does not fit at the end of a read is read again, so smaller reads would waste much on large batches. */
+const scanBytes = 2 * 1024 * 1024;
 
 /** Reads frames from the offset `from` on, until it reaches `upTo` or has read at least `bytesMin` bytes. */
 export async function readRun(
