@@ -5,9 +5,12 @@ import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
+import { createClient } from '@connectrpc/connect';
 import { createAuthority } from '@fleetmq/certificates';
 import { codec, connect } from '@fleetmq/client/node';
+import { JoinService } from '@fleetmq/gen/controller/join';
 import { InvitationSchema } from '@fleetmq/gen/controller/servers';
+import { createLaneTransport } from '@fleetmq/rpc';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { blocksToRun, Guide, readyLineOf } from '../testing/guide.ts';
 import { needsLinux, network } from './testing/machines.ts';
@@ -68,6 +71,18 @@ describe('a cluster of servers', needsLinux, () => {
     await guide.run(
       `cp m1/security/ca.crt .; fleetmq login --url ${urls} --tls-ca ca.crt --user admin --password-file m1/security/admin.password`,
     );
+  });
+
+  test('a machine that the cluster cannot reach is not admitted, and only an invited one is called', async () => {
+    const text = (await client.admin.servers.invite()).invitation.slice('fleetmq-invitation-'.length);
+    const { clusterId, secret, ca, joinAddresses } = fromBinary(InvitationSchema, Buffer.from(text, 'base64url'));
+    await using transport = createLaneTransport({ baseUrl: `https://${joinAddresses[0]}`, tls: { ca } });
+    const { joinCluster } = createClient(JoinService, transport);
+    const features = { 'metadata.version': 1_000 };
+    const request = { clusterId, machineId: 'm', host: `${network}2`, port: 7600, features };
+    await assert.rejects(joinCluster(request), /invitation is unknown/);
+    await assert.rejects(joinCluster({ ...request, secret }), /cannot connect to \S+:7611 \(ECONNREFUSED\)/);
+    assert.equal((await client.admin.servers.list()).servers.length, 1);
   });
 
   test('a joiner reveals nothing to a cluster with another CA, and can be killed before or after its admission', async () => {
@@ -134,9 +149,10 @@ describe('a cluster of servers', needsLinux, () => {
 
   test('without the first machine, a client finds the others, and a server restarts with a new certificate', async () => {
     await kill(1);
-    rmSync(pathOf('m1'), { recursive: true });
     await write();
-    assert.match((await client.admin.servers.list()).summary, /cannot lose a server now: only 2 running servers/);
+    const { summary, activity } = await client.admin.servers.list();
+    assert.match(summary, /cannot lose a server now: only 2 running servers/);
+    assert.match(activity, /server 1 is down: .*remove-server 1/);
     const serial = () => new X509Certificate(read('m3/security/broker-3.crt')).serialNumber;
     const before = serial();
     rmSync(pathOf('invitation'));
@@ -148,6 +164,8 @@ describe('a cluster of servers', needsLinux, () => {
 
   test('the first machine is replaced at the same address', async () => {
     await guide.sh('remove-server');
+    await isRefused(start(1, first), /server 1 (was|has been) removed/);
+    rmSync(pathOf('m1'), { recursive: true });
     await saveInvitation();
     assert.equal((await readyLineOf(start(1, joinWith))).server.id, 4);
     await guide.run(wait);

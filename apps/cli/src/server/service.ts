@@ -134,7 +134,11 @@ async function startServices(config: ServerConfig, context: ServiceContext, memb
     await openJoinListener({ controller, membership, settings, logger: context.logger }, opened);
   }
   broker = await start(brokerService, ...(membership ? [] : singleReplicaFlags)).catch((error: unknown) => {
-    const isLost = isDomainError(error) && error.code === 'DUPLICATE_REQUEST' && !membership?.hasPeers;
+    if (!isDomainError(error)) throw error;
+    // The cluster has removed this server while it was down, so a supervisor must not restart it.
+    if (error.code === 'INVALID_REQUEST' && membership?.hasPeers)
+      throw new DomainError('INVALID_CONFIG', error.message);
+    const isLost = error.code === 'DUPLICATE_REQUEST' && !membership?.hasPeers;
     throw isLost ? lostBrokerDirectory(data.folder, error) : error;
   });
   const isOpenByDefault = config.security.mode === undefined;

@@ -53,7 +53,8 @@ const entries = {
     concerns: 'nodes',
     isUnhealthy: true,
     meaning: 'The controller leader does not hear from a controller.',
-    remedy: 'restart it, or replace it with "fleetmq controller replace ID HOST:PORT"',
+    remedy:
+      'restart it, or replace it with "fleetmq controller replace ID HOST:PORT", or if it is part of a server, run "fleetmq cluster remove-server ID"',
     runbook: 'change-the-controller-quorum',
   },
   CONTROLLER_CATCHING_UP: {

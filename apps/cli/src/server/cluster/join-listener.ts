@@ -7,6 +7,7 @@ import { openTransportSecurity, typedRoutes } from '@fleetmq/rpc';
 import { DomainError, isDomainError, type Logger } from '@fleetmq/shared';
 import { joinPortOf } from '../ports.ts';
 import type { Membership } from './membership.ts';
+import { checkReachable } from './reachability.ts';
 
 interface JoinListenerOptions {
   readonly controller: Controller;
@@ -66,7 +67,10 @@ async function admit(
   }
   const { secret, machineId, host, port } = request;
   const features = new Map(Object.entries(request.features));
-  const { serverId, invitationId } = await servers.admit({ secret, machineId, host, port, features }, signal);
+  const admission = { secret, machineId, host, port, features };
+  await servers.checkAdmission(admission, signal);
+  await checkReachable(host, port);
+  const { serverId, invitationId } = await servers.admit(admission, signal);
   logger.info({ audit: true, invitationId, server: serverId, host, port }, 'invitation used');
   await membership.rememberAsFirst(clusterId);
   const others = addresses.addresses().filter(({ controllerId }) => controllerId !== serverId);

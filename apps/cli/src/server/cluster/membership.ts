@@ -1,7 +1,5 @@
 /** A server's place in a cluster: it joins if necessary, assigns its services' IDs and addresses, and stops the process once it is removed. */
-import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { resolve } from 'node:path';
 import { directoryFiles, localSecurityDirectory } from '@fleetmq/certificates';
 import type { Controller } from '@fleetmq/controller/service';
@@ -16,6 +14,7 @@ import { controllerPortOf } from '../ports.ts';
 import { readInvitation } from './invitation.ts';
 import { joinCluster, modeOfInvitation } from './join.ts';
 import { type Member, readMember, writeMember } from './member-file.ts';
+import { holdPorts } from './reachability.ts';
 import { planStart, removedText } from './start-plan.ts';
 
 const removalCheckMs = 500;
@@ -63,7 +62,7 @@ export class Membership {
     checkSettings(config);
     if (plan.kind !== 'join') return new Membership(config, plan, member);
     const { port } = config.listen.client;
-    await checkAddress(plan.address, controllerPortOf(port));
+    await using _ports = await holdPorts(plan.address, port);
     const joiner = { folder, address: plan.address, port, earlier: member };
     return new Membership(config, plan, await joinCluster(invitation as Invitation, joiner, context));
   }
@@ -97,8 +96,8 @@ export class Membership {
     const ops = { ...config.listen.ops };
     const isLoopback = /^(127(\.\d+){3}|localhost)$/.test(this.address);
     const isChosen = isSet?.('listen.client.host') || client['other-hosts'] !== undefined || client.plaintext;
-    if (!isChosen && isLoopback) client.host = this.address;
-    else if (!isChosen) client['other-hosts'] = [this.address];
+    if (!isChosen && !isLoopback) client['other-hosts'] = [client.host];
+    if (!isChosen) client.host = this.address;
     if (isLoopback && !isSet?.('listen.ops.host')) ops.host = this.address;
     const isTuned = ['broker.session-timeout-ms', 'broker.heartbeat-ms'].some((key) => isSet?.(key));
     const broker = { ...(valueAt(config, ['broker']) as object), 'session-timeout-ms': sessionTimeoutMs };
@@ -183,11 +182,4 @@ function checkSettings(config: ServerConfig): void {
       'INVALID_CONFIG',
       'turn backup.restore-on-start off in a cluster, whose other servers replace a lost disk',
     );
-}
-
-/** A mistyped address must fail before the cluster has recorded it. */
-async function checkAddress(host: string, port: number): Promise<void> {
-  const server = createServer((socket) => socket.destroy());
-  await once(server.listen(port, host), 'listening');
-  await server[Symbol.asyncDispose]();
 }

@@ -3,8 +3,8 @@ import type { ServerImage } from '@fleetmq/metadata/internal';
 import type { CopiedBytes } from '../copy-progress.ts';
 import { type LossRisk, lossRiskOf } from './loss-risk.ts';
 import { topicsLeftAlone } from './plan-replicas.ts';
-import type { Plan } from './planner.ts';
-import { controllerOf, isUp, type Situation } from './situation.ts';
+import type { Plan, Step } from './planner.ts';
+import { controllerOf, describeDown, isUp, type Situation, serversIn } from './situation.ts';
 
 interface ServerStatus extends Pick<ServerImage, 'host' | 'port' | 'state'> {
   readonly id: number;
@@ -32,7 +32,8 @@ export function reportServers(
   problem: string | undefined,
 ): ServerReport {
   const { view, registry } = situation;
-  const step = plan.steps.find(({ action }) => action !== undefined) ?? plan.steps[0];
+  const risk = lossRiskOf(situation);
+  const step = plan.steps.find(({ action }) => action !== undefined) ?? plan.steps[0] ?? recoveryOf(situation, risk);
   const hasFailed = step?.action !== undefined && problem !== undefined;
   return {
     servers: registry.servers.map(({ serverId: id, host, port, state }) => ({
@@ -49,7 +50,18 @@ export function reportServers(
     donePartitions: view.partitionCount - plan.pendingPartitions,
     totalPartitions: view.partitionCount,
     ...bytes,
-    ...lossRiskOf(situation),
+    ...risk,
     leftAlone: topicsLeftAlone(view).slice(0, leftAloneMax),
   };
+}
+
+/** After a failure, the planner has nothing to do, but the cluster is not safe again yet. */
+function recoveryOf(situation: Situation, { canLoseServer }: LossRisk): Step | undefined {
+  const { view } = situation;
+  if (canLoseServer) return undefined;
+  const down = serversIn(situation, 'member').find((id) => !isUp(situation, id));
+  if (down !== undefined) return { description: describeDown(down), isWaiting: true };
+  const partitions = view.topics().flatMap(({ topicId }) => view.partitions(topicId));
+  const isBehind = partitions.some(({ replicas, inSyncReplicas }) => inSyncReplicas.length < replicas.length);
+  return isBehind ? { description: 'replicas are catching up' } : undefined;
 }

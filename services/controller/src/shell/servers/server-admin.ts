@@ -15,7 +15,7 @@ import {
   type Random,
 } from '@fleetmq/shared';
 import { planServerRemoval } from '../../domain/servers/plan-removal.ts';
-import { planAdmission, planInvitation, serverOf, wasRemoved } from '../../domain/servers/registry.ts';
+import { type Applicant, planAdmission, planInvitation, serverOf, wasRemoved } from '../../domain/servers/registry.ts';
 import { reportServers, type ServerReport } from '../../domain/servers/report.ts';
 import { encodeInvitation } from '../../wire/invitation.ts';
 import type { CallOptions, LeaderView } from '../metadata/leader-view.ts';
@@ -93,17 +93,22 @@ export class ServerAdmin {
    * the invitation is unknown, has expired or was used by another machine.
    */
   async admit(
-    { secret, machineId, ...rest }: AdmissionRequest,
+    request: AdmissionRequest,
     signal: AbortSignal,
   ): Promise<{ readonly serverId: number; readonly invitationId: string }> {
-    if (machineId === '') throw new DomainError('INVALID_REQUEST', 'the machine ID is missing');
-    const applicant = { ...rest, secretHash: secretDigest(secret), machineHash: secretDigest(machineId) };
+    const applicant = applicantOf(request);
     const { servers } = await this.#change(signal, (image) =>
       planAdmission(image, applicant, this.#options.clock.wallMs()),
     );
     const admitted = servers.find(({ machineHash }) => machineHash === applicant.machineHash);
     assert(admitted !== undefined, 'an admitted server is not in the registry');
     return { serverId: admitted.serverId, invitationId: invitationIdOf(applicant) };
+  }
+
+  /** Throws what `admit` would, and changes nothing. */
+  async checkAdmission(request: AdmissionRequest, signal: AbortSignal): Promise<void> {
+    const { leader, clock } = this.#options;
+    planAdmission(await leader.confirmed(signal), applicantOf(request), clock.wallMs());
   }
 
   /** Returns undefined in a cluster without registered servers. */
@@ -143,6 +148,11 @@ export class ServerAdmin {
       }
     }
   }
+}
+
+function applicantOf({ secret, machineId, ...rest }: AdmissionRequest): Applicant {
+  if (machineId === '') throw new DomainError('INVALID_REQUEST', 'the machine ID is missing');
+  return { ...rest, secretHash: secretDigest(secret), machineHash: secretDigest(machineId) };
 }
 
 function invitationIdOf({ secretHash }: { readonly secretHash: string }): string {
