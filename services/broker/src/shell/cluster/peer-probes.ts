@@ -51,7 +51,10 @@ export class PeerProbes {
     this.#options = options;
   }
 
-  /** The shortest round trip. One slow peer does not lengthen it, but a slow link of this broker's own does. */
+  /**
+   * The shortest round trip. One slow peer does not lengthen it, but a slow link of this broker's own does. A single peer gives
+   * no result, because it may be the slow one.
+   */
   get roundTripMs(): number | undefined {
     const nowMs = this.#options.clock.monotonicMs();
     const times = this.#probes
@@ -59,7 +62,7 @@ export class PeerProbes {
       .flatMap(({ roundTripMs, waitingSinceMs = nowMs, closedAtMs }) =>
         closedAtMs === undefined ? Math.max(roundTripMs ?? 0, nowMs - waitingSinceMs) : [],
       );
-    return times.length > 0 ? Math.min(...times) : undefined;
+    return times.length > 1 ? Math.min(...times) : undefined;
   }
 
   lost(): LostPeer[] {
