@@ -49,7 +49,7 @@ const clientLayers = [
   ['consumer'],
   ['admin', 'transaction'],
   ['history', 'load', 'query', 'queue', 'table', 'tracing'],
-  ['outbox'],
+  ['live', 'outbox'],
 ];
 const clientDirectories = clientLayers.flat();
 

@@ -29,6 +29,11 @@ import type { GroupConsumerOptions } from './consumer/group/options.ts';
 import type { ConsumerOptions } from './consumer/options.ts';
 import { historyPart } from './history/on-demand.ts';
 import type { HistoryOptions, HistoryPage } from './history/options.ts';
+import { Presence } from './live/presence.ts';
+import type { PresenceOptions } from './live/presence-types.ts';
+import type { LiveDeps } from './live/run.ts';
+import { View } from './live/view.ts';
+import type { ViewOptions } from './live/view-types.ts';
 import { loadPart } from './load/on-demand.ts';
 import type { LoadOptions, LoadProgress } from './load/options.ts';
 import type { LoadSource } from './load/source.ts';
@@ -415,6 +420,30 @@ export class Client implements AsyncDisposable {
   }
 
   /**
+   * Returns a live list of the newest records with these keys, without those that are erased. It runs while it has subscribers, and
+   * reports any error, including an invalid option, in its snapshot.
+   *
+   * @example
+   * const view = client.view({ topic: 'messages', onlyKeys: ['lobby'], value: codec.string });
+   * view.subscribe(({ records }) => console.log(records.map(({ value }) => value)));
+   */
+  view<Value = Uint8Array>(options: ViewOptions<Value>): View<Value> {
+    return new View(options, this.#liveDeps);
+  }
+
+  /**
+   * Returns a live list of the users in a room, which this client enters with `set`. The room is a key in a topic that has no other use.
+   *
+   * @example
+   * const presence = client.presence('presence', 'lobby');
+   * presence.subscribe(({ members }) => console.log(members));
+   * presence.set('typing', { forMs: 5000 });
+   */
+  presence<State = unknown>(topic: string, room: string, options: PresenceOptions = {}): Presence<State> {
+    return new Presence({ topic, room, options }, this.#liveDeps);
+  }
+
+  /**
    * Returns a job queue, to add jobs and to run workers. The queue must exist: see `admin.queues.create`.
    *
    * @throws INVALID_REQUEST or INVALID_CONFIG for an invalid name, or an invalid or misspelled option.
@@ -575,6 +604,11 @@ export class Client implements AsyncDisposable {
     const call = { timeoutMs: probeTimeoutMs, signal: this.#disconnecting.signal };
     const probeOne = (url: string) => pool.channel(url).unary(AuthService.method.listLoginMethods, {}, call);
     return Promise.allSettled(this.#deps.entrance.urls.map(probeOne));
+  }
+
+  get #liveDeps(): LiveDeps {
+    const own: LiveDeps['own'] = (close) => this.#children.add('consumer', (disown) => ({ close, disown })).disown;
+    return { client: this, metadata: this.#metadata, parts: this.#parts, own };
   }
 
   /** Creates something that is closed with the client, unless it is closed earlier. */

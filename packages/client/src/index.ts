@@ -133,6 +133,12 @@ export type { Until } from './consumer/progress.ts';
 export { type ConsumedBatch, ConsumedRecord } from './consumer/record.ts';
 export { type OnUnreadable, UnreadableBatchError } from './consumer/unreadable.ts';
 export type { HistoryOptions, HistoryPage } from './history/options.ts';
+export type { Presence } from './live/presence.ts';
+export type { PresenceMember, PresenceOptions, PresenceSnapshot } from './live/presence-types.ts';
+export type { LiveStatus } from './live/run.ts';
+export type { LiveStore } from './live/store.ts';
+export type { View } from './live/view.ts';
+export type { ViewKeys, ViewOptions, ViewRecord, ViewSnapshot } from './live/view-types.ts';
 export type { LoadRemedy } from './load/fault.ts';
 export { LoadError } from './load/load-error.ts';
 export type {

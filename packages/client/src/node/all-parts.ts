@@ -2,6 +2,7 @@
 import * as admin from '../admin/part.ts';
 import * as auth from '../auth/part.ts';
 import * as history from '../history/part.ts';
+import * as live from '../live/part.ts';
 import * as load from '../load/part.ts';
 import * as producer from '../producer/part.ts';
 import * as query from '../query/part.ts';
@@ -9,4 +10,4 @@ import * as queue from '../queue/part.ts';
 import type { LoadedParts } from '../rpc/parts.ts';
 import * as table from '../table/part.ts';
 
-export const allParts: LoadedParts = { admin, auth, history, load, producer, query, queue, table };
+export const allParts: LoadedParts = { admin, auth, history, live, load, producer, query, queue, table };

@@ -14,7 +14,7 @@ import { keepOpening } from './outages.ts';
 import type { ClientPorts } from './ports.ts';
 import { withDeadline, withRetries } from './retry.ts';
 
-type PartName = 'admin' | 'auth' | 'history' | 'load' | 'producer' | 'query' | 'queue' | 'table';
+type PartName = 'admin' | 'auth' | 'history' | 'live' | 'load' | 'producer' | 'query' | 'queue' | 'table';
 export type LoadedParts = Record<PartName, object>;
 
 export interface Part<Code extends object> {

@@ -1,0 +1,61 @@
+/** Decides when a tab writes its presence, and what. All times are monotonic. Pure. */
+
+import type { OwnState } from './presence-types.ts';
+import { type Heartbeat, ttlMaxMs } from './roster.ts';
+
+export const heartbeatMs = 20_000;
+const visibleTtlMs = 50_000;
+/** Changes that come faster than this share a write. */
+const gapMs = 250;
+const retryMs = 2_000;
+/** A tab is also hidden as it closes, and must not extend its stay then. Browsers throttle its timers only later than this. */
+const hiddenMs = 2_000;
+
+export class Heartbeats {
+  /** Undefined while the tab is visible. */
+  hiddenAtMs: number | undefined;
+  readonly #tab: string;
+  #sequence = 0;
+  #last: { readonly own: OwnState; readonly atMs: number; readonly ttlMs: number } | undefined;
+  #notBeforeMs = 0;
+
+  constructor(tab: string) {
+    this.#tab = tab;
+  }
+
+  get hasEntered(): boolean {
+    return this.#sequence > 0;
+  }
+
+  dueAtMs(own: OwnState): number {
+    const last = this.#last;
+    if (last === undefined || own.json !== last.own.json || own.options.forMs !== last.own.options.forMs)
+      return this.#notBeforeMs;
+    const times = [last.atMs + heartbeatMs];
+    if (own !== last.own && own.options.forMs !== undefined) times.push(last.own.atMs + own.options.forMs / 2);
+    if (this.hiddenAtMs !== undefined && last.ttlMs < ttlMaxMs) times.push(this.hiddenAtMs + hiddenMs);
+    if (this.hiddenAtMs === undefined && last.ttlMs === ttlMaxMs) times.push(0);
+    return Math.max(this.#notBeforeMs, Math.min(...times));
+  }
+
+  next(own: OwnState, nowMs: number): Heartbeat {
+    const { json, options, atMs } = own;
+    const ttlMs = this.hiddenAtMs === undefined ? visibleTtlMs : ttlMaxMs;
+    const ageMs = Math.round(nowMs - atMs);
+    this.#last = { own, atMs: nowMs, ttlMs };
+    this.#notBeforeMs = nowMs + gapMs;
+    const forMs = options.forMs === undefined ? {} : { forMs: options.forMs - ageMs };
+    return { tab: this.#tab, sequence: ++this.#sequence, ttlMs, ageMs, ...forMs, state: json && JSON.parse(json) };
+  }
+
+  leave(nowMs: number): Heartbeat {
+    this.retry(nowMs);
+    return { tab: this.#tab, sequence: ++this.#sequence, ttlMs: 0, ageMs: 0 };
+  }
+
+  /** Call this if the others may not have the last heartbeat. */
+  retry(nowMs: number): void {
+    this.#last = undefined;
+    this.#notBeforeMs = nowMs + retryMs;
+  }
+}

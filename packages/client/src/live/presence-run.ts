@@ -1,0 +1,217 @@
+/** Keeps a presence up to date: one loop follows the room's heartbeats, and another writes this tab's. Neither's failure ends the other. */
+import { MetadataService } from '@fleetmq/gen/client/metadata';
+import { erases } from '@fleetmq/record/internal';
+import { DomainError, pause, randomId, type Timer } from '@fleetmq/shared';
+import { subjectHeader } from '@fleetmq/shared/internal';
+import type { HistoryCursor } from '../consumer/history-cursor.ts';
+import { ConsumedRecord } from '../consumer/record.ts';
+import { checkIfStrict, is } from '../options/check-options.ts';
+import type { Producer } from '../producer/producer.ts';
+import { checkBody, toClientError } from '../rpc/errors.ts';
+import type { ClientPorts } from '../rpc/ports.ts';
+import { codec } from '../values/serde.ts';
+import { Heartbeats, heartbeatMs } from './heartbeats.ts';
+import type { OwnState, PresenceSnapshot, PresenceTarget } from './presence-types.ts';
+import { type Heartbeat, Roster, stateLengthMax, ttlMaxMs } from './roster.ts';
+import type { Run } from './run.ts';
+import { isPermanent, repeatSessions } from './sessions.ts';
+
+interface PageGlobals extends Partial<EventTarget> {
+  readonly document?: { readonly hidden: boolean };
+}
+
+const strict = { isStrict: true };
+/** History is read in growing pages, until one reaches back far enough. Anyone who is missed appears with the next heartbeat. */
+const pageLimits = [50, 750, 5_000];
+const writeMs = 10_000;
+const leaveMs = 2_000;
+/** If the wall clock and the monotonic one differ by this much, the device has slept or its clock was set. */
+const jumpMs = 5_000;
+
+export class PresenceRun<State> {
+  wake: () => void = () => undefined;
+  readonly #target: PresenceTarget;
+  readonly #own: () => OwnState | undefined;
+  readonly #run: Run<PresenceSnapshot<State>>;
+  readonly #ports: ClientPorts;
+  readonly #heartbeats: Heartbeats;
+  #producer: Producer<string, string> | undefined;
+  #writeError: DomainError | undefined;
+  /** Publishes the roster. Undefined while no session has one. */
+  #refresh: (() => void) | undefined;
+
+  constructor(target: PresenceTarget, own: () => OwnState | undefined, run: Run<PresenceSnapshot<State>>) {
+    checkIfStrict(strict, 'presence()', target.options, { subject: is.string });
+    this.#target = target;
+    this.#own = own;
+    this.#run = run;
+    this.#ports = run.metadata.ports;
+    this.#heartbeats = new Heartbeats(randomId(this.#ports.random).slice(0, 12));
+  }
+
+  async follow(): Promise<void> {
+    const ended = new AbortController();
+    const writing = this.#keepWriting(ended.signal);
+    try {
+      await repeatSessions(this.#run, (signal) => this.#session(signal));
+    } catch (thrown) {
+      this.#run.publish({ status: 'error', error: toClientError(thrown), members: [] });
+    }
+    ended.abort();
+    if (this.#heartbeats.hasEntered) void this.#leave();
+    // Without this last write, the tab's heartbeat expires.
+    await this.#producer?.close({ timeoutMs: leaveMs }).catch(() => undefined);
+    await writing;
+  }
+
+  /** Ends when the device has slept, because the server's time is then unknown, and the feed far behind. */
+  async #session(signal: AbortSignal): Promise<void> {
+    const { clock, timers } = this.#ports;
+    const { topic, room } = this.#target;
+    const offsetMs = (await this.#readServerTime(signal)) - clock.monotonicMs();
+    const skewMs = clock.wallMs() - clock.monotonicMs();
+    const roster = new Roster<State>();
+    const from = await this.#load(roster, clock.monotonicMs() + offsetMs - ttlMaxMs, signal);
+    let timer: Timer | undefined;
+    const refresh = (): void => {
+      const nowMs = clock.monotonicMs() + offsetMs;
+      const { members, untilMs } = roster.at(nowMs);
+      timer?.cancel();
+      timer = timers.after(Math.min(untilMs - nowMs, heartbeatMs), refresh);
+      if (Math.abs(clock.wallMs() - clock.monotonicMs() - skewMs) < jumpMs) this.#publish(members);
+      else void feed.close();
+    };
+    const feed = this.#run.client.consumer({
+      topic,
+      onlyKeys: [room],
+      from,
+      signal,
+      unavailableTimeoutMs: Number.POSITIVE_INFINITY,
+      outOfRange: 'earliest',
+      onErase(erasure) {
+        roster.remove(({ partition, offset }) => partition === erasure.partition && erases(erasure, offset));
+        refresh();
+      },
+    });
+    try {
+      this.#refresh = refresh;
+      refresh();
+      for await (const batches of feed.polls()) {
+        for (const { records } of batches) addAll(roster, records);
+        refresh();
+      }
+    } finally {
+      this.#refresh = undefined;
+      timer?.cancel();
+    }
+    this.#heartbeats.retry(clock.monotonicMs());
+    this.wake();
+  }
+
+  async #readServerTime(signal: AbortSignal): Promise<number> {
+    const { topic } = this.#target;
+    const { gatewayTimeMs } = await this.#run.metadata.call({ signal }, async (channel, call) =>
+      checkBody(await channel.unary(MetadataService.method.getTopicMetadata, { topics: [topic] }, call), topic),
+    );
+    return Number(gatewayTimeMs);
+  }
+
+  async #load(roster: Roster<State>, sinceMs: number, signal: AbortSignal): Promise<HistoryCursor> {
+    const { topic, room } = this.#target;
+    let newer: HistoryCursor | undefined;
+    let before: HistoryCursor | undefined;
+    for (const limit of pageLimits) {
+      const page = await this.#run.client.history({ topic, onlyKeys: [room], limit, before, signal });
+      addAll(roster, page.records);
+      newer ??= page.newer;
+      before = page.older;
+      if (before === undefined || page.records.some((record) => ConsumedRecord.appendTimeOf(record) < sinceMs)) break;
+    }
+    return newer as HistoryCursor;
+  }
+
+  #publish(members: PresenceSnapshot<State>['members']): void {
+    const shown = this.#run.snapshot();
+    const error = this.#writeError;
+    const status = error === undefined ? 'ready' : 'error';
+    const isSame =
+      status === shown.status && error === shown.error && JSON.stringify(members) === JSON.stringify(shown.members);
+    if (!isSame) this.#run.publish({ status, error, members });
+  }
+
+  async #keepWriting(signal: AbortSignal): Promise<void> {
+    const { clock, timers } = this.#ports;
+    this.#watchPage(signal);
+    while (!signal.aborted) {
+      const own = this.#own();
+      const waitMs = own === undefined ? ttlMaxMs : this.#heartbeats.dueAtMs(own) - clock.monotonicMs();
+      if (own !== undefined && waitMs <= 0) await this.#write(own, signal);
+      else
+        await pause(timers, waitMs, signal, (wake) => {
+          this.wake = wake;
+          return () => undefined;
+        });
+    }
+  }
+
+  #watchPage(signal: AbortSignal): void {
+    const page = globalThis as PageGlobals;
+    const onVisibility = (): void => {
+      this.#heartbeats.hiddenAtMs = page.document?.hidden ? this.#ports.clock.monotonicMs() : undefined;
+      this.wake();
+    };
+    onVisibility();
+    page.addEventListener?.('visibilitychange', onVisibility, { signal });
+    page.addEventListener?.('pagehide', () => this.#heartbeats.hasEntered && this.#leave(), { signal });
+  }
+
+  async #write(own: OwnState, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#ports;
+    const { metadata } = this.#run;
+    const heartbeat = this.#heartbeats.next(own, clock.monotonicMs());
+    try {
+      checkIfStrict(strict, 'set()', own.options, { forMs: is.number(1) });
+      if ((own.json?.length ?? 0) > stateLengthMax)
+        throw new DomainError(
+          'INVALID_REQUEST',
+          `a presence state can have at most ${stateLengthMax} characters of JSON`,
+        );
+      await metadata.topic(this.#target.topic, { signal });
+      if (!metadata.isEndUser && !this.#target.options.subject)
+        throw new DomainError('INVALID_REQUEST', "presence needs an end user's token, or the option subject");
+      signal.throwIfAborted();
+      await this.#send(heartbeat);
+      this.#writeError = undefined;
+    } catch (thrown) {
+      if (isPermanent(thrown)) this.#writeError = toClientError(thrown);
+      else this.#heartbeats.retry(clock.monotonicMs());
+    }
+    this.#refresh?.();
+  }
+
+  async #leave(): Promise<void> {
+    await this.#send(this.#heartbeats.leave(this.#ports.clock.monotonicMs())).catch(() => undefined);
+  }
+
+  async #send(heartbeat: Heartbeat): Promise<void> {
+    const { topic, room, options } = this.#target;
+    const { client, metadata } = this.#run;
+    const headers = options.subject && !metadata.isEndUser ? { [subjectHeader]: options.subject } : {};
+    this.#producer ??= client.producer({ deliveryTimeoutMs: writeMs });
+    await this.#producer.send(topic, JSON.stringify(heartbeat), { key: room, headers });
+  }
+}
+
+function addAll(roster: Roster<unknown>, records: readonly ConsumedRecord<string, Uint8Array>[]): void {
+  for (const record of records) {
+    const { subject, valueBytes, partition, offset } = record;
+    if (subject === undefined || valueBytes === undefined) continue;
+    roster.add({
+      subject,
+      text: codec.string.decode(valueBytes),
+      partition,
+      offset,
+      timeMs: ConsumedRecord.appendTimeOf(record),
+    });
+  }
+}

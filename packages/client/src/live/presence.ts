@@ -1,0 +1,34 @@
+/** `client.presence()`: who is in a room, and with which state. `presence-run.ts` keeps it up to date. */
+
+import type * as code from './part.ts';
+import type { OwnState, PresenceSnapshot, PresenceTarget } from './presence-types.ts';
+import type { LiveDeps, Run } from './run.ts';
+import { LiveStore } from './store.ts';
+
+export class Presence<State> extends LiveStore<PresenceSnapshot<State>> {
+  readonly #target: PresenceTarget;
+  readonly #deps: LiveDeps;
+  #own: OwnState | undefined;
+  #run: code.PresenceRun<State> | undefined;
+
+  constructor(target: PresenceTarget, deps: LiveDeps) {
+    super(deps, { status: 'loading', members: [] });
+    this.#target = target;
+    this.#deps = deps;
+  }
+
+  /**
+   * Enters the room, or changes this tab's state, which is up to 1,000 characters of JSON. The tab stays until the last subscriber has gone.
+   * With `forMs`, the state ends after that time, as suits typing. Call it as often as you like: it writes only what others need to know.
+   */
+  set(state?: State, options: OwnState['options'] = {}): void {
+    this.#own = { json: JSON.stringify(state), options, atMs: this.#deps.metadata.ports.clock.monotonicMs() };
+    this.start();
+    this.#run?.wake();
+  }
+
+  protected run({ PresenceRun }: typeof code, run: Run<PresenceSnapshot<State>>): Promise<void> {
+    this.#run = new PresenceRun(this.#target, () => this.#own, run);
+    return this.#run.follow();
+  }
+}

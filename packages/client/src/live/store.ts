@@ -1,0 +1,94 @@
+/**
+ * The part of a view or a presence that a UI subscribes to. It does nothing until its first subscriber, and stops after its last, so it
+ * can be created during a rendering that is discarded or runs on a server.
+ */
+import { DomainError } from '@fleetmq/shared';
+import { toClientError } from '../rpc/errors.ts';
+import type { Part } from '../rpc/parts.ts';
+import type * as code from './part.ts';
+import type { LiveDeps, LiveStatus, Run } from './run.ts';
+
+const livePart: Part<typeof code> = { name: 'live', import: () => import('./part.ts') };
+
+export abstract class LiveStore<Snapshot extends LiveStatus> implements AsyncDisposable {
+  readonly #deps: LiveDeps;
+  readonly #listeners = new Set<() => void>();
+  #snapshot: Snapshot;
+  #running: AbortController | undefined;
+  #ended: Promise<void> | undefined;
+
+  constructor(deps: LiveDeps, snapshot: Snapshot) {
+    this.#deps = deps;
+    this.#snapshot = snapshot;
+  }
+
+  /** Returns the same object until something changes. */
+  readonly snapshot = (): Snapshot => this.#snapshot;
+
+  /** Calls the listener now and after each change. Returns the function that unsubscribes it. */
+  readonly subscribe = (listener: (snapshot: Snapshot) => void): (() => void) => {
+    // An async function makes one listener's error an unhandled rejection, instead of stopping the others.
+    const notify = async (): Promise<void> => listener(this.#snapshot);
+    this.start();
+    this.#listeners.add(notify);
+    void notify();
+    return () => {
+      this.#listeners.delete(notify);
+      // React's strict mode subscribes again at once.
+      queueMicrotask(() => this.#listeners.size > 0 || this.#stop({ status: 'loading', error: undefined }));
+    };
+  };
+
+  /** Loads everything again, for example after an error or once a lost room has been granted again. */
+  readonly reload = (): void => {
+    if (this.#running === undefined) return;
+    this.#stop({ status: 'loading', error: undefined });
+    this.start();
+  };
+
+  /** Stops at once. Without this, it stops after its last subscriber or with the client. A new subscriber starts it again. */
+  async close(): Promise<void> {
+    this.#stop({ status: 'error', error: new DomainError('CANCELLED', 'closed') });
+    await this.#ended;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** Resolves once the run's signal has aborted and it has cleaned up. */
+  protected abstract run(part: typeof code, run: Run<Snapshot>): Promise<void>;
+
+  protected start(): void {
+    if (this.#running !== undefined) return;
+    this.#running = new AbortController();
+    this.#ended = this.#run(this.#running.signal);
+  }
+
+  protected publish(change: Partial<Snapshot>): void {
+    this.#snapshot = { ...this.#snapshot, ...change };
+    for (const notify of [...this.#listeners]) notify();
+  }
+
+  #stop(status: LiveStatus): void {
+    const running = this.#running;
+    this.#running = undefined;
+    running?.abort();
+    if (running !== undefined) this.publish(status as Snapshot);
+  }
+
+  async #run(signal: AbortSignal): Promise<void> {
+    const publish = (change: Partial<Snapshot>): void => {
+      if (!signal.aborted) this.publish(change);
+    };
+    let disown: (() => void) | undefined;
+    try {
+      disown = this.#deps.own(() => this.close());
+      const part = await this.#deps.parts.loadWhenOnline(livePart, signal, Number.POSITIVE_INFINITY);
+      if (!signal.aborted) await this.run(part, { ...this.#deps, signal, snapshot: this.snapshot, publish });
+    } catch (thrown) {
+      publish({ status: 'error', error: toClientError(thrown) } as Snapshot);
+    }
+    disown?.();
+  }
+}

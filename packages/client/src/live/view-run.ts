@@ -1,0 +1,218 @@
+/**
+ * Keeps a view up to date. A session reads the newest page, follows the topic from there, and reads further pages whenever the list is
+ * short. After a failure, a new session loads as many records again, while the old ones stay visible.
+ */
+import { pause } from '@fleetmq/shared';
+import type { HistoryCursor } from '../consumer/history-cursor.ts';
+import { onlyKeysRule, selectionOf } from '../consumer/keys.ts';
+import { readingRules } from '../consumer/options.ts';
+import { ConsumedRecord } from '../consumer/record.ts';
+import { checkArgument } from '../options/call-bounds.ts';
+import { checkOptions, is } from '../options/check-options.ts';
+import { toClientError } from '../rpc/errors.ts';
+import { codec, type Serde } from '../values/serde.ts';
+import type { Run } from './run.ts';
+import { repeatSessions } from './sessions.ts';
+import { type PageRequest, ViewList } from './view-list.ts';
+import type { ViewOptions, ViewSnapshot } from './view-types.ts';
+import type { Entry } from './window.ts';
+
+const rules = {
+  topic: is.string,
+  onlyKeys: onlyKeysRule,
+  limit: is.integer(1, 10_000),
+  perKey: is.boolean,
+  key: readingRules.key,
+  value: readingRules.value,
+  idOf: is.function,
+  isEdit: is.function,
+  initial: is.rule('a snapshot', (value) => Array.isArray(Object(value).records)),
+};
+
+/** After a page was denied, the feed names the lost keys well within this time. */
+const deniedMs = 3_000;
+const idleMs = 3_600_000;
+
+export class ViewRun<Value> {
+  readonly #options: ViewOptions<Value>;
+  readonly #run: Run<ViewSnapshot<Value>>;
+  readonly #limit: number;
+  #capacity: number;
+  /** Undefined until a session has filled it. */
+  #list: ViewList<Value> | undefined;
+  #wake: (() => void) | undefined;
+  #older: Promise<void> | undefined;
+  #onOlder: (() => void) | undefined;
+
+  constructor(given: ViewOptions<Value>, run: Run<ViewSnapshot<Value>>) {
+    const options = checkOptions({ isStrict: true }, 'view()', given, rules, { code: 'INVALID_REQUEST' });
+    checkArgument('onlyKeys', options.onlyKeys, onlyKeysRule);
+    selectionOf(options.onlyKeys, options.key);
+    this.#options = options;
+    this.#run = run;
+    this.#limit = options.limit ?? 50;
+    this.#capacity = Math.max(this.#limit, options.perKey ? 0 : run.snapshot().records.length);
+  }
+
+  async follow(): Promise<void> {
+    try {
+      await repeatSessions(this.#run, (signal) => this.#session(signal).finally(() => this.#endSession()));
+    } catch (thrown) {
+      const error = toClientError(thrown);
+      if (error.code !== 'UNAUTHORIZED') throw error;
+      const { onlyKeys } = this.#options;
+      const deniedKeys = 'prefix' in onlyKeys ? [] : onlyKeys;
+      this.#run.publish({ status: 'error', error, records: [], hasOlder: false, invalidCount: 0, deniedKeys });
+    }
+  }
+
+  loadOlder(): Promise<void> | undefined {
+    const { snapshot, publish, signal } = this.#run;
+    if (this.#older !== undefined || !snapshot().hasOlder || snapshot().error || signal.aborted) return this.#older;
+    this.#capacity += this.#limit;
+    this.#older = new Promise((resolve) => {
+      this.#onOlder = resolve;
+    });
+    this.#wake?.();
+    publish({ isLoadingOlder: true });
+    return this.#older;
+  }
+
+  async #session(signal: AbortSignal): Promise<void> {
+    const { topic, onlyKeys, perKey = false } = this.#options;
+    const list = new ViewList<Value>(onlyKeys, perKey);
+    const newer = await this.#readPage(list, list.nextRequest(this.#capacity) as PageRequest, signal);
+    // Only a feed says which keys are lost, so it opens first if the page is denied.
+    const from = newer ?? (await this.#run.client.history({ topic, onlyKeys: [], signal })).newer;
+    if (newer === undefined) list.startAt(from);
+    await Promise.all([this.#followFeed(list, from, signal), this.#keepFilled(list, newer === undefined, signal)]);
+  }
+
+  #endSession(): void {
+    this.#list = undefined;
+    this.#endLoadingOlder();
+    this.#run.publish({ isLoadingOlder: false });
+  }
+
+  #endLoadingOlder(): void {
+    this.#onOlder?.();
+    this.#older = undefined;
+  }
+
+  async #followFeed(list: ViewList<Value>, from: HistoryCursor, signal: AbortSignal): Promise<void> {
+    const { topic, onlyKeys, key = codec.string } = this.#options;
+    const feed = this.#run.client.consumer({
+      topic,
+      onlyKeys,
+      key,
+      from,
+      signal,
+      unavailableTimeoutMs: Number.POSITIVE_INFINITY,
+      onUnreadable: 'skip',
+      onErase: (erasure) => {
+        list.erase(erasure);
+        this.#onChange();
+      },
+      onDenied: (keys) => {
+        list.deny(keys);
+        this.#onChange();
+      },
+    });
+    for await (const batches of feed.polls()) {
+      list.add(batches.flatMap(({ records }) => records.map((record) => this.#entryOf(record))));
+      this.#onChange();
+    }
+  }
+
+  #onChange(): void {
+    if (this.#wake !== undefined) this.#wake();
+    else this.#publish();
+  }
+
+  async #keepFilled(list: ViewList<Value>, isDenied: boolean, signal: AbortSignal): Promise<void> {
+    if (isDenied) await this.#awaitChange(deniedMs, signal);
+    while (!signal.aborted) {
+      const request = list.nextRequest(this.#capacity);
+      if (request === undefined) {
+        this.#list = list;
+        this.#endLoadingOlder();
+      }
+      // A listener may call `loadOlder`, which must find the wait in place.
+      const next = request === undefined ? this.#awaitChange(idleMs, signal) : this.#refill(list, request, signal);
+      this.#publish();
+      await next;
+    }
+  }
+
+  async #refill(list: ViewList<Value>, request: PageRequest, signal: AbortSignal): Promise<void> {
+    const deniedCount = list.deniedKeys.size;
+    const newer = await this.#readPage(list, request, signal);
+    if (newer === undefined && list.deniedKeys.size === deniedCount) await this.#awaitChange(deniedMs, signal);
+  }
+
+  async #awaitChange(timeoutMs: number, signal: AbortSignal): Promise<void> {
+    await pause(this.#run.metadata.ports.timers, timeoutMs, signal, (wake) => {
+      this.#wake = wake;
+      return () => {
+        this.#wake = undefined;
+      };
+    });
+  }
+
+  /** Returns where the page ends, or undefined if it is denied. */
+  async #readPage(
+    list: ViewList<Value>,
+    request: PageRequest,
+    signal: AbortSignal,
+  ): Promise<HistoryCursor | undefined> {
+    const { topic, key = codec.string } = this.#options;
+    try {
+      const { records, ...page } = await this.#run.client.history({ ...request, topic, key, signal });
+      list.addPage(request, { ...page, entries: records.map((record) => this.#entryOf(record)) });
+      return page.newer;
+    } catch (thrown) {
+      if (toClientError(thrown).code === 'UNAUTHORIZED') return undefined;
+      throw thrown;
+    }
+  }
+
+  /** Keeps the snapshot, and its list of records, unless they have changed. */
+  #publish(): void {
+    if (this.#list === undefined) return;
+    const { records, ...rest } = this.#list.content;
+    const shown = this.#run.snapshot();
+    const change = { ...rest, status: 'ready', error: undefined, isLoadingOlder: this.#older !== undefined } as const;
+    const hasSameRecords =
+      records.length === shown.records.length && records.every((each, at) => each === shown.records[at]);
+    const hasSameState = Object.entries(change).every(
+      ([name, value]) => String(Reflect.get(shown, name)) === String(value),
+    );
+    if (!hasSameRecords) this.#run.publish({ ...change, records });
+    else if (!hasSameState) this.#run.publish(change);
+  }
+
+  #entryOf(consumed: ConsumedRecord<string, Uint8Array>): Entry<Value> {
+    const { value: serde = codec.bytes as Serde<unknown> as Serde<Value>, idOf, isEdit } = this.#options;
+    const { partition, offset, timestampMs, subject, valueBytes } = consumed;
+    const id = `${partition}:${offset}`;
+    const position = { key: consumed.key ?? '', partition, offset };
+    const invalid = {
+      ...position,
+      timeMs: ConsumedRecord.appendTimeOf(consumed),
+      record: undefined,
+      identity: id,
+      isEdit: false,
+    };
+    if (valueBytes === undefined) return invalid;
+    try {
+      // Without the copy, a value could keep its whole response in memory.
+      const value = serde.decode(Uint8Array.from(valueBytes));
+      const record = { id, ...position, value, ...(subject && { subject }), timestampMs, replaces: [] };
+      const name = idOf?.(record) ?? undefined;
+      const identity = name === undefined ? id : JSON.stringify([position.key, subject, name]);
+      return { ...invalid, record, identity, isEdit: Boolean(isEdit?.(record)) };
+    } catch {
+      return invalid; // The snapshot counts it. Any member of a room can write any value.
+    }
+  }
+}

@@ -1,0 +1,51 @@
+/** `client.view()`: a live, bounded list of the records of some keys. `view-run.ts` keeps it up to date. */
+
+import type * as code from './part.ts';
+import type { LiveDeps, Run } from './run.ts';
+import { LiveStore } from './store.ts';
+import type { ViewKeys, ViewOptions, ViewRecord, ViewSnapshot } from './view-types.ts';
+
+export class View<Value> extends LiveStore<ViewSnapshot<Value>> {
+  #options: ViewOptions<Value>;
+  #run: code.ViewRun<Value> | undefined;
+
+  constructor(options: ViewOptions<Value>, deps: LiveDeps) {
+    const empty = { records: [], hasOlder: false, isLoadingOlder: false, deniedKeys: [], invalidCount: 0 };
+    super(deps, options.initial ?? { ...empty, status: 'loading' });
+    this.#options = { ...options, onlyKeys: copyOf(options.onlyKeys) };
+  }
+
+  /** Adds `limit` older records. Concurrent calls share one page. It never rejects, because the snapshot has any error. */
+  readonly loadOlder = async (): Promise<void> => await this.#run?.loadOlder();
+
+  /** Follows other keys. The records of those that stay remain visible meanwhile. The same keys again change nothing. */
+  setKeys(onlyKeys: ViewKeys): void {
+    if (JSON.stringify(onlyKeys) === JSON.stringify(this.#options.onlyKeys)) return;
+    this.#options = { ...this.#options, onlyKeys: copyOf(onlyKeys) };
+    const isKept = ({ key }: ViewRecord<Value>): boolean =>
+      'prefix' in onlyKeys ? key.startsWith(onlyKeys.prefix) : onlyKeys.includes(key);
+    this.publish({ status: 'loading', records: this.snapshot().records.filter(isKept) });
+    this.reload();
+  }
+
+  /** Resolves with the first snapshot that is ready, or rejects with its error. On a server, that gives a page its `initial`. */
+  async load(): Promise<ViewSnapshot<Value>> {
+    let unsubscribe: (() => void) | undefined;
+    return await new Promise<ViewSnapshot<Value>>((resolve, reject) => {
+      unsubscribe = this.subscribe(({ error, ...snapshot }) => {
+        if (snapshot.status === 'ready') resolve(snapshot);
+        else if (error !== undefined) reject(error);
+      });
+    }).finally(() => unsubscribe?.());
+  }
+
+  protected run({ ViewRun }: typeof code, run: Run<ViewSnapshot<Value>>): Promise<void> {
+    this.#run = new ViewRun(this.#options, run);
+    return this.#run.follow();
+  }
+}
+
+/** The caller may change its list, and pass it again. */
+function copyOf(keys: ViewKeys): ViewKeys {
+  return Array.isArray(keys) ? [...keys] : keys;
+}
