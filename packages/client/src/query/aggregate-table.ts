@@ -3,7 +3,8 @@
  * aggregate again from the start. Rows are therefore staged, and published only once they cover the whole history. The
  * table never shows a half-computed value, and only the rows that differ count as changes.
  */
-import { compareValues, type QueryColumn, type QueryRow } from './row.ts';
+import { compareValues } from './compare-values.ts';
+import type { QueryColumn, QueryRow } from './row.ts';
 
 export class AggregateTable {
   /** Open rows only, so the gateway's limit on groups applies here too. */

@@ -1,7 +1,4 @@
-/**
- * The totals of a query. A gateway counts from zero on each stream, so the totals of resumed streams are added up here.
- */
-import type { QueryProgress as WireProgress } from '@fleetmq/gen/streaming/stream';
+/** The progress that a query reports. */
 
 /**
  * The totals of a query so far. `matchedRecords` is exact. The others count the gateway's read-ahead again when a
@@ -41,25 +38,3 @@ export const noProgress: QueryProgress = {
   deletedOffsets: 0,
   isLive: false,
 };
-
-/** Adds the totals of the current stream to those `before` it. */
-export function addProgress(before: QueryProgress, stream: WireProgress): QueryProgress {
-  // An aggregate query starts again on each stream, so these have nothing before them.
-  const aggregateFailures = stream.aggregateFailures.map(({ column, records, first }) => ({
-    column,
-    records: Number(records),
-    first,
-  }));
-  return {
-    fraction: stream.fraction === 1 ? 1 : before.fraction + (1 - before.fraction) * stream.fraction,
-    scannedRecords: before.scannedRecords + Number(stream.scannedRecords),
-    scannedBytes: before.scannedBytes + Number(stream.scannedBytes),
-    matchedRecords: before.matchedRecords + Number(stream.matchedRecords),
-    failedRecords: before.failedRecords + Number(stream.failedRecords),
-    firstFailure: before.firstFailure ?? (stream.firstFailure || undefined),
-    ...(aggregateFailures.length > 0 && { aggregateFailures }),
-    lateRecords: before.lateRecords + Number(stream.lateRecords),
-    deletedOffsets: before.deletedOffsets + Number(stream.deletedOffsets),
-    isLive: stream.live,
-  };
-}

@@ -9,7 +9,7 @@ import type { QueryDone, QueryProgress as WireProgress } from '@fleetmq/gen/stre
 import { type Clock, DomainError } from '@fleetmq/shared';
 import { AggregateTable } from './aggregate-table.ts';
 import type { QueryOptions } from './options.ts';
-import { addProgress, noProgress, type QueryProgress } from './progress.ts';
+import { noProgress, type QueryProgress } from './progress.ts';
 import { QueryRecord } from './record.ts';
 import type { ResumePoint } from './resume-point.ts';
 import { type QueryRow, toRow } from './row.ts';
@@ -159,4 +159,26 @@ export class QueryRun {
     if (reason === 'scan_bytes_max' && scanBytesMax !== undefined) return 'scanBytesMax';
     return reason === 'time_max' && timeMaxMs !== undefined ? 'timeMaxMs' : undefined;
   }
+}
+
+/** A gateway counts from zero on each stream, so this adds the totals of the current stream to those `before` it. */
+function addProgress(before: QueryProgress, stream: WireProgress): QueryProgress {
+  // An aggregate query starts again on each stream, so these have nothing before them.
+  const aggregateFailures = stream.aggregateFailures.map(({ column, records, first }) => ({
+    column,
+    records: Number(records),
+    first,
+  }));
+  return {
+    fraction: stream.fraction === 1 ? 1 : before.fraction + (1 - before.fraction) * stream.fraction,
+    scannedRecords: before.scannedRecords + Number(stream.scannedRecords),
+    scannedBytes: before.scannedBytes + Number(stream.scannedBytes),
+    matchedRecords: before.matchedRecords + Number(stream.matchedRecords),
+    failedRecords: before.failedRecords + Number(stream.failedRecords),
+    firstFailure: before.firstFailure ?? (stream.firstFailure || undefined),
+    ...(aggregateFailures.length > 0 && { aggregateFailures }),
+    lateRecords: before.lateRecords + Number(stream.lateRecords),
+    deletedOffsets: before.deletedOffsets + Number(stream.deletedOffsets),
+    isLive: stream.live,
+  };
 }

@@ -16,15 +16,14 @@ import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkCloseBounds } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
-import type { Identities } from '../producer/identity.ts';
-import { producerPart } from '../producer/on-demand.ts';
+import { type ProducerCode, producerPart } from '../producer/on-demand.ts';
 import { type ProducerOptions, withDefaults } from '../producer/options.ts';
 import { Producer } from '../producer/producer.ts';
 import { hasBounds } from '../producer/send-checks.ts';
 import type { ProducerIdentity } from '../producer/window.ts';
 import type { Channel, UnaryCall } from '../rpc/channel.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
-import { checkBody, toClientError, toDuration } from '../rpc/errors.ts';
+import { checkBody, toDuration } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import type { Plain } from '../values/serde.ts';
 import {
@@ -214,6 +213,8 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
     position: TransactedPosition | undefined,
   ): Promise<Result> {
     const transactionalId = this.#transactionalId;
+    // Getting the identity has loaded the part.
+    const { CallsOfWork, TransactionIdentity } = this.#deps.parts.loaded(producerPart) as ProducerCode;
     const calls = new CallsOfWork();
     const lists: Promise<void>[] = [];
     const onDelivery: ProducerOptions<Key, Value>['onDelivery'] = (report) => {
@@ -360,34 +361,6 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
 
 type Work<Key, Value, Result> = (transaction: Transaction<Key, Value>) => Promise<Result>;
 
-/** Tracks the calls that a transaction's work starts. A failed call fails the transaction even if it is not awaited. */
-class CallsOfWork {
-  /** The first failure. */
-  failure: DomainError | undefined;
-  readonly #open = new Set<Promise<void>>();
-
-  note(call: Promise<unknown>): Promise<void> {
-    return call.then(
-      () => undefined,
-      (error: unknown) => {
-        this.failure ??= toClientError(error);
-      },
-    );
-  }
-
-  /** Tracks a call that must finish before the commit. */
-  follow(call: Promise<void>): Promise<void> {
-    const noted = this.note(call);
-    this.#open.add(noted);
-    void noted.then(() => this.#open.delete(noted));
-    return call;
-  }
-
-  async ended(): Promise<void> {
-    while (this.#open.size > 0) await Promise.all(this.#open);
-  }
-}
-
 /**
  * Returns the error for a commit whose outcome is unknown. That includes PRODUCER_FENCED, because a successful response
  * may have been lost before another producer took over.
@@ -403,23 +376,4 @@ function told(reason: unknown, mayCount: boolean): unknown {
   const what = mayCount ? 'the transaction may have been committed' : 'the transaction was not committed';
   const options = { outcomeUnknown: mayCount, cause: reason, ...(mayCount && { retriable: false }) };
   return new DomainError(code, `${what}: ${message}`, options);
-}
-
-/** A transaction's only identity. A partition whose sequence breaks cannot recover, so the transaction fails. */
-class TransactionIdentity implements Identities {
-  readonly transactionalId: string;
-  readonly #identity: ProducerIdentity;
-  lastError: DomainError | undefined;
-
-  constructor(transactionalId: string, identity: ProducerIdentity) {
-    this.transactionalId = transactionalId;
-    this.#identity = identity;
-  }
-
-  acquire(broken: ProducerIdentity | undefined): Promise<ProducerIdentity> {
-    if (broken === undefined) return Promise.resolve(this.#identity);
-    const text = `a write of ${this.transactionalId} failed, so its transaction is aborted`;
-    this.lastError = new DomainError('OUT_OF_ORDER_SEQUENCE', text);
-    return Promise.reject(this.lastError);
-  }
 }
