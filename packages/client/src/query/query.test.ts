@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { DomainError, errorNumber } from '@fleetmq/shared';
 import fc from 'fast-check';
-import { compareValues } from './row.ts';
+import { compareValues } from './compare-values.ts';
 import { inOrder, lost, recordEvent, scriptedGateway } from './testing/scripted-gateway.ts';
 
 const started = { case: 'started', value: {} };
