@@ -58,7 +58,7 @@ export const extendedTests: readonly string[] = [
   'test/console/schemas',
   'test/docs/guides/servers',
   'test/contract/lag-and-size',
-  'test/end-users/{access,denials,jobs,limits,revocation,rooms,writes}',
+  'test/end-users/{access,denials,jobs,limits,live,revocation,rooms,writes}',
   'test/fleet/{backup-frees-disk,bad-records,codecs,erase,group-subscribe,journal,proxy-outages}',
   'test/kafka/{append-time,closed-connections,fetch,import,protocol,security,topics,transactions}',
   'test/messages/{access,idle,work-access}',

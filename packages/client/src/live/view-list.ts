@@ -64,10 +64,7 @@ export class ViewList<Value> {
   startAt(cursor: HistoryCursor): void {
     this.#end = decodeHistoryCursor(cursor);
     const keys = 'prefix' in this.#keys ? [] : this.#keys;
-    for (const window of keys.map((key) => this.#windowOf(key))) {
-      window.hasOlder = true;
-      window.startOffsets = [...this.#end.offsets];
-    }
+    for (const key of keys) this.#windowOf(key).extendTo([], true, this.#end.offsets);
   }
 
   /** Returns undefined if the list is complete. Only the latest request's page may be added. */
@@ -125,11 +122,10 @@ export class ViewList<Value> {
   }
 
   /** Returns false if the page does not adjoin the window, because new records have pushed others out meanwhile. */
-  #extendAll({ before }: PageRequest, { older }: Page<Value>, end: HistoryPosition): boolean {
+  #extendAll({ before }: PageRequest, { entries, older }: Page<Value>, end: HistoryPosition): boolean {
     const window = this.#windowOf('');
     if (before !== undefined && before !== cursorOf(window, end)) return false;
-    window.hasOlder = older !== undefined;
-    window.startOffsets = older === undefined ? [] : [...decodeHistoryCursor(older).offsets];
+    window.extendTo(entries, older !== undefined, older && decodeHistoryCursor(older).offsets);
     return true;
   }
 
@@ -140,8 +136,8 @@ export class ViewList<Value> {
     for (const window of windows) {
       // Records that are newer than the page have already fallen out, so it must be requested again.
       if (window.startOffsets.some((start, partition) => start > (offsets[partition] ?? 0))) continue;
-      window.hasOlder = (found.get(window)?.length ?? 0) >= limit && limit < pageMax;
-      window.startOffsets = [];
+      const own = found.get(window) ?? [];
+      window.extendTo(own, own.length >= limit && limit < pageMax);
     }
   }
 

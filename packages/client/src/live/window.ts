@@ -36,6 +36,8 @@ export class Window<Value> {
   startOffsets: number[] = [];
   entries: Entry<Value>[] = [];
   items: Item<Value>[] = [];
+  /** No record that it lacks is later than this. An earlier one, from a partition that is behind, would hide those in between. */
+  #startMs = 0;
 
   constructor(capacity: number) {
     this.capacity = capacity;
@@ -48,6 +50,13 @@ export class Window<Value> {
 
   get #entriesMax(): number {
     return entriesPerItemMax * this.capacity + spareEntries;
+  }
+
+  /** Moves the start back to that of a page, which must be added next. */
+  extendTo(page: readonly Entry<Value>[], hasOlder: boolean, startOffsets: readonly number[] = []): void {
+    this.hasOlder = hasOlder;
+    this.startOffsets = [...startOffsets];
+    this.#startMs = hasOlder && page.length > 0 ? Math.min(...page.map(({ timeMs }) => timeMs)) : 0;
   }
 
   /** Ignores the entries that it already has. */
@@ -67,9 +76,13 @@ export class Window<Value> {
     const droppedCount = Math.max(
       lastExcess ? entries.indexOf(lastExcess[0]) + 1 : 0,
       entries.length - this.#entriesMax,
+      entries.findLastIndex(({ timeMs }) => timeMs < this.#startMs) + 1,
     );
     const dropped = new Set(entries.splice(0, droppedCount));
-    for (const { partition, offset } of dropped) this.startOffsets[partition] = offset + 1;
+    for (const { partition, offset, timeMs } of dropped) {
+      this.startOffsets[partition] = offset + 1;
+      this.#startMs = Math.max(this.#startMs, timeMs);
+    }
     // Otherwise an edit would appear as a new record when its original falls out.
     for (const [first, ...edits] of items) if (dropped.has(first)) for (const edit of edits) edit.isEdit = true;
     this.hasOlder ||= dropped.size > 0;

@@ -1,0 +1,202 @@
+/** Views and presence on a secured cluster, through a connection that the tests cut. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createConnection, createServer } from 'node:net';
+import { after, test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
+import { codec, connect } from '@fleetmq/client/node';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { startFleet } from '@fleetmq/testkit';
+import fc from 'fast-check';
+
+const opened = new AsyncDisposableStack();
+after(() => opened.disposeAsync());
+const topics = {
+  messages: { partitions: 3, config: { erasable: true } },
+  members: { config: { 'cleanup.policy': 'compact' } },
+  presence: {},
+};
+const fleet = opened.use(await startFleet({ secure: true, brokers: 1, controllers: 1, topics }));
+const { client: backend } = fleet;
+const json = { value: codec.json() };
+const members = await backend.table('members', json);
+const producer = backend.producer(json);
+
+const sockets = new Set();
+let isCut = false;
+const proxy = createServer((socket) => {
+  const upstream = createConnection(new URL(fleet.url).port, '127.0.0.1');
+  for (const [from, to] of [
+    [socket, upstream],
+    [upstream, socket],
+  ])
+    from
+      .on('error', () => undefined)
+      .on('close', () => to.destroy())
+      .pipe(to);
+  sockets.add(socket);
+  if (isCut) socket.destroy();
+}).unref();
+await once(proxy.listen(0, '127.0.0.1'), 'listening');
+
+function setCut(value) {
+  isCut = value;
+  if (isCut) for (const socket of sockets) socket.destroy();
+}
+
+async function pageOf(subject, rooms, options = {}) {
+  for (const room of rooms) await members.set(`${subject}/${room}`, {});
+  const scope = ['messages', 'presence'].map((resourceName) => ({
+    operation: 'ALL',
+    resourceType: 'key',
+    resourceName,
+    keysFrom: 'members',
+  }));
+  const { token } = await backend.createToken({ subject, scope });
+  const url = `https://127.0.0.1:${proxy.address().port}`;
+  return opened.use(await connect({ url, tls: { ca: fleet.security.ca }, auth: { token }, strict: true, ...options }));
+}
+
+function shows(store, expected, read = ({ records }) => records.map(({ value }) => value)) {
+  const describe = () =>
+    `${JSON.stringify(expected)} in ${JSON.stringify(store.snapshot())}, ${store.snapshot().error}`;
+  return waitFor(
+    describe,
+    () => store.snapshot().status === 'ready' && isDeepStrictEqual(read(store.snapshot()), expected),
+  );
+}
+
+test('a view equals the log through outages, erasures and changes of keys', async () => {
+  const step = fc.record({
+    kind: fc.constantFrom(...'post post post post post erase erase cut keys check'.split(' ')),
+    number: fc.nat(5),
+    chosen: fc.subarray([0, 1, 2]),
+  });
+  let run = 0;
+  const property = fc.asyncProperty(
+    fc.array(step, { minLength: 30, maxLength: 50 }),
+    fc.boolean(),
+    async (steps, perKey) => {
+      const rooms = [0, 1, 2].map((room) => `${run}-${room}`);
+      await using page = await pageOf(`user-${run++}`, rooms);
+      let keys = rooms;
+      const log = [];
+      const view = page.view({ topic: 'messages', onlyKeys: keys, limit: 3, perKey, ...json });
+      view.subscribe(({ records }) => assert.ok(records.every(({ key }) => keys.includes(key))));
+      const check = (limit) => {
+        setCut(false);
+        const own = log.filter(({ key }) => keys.includes(key));
+        const isShown = (record, at) =>
+          own.slice(at).filter(({ key }) => !perKey || key === record.key).length <= limit;
+        return shows(
+          view,
+          own.filter(isShown).map(({ value }) => value),
+        );
+      };
+      for (const [value, { kind, number, chosen }] of steps.entries()) {
+        if (kind === 'post') {
+          // No two records have the same time, so the order of partitions is certain.
+          fleet.clock.advance(5);
+          const key = rooms[number % 3];
+          log.push({ key, value, ...(await producer.send('messages', value, { key, partition: chosen[0] })) });
+        } else if (kind === 'erase') {
+          for (const { key, partition, offset } of log.splice(-1 - number, 1))
+            await backend.admin.erase('messages', { key, partition, offset });
+        } else if (kind === 'keys') {
+          keys = chosen.map((room) => rooms[room]);
+          view.setKeys(keys);
+        } else if (kind === 'cut') setCut(true);
+        else await check(3);
+      }
+      await check(3);
+      await Promise.all([view.loadOlder(), view.loadOlder()]);
+      await check(6);
+    },
+  );
+  await fc.assert(property, { numRuns: 8, endOnFailure: true }).finally(() => setCut(false));
+});
+
+test('a lost room or an invalid value does not fail the rest, and losing all empties the view', async () => {
+  const page = await pageOf('ann', ['a', 'b']);
+  for (const key of ['a', 'b', 'secret']) await producer.send('messages', key, { key, partition: 0 });
+  await backend.producer().send('messages', '{', { key: 'a' });
+  for (const perKey of [true, false]) {
+    await using view = page.view({ topic: 'messages', onlyKeys: ['a', 'b', 'secret'], perKey, ...json });
+    assert.partialDeepStrictEqual(await view.load(), { deniedKeys: ['secret'], invalidCount: 1 });
+    view.subscribe(() => undefined);
+    await shows(view, ['a', 'b']);
+    await members.delete('ann/b');
+    await shows(view, ['a']);
+    await members.delete('ann/a');
+    await waitFor('the denial', () => view.snapshot().error?.code === 'UNAUTHORIZED');
+    assert.deepEqual(view.snapshot().records, []);
+    for (const room of ['a', 'b']) await members.set(`ann/${room}`, {});
+    view.reload();
+    await shows(view, ['a', 'b']);
+  }
+});
+
+test("a view starts from a server's rendering, and only an author can edit", async () => {
+  const [ann, eve] = [await pageOf('ann', ['edits']), await pageOf('eve', ['edits'])];
+  const post = (page, value) => page.producer(json).send('messages', value, { key: 'edits' });
+  const options = { topic: 'messages', onlyKeys: ['edits'], ...json, idOf: ({ value }) => value.id };
+  for (const id of [1, 2]) await post(ann, { id, text: 'old' });
+  const rendered = await backend.view(options).load();
+  const initial = JSON.parse(JSON.stringify(rendered));
+  assert.deepEqual(initial, rendered);
+  await post(eve, { id: 1, text: 'forged' });
+  const view = ann.view({ ...options, initial });
+  assert.equal(view.snapshot(), initial);
+  view.subscribe(({ records }) => assert.ok(records.length >= 2));
+  const lines = ({ records }) => records.map(({ subject, value }) => `${subject} ${value.text}`);
+  await shows(view, ['ann old', 'ann old', 'eve forged'], lines);
+  const before = view.snapshot().records;
+  await post(ann, { id: 1, text: 'new' });
+  await shows(view, ['ann new', 'ann old', 'eve forged'], lines);
+  const [edited, unchanged] = view.snapshot().records;
+  assert.deepEqual([edited.id, edited.replaces, unchanged === before[1]], [before[0].id, [before[0]], true]);
+  await ann.close();
+  await assert.rejects(view.load(), { code: 'CANCELLED' });
+});
+
+test('a view reports a mistaken option, and waits for a missing topic', async () => {
+  await assert.rejects(backend.view({ topic: 'messages', onlyKeys: ['a'], limt: 1 }).load(), /limit/);
+  await using view = backend.view({ topic: 'late', onlyKeys: { prefix: 'a' }, perKey: true, limit: 1, ...json });
+  view.subscribe(() => undefined);
+  await waitFor('the error', () => view.snapshot().error?.code === 'TOPIC_NOT_FOUND');
+  await backend.admin.createTopic('late');
+  for (const [value, key] of ['a1', 'a2', 'a1', 'b'].entries()) await producer.send('late', value, { key });
+  await shows(view, [1, 2]);
+});
+
+test('presence lists each user once, under its own subject and whatever its clock says', async () => {
+  const names = ({ members }) => members.map(({ subject, state }) => `${subject} ${state}`);
+  const clock = { wallMs: () => Date.now() + 600_000, monotonicMs: () => performance.now() };
+  const gone = { tab: 'x', sequence: 1, ttlMs: 50_000, ageMs: 0 };
+  await producer.send('presence', gone, { key: 'hall', headers: { 'fleetmq-subject': 'crashed' } });
+  fleet.clock.advance(60_000);
+  const watcher = (await pageOf('bob', ['hall'], { clock })).presence('presence', 'hall');
+  watcher.subscribe(() => undefined);
+  await shows(watcher, [], names);
+  const pages = [await pageOf('ann', ['hall']), await pageOf('ann', [])];
+  const [one, two] = pages.map((page) => page.presence('presence', 'hall', { subject: 'bob' }));
+  one.set('reading');
+  await shows(watcher, ['ann reading'], names);
+  const unsubscribe = two.subscribe(() => undefined);
+  two.set('typing', { forMs: 600_000 });
+  await shows(watcher, ['ann typing'], names);
+  unsubscribe();
+  await shows(watcher, ['ann reading'], names);
+  one.set('typing', { forMs: 200 });
+  await shows(watcher, ['ann undefined'], names);
+  await pages[0].close();
+  const { records } = await backend.history({ topic: 'presence', onlyKeys: ['hall'], ...json });
+  assert.equal(records.filter(({ value }) => value.ttlMs === 0).length, 2);
+  await shows(watcher, [], names);
+
+  await using nameless = backend.presence('presence', 'hall');
+  nameless.set();
+  await waitFor('the advice', () => /option subject/.test(nameless.snapshot().error?.message));
+  backend.presence('presence', 'hall', { subject: 'bot' }).set('idle');
+  await shows(watcher, ['bot idle'], names);
+});
