@@ -150,9 +150,15 @@ export class Client implements AsyncDisposable {
     const { denials } = this.#session;
     this.#ports = { ...ports, denials };
     if (auth !== undefined && !allowPlaintextAuth) deps.entrance.urls.forEach(assertEncrypted);
+    const access = deps.canGoOffline ? this.#reported.access.watch(() => this.#session.hasCredentials) : undefined;
     const pool = createChannelPool((url) => {
       const retries = denials && denialRetries(denials, ports.clock);
-      const channel = intercept(watched.channel(url), retries, authentication(url, this.#session, allowPlaintextAuth));
+      const channel = intercept(
+        watched.channel(url),
+        access,
+        retries,
+        authentication(url, this.#session, allowPlaintextAuth),
+      );
       return tracing?.channel(channel) ?? channel;
     });
     deps.onPool?.(pool);
@@ -188,6 +194,7 @@ export class Client implements AsyncDisposable {
    * `connecting` until a server has responded, and `reconnecting` while none responds any more. The state follows the
    * client's calls and a browser's `offline` and `online` events, so an idle client does not notice a server's outage.
    * A page reports a failed call only if a further one fails too, or takes 2.5 s, because following a link fails calls too.
+   * A page also reports `reconnecting` while its token is revoked, or while its feeds keep getting no response.
    */
   get connectionState(): ConnectionState {
     return this.#reported.state;

@@ -69,7 +69,7 @@ export async function connect(options: WebConnectOptions): Promise<Client> {
       ports: ambientPorts,
       open: handlersOf(limited).stream,
       isCrowded: () => tabsOf(url)?.isCrowded(1) === true,
-      pendingLookups: lookups.pending,
+      isLoading: lookups.isBusy,
     });
     sharings.set(url, sharing);
     return intercept(limited, sharing.interceptor);

@@ -39,15 +39,13 @@ export function limitsOf(baseUrl: string): Limits | undefined {
 
 function createLimits(origin: string): Limits {
   const isHttp1 = watchHttp1(origin);
-  let tabs: TabConnections | undefined;
-  return {
-    slots: new StreamSlots(() => (isHttp1() ? 4 : 64), ambientPorts.timers),
-    tabs() {
-      if (!isHttp1()) return undefined;
-      tabs ??= joinTabs(origin, { ...ambientPorts, onExit: onPageHide });
-      return tabs;
-    },
+  let joined: TabConnections | undefined;
+  const tabs = (): TabConnections | undefined => {
+    if (!isHttp1()) return undefined;
+    joined ??= joinTabs(origin, { ...ambientPorts, onExit: onPageHide });
+    return joined;
   };
+  return { slots: new StreamSlots(() => (isHttp1() ? 4 : 64), tabs, ambientPorts), tabs };
 }
 
 function joinTabs(origin: string, ports: ClientPorts): TabConnections | undefined {
@@ -96,10 +94,7 @@ export function browserLimits(address: string): Interceptor | undefined {
           ending.abort();
         }
       }
-      return limits.slots.run(
-        call,
-        (signal) => limits.tabs()?.run({ ...call, signal, offerTurnEnd }, open) ?? open(signal),
-      );
+      return limits.slots.run({ ...call, offerTurnEnd }, open);
     },
   };
 }

@@ -44,6 +44,8 @@ export interface ServerStreamCall extends CallCredentials {
   readonly onData?: ((bytes?: number) => void) | undefined;
   /** The last attempt failed, so this one is not worth interrupting a shared stream at once. */
   readonly isRetry?: boolean | undefined;
+  /** The response may not begin until there is news, so a turn does not wait for it. */
+  readonly isLongPoll?: boolean | undefined;
   /** The stream is costly to resume, so a browser that is short of connections must not make it take turns. */
   readonly keepsSlot?: boolean | undefined;
   /** Asks such a stream whether it could resume now. If it returns true, the stream is ended. */

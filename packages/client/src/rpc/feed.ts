@@ -3,7 +3,7 @@ import type { FeedCall } from '@fleetmq/gen/client/feeds';
 import { type DomainError, Ring } from '@fleetmq/shared';
 import type { ServerStreamCall, UnaryCall } from './channel.ts';
 import { cancelled } from './errors.ts';
-import type { StreamRequest } from './interceptor.ts';
+import type { Handlers, StreamRequest } from './interceptor.ts';
 
 export interface FeedRequest {
   readonly request: Exclude<FeedCall['request'], { case: undefined }>;
@@ -14,25 +14,22 @@ export interface FeedRequest {
 
 export class Feed {
   readonly wanted: FeedRequest;
+  readonly isRetry: boolean;
+  readonly canBeAlone: boolean;
   /** Until then, the request can be sent again unchanged. */
   hasResponded = false;
+  bytes = 0;
   /** `SharedStream` limits it by `bytes`. */
   readonly #messages = new Ring<Uint8Array>(Number.POSITIVE_INFINITY);
-  #bytes = 0;
+  #ownCall: AbortController | undefined;
   #end: { readonly error: DomainError | undefined } | undefined;
   #wakeReader: (() => void) | undefined;
   #onTaken: (() => void) | undefined;
 
   constructor(wanted: FeedRequest) {
     this.wanted = wanted;
-  }
-
-  get bytes(): number {
-    return this.#bytes;
-  }
-
-  get isRetry(): boolean {
-    return this.wanted.call.isRetry === true;
+    this.isRetry = wanted.call.isRetry === true;
+    this.canBeAlone = wanted.alone !== undefined;
   }
 
   get hasEnded(): boolean {
@@ -43,24 +40,44 @@ export class Feed {
     if (this.hasEnded) return;
     this.hasResponded = true;
     this.#messages.push(message);
-    this.#bytes += sizeOf(message);
+    this.bytes += sizeOf(message);
     this.#wakeReader?.();
   }
 
   end(error?: DomainError): void {
     this.#end ??= { error };
+    this.#ownCall?.abort();
     this.#wakeReader?.();
     this.#onTaken?.();
+  }
+
+  /** An empty message is a valid response without news, so the caller repeats its call at once. */
+  restart(): void {
+    this.push(new Uint8Array());
+    this.end();
   }
 
   /** Resolves when at most `bytes` are unread, or the feed has ended. */
   drained(bytes: number): Promise<void> {
     return new Promise((resolve) => {
       this.#onTaken = () => {
-        if (this.#bytes <= bytes || this.hasEnded) resolve();
+        if (this.bytes <= bytes || this.hasEnded) resolve();
       };
       this.#onTaken();
     });
+  }
+
+  /** Runs the feed as a stream of its own until it is ended here. A wait for jobs cannot be one, so its caller repeats it. */
+  async *ownResponses(open: Handlers['stream']): AsyncGenerator<Uint8Array> {
+    const { alone, call } = this.wanted;
+    if (call.signal?.aborted) throw cancelled(call.signal.reason);
+    this.#ownCall = new AbortController();
+    try {
+      yield* alone ? open({ ...alone, call: { ...call, signal: this.#ownCall.signal } }) : [new Uint8Array()];
+    } catch (error) {
+      if (!this.hasEnded) throw error;
+    }
+    if (this.hasEnded) yield* this.responses();
   }
 
   async *responses(): AsyncGenerator<Uint8Array> {
@@ -69,7 +86,7 @@ export class Feed {
       if (signal?.aborted) throw cancelled(signal.reason);
       const message = this.#messages.shift();
       if (message !== undefined) {
-        this.#bytes -= sizeOf(message);
+        this.bytes -= sizeOf(message);
         this.#onTaken?.();
         yield message;
       } else if (this.#end === undefined) {

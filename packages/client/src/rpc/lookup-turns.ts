@@ -13,13 +13,13 @@ const lookupsMax = { http2: 12, http1: 4 };
 /** The caller of a lookup that has waited long has no time left for its own retries. */
 const lateAttemptsMax = 3;
 
-/** `pending` returns the number of lookups that are waiting or in flight. */
-export function lookupTurns(clock: Clock, isHttp1: () => boolean): Interceptor & { pending(): number } {
+/** `isBusy` returns whether several lookups are waiting or in flight. */
+export function lookupTurns(clock: Clock, isHttp1: () => boolean): Interceptor & { isBusy(): boolean } {
   let pending = 0;
   const turns = { http2: new Semaphore(lookupsMax.http2), http1: new Semaphore(lookupsMax.http1) };
   let succeededAtMs = Number.NEGATIVE_INFINITY;
   return {
-    pending: () => pending,
+    isBusy: () => pending > 2,
     unary: (next) => (request) => {
       const { method, call } = request;
       if (method.parent !== KeyService && method !== ConsumerService.method.listOffsets) return next(request);

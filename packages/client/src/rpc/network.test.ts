@@ -132,3 +132,42 @@ for (const [what, fail] of Object.entries({
     await client.close();
   });
 }
+
+for (const code of [undefined, 'UNAUTHENTICATED', 'UNAUTHORIZED']) {
+  test(`a revoked page is not connected, with ${code ? `a token function that throws ${code}` : 'a fixed token'}`, async ({
+    mock,
+  }) => {
+    const token = mock.fn(() => 'usr_1');
+    const { time, gateway, client, open } = setUp({ auth: { token: code ? token : 'usr_1' } });
+    await client.ping();
+    token.mock.mockImplementation(() => Promise.reject(new DomainError(code, 'banned')));
+    gateway.refusal = new DomainError('UNAUTHENTICATED', 'the token was revoked');
+    const feed = open();
+    await time.pass(5000);
+    await client.loginMethods();
+    assert.deepEqual([feed.outcome, client.connectionState], [code ?? 'UNAUTHENTICATED', 'reconnecting']);
+    token.mock.mockImplementation(() => 'usr_2');
+    await client.ping();
+    assert.equal(client.connectionState, 'connected');
+  });
+}
+
+for (const ending of ['gets one', 'is closed']) {
+  test(`a page whose feed gets no response is not connected until the feed ${ending}`, async () => {
+    const { time, gateway, client, open } = setUp();
+    await client.ping();
+    gateway.refusal = new DomainError('NOT_AVAILABLE', 'no response', { outcomeUnknown: true });
+    const closing = new AbortController();
+    open({ signal: closing.signal });
+    for (const _ of [1, 2]) {
+      await time.pass(5000);
+      await client.ping();
+    }
+    assert.equal(client.connectionState, 'reconnecting');
+    if (ending === 'is closed') closing.abort();
+    else gateway.refusal = undefined;
+    await time.pass(closing.signal.aborted ? 60_000 : 2000);
+    await client.ping();
+    assert.equal(client.connectionState, 'connected');
+  });
+}

@@ -5,6 +5,7 @@
  */
 import type { Timer } from '@fleetmq/shared';
 import type { Connection, ConnectionState } from './connection.ts';
+import { PageAccess } from './page-access.ts';
 import type { ClientPorts } from './ports.ts';
 
 /** A page that is being left fails the new call as well, but is gone before `min` has passed. */
@@ -12,16 +13,19 @@ const confirmMs = { min: 500, max: 2500 };
 
 export class ReportedState {
   state: ConnectionState = 'connecting';
+  readonly access: PageAccess;
+  #confirmed: ConnectionState = 'connecting';
   readonly #listeners = new Set<(state: ConnectionState) => void>();
 
   /** Without `probe`, every change is reported at once. */
   constructor(connection: Connection, { clock, timers }: ClientPorts, probe: (() => Promise<unknown>) | undefined) {
+    this.access = new PageAccess(connection, timers, () => this.#set(this.#confirmed));
     let timer: Timer | undefined;
     let probedAtMs = Number.NEGATIVE_INFINITY;
     connection.onChange((state) => {
       timer?.cancel();
       timer = undefined;
-      const isDoubtful = state === 'reconnecting' && this.state === 'connected' && navigatorIsOnline();
+      const isDoubtful = state === 'reconnecting' && this.#confirmed === 'connected' && navigatorIsOnline();
       if (probe === undefined || !isDoubtful) return this.#set(state);
       const report = (): void => this.#set(state);
       const waiting = timers.after(confirmMs.max, report);
@@ -43,7 +47,9 @@ export class ReportedState {
     return () => void this.#listeners.delete(listener);
   }
 
-  #set(state: ConnectionState): void {
+  #set(confirmed: ConnectionState): void {
+    this.#confirmed = confirmed;
+    const state = confirmed === 'connected' && this.access.isCutOff ? 'reconnecting' : confirmed;
     if (state === this.state) return;
     this.state = state;
     for (const listener of [...this.#listeners]) listener(state);

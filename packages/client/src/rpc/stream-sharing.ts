@@ -1,6 +1,6 @@
 /**
  * Puts a web client's subscriptions and its waits for jobs on one stream to a gateway. It starts another only for feeds that
- * exceed the limits of one request. If the gateway cannot share a stream, every call passes unchanged.
+ * exceed the limits of one request.
  */
 import { fromBinary } from '@bufbuild/protobuf';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
@@ -10,7 +10,6 @@ import { type Channel, encodeRequest } from './channel.ts';
 import type { FeedRequest } from './feed.ts';
 import type { Interceptor, UnaryRequest } from './interceptor.ts';
 import { SharedStream, type SharedStreamDeps } from './shared-stream.ts';
-import { StreamPath } from './stream-path.ts';
 
 const subscriptions = new Map<object, 'subscribe' | 'subscribeKeys'>([
   [ConsumerService.method.subscribe, 'subscribe'],
@@ -20,17 +19,14 @@ const subscriptions = new Map<object, 'subscribe' | 'subscribeKeys'>([
 export class StreamSharing {
   readonly #deps: SharedStreamDeps;
   readonly #streams: SharedStream[] = [];
+  readonly #closing = new AbortController();
 
-  /** `channel` reaches the gateway at once, and `deps.open` within the browser's limits. */
-  constructor(channel: Channel, deps: Omit<SharedStreamDeps, 'path'>) {
-    const path = new StreamPath(channel, deps.ports, () => {
-      for (const stream of this.#streams) stream.reopen();
-    });
-    this.#deps = { ...deps, path };
+  constructor(channel: Channel, deps: Omit<SharedStreamDeps, 'channel' | 'closing'>) {
+    this.#deps = { ...deps, channel, closing: this.#closing.signal };
   }
 
   get isAvailable(): boolean {
-    return this.#deps.path.servesFeeds;
+    return this.#streams[0]?.isShared ?? true;
   }
 
   readonly interceptor: Interceptor = {
@@ -38,14 +34,14 @@ export class StreamSharing {
     stream: (next) => (alone) => {
       const { method, message, call } = alone;
       const kind = subscriptions.get(method);
-      if (kind === undefined || !this.isAvailable) return next(alone);
+      if (kind === undefined) return next(alone);
       const value = ArrayBuffer.isView(message) ? message : concatBytes(message);
       return this.#run({ request: { case: kind, value }, call, alone });
     },
   };
 
   close(): void {
-    this.#deps.path.close();
+    this.#closing.abort();
   }
 
   async *#run(wanted: FeedRequest): AsyncGenerator<Uint8Array> {
@@ -63,6 +59,6 @@ export class StreamSharing {
     let response: Uint8Array | undefined;
     for await (const each of this.#run({ request, call })) response = each;
     if (response !== undefined) return fromBinary(method.output, response);
-    throw new DomainError('NOT_AVAILABLE', `${this.#deps.path.address} ended the wait without a response`);
+    throw new DomainError('NOT_AVAILABLE', `${this.#deps.channel.address} ended the wait without a response`);
   }
 }

@@ -6,7 +6,11 @@ import { StreamSlots } from './stream-slots.ts';
 
 function setUp(count) {
   const time = new TestTime();
-  const slots = new StreamSlots(() => count, time.timers);
+  const slots = new StreamSlots(
+    () => count,
+    () => undefined,
+    time,
+  );
   const open = new Map();
   const subscribe = (name, call = { signal: new AbortController().signal }) =>
     slots.run(call, async function* (signal) {
@@ -28,7 +32,7 @@ test('subscriptions take turns only while some are waiting, and a turn ends with
   await time.pass(10);
   assert.deepEqual(running(), ['a', 'b']);
   await time.pass(1000);
-  assert.deepEqual(running(), ['a', 'c']);
+  assert.deepEqual(running(), ['b', 'c']);
   void Array.fromAsync(subscribe('d'));
   void Array.fromAsync(subscribe('e'));
   await time.pass(200);

@@ -1,99 +1,113 @@
 /**
- * Shares a limited number of connections among a page's streams. A browser opens at most six HTTP/1.1 connections per host
- * and queues further requests, so six streams would block every other call. A client's subscriptions need only one, unless its
- * gateway is of release 0.5.0 or earlier.
+ * Makes streams take turns while the page has more of them than slots, or the browser's tabs have more than connections. Otherwise
+ * six streams would block every other call over HTTP/1.1. A stream whose turn is over ends as if the server had ended it, and its
+ * reader resumes. Queries and event feeds keep their slots, and may have all but one.
  *
- * While there are more subscriptions than slots, they take turns in arrival order. A subscription whose turn is over
- * ends as if the server had ended it, and its consumer subscribes again at its next offsets. Queries and event feeds
- * keep their slots instead, and may have all but one.
+ * A slow read looks like an idle feed, so short turns alone might never deliver a record, and long ones alone would block other
+ * calls. The browser's oldest turns are therefore long. When one ends, the next oldest takes its place.
  */
-import { DomainError, type Timer, type Timers } from '@fleetmq/shared';
+import { DomainError, whenAborted } from '@fleetmq/shared';
+import { deferred } from '@fleetmq/shared/internal';
 import type { ServerStreamCall } from './channel.ts';
 import { cancelled } from './errors.ts';
+import type { ClientPorts } from './ports.ts';
+import type { HeldCall, TabConnections } from './tab-connections.ts';
 
-/** A turn lasts until the first response, and then at least this long. */
 const turnMs = 200;
+/** By the number of older turns. */
+const longTurnsMs = [30_000, 30_000, 5000, 5000];
 
 export class StreamSlots {
-  readonly #timers: Timers;
-  readonly #waiting = new Set<() => void>();
+  readonly #ports: ClientPorts;
   readonly #slots: () => number;
-  #kept = 0;
-  #used = 0;
+  readonly #tabs: () => TabConnections | undefined;
+  /** In arrival order. The first `slots` of them have been admitted. */
+  readonly #streams: { readonly isKept: boolean; readonly admit: () => void }[] = [];
 
-  /** The number of slots changes when the page learns which HTTP version it uses. */
-  constructor(slots: () => number, timers: Timers) {
+  /** `slots` and `tabs` change when the page learns which HTTP version it uses. */
+  constructor(slots: () => number, tabs: () => TabConnections | undefined, ports: ClientPorts) {
     this.#slots = slots;
-    this.#timers = timers;
+    this.#tabs = tabs;
+    this.#ports = ports;
   }
 
   async *run(
     call: ServerStreamCall,
     open: (signal: AbortSignal) => AsyncIterable<Uint8Array>,
   ): AsyncGenerator<Uint8Array> {
-    const kept = Number(call.keepsSlot === true);
+    const { signal, keepsSlot: isKept = false } = call;
+    const { clock, timers, random } = this.#ports;
     const keptMax = this.#slots() - 1;
-    if (kept > 0 && this.#kept >= keptMax) {
+    if (signal.aborted) throw cancelled(signal.reason);
+    if (isKept && this.#streams.filter((each) => each.isKept).length >= keptMax) {
       const text = `a page can run ${keptMax} queries and event feeds at once; without HTTP/2 over https://, browsers allow few connections`;
       throw new DomainError('LIMIT_EXCEEDED', text);
     }
-    this.#kept += kept;
-    await this.#acquire(call).catch((error: unknown) => {
-      this.#kept -= kept;
-      throw error;
-    });
+    const tabs = this.#tabs();
     const turn = new AbortController();
-    let timer: Timer | undefined;
-    // This must not depend on the generator being resumed: a consumer with a full buffer leaves it suspended.
-    const release = (): void => {
-      if (turn.signal.aborted) return;
-      timer?.cancel();
-      call.signal.removeEventListener('abort', release);
-      turn.abort(call.signal.reason);
-      this.#kept -= kept;
-      this.#release();
+    const admitted = deferred();
+    const ended = deferred();
+    const stream = { isKept, admit: admitted.resolve };
+    let phase: 'waiting' | 'open' | 'resting' | 'ended' = 'waiting';
+    let hasResponded = false;
+    let beganAtMs = Infinity;
+    let restedAtMs = Infinity;
+    let release: (() => void) | undefined;
+
+    const begin = (): void => {
+      beganAtMs = clock.monotonicMs();
+      tabs?.setTurn(held, clock.wallMs());
     };
-    call.signal.addEventListener('abort', release);
+    const check = (): void => {
+      const nowMs = clock.monotonicMs();
+      const isSlotWanted = hasResponded && !isKept && this.#streams.length > this.#slots();
+      // A page has only four slots, so its own waiting streams leave room for half as many long turns.
+      const rank = (tabs?.olderTurns(held) ?? Infinity) * (isSlotWanted ? 2 : 1);
+      const isOver = nowMs >= beganAtMs + (longTurnsMs[rank] ?? turnMs);
+      if (nowMs >= restedAtMs || (isOver && isSlotWanted)) end();
+      // Waiting and resting must not look like a silent server.
+      else if (phase !== 'open') call.onData?.();
+      else if (isOver && tabs?.isCrowded() && call.offerTurnEnd?.()) {
+        phase = 'resting';
+        // The short turns then occupy less than two connections. Chance gives every stream its long turns.
+        restedAtMs = nowMs + turnMs * tabs.excess() * random.next();
+        tabs.setTurn(held, undefined);
+        turn.abort();
+      }
+    };
+    // This must not depend on the generator being resumed: a consumer with a full buffer leaves it suspended.
+    const end = (): void => {
+      if (phase === 'ended') return;
+      phase = 'ended';
+      timer.cancel();
+      turn.abort(signal.reason);
+      release?.();
+      this.#streams.splice(this.#streams.indexOf(stream), 1);
+      for (const { admit } of [stream, ...this.#streams.slice(0, this.#slots())]) admit();
+      ended.resolve();
+    };
+    const held: HeldCall = { check };
+    const timer = timers.every(turnMs / 2, check);
+    const unlink = whenAborted(signal, end);
     try {
-      if (call.signal.aborted) throw cancelled(call.signal.reason);
+      if (this.#streams.push(stream) > this.#slots()) await admitted.promise;
+      if (signal.aborted) throw cancelled(signal.reason);
+      phase = 'open';
+      release = tabs?.hold(held);
+      // A turn begins with the first response, unless that may be late: in a long poll, or a stream that did not expect turns.
+      if (call.isLongPoll || tabs?.isCrowded() === false) begin();
       for await (const message of open(turn.signal)) {
-        if (turn.signal.aborted) break;
-        timer ??= this.#timers.every(turnMs, () => {
-          if (kept === 0 && this.#waiting.size > 0) release();
-        });
+        if (turn.signal.aborted) throw turn.signal.reason;
+        if (beganAtMs === Infinity) begin();
+        hasResponded = true;
         yield message;
       }
     } catch (error) {
-      if (call.signal.aborted || !turn.signal.aborted) throw error;
+      if (signal.aborted || !turn.signal.aborted) throw error;
+      await ended.promise;
     } finally {
-      release();
+      unlink();
+      end();
     }
-  }
-
-  #acquire({ signal, onData }: ServerStreamCall): Promise<void> {
-    if (signal.aborted) return Promise.reject(cancelled(signal.reason));
-    if (this.#used < this.#slots()) {
-      this.#used++;
-      return Promise.resolve();
-    }
-    return new Promise((resolve, reject) => {
-      // Waiting for a turn must not look like a silent server.
-      const heartbeat = this.#timers.every(turnMs, () => onData?.());
-      const leave = (): void => {
-        heartbeat.cancel();
-        this.#waiting.delete(leave);
-        signal.removeEventListener('abort', leave);
-        if (signal.aborted) reject(cancelled(signal.reason));
-        else resolve();
-      };
-      this.#waiting.add(leave);
-      signal.addEventListener('abort', leave);
-    });
-  }
-
-  #release(): void {
-    const [next] = this.#waiting;
-    if (next === undefined) this.#used--;
-    else next();
   }
 }

@@ -64,7 +64,7 @@ function withSharedStream(channel: Channel, ports: ProducerPorts): Channel {
       }
     },
     isCrowded: () => false,
-    pendingLookups: () => 0,
+    isLoading: () => false,
   });
   return intercept(channel, sharing.interceptor);
 }

@@ -1,0 +1,275 @@
+/**
+ * The state machine of a shared stream. `step` takes an event and returns the actions that `shared-stream.ts` performs. The
+ * transcripts in `testdata/` show it at work. All times are monotonic.
+ *
+ *     idle -> opening -> open <-> receiving     (each returns to idle when its request ends)
+ *                \-> refused
+ *
+ * `fetch` cannot send on an open stream, so a change of the feeds replaces the request. A feed that has had a response then ends
+ * as if the server had ended it, and its consumer subscribes again at its own offsets. Any other is sent again as it is.
+ *
+ * Invariants: at most one request and one probe are in flight, and no feed is sent again after a response, which would repeat records.
+ */
+import { assert, DomainError, unreachable } from '@fleetmq/shared';
+
+/** `receiving` has part of a message. `refused` waits for a probe to tell a blocked call from an outage. */
+type Phase = 'idle' | 'opening' | 'open' | 'receiving' | 'refused';
+/** A page is `polling` behind a proxy that buffers, and makes `separate` calls if OpenFeeds is not served. */
+export type Path = 'streaming' | 'polling' | 'separate';
+/** A single feed is sent `alone`, as an ordinary call, which costs the gateway less. */
+export type Form = 'alone' | 'stream' | 'long-poll' | 'short-poll' | 'turn-poll';
+
+interface Member {
+  readonly hasResponded: boolean;
+  readonly isRetry: boolean;
+  readonly canBeAlone: boolean;
+}
+
+export interface Surroundings {
+  /** Whether another stream would have to take turns with those of other tabs. */
+  readonly isCrowded: () => boolean;
+  /** Whether several lookups are pending. Most lead to a new feed. */
+  readonly isLoading: () => boolean;
+}
+
+/** A feed is `finished` by the gateway. `bytes` without a count means that the request is waiting for its turn. */
+export type StreamEvent<Feed> =
+  | { readonly kind: 'joined' | 'left' | 'finished'; readonly feed: Feed }
+  | { readonly kind: 'bytes'; readonly count: number | undefined }
+  | { readonly kind: 'message' | 'timer' | 'unserved' }
+  | { readonly kind: 'closed' | 'refused'; readonly error?: DomainError }
+  | { readonly kind: 'probed'; readonly path: Path | undefined };
+
+/** `restart` makes the feeds' callers repeat their calls. `keep-alive` keeps their watchdogs from firing. */
+export type StreamAction<Feed> =
+  | { readonly kind: 'open'; readonly feeds: Feed[]; readonly form: Form }
+  | { readonly kind: 'end'; readonly feeds: Feed[]; readonly error: DomainError | undefined }
+  | { readonly kind: 'restart' | 'keep-alive'; readonly feeds: Feed[] }
+  | { readonly kind: 'cancel' | 'probe' };
+
+/** A change waits this long for others, and much longer while a page is loading, unless its feeds have doubled. */
+const gatherMs = { usual: 20, loading: 3000 };
+/** The more feeds a request has, the more it costs to replace, and the longer it stays open. */
+const holdPerFeedMs = 2;
+/** Bytes that should come at once are late after this long. It is also how often a failing feed may interrupt the others. */
+const lateMs = 1000;
+/** The gateway sends a heartbeat every 20 s. */
+const silenceMaxMs = 35_000;
+const keepAliveMs = 250;
+/** No proxy's buffer is this small, so a smaller first piece proves that the path streams. */
+const smallBytes = 512;
+/** How long a probe's result holds. Devices move to other networks, and gateways are upgraded. */
+const trustMs = 30_000;
+
+export class StreamState<Feed extends Member> {
+  phase: Phase = 'idle';
+  path: Path = 'streaming';
+  /** When the next `timer` event is needed. An earlier one is harmless. */
+  dueMs = Infinity;
+  probeAtMs = Infinity;
+  /** The feeds that have not ended, oldest first. */
+  readonly feeds = new Set<Feed>();
+  readonly #page: Surroundings;
+  /** The feeds that the gateway is running. Some may have left. */
+  #sent = new Set<Feed>();
+  #form: Form = 'stream';
+  #refusal: DomainError | undefined;
+  /** Whether the previous request got a response and did not fail. */
+  #wasServed = true;
+  #isProbing = false;
+  #isChangeUrgent = false;
+  #changedAtMs = Infinity;
+  #heldSinceMs = 0;
+  #silentSinceMs = 0;
+  #keepAliveAtMs = 0;
+  #trustedUntilMs = 0;
+  #nowMs = 0;
+  #actions: StreamAction<Feed>[] = [];
+
+  constructor(page: Surroundings) {
+    this.#page = page;
+  }
+
+  step(event: StreamEvent<Feed>, nowMs: number): StreamAction<Feed>[] {
+    this.#nowMs = nowMs;
+    this.#actions = [];
+    this.dueMs = Infinity;
+    this.#apply(event);
+    if (this.feeds.size > 0) this.#advance(event);
+    assert(this.path !== 'separate' || this.phase === 'idle', 'separate feeds share no request');
+    return this.#actions;
+  }
+
+  #apply(event: StreamEvent<Feed>): void {
+    switch (event.kind) {
+      case 'joined':
+        if (this.feeds.size === 0) this.#silentSinceMs = this.#nowMs;
+        this.feeds.add(event.feed);
+        this.#noteChange(event.feed);
+        break;
+      case 'left':
+        assert(this.feeds.delete(event.feed), 'a feed leaves only once');
+        this.#noteChange(event.feed);
+        if (this.#running().length === 0) this.#close();
+        break;
+      case 'finished':
+        this.#sent.delete(event.feed);
+        this.feeds.delete(event.feed);
+        if (this.feeds.size === 0) this.#close();
+        break;
+      case 'bytes':
+        this.#hear(event.count);
+        break;
+      case 'message':
+        assert(this.phase !== 'idle', 'a message needs a request');
+        this.phase = 'open';
+        break;
+      case 'closed': {
+        // Only a long poll, at the end of its turn, has a reason to end without a response.
+        const isEmpty = this.phase === 'opening' && this.#form !== 'long-poll';
+        this.#close(event.error, isEmpty || this.#form === 'alone');
+        break;
+      }
+      case 'refused':
+        this.phase = 'refused';
+        this.#refusal = event.error;
+        this.probeAtMs = this.#nowMs;
+        break;
+      case 'unserved':
+        this.#take('separate');
+        break;
+      case 'probed':
+        assert(this.#isProbing, 'a result needs a probe');
+        this.#isProbing = false;
+        if (event.path !== undefined || this.path !== 'streaming') this.#take(event.path ?? this.path);
+        if (this.phase === 'refused') this.#close(this.#refusal);
+        break;
+      case 'timer':
+        // Waiting for a timer lets the feeds that have just ended join again first.
+        if (this.#needsRequest()) this.#open();
+        break;
+      default:
+        unreachable(event);
+    }
+  }
+
+  /** Does whatever is due. */
+  #advance({ kind }: StreamEvent<Feed>): void {
+    if (!this.#isProbing && this.#isDue(this.probeAtMs)) {
+      this.#isProbing = true;
+      this.probeAtMs = Infinity;
+      this.#actions.push({ kind: 'probe' });
+    }
+    if (this.phase !== 'idle' && this.phase !== 'refused') {
+      // A feed that is alone has its own watchdog, which knows when its reader is not reading.
+      if (this.#form !== 'alone' && this.#isDue(this.#silentSinceMs + silenceMaxMs)) {
+        const text = `the stream from the gateway was silent for ${silenceMaxMs} ms`;
+        this.#close(new DomainError('NOT_AVAILABLE', text, { outcomeUnknown: true }));
+      } else if (this.#isDue(this.#reopenAtMs())) {
+        this.#changedAtMs = Infinity;
+        if (this.#running().length < Math.max(this.#sent.size, this.feeds.size)) this.#close();
+      }
+      this.#keepAlive(kind === 'bytes');
+    }
+    if (this.#needsRequest()) this.dueMs = this.#nowMs;
+  }
+
+  #noteChange({ isRetry }: Feed): void {
+    this.#changedAtMs = Math.min(this.#changedAtMs, this.#nowMs);
+    this.#isChangeUrgent ||= !isRetry;
+  }
+
+  #reopenAtMs(): number {
+    const isUnanswered = this.phase === 'opening' && !this.#wasServed && this.#form !== 'alone';
+    // On a slow link, constant changes could keep any response, or the rest of a message, from arriving.
+    if (isUnanswered && this.#nowMs - this.#silentSinceMs > silenceMaxMs / 2) return Infinity;
+    const isLoading = this.#page.isLoading() && this.feeds.size < 2 * this.#sent.size;
+    return Math.max(
+      this.#changedAtMs + (isLoading ? gatherMs.loading : gatherMs.usual),
+      this.#heldSinceMs + (this.#isChangeUrgent ? holdPerFeedMs * this.#sent.size : lateMs),
+      this.phase === 'receiving' ? this.#silentSinceMs + lateMs : 0,
+    );
+  }
+
+  /** A poll is silent by design, and so is a feed that has not been sent yet. */
+  #keepAlive(hasHeard: boolean): void {
+    const isPolling = this.path === 'polling';
+    const isRepeated = isPolling || this.#changedAtMs < Infinity;
+    if ((hasHeard || isRepeated) && this.#nowMs >= this.#keepAliveAtMs) {
+      const feeds = [...this.feeds].filter((feed) => hasHeard || isPolling || !this.#sent.has(feed));
+      this.#actions.push({ kind: 'keep-alive', feeds });
+      this.#keepAliveAtMs = this.#nowMs + keepAliveMs;
+    }
+    if (isRepeated) this.dueMs = Math.min(this.dueMs, this.#keepAliveAtMs);
+  }
+
+  #hear(count: number | undefined): void {
+    assert(this.phase !== 'idle', 'bytes need a request');
+    this.#silentSinceMs = this.#nowMs;
+    if (count === undefined) return;
+    if (this.phase === 'opening') {
+      this.#heldSinceMs = this.#nowMs;
+      if (count < smallBytes && this.path === 'streaming') this.probeAtMs = Infinity;
+    }
+    this.phase = 'receiving';
+  }
+
+  #open(): void {
+    // If the gateway has to refuse some, it refuses the same ones again.
+    const feeds = [...this.feeds].sort((a, b) => Number(a.isRetry) - Number(b.isRetry));
+    assert(!feeds.some((feed) => feed.hasResponded), 'a feed is not sent again after a response');
+    if (this.path === 'polling') {
+      // A short poll shows soon whether the gateway responds. Other tabs cannot interrupt it, so it is shorter if they wait.
+      const short = this.#page.isCrowded() ? 'turn-poll' : 'short-poll';
+      this.#form = this.#wasServed ? 'long-poll' : short;
+    } else {
+      // A turn begins with the first response, which only OpenFeeds sends at once.
+      this.#form = feeds.length === 1 && feeds[0]?.canBeAlone && !this.#page.isCrowded() ? 'alone' : 'stream';
+      this.probeAtMs = Math.min(this.probeAtMs, Math.max(this.#nowMs + lateMs, this.#trustedUntilMs));
+    }
+    this.phase = 'opening';
+    this.#heldSinceMs = this.#nowMs;
+    this.#sent = new Set(feeds);
+    this.#changedAtMs = Infinity;
+    this.#isChangeUrgent = false;
+    this.#actions.push({ kind: 'open', feeds, form: this.#form });
+  }
+
+  #close(error?: DomainError, endsAll = false): void {
+    if (this.phase === 'idle') return;
+    this.#wasServed = this.phase !== 'opening' && error === undefined;
+    // Replacing a silent request does not end the silence.
+    if (this.#wasServed || error || this.#form === 'alone') this.#silentSinceMs = this.#nowMs;
+    const feeds = this.#running().filter((feed) => error || endsAll || feed.hasResponded);
+    for (const feed of feeds) this.feeds.delete(feed);
+    this.#sent.clear();
+    this.phase = 'idle';
+    this.#actions.push({ kind: 'cancel' }, { kind: 'end', feeds, error });
+  }
+
+  #take(path: Path): void {
+    this.#trustedUntilMs = this.#nowMs + trustMs;
+    this.probeAtMs = path === 'streaming' ? Infinity : this.#trustedUntilMs;
+    if (path === this.path) return;
+    this.#close();
+    if (path === 'separate' || this.path === 'separate') {
+      this.#actions.push({ kind: 'restart', feeds: [...this.feeds] });
+      this.feeds.clear();
+    }
+    this.path = path;
+  }
+
+  #running(): Feed[] {
+    return [...this.#sent].filter((feed) => this.feeds.has(feed));
+  }
+
+  #needsRequest(): boolean {
+    return this.phase === 'idle' && this.path !== 'separate' && this.feeds.size > 0;
+  }
+
+  /** If the time has not come, this asks for a timer. */
+  #isDue(atMs: number): boolean {
+    if (atMs > this.#nowMs) this.dueMs = Math.min(this.dueMs, atMs);
+    return atMs <= this.#nowMs;
+  }
+}
