@@ -2,8 +2,8 @@
 import { queryPart } from './on-demand.ts';
 import { checkEventsOptions, type EventsOptions } from './options.ts';
 import type { FeedEvent } from './read-events.ts';
-import { ReconnectingStream, type StreamDeps } from './reconnecting-stream.ts';
 import { ResumePoint } from './resume-point.ts';
+import { type StreamDeps, StreamLifetime } from './stream-lifetime.ts';
 
 /**
  * An event feed that `client.events` created. It starts when it is first read, can be read once, and runs until the
@@ -14,15 +14,13 @@ export class EventFeed<Key = Uint8Array, Value = Uint8Array>
   implements AsyncIterable<FeedEvent<Key, Value>>, AsyncDisposable
 {
   readonly #options: EventsOptions<Key, Value>;
-  readonly #clientId: string;
   readonly #point: ResumePoint;
-  readonly #stream: ReconnectingStream;
+  readonly #stream: StreamLifetime;
 
   constructor(options: EventsOptions<Key, Value>, deps: StreamDeps) {
     this.#options = checkEventsOptions(deps, options);
-    this.#clientId = deps.clientId;
     this.#point = new ResumePoint('cursor', this.#options.cursor);
-    this.#stream = new ReconnectingStream(this.#options, deps, true);
+    this.#stream = new StreamLifetime(this.#options, deps, true);
   }
 
   /**
@@ -57,6 +55,6 @@ export class EventFeed<Key = Uint8Array, Value = Uint8Array>
   async *#events(): AsyncGenerator<FeedEvent<Key, Value>, void> {
     const code = await this.#stream.load(queryPart);
     if (code === undefined) return;
-    yield* code.readEvents(this.#stream, this.#point, this.#clientId, this.#options);
+    yield* code.readEvents(this.#stream, this.#point, this.#options);
   }
 }

@@ -5,10 +5,11 @@ import { checkNoOptions } from '../options/check-options.ts';
 import { queryPart } from './on-demand.ts';
 import { checkQueryOptions, type QueryOptions, topicsOf } from './options.ts';
 import { noProgress, type QueryProgress } from './progress.ts';
-import type { QueryResult, QueryRun, StopReason } from './query-run.ts';
-import { ReconnectingStream, type StreamDeps } from './reconnecting-stream.ts';
+import type { QueryRun, StopReason } from './query-run.ts';
+import type { Selector } from './read-query.ts';
 import { ResumePoint } from './resume-point.ts';
 import type { QueryColumn } from './row.ts';
+import { type StreamDeps, StreamLifetime } from './stream-lifetime.ts';
 
 export interface QueryDeps extends StreamDeps {
   /** Creates another query on the same client. */
@@ -26,7 +27,7 @@ export class Query<Result> implements AsyncIterable<Result>, AsyncDisposable {
   readonly #options: QueryOptions<unknown, unknown>;
   readonly #deps: QueryDeps;
   readonly #point: ResumePoint;
-  readonly #stream: ReconnectingStream;
+  readonly #stream: StreamLifetime;
   /** Created when the query is first read. */
   #run: QueryRun | undefined;
 
@@ -35,7 +36,7 @@ export class Query<Result> implements AsyncIterable<Result>, AsyncDisposable {
     if (topicsOf(this.#options).length === 0) throw new DomainError('INVALID_REQUEST', 'query() needs topic or topics');
     this.#deps = deps;
     this.#point = new ResumePoint('pageToken', this.#options.pageToken, this.#options.newestFirst);
-    this.#stream = new ReconnectingStream(this.#options, deps, this.#options.follow);
+    this.#stream = new StreamLifetime(this.#options, deps, this.#options.follow);
   }
 
   /**
@@ -152,24 +153,6 @@ export class Query<Result> implements AsyncIterable<Result>, AsyncDisposable {
     if (code === undefined) return;
     const run = new code.QueryRun(this.#options, this.#point, this.#deps.ports.clock);
     this.#run = run;
-    const call = {
-      method: code.StreamingService.method.openQuery,
-      nextRequest: () => code.encodeOpenQuery(this.#deps.clientId, this.#options, run.nextAttempt()),
-      canResume: () => run.canResume,
-      decode: (bytes: Uint8Array) => code.decodeQueryPart(bytes, run.hasStarted),
-    };
-    while (run.stopReason === undefined && !this.#stream.isClosed) {
-      for await (const part of this.#stream.messages(call)) {
-        const results = run.receive(part);
-        const isConsistent = run.stopReason !== undefined || (part.case === 'progress' && part.value.live);
-        for (const item of select(results, isConsistent, run)) yield item;
-        if (run.stopReason !== undefined || part.case === 'done') break;
-      }
-    }
+    yield* code.readQuery(this.#stream, run, this.#options, select);
   }
 }
-
-/**
- * Chooses what to yield for one message. `isConsistent` is true if an aggregate's table was just brought up to date.
- */
-type Selector<Item> = (results: readonly QueryResult[], isConsistent: boolean, run: QueryRun) => readonly Item[];

@@ -2,9 +2,10 @@
 import { type Event, StreamingService } from '@fleetmq/gen/streaming/stream';
 import { durationMs } from '../rpc/errors.ts';
 import type { EventsOptions } from './options.ts';
-import type { ReconnectingStream } from './reconnecting-stream.ts';
+import { ReconnectingStream } from './reconnecting-stream.ts';
 import { QueryRecord } from './record.ts';
 import type { ResumePoint } from './resume-point.ts';
+import type { StreamLifetime } from './stream-lifetime.ts';
 import { decodeEvent, encodeSubscription } from './wire.ts';
 
 /** What an event feed yields. */
@@ -29,20 +30,19 @@ export type FeedEvent<Key = Uint8Array, Value = Uint8Array> =
   | { readonly type: 'failed'; readonly count: number; readonly firstFailure: string };
 
 export async function* readEvents<Key, Value>(
-  stream: ReconnectingStream,
+  stream: StreamLifetime,
   point: ResumePoint,
-  clientId: string,
   options: EventsOptions<Key, Value>,
 ): AsyncGenerator<FeedEvent<Key, Value>, void> {
   let isNewStream = false;
   let connections = 0;
-  const events = stream.messages({
+  const events = new ReconnectingStream(stream).messages({
     method: StreamingService.method.subscribe,
     canResume: () => true,
     nextRequest: (isNextTurn) => {
       // Between turns, only cluster events can be missed.
       isNewStream ||= !isNextTurn || Boolean(options.cluster?.length);
-      return encodeSubscription(clientId, options, point.rewind());
+      return encodeSubscription(stream.deps.clientId, options, point.rewind());
     },
     decode: decodeEvent,
   });

@@ -6,26 +6,10 @@
 
 import type { DescMethodServerStreaming } from '@bufbuild/protobuf';
 import { DomainError } from '@fleetmq/shared';
-import type { CheckMode } from '../options/check-options.ts';
-import { cancelled, toClientError } from '../rpc/errors.ts';
-import type { Metadata } from '../rpc/metadata.ts';
-import { outageLeftMs, unavailableMsDefault, waitsToOpen } from '../rpc/outages.ts';
-import type { Part, Parts } from '../rpc/parts.ts';
-import type { ClientPorts } from '../rpc/ports.ts';
+import { toClientError } from '../rpc/errors.ts';
+import { outageLeftMs, waitsToOpen } from '../rpc/outages.ts';
 import { retryDelayMs, sleep } from '../rpc/retry.ts';
-import { allowManyListeners } from '../rpc/signals.ts';
-import type { StreamOptions } from './options.ts';
-
-export interface StreamDeps extends CheckMode {
-  readonly metadata: Pick<Metadata, 'anyChannel'>;
-  readonly clientId: string;
-  readonly ports: ClientPorts;
-  readonly parts: Parts;
-  /** How long the first connection may take. */
-  readonly timeoutMs: number;
-  /** Runs when the stream has been closed. */
-  readonly onClosed?: () => void;
-}
+import type { StreamDeps, StreamLifetime } from './stream-lifetime.ts';
 
 export interface StreamCall<Message> {
   readonly method: DescMethodServerStreaming;
@@ -44,64 +28,20 @@ const silence = { checkMs: 4000, checksMax: 4 };
 const backoff = { baseMs: 20, maxMs: 1000 };
 
 export class ReconnectingStream {
-  readonly #options: StreamOptions;
+  readonly #lifetime: StreamLifetime;
   readonly #deps: StreamDeps;
-  readonly #closing = new AbortController();
-  /** Undefined for the default of a live stream, which leaves out the time offline. */
-  readonly #unavailableMs: number | undefined;
   #isNextTurn = false;
   #hasConnected = false;
-  #isTaken = false;
 
-  constructor(options: StreamOptions, deps: StreamDeps, isLive = false) {
-    this.#unavailableMs = options.unavailableTimeoutMs ?? (isLive ? undefined : unavailableMsDefault);
-    this.#options = options;
-    this.#deps = deps;
-  }
-
-  get isClosed(): boolean {
-    return this.#closing.signal.aborted;
-  }
-
-  /**
-   * Passes on the owner's results, and closes the stream when they end. It can be called only once. If `mustFinish`,
-   * the results are incomplete when the stream is closed first, so that is an error.
-   */
-  async *run<Result>(results: AsyncIterable<Result>, mustFinish: boolean): AsyncGenerator<Result, void> {
-    if (this.#isTaken) throw new DomainError('INVALID_REQUEST', 'a query or event feed can be read only once');
-    this.#isTaken = true;
-    const { signal } = this.#options;
-    const close = (): void => this.close();
-    if (signal !== undefined) allowManyListeners(signal);
-    signal?.addEventListener('abort', close);
-    try {
-      if (signal?.aborted) close();
-      for await (const result of results) {
-        yield result;
-        if (this.isClosed) break;
-      }
-      if (signal?.aborted) throw cancelled(signal.reason);
-      if (this.isClosed && mustFinish) throw new DomainError('CANCELLED', 'the query was closed before it finished');
-    } finally {
-      signal?.removeEventListener('abort', close);
-      close();
-    }
-  }
-
-  /** Loads code that the owner needs. Returns undefined if the stream is closed first. */
-  async load<Code extends object>(part: Part<Code>): Promise<Code | undefined> {
-    try {
-      return await this.#deps.parts.loadWhenOnline(part, this.#closing.signal, this.#unavailableMs);
-    } catch (error) {
-      if (this.isClosed) return undefined;
-      throw error;
-    }
+  constructor(lifetime: StreamLifetime) {
+    this.#lifetime = lifetime;
+    this.#deps = lifetime.deps;
   }
 
   /** Yields the messages of one attempt after another. It ends only when the stream is closed. */
   async *messages<Message>(call: StreamCall<Message>): AsyncGenerator<Message, void> {
     const { clock, timers, random, network } = this.#deps.ports;
-    const { signal } = this.#closing;
+    const { signal } = this.#lifetime;
     let failingSinceMs = clock.monotonicMs();
     for (let failures = 1; !signal.aborted; failures++) {
       const { error, hasResponded } = yield* this.#attempt(call);
@@ -111,16 +51,10 @@ export class ReconnectingStream {
       const delayMs = retryDelayMs(failures, error, random, backoff);
       const leftMs = this.#leftMs(failingSinceMs) - delayMs;
       if (!this.#isPassing(error) || leftMs <= 0) throw error;
-      this.#options.onRetry?.(error);
+      this.#lifetime.options.onRetry?.(error);
       await sleep(delayMs, timers, signal).catch(() => undefined);
       await network?.nextTry(leftMs, signal);
     }
-  }
-
-  close(): void {
-    if (this.isClosed) return;
-    this.#closing.abort();
-    this.#deps.onClosed?.();
   }
 
   async *#attempt<Message>(
@@ -144,7 +78,7 @@ export class ReconnectingStream {
       watchdog.cancel();
       attempt.abort();
     };
-    this.#closing.signal.addEventListener('abort', end);
+    this.#lifetime.signal.addEventListener('abort', end);
     let hasResponded = false;
     try {
       let isTurnOver = false;
@@ -167,15 +101,15 @@ export class ReconnectingStream {
     } catch (thrown) {
       return { error: toClientError(attempt.signal.aborted ? attempt.signal.reason : thrown), hasResponded };
     } finally {
-      this.#closing.signal.removeEventListener('abort', end);
+      this.#lifetime.signal.removeEventListener('abort', end);
       end();
     }
   }
 
   #leftMs(failingSinceMs: number): number {
     const { ports, timeoutMs } = this.#deps;
-    if (this.#hasConnected || waitsToOpen(ports, failingSinceMs, this.#unavailableMs))
-      return outageLeftMs(ports, failingSinceMs, this.#unavailableMs);
+    if (this.#hasConnected || waitsToOpen(ports, failingSinceMs, this.#lifetime.unavailableMs))
+      return outageLeftMs(ports, failingSinceMs, this.#lifetime.unavailableMs);
     return outageLeftMs(ports, failingSinceMs, timeoutMs);
   }
 

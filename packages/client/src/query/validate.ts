@@ -3,9 +3,10 @@ import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import { type DomainError, isDomainError } from '@fleetmq/shared';
 import { cancelled } from '../rpc/errors.ts';
 import { checkQueryOptions, type QueryOptions } from './options.ts';
-import { ReconnectingStream, type StreamDeps } from './reconnecting-stream.ts';
+import { ReconnectingStream } from './reconnecting-stream.ts';
 import { ResumePoint } from './resume-point.ts';
 import { type InvalidExpressionError, type QueryShape, toShape } from './shape.ts';
+import { type StreamDeps, StreamLifetime } from './stream-lifetime.ts';
 import { decodeQueryPart, encodeOpenQuery } from './wire.ts';
 
 /** The result of `client.validateQuery`. */
@@ -18,8 +19,8 @@ export async function validateQuery(given: QueryOptions<unknown, unknown>, deps:
     const options = checkQueryOptions(deps, 'validateQuery()', given);
     const { limit = 0, scanBytesMax, timeMaxMs } = options;
     const pageToken = new ResumePoint('pageToken', options.pageToken).rewind();
-    const stream = new ReconnectingStream(options, deps);
-    const parts = stream.messages({
+    const stream = new StreamLifetime(options, deps);
+    const parts = new ReconnectingStream(stream).messages({
       method: StreamingService.method.openQuery,
       nextRequest: () =>
         encodeOpenQuery(deps.clientId, options, {
