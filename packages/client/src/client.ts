@@ -169,6 +169,7 @@ export class Client implements AsyncDisposable {
       clientId,
       timeoutMs,
       isEndUser: () => this.#session.isEndUser,
+      subject: () => this.#session.subject,
     });
     this.#parts = new Parts(this.#ports, timeoutMs, deps.parts, (bounds) =>
       this.admin.clusterMetadata(bounds).catch((error: DomainError) => {

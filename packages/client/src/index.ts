@@ -186,6 +186,7 @@ export {
 export type { AddOptions, JobOptions, JobReceipt, NewJob } from './queue/job-options.ts';
 export type { JobRef, JobStatus } from './queue/job-status.ts';
 export type { Queue, QueueOptions } from './queue/queue.ts';
+export type { ResultOptions } from './queue/result-progress.ts';
 export type { WorkerEvents } from './queue/run-job.ts';
 export type { ScheduleDescription, ScheduleOptions, ScheduleTiming } from './queue/schedules.ts';
 export type { Worker, WorkOptions } from './queue/worker.ts';

@@ -1,4 +1,5 @@
 import { DomainError } from '@fleetmq/shared';
+import { recognizeAcrossCopies } from '@fleetmq/shared/internal';
 
 /** A value does not match its schema. */
 export class Mismatch extends DomainError {
@@ -13,3 +14,4 @@ export class Mismatch extends DomainError {
     this.reason = reason;
   }
 }
+recognizeAcrossCopies(Mismatch, 'Mismatch');

@@ -1,4 +1,6 @@
 /** Why this process could not open a connection, as data for callers that act on it or give their own advice. */
+
+import { recognizeAcrossCopies } from './across-copies.ts';
 import { DomainError, type DomainErrorOptions, type ErrorName } from './errors.ts';
 
 export type ConnectionFault =
@@ -28,6 +30,7 @@ export class ConnectionError extends DomainError {
     this.fault = fault;
   }
 }
+recognizeAcrossCopies(ConnectionError, 'ConnectionError');
 
 const causesMax = 8;
 

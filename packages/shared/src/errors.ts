@@ -4,6 +4,7 @@
  * file. Code below `rpc/` throws or returns `DomainError` and is independent of the transport.
  */
 
+import { recognizeAcrossCopies } from './across-copies.ts';
 import { toWellFormed } from './portable.ts';
 
 /** Names of gRPC status codes (https://grpc.io/docs/guides/status-codes), as Connect spells them. */
@@ -289,6 +290,7 @@ export class DomainError extends Error {
     this.outcomeUnknown = options.outcomeUnknown ?? code === 'TIMEOUT';
   }
 }
+recognizeAcrossCopies(DomainError, 'DomainError');
 
 /** A conditional append was not written, and never will be, because another record is committed at its offset. */
 export class OffsetConflictError extends DomainError {
@@ -300,6 +302,7 @@ export class OffsetConflictError extends DomainError {
     this.nextOffset = nextOffset;
   }
 }
+recognizeAcrossCopies(OffsetConflictError, 'OffsetConflictError');
 
 /** What is wrong with one record of a batch. */
 export interface RecordError {

@@ -1,5 +1,6 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
 
+export { recognizeAcrossCopies } from './across-copies.ts';
 export * from './backup-health.ts';
 export * from './bulk-scheduler.ts';
 export * from './bulk-work.ts';

@@ -34,6 +34,8 @@ export type TokenProvider = (context: { readonly signal: AbortSignal }) => strin
 export interface TokenAuth {
   /** A string works until it expires. Give a function to have the client renew the token. */
   readonly token: string | TokenProvider;
+  /** The end user that the page shows. If the function returns another's token, calls and feeds fail with UNAUTHENTICATED. */
+  readonly onlySubject?: string | undefined;
 }
 
 export type Auth = PasswordAuth | TokenAuth;
@@ -58,14 +60,16 @@ const hints = {
 
 /** Throws INVALID_CONFIG unless it is exactly one kind of credentials. */
 export function checkAuth(mode: CheckMode, auth: Auth): Auth {
-  const rules = { username: is.anything, password: is.anything, token: is.anything };
-  const { token, ...login } = checkOptions<Partial<PasswordAuth & TokenAuth>>(mode, 'auth', auth, rules, { hints });
+  const rules = { username: is.anything, password: is.anything, token: is.anything, onlySubject: usernameRule };
+  const { token, onlySubject, ...login } = checkOptions<Partial<PasswordAuth & TokenAuth>>(mode, 'auth', auth, rules, {
+    hints,
+  });
   if ((token === undefined) === (Object.keys(login).length === 0)) {
     throw new DomainError('INVALID_CONFIG', 'auth needs either a username and a password, or a token');
   }
   if (token === undefined) return checkPasswordAuth(mode, 'auth', login as PasswordAuth);
   if (typeof token !== 'function') checkValue('token', token, tokenRule);
-  return { token };
+  return { token, ...(onlySubject && { onlySubject }) };
 }
 
 export function checkPasswordAuth(mode: CheckMode, call: string, auth: PasswordAuth): PasswordAuth {

@@ -50,6 +50,8 @@ export class Session {
   readonly denials: Denials | undefined;
   /** Whether the latest token has a subject or key grants. */
   isEndUser = false;
+  /** The subject of the latest token, if it is known. */
+  subject: string | undefined;
   /** Each ends an open stream, which may have an older token, so that its caller reopens it with the current credentials. */
   readonly streams = new Set<(isLogout: boolean) => void>();
   readonly #deps: SessionDeps;
@@ -70,7 +72,7 @@ export class Session {
     this.#deps = deps;
     if (auth === undefined) return;
     if (!('token' in auth)) this.#source = new PasswordSource(auth);
-    else if (typeof auth.token === 'function') this.#source = new ProviderSource(auth.token);
+    else if (typeof auth.token === 'function') this.#source = new ProviderSource(auth.token, auth.onlySubject);
     else this.#adopt({ value: auth.token, expiresAtMs: Number.POSITIVE_INFINITY });
     if (this.#source instanceof ProviderSource) this.denials = this.#createDenials();
   }
@@ -227,6 +229,7 @@ export class Session {
       onTrialUntilMs,
     };
     this.#wasRefused = false;
+    this.subject = issued.subject;
     this.isEndUser = issued.value.startsWith(endUserTokenPrefix);
     return this.#token;
   }

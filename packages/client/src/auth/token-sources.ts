@@ -1,9 +1,9 @@
 /**
  * Obtains bearer tokens, by logging in with a password or by asking the application, and finds out when they expire.
  */
-import { AuthService } from '@fleetmq/gen/client/auth';
+import { AuthService, type WhoAmIResponse } from '@fleetmq/gen/client/auth';
 import type { ScramClient } from '@fleetmq/security/scram';
-import { DomainError, isDomainError } from '@fleetmq/shared';
+import { type Clock, DomainError, isDomainError } from '@fleetmq/shared';
 import type { Channel, UnaryCall } from '../rpc/channel.ts';
 import { checkBody, durationMs, toClientError } from '../rpc/errors.ts';
 import type { Parts } from '../rpc/parts.ts';
@@ -15,6 +15,8 @@ export interface IssuedToken {
   readonly value: string;
   /** On the monotonic clock. Infinity if it is not known. */
   readonly expiresAtMs: number;
+  /** Known only for a token function's tokens. It is empty for a token without a subject. */
+  readonly subject?: string;
 }
 
 export interface SourceContext extends SecretContext {
@@ -77,8 +79,10 @@ export class PasswordSource implements TokenSource {
 export class ProviderSource implements TokenSource {
   readonly refusalPauseMs = 1000;
   readonly #provider: SecretFunction;
+  readonly #subject: string | undefined;
 
-  constructor(provider: TokenProvider) {
+  constructor(provider: TokenProvider, subject?: string) {
+    this.#subject = subject;
     this.#provider = new SecretFunction('token', provider);
   }
 
@@ -86,28 +90,44 @@ export class ProviderSource implements TokenSource {
     let isRefused = false;
     const check = async (value: string): Promise<IssuedToken> => {
       try {
-        return { value, expiresAtMs: await expiryOf(value, context) };
+        return await identify(value, context);
       } catch (cause) {
         if (!isDomainError(cause) || cause.code !== 'UNAUTHENTICATED') throw cause;
         isRefused = true;
         throw new DomainError('UNAUTHENTICATED', `the cluster refused the token: ${cause.message}`, { cause });
       }
     };
-    return await this.#provider.use(context, check).catch((error: unknown) => {
+    const token = await this.#provider.use(context, check).catch((error: unknown) => {
       // A provider that caches can return a token in its last moment, so it gets a second chance.
       if (isRefused) return this.#provider.use(context, check);
       throw error;
     });
+    assertSubject(token, this.#subject);
+    return token;
   }
 }
 
-/** Tokens are opaque to the client, so it asks the cluster. Before 0.5.0, servers report only a timestamp. */
-async function expiryOf(token: string, { ports: { clock }, call: callAny }: SourceContext): Promise<number> {
+/** Tabs share their cookies, so a token function returns another user's tokens once that user has logged in from any tab. */
+export function assertSubject({ subject }: IssuedToken, expected: string | undefined): void {
+  if (expected && subject !== expected) throw otherUser(expected);
+}
+
+export function otherUser(expected: string): DomainError {
+  return new DomainError('UNAUTHENTICATED', `the token now belongs to another user than ${expected}`);
+}
+
+/** Tokens are opaque to the client, so it asks the cluster. */
+async function identify(token: string, { ports: { clock }, call: callAny }: SourceContext): Promise<IssuedToken> {
   let sentAtMs = 0;
-  const { expiresAt, expiresIn } = await callAny(async (channel, call) => {
+  const identity = await callAny(async (channel, call) => {
     sentAtMs = clock.monotonicMs();
     return checkBody(await channel.unary(AuthService.method.whoAmI, {}, { ...call, token }), 'token');
   });
+  return { value: token, subject: identity.subject, expiresAtMs: expiryOf(identity, sentAtMs, clock) };
+}
+
+/** Before 0.5.0, servers report only a timestamp. */
+function expiryOf({ expiresAt, expiresIn }: WhoAmIResponse, sentAtMs: number, clock: Clock): number {
   // An OIDC token is still accepted for a moment after it has expired.
   if (expiresIn !== undefined) return sentAtMs + (durationMs(expiresIn) || Number.POSITIVE_INFINITY);
   const leftMs = expiresAt === undefined ? 0 : durationMs(expiresAt) - clock.wallMs();

@@ -19,6 +19,7 @@ import { withDeadline } from '../rpc/retry.ts';
 import { allowManyListeners } from '../rpc/signals.ts';
 import { codec, type Serde } from '../values/serde.ts';
 import { checkArgument, checkPartition, checkPartitions, checkPosition, notAssigned } from './arguments.ts';
+import type { Cut } from './cut.ts';
 import { isHistoryCursor } from './history-cursor.ts';
 import { nonEmptySelectionOf, selectionOf } from './keys.ts';
 import { NamedPartitions } from './named-partitions.ts';
@@ -177,8 +178,9 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
     if (progress === undefined) throw notAssigned(formatTopicPartition(partition.topic, partition.partition));
     if (typeof position === 'number') this.#source.checkSeek?.(progress, position, partition.topicId);
     const place = { topic: progress.topic, partition: progress.partition, position };
-    const [offset] = (await this.#reader.resolve([place], checked)) as [Offset];
-    this.#reader.move(progress, offset, originOf(position));
+    const [cut] = (await this.#reader.resolveCuts([place], checked)) as [Cut];
+    this.#reader.move(progress, cut.start as Offset, originOf(position));
+    progress.startCut = cut;
     this.#source.noteSeek?.(progress);
   }
 

@@ -1,4 +1,5 @@
 /** A position between two pages of a topic's history: the topic's ID and an offset in each partition, as text that fits in a URL. */
+import type { Cut } from './cut.ts';
 
 /** From `client.history()`. Treat it as opaque. It stays valid for as long as the topic exists. */
 export type HistoryCursor = `h1.${string}`;
@@ -7,17 +8,26 @@ export interface HistoryPosition {
   readonly topicId: string;
   /** For partitions 0, 1 and so on. Partitions that were added later have only newer records. */
   readonly offsets: readonly number[];
+  /** Present if a time does not fall between two offsets: that time, and the end of each partition's `Cut`. */
+  readonly overlap?: { readonly timeMs: number; readonly ends: readonly number[] } | undefined;
 }
 
 export function isHistoryCursor(value: unknown): value is HistoryCursor {
-  return typeof value === 'string' && /^h1\.[\w-]+(\.\d{1,16})+$/.test(value);
+  return typeof value === 'string' && /^h1\.[\w-]+(\.\d{1,16})+(~\d{1,16}(\.\d{1,16})+)?$/.test(value);
 }
 
-export function encodeHistoryCursor({ topicId, offsets }: HistoryPosition): HistoryCursor {
-  return `h1.${topicId}.${offsets.join('.')}`;
+export function encodeHistoryCursor({ topicId, offsets, overlap }: HistoryPosition): HistoryCursor {
+  return `h1.${topicId}.${offsets.join('.')}${overlap ? `~${overlap.timeMs}.${overlap.ends.join('.')}` : ''}`;
 }
 
 export function decodeHistoryCursor(cursor: HistoryCursor): HistoryPosition {
-  const [, topicId = '', ...offsets] = cursor.split('.');
-  return { topicId, offsets: offsets.map(Number) };
+  const [head = '', tail] = cursor.split('~');
+  const [, topicId = '', ...offsets] = head.split('.');
+  const [timeMs, ...ends] = tail?.split('.').map(Number) ?? [];
+  return { topicId, offsets: offsets.map(Number), ...(timeMs !== undefined && { overlap: { timeMs, ends } }) };
+}
+
+export function cutIn({ offsets, overlap }: HistoryPosition, partition: number): Cut {
+  const start = offsets[partition] ?? 0;
+  return { start, end: overlap?.ends[partition] ?? start, timeMs: overlap?.timeMs ?? 0 };
 }

@@ -1,15 +1,21 @@
 /** The options `onlyKeys` and `from: { last }`, and the calls of a gateway's KeyService that serve them. */
 
-import { create, toBinary } from '@bufbuild/protobuf';
-import { KeyService, SubscribeKeysRequestSchema } from '@fleetmq/gen/client/keys';
+import { create, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
+import {
+  type FindLastRequestSchema,
+  type FindLastResponse,
+  KeyService,
+  SubscribeKeysRequestSchema,
+} from '@fleetmq/gen/client/keys';
 import { DomainError, toOffset } from '@fleetmq/shared';
 import { toLatin1 } from '@fleetmq/shared/internal';
 import { type CallBounds, checkArgument } from '../options/call-bounds.ts';
 import { checkIfStrict, is, type Rule } from '../options/check-options.ts';
 import { checkBody, toClientError, toDuration } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
-import type { PartitionRef } from '../rpc/offsets.ts';
+import type { PartitionRef, Position } from '../rpc/offsets.ts';
 import { type Plain, plainSerde, type Serde } from '../values/serde.ts';
+import { type Cut, cutAt } from './cut.ts';
 import type { PartitionProgress } from './progress.ts';
 import type { SubscribeHead } from './wire.ts';
 
@@ -111,13 +117,56 @@ export async function findLast<Target extends PartitionRef>(
   const { topic } = targets[0] as Target;
   const partitions = targets.map(({ partition }) => partition);
   const request = { ...wanted, clientId, topic, partitions, endOffsets: ends.map(BigInt) };
-  const { offsets, partial } = await metadata
-    .call(bounds, async (channel, call) =>
-      checkBody(await channel.unary(KeyService.method.findLast, request, call), topic),
-    )
-    .catch((thrown: unknown) => Promise.reject(explainKeyError(thrown)));
+  const { offsets, partial } = await callFindLast(metadata, request, bounds);
   const starts = new Map(targets.map((target, index) => [target, toOffset(offsets[index] as bigint)]));
   return { starts, isPartial: partial };
+}
+
+/** Takes the offsets of positions in one topic, and corrects those of times for the selected keys. */
+export async function findCuts(
+  { metadata, clientId }: { readonly metadata: Metadata; readonly clientId: string },
+  places: readonly (PartitionRef & { readonly position: Position })[],
+  { offsets, selection }: { readonly offsets: readonly number[]; readonly selection: Selection | undefined },
+  bounds: CallBounds,
+): Promise<Cut[]> {
+  const cuts = offsets.map(cutAt);
+  if (selection === undefined || selectsNothing(selection)) return cuts;
+  const timed = places.flatMap(({ position, ...place }, index) =>
+    position instanceof Date ? { ...place, index, timeMs: Math.max(0, position.getTime()) } : [],
+  );
+  for (const timeMs of new Set(timed.map((each) => each.timeMs))) {
+    const asked = timed.filter((each) => each.timeMs === timeMs);
+    const request = {
+      clientId,
+      selection,
+      topic: (asked[0] as PartitionRef).topic,
+      count: 1,
+      timeMs: BigInt(timeMs),
+      partitions: asked.map(({ partition }) => partition),
+      endOffsets: asked.map(({ index }) => BigInt(offsets[index] as number)),
+    };
+    const found = await callFindLast(metadata, request, bounds).catch((error: DomainError) => {
+      // Such a feed continues without its lost keys, which only the feed itself learns.
+      if (error.code !== 'UNAUTHORIZED' || !selection.skipsDenied) throw error;
+    });
+    for (const [at, { index }] of asked.entries()) {
+      const end = found?.laterOffsets[at];
+      if (end !== undefined) cuts[index] = { start: Number(found?.offsets[at]), end: Number(end), timeMs };
+    }
+  }
+  return cuts;
+}
+
+function callFindLast(
+  metadata: Metadata,
+  request: MessageInitShape<typeof FindLastRequestSchema>,
+  bounds: CallBounds,
+): Promise<FindLastResponse> {
+  return metadata
+    .call(bounds, async (channel, call) =>
+      checkBody(await channel.unary(KeyService.method.findLast, request, call), request.topic ?? ''),
+    )
+    .catch((thrown: unknown) => Promise.reject(explainKeyError(thrown)));
 }
 
 export function explainKeyError(thrown: unknown): DomainError {

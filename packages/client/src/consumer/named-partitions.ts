@@ -5,6 +5,7 @@
 import { formatTopicPartition, type Offset, type Timer } from '@fleetmq/shared';
 import { cancelled, toClientError } from '../rpc/errors.ts';
 import { keepOpening, unavailableMsDefault } from '../rpc/outages.ts';
+import { cutIn, decodeHistoryCursor, isHistoryCursor } from './history-cursor.ts';
 import { findLast, isLast, selectsNothing } from './keys.ts';
 import type { ConsumerDeps, ConsumerOptions } from './options.ts';
 import { type Assignment, originOf, resolveAssignment } from './plan.ts';
@@ -115,8 +116,8 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
   /** Returns where the search for the last records starts. One of several partitions may never reach an offset in `until`. */
   async #endsOfLast(entries: readonly Assignment[]): Promise<number[]> {
     const { until } = this.#options;
-    const resolve = (position: Date | 'latest') =>
-      this.#reader.resolve(entries.map((entry) => ({ ...entry, position })));
+    const resolve = async (position: Date | 'latest') =>
+      (await this.#reader.resolveCuts(entries.map((entry) => ({ ...entry, position })))).map(({ end }) => end);
     if (typeof until === 'number') return (await resolve('latest')).map((end) => Math.min(end, until));
     return until instanceof Date ? resolve(until) : [];
   }
@@ -125,12 +126,17 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
     const late = asked.filter(({ wantsLast }) => wantsLast);
     const entries = await this.#findLast(asked, late, signal);
     const places = entries.map((entry) => ({ ...entry, position: entry.start ?? entry.from }));
-    const starts = await this.#reader.resolve(places, { signal });
+    const starts = await this.#reader.resolveCuts(places, { signal });
     const made = entries.map(
       ({ topic, topicId, partition, from }, index) =>
-        new PartitionProgress(topic, partition, starts[index] as Offset, originOf(from), topicId),
+        new PartitionProgress(topic, partition, starts[index]?.start as Offset, originOf(from), topicId),
     );
-    const { until } = this.#options;
+    const { from, until } = this.#options;
+    const cursor = isHistoryCursor(from) ? decodeHistoryCursor(from) : undefined;
+    for (const [index, progress] of made.entries()) {
+      const isAtCursor = cursor?.offsets[progress.partition] === progress.position;
+      progress.startCut = isAtCursor ? cutIn(cursor, progress.partition) : starts[index];
+    }
     if (until !== undefined && this.#delayMs(until) <= 0) await this.#setEnds(made, until, signal);
     for (const [index, progress] of made.entries()) progress.end = entries[index]?.end ?? progress.end;
     return made;
@@ -151,12 +157,13 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
   async #setEnds(made: readonly PartitionProgress[], until: Until, signal?: AbortSignal): Promise<void> {
     if (typeof until === 'object' && 'count' in until) return;
     const position = until === 'end' ? 'latest' : until;
-    const ends = await this.#reader.resolve(
+    const ends = await this.#reader.resolveCuts(
       made.map(({ topic, partition }) => ({ topic, partition, position })),
       { signal },
     );
     made.forEach((progress, index) => {
-      progress.end = ends[index] as Offset;
+      progress.endCut = ends[index];
+      progress.end = progress.endCut?.end;
     });
   }
 

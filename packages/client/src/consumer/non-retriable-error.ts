@@ -5,6 +5,8 @@
  * @example
  * if (order.amount < 0) throw new NonRetriableError(`invalid amount ${order.amount}`);
  */
+import { recognizeAcrossCopies } from '@fleetmq/shared/internal';
 export class NonRetriableError extends Error {
   override name = 'NonRetriableError';
 }
+recognizeAcrossCopies(NonRetriableError, 'NonRetriableError');

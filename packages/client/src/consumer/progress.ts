@@ -11,6 +11,7 @@
  */
 import { assert, type DomainError, type Offset, toOffset } from '@fleetmq/shared';
 import { LazyAbortController } from '../rpc/signals.ts';
+import type { Cut } from './cut.ts';
 
 export class PartitionProgress {
   readonly topic: string;
@@ -26,6 +27,9 @@ export class PartitionProgress {
   #waiting: (() => void)[] = [];
   /** The exclusive end offset, or undefined to read indefinitely. */
   end: number | undefined;
+  /** With `onlyKeys`, only the records between these are delivered. */
+  startCut: Cut | undefined;
+  endCut: Cut | undefined;
   /** With `onlyKeys`, the server reports at once that it has passed this offset, instead of with a heartbeat. */
   awaited = 0;
   isPaused = false;
@@ -130,6 +134,7 @@ export class PartitionProgress {
     this.jumps++;
     this.subscription++;
     this.origin = origin;
+    this.startCut = undefined;
     this.retryAtMs = 0;
   }
 

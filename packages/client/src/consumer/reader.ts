@@ -12,10 +12,11 @@ import { findOffsets, type Isolation, type PartitionRef } from '../rpc/offsets.t
 import { sharedAbortController } from '../rpc/signals.ts';
 import { codec, type Serde } from '../values/serde.ts';
 import { ReceiveBuffer } from './buffer.ts';
+import { type Cut, isBefore } from './cut.ts';
 import { type ConsumedErasure, consumedErasureOf } from './erasure.ts';
 import { EventLoopYield } from './event-loop-yield.ts';
 import { Fetcher, type FetcherOptions, type GroupHooks } from './fetcher.ts';
-import type { Selection } from './keys.ts';
+import { findCuts, type Selection } from './keys.ts';
 import { BatchOpener } from './opener.ts';
 import { type ConsumerDeps, fetcherOptionsOf, type ReaderOptions } from './options.ts';
 import { Parking } from './parking.ts';
@@ -214,6 +215,12 @@ export class RecordReader<Key, Value> {
     return resolvePositions(this.#deps, places, { ...this.bounds(bounds), isolation: this.#isolation, movesIntoLog });
   }
 
+  /** Like `resolve`, but a time applies to the records of the selected keys. */
+  async resolveCuts(places: readonly Placed[], bounds: CallBounds = {}): Promise<Cut[]> {
+    const offsets = await this.resolve(places, bounds);
+    return await findCuts(this.#deps, places, { offsets, selection: this.selection }, this.bounds(bounds));
+  }
+
   /** Looks up the high watermarks of partitions that are not being fetched. The others get them in responses. */
   async askEnds(): Promise<void> {
     const { metadata, clientId } = this.#deps;
@@ -389,7 +396,13 @@ export class RecordReader<Key, Value> {
     const range = { from: progress.position, end: progress.end ?? Number.POSITIVE_INFINITY, countMax: this.#countLeft };
     const records = recordsOf(progress, batch, range, this.#serdes);
     // With a selection, each record is a batch of its own.
-    if (this.selection !== undefined) for (const record of records) assertDecodable(record);
+    if (this.selection !== undefined && records[0] !== undefined) {
+      const [record] = records;
+      const { startCut, endCut } = progress;
+      if ((startCut && isBefore(record, startCut)) || (endCut && !isBefore(record, endCut)))
+        return { buffered, records: [] };
+      assertDecodable(record);
+    }
     return { buffered, records, erasure: consumedErasureOf(progress, batch, this.#serdes.key) };
   }
 

@@ -15,7 +15,7 @@ import {
 } from '@fleetmq/record';
 import { isErasureMarker } from '@fleetmq/record/internal';
 import type { DomainError, Offset } from '@fleetmq/shared';
-import { subjectHeader } from '@fleetmq/shared/internal';
+import { recognizeAcrossCopies, subjectHeader } from '@fleetmq/shared/internal';
 import { original } from '../producer/forwarding.ts';
 import type { Serde } from '../values/serde.ts';
 import { headerText } from '../values/serde.ts';
@@ -182,6 +182,7 @@ export class ConsumedRecord<Key, Value> {
     return new RecordView(this.#origin.batch, { start: this.#start, end: this.#end, offset: this.#offset });
   }
 }
+recognizeAcrossCopies(ConsumedRecord, 'ConsumedRecord');
 
 /**
  * Only a decoded object has to be kept for a change to last: a string cannot change, and bytes are a view of the batch.

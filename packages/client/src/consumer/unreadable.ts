@@ -4,6 +4,7 @@
  */
 
 import { DomainError, type ErrorName, formatTopicPartition, isDomainError } from '@fleetmq/shared';
+import { recognizeAcrossCopies } from '@fleetmq/shared/internal';
 import { escapeText } from '../values/escape.ts';
 import { describeThrown } from '../values/thrown.ts';
 import type { PartitionProgress } from './progress.ts';
@@ -33,6 +34,7 @@ export class UnreadableBatchError extends DomainError {
     this.resumeOffset = endOffset;
   }
 }
+recognizeAcrossCopies(UnreadableBatchError, 'UnreadableBatchError');
 
 export type OnUnreadable = 'fail' | 'skip' | ((error: UnreadableBatchError) => unknown);
 

@@ -9,15 +9,17 @@ import {
 } from '@fleetmq/gen/client/keys';
 import { type OpenBatch, openBatch, viewRecords } from '@fleetmq/record';
 import { DomainError } from '@fleetmq/shared';
-import { toLatin1 } from '@fleetmq/shared/internal';
+import { mapConcurrently, toLatin1 } from '@fleetmq/shared/internal';
+import { type Cut, isBefore } from '../consumer/cut.ts';
 import {
+  cutIn,
   decodeHistoryCursor,
   encodeHistoryCursor,
   type HistoryCursor,
   type HistoryPosition,
   isHistoryCursor,
 } from '../consumer/history-cursor.ts';
-import { selectionOf, selectsNothing } from '../consumer/keys.ts';
+import { findCuts, type Selection, selectionOf, selectsNothing } from '../consumer/keys.ts';
 import type { ConsumerDeps } from '../consumer/options.ts';
 import { PartitionProgress } from '../consumer/progress.ts';
 import { type ConsumedRecord, recordsOf, type Serdes } from '../consumer/record.ts';
@@ -41,64 +43,133 @@ interface Reply extends Omit<HistoryResponse, 'partitions'> {
   readonly stored: Stored[];
 }
 
+type Deps = Pick<ConsumerDeps, 'metadata' | 'clientId'>;
+type Call = (changes: Continued) => Promise<Reply>;
+
+interface Wanted extends Pick<HistoryOptions<never, never>, 'topic' | 'perKey' | 'before' | 'timeoutMs' | 'signal'> {
+  readonly selection: Selection;
+  readonly limit: number;
+}
+
+interface Page {
+  readonly stored: Stored[];
+  readonly older?: HistoryPosition;
+  readonly newer: HistoryPosition;
+}
+
+/** How many records one call reads to get past a key's later ones. */
+const skippedMax = 2_000;
+const keysAtOnce = 4;
+
 export async function readHistory<Key, Value>(
   given: HistoryOptions<Key, Value>,
-  deps: Pick<ConsumerDeps, 'metadata' | 'clientId'>,
+  deps: Deps,
 ): Promise<HistoryPage<Key, Value>> {
   const options = checkHistoryOptions(given);
-  const { topic, limit = 50, perKey = false, before, timeoutMs, signal } = options;
-  const selection = selectionOf(options.onlyKeys, options.key);
+  const selection = selectionOf(options.onlyKeys, options.key) as Selection;
+  const { stored, older, newer } = await readPage(deps, { ...options, selection, limit: options.limit ?? 50 });
+  return {
+    records: await decode(stored, newer.topicId, options),
+    ...(older && { older: encodeHistoryCursor(older) }),
+    newer: encodeHistoryCursor(newer),
+  };
+}
+
+async function readPage(deps: Deps, wanted: Wanted): Promise<Page> {
+  const { topic, selection, limit, perKey = false, before, timeoutMs, signal } = wanted;
   const isEmpty = selectsNothing(selection);
-  const position = await positionOf(deps, options, before ?? (isEmpty ? 'latest' : undefined));
-  if (isEmpty) return { records: [], newer: encodeHistoryCursor(position as HistoryPosition) };
+  const position = await positionOf(deps, wanted, before ?? (isEmpty ? 'latest' : undefined));
+  if (isEmpty) return { stored: [], newer: position as HistoryPosition };
+  const ends = position?.overlap?.ends ?? position?.offsets ?? [];
   const first = {
     clientId: deps.clientId,
     topic,
     topicId: position?.topicId ?? '',
     selection,
-    endOffsets: position?.offsets.map(BigInt) ?? [],
+    endOffsets: ends.map(BigInt),
     limit,
     perKey,
   };
-  const call = (changes: Continued): Promise<Reply> =>
-    callHistory(deps, { ...first, ...changes }, { timeoutMs, signal });
+  const reply = await callHistory(deps, first, { timeoutMs, signal });
+  const { topicId, endOffsets } = reply;
+  const call: Call = (changes) =>
+    callHistory(deps, { ...first, topicId, endOffsets, ...changes }, { timeoutMs, signal });
+  const newer = position?.overlap ? position : { topicId, offsets: endOffsets.map(Number) };
+  return perKey
+    ? await completeKeys(deps, wanted, newer, await readAllKeys(call, reply))
+    : await completePage(call, reply, newer, limit);
+}
 
-  const newest = await call({});
-  const { topicId, endOffsets } = newest;
-  let last = newest;
-  let { stored } = newest;
-  while (perKey ? last.unfinished.length > 0 : last.hasOlder && stored.length < limit) {
-    const rest = perKey
-      ? { endOffsets, unfinished: last.unfinished }
-      : { endOffsets: last.startOffsets, limit: limit - stored.length };
-    last = await call({ topicId, ...rest });
-    stored = [...last.stored, ...stored];
+async function completePage(call: Call, first: Reply, newer: HistoryPosition, limit: number): Promise<Page> {
+  const earlierIn = ({ stored }: Reply): Stored[] => stored.filter((each) => isEarlier(each, newer));
+  let last = first;
+  let stored = earlierIn(last);
+  while (last.hasOlder && stored.length < limit) {
+    const isSkipping = earlierIn(last).length < last.stored.length;
+    last = await call({ endOffsets: last.startOffsets, limit: isSkipping ? skippedMax : limit - stored.length });
+    stored = [...earlierIn(last), ...stored];
   }
-  const cursorAt = (offsets: readonly bigint[]) => encodeHistoryCursor({ topicId, offsets: offsets.map(Number) });
-  return {
-    records: await decode(perKey ? newestOfEachKey(stored, limit) : stored, topicId, options),
-    ...(last.hasOlder && { older: cursorAt(last.startOffsets) }),
-    newer: cursorAt(endOffsets),
-  };
+  const ends = last.startOffsets.map(Number);
+  const excess = stored.splice(0, stored.length - limit);
+  for (const { partition, batch } of excess) ends[partition] = batch.baseOffset + 1;
+  if (!last.hasOlder && excess.length === 0) return { stored, newer };
+  const cuts = ends.map((end, partition) => ({ ...cutIn(newer, partition), end }));
+  return { stored, newer, older: positionAt(newer.topicId, cuts) };
+}
+
+async function readAllKeys(call: Call, first: Reply): Promise<Stored[]> {
+  let { stored, unfinished } = first;
+  while (unfinished.length > 0) {
+    const reply = await call({ unfinished });
+    stored = [...reply.stored, ...stored];
+    unfinished = reply.unfinished;
+  }
+  return stored;
+}
+
+/** A key whose newest records before the position's end are too late needs a page of its own. */
+async function completeKeys(deps: Deps, wanted: Wanted, newer: HistoryPosition, stored: Stored[]): Promise<Page> {
+  const late = new Map(
+    stored
+      .filter((each) => !isEarlier(each, newer))
+      .map(keyOf)
+      .map((key) => [toLatin1(key), key]),
+  );
+  const pages = await mapConcurrently([...late.values()], keysAtOnce, (key) =>
+    readPage(deps, { ...wanted, perKey: false, selection: { keys: [key], prefixes: [] } }),
+  );
+  const others = stored.filter((each) => !late.has(toLatin1(keyOf(each))));
+  return { newer, stored: newestOfEachKey([...others, ...pages.flatMap((page) => page.stored)], wanted.limit) };
+}
+
+function isEarlier({ partition, batch }: Stored, position: HistoryPosition): boolean {
+  return !position.overlap || [...viewRecords(batch)].every((record) => isBefore(record, cutIn(position, partition)));
+}
+
+function keyOf({ batch }: Stored): Uint8Array {
+  const [record] = viewRecords(batch);
+  return record?.key ?? new Uint8Array(0);
 }
 
 async function positionOf(
-  { metadata, clientId }: Pick<ConsumerDeps, 'metadata' | 'clientId'>,
-  {
-    topic,
-    timeoutMs = metadata.timeoutMs,
-    signal,
-  }: Pick<HistoryOptions<never, never>, 'topic' | 'timeoutMs' | 'signal'>,
+  deps: Deps,
+  wanted: Wanted,
   position: HistoryCursor | Date | 'latest' | undefined,
 ): Promise<HistoryPosition | undefined> {
   if (position === undefined) return undefined;
   if (isHistoryCursor(position)) return decodeHistoryCursor(position);
+  const { metadata, clientId } = deps;
+  const { topic, selection, timeoutMs = metadata.timeoutMs, signal } = wanted;
   const { topicId, partitions } = await metadata.refresh(topic, { timeoutMs, signal });
   const places = partitions.map(({ partition }) => ({ topic, partition, position }));
-  return {
-    topicId,
-    offsets: await findOffsets(metadata, clientId, places, { timeoutMs, signal, isolation: 'committed' }),
-  };
+  const offsets = await findOffsets(metadata, clientId, places, { timeoutMs, signal, isolation: 'committed' });
+  return positionAt(topicId, await findCuts(deps, places, { offsets, selection }, { timeoutMs, signal }));
+}
+
+function positionAt(topicId: string, cuts: readonly Cut[]): HistoryPosition {
+  const overlapping = cuts.find(({ start, end }) => start < end);
+  const overlap = overlapping && { timeMs: overlapping.timeMs, ends: cuts.map(({ end }) => end) };
+  return { topicId, offsets: cuts.map(({ start, end }) => Math.min(start, end)), overlap };
 }
 
 async function callHistory(
@@ -128,8 +199,7 @@ function newestOfEachKey(stored: readonly Stored[], limit: number): Stored[] {
   const counts = new Map<string, number>();
   const kept: Stored[] = [];
   for (const each of newestFirst(stored)) {
-    const [{ key = new Uint8Array(0) } = {}] = viewRecords(each.batch);
-    const name = toLatin1(key);
+    const name = toLatin1(keyOf(each));
     const count = counts.get(name) ?? 0;
     counts.set(name, count + 1);
     if (count < limit) kept.push(each);

@@ -104,7 +104,7 @@ export function inHistoryOrder<Each>(
     earliestMs[entry.partition] = entry.timeMs;
   }
   return newestFirst
-    .sort((a, b) => a.timeMs - b.timeMs || a.partition - b.partition || a.offset - b.offset)
+    .sort((a, b) => a.timeMs - b.timeMs || b.partition - a.partition || a.offset - b.offset)
     .map(({ each }) => each);
 }
 

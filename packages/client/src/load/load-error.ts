@@ -1,5 +1,6 @@
 /** The error of a stopped load, with the progress that is needed to resume it. */
 import { DomainError } from '@fleetmq/shared';
+import { recognizeAcrossCopies } from '@fleetmq/shared/internal';
 import type { LoadRemedy, ReadFault } from './fault.ts';
 import type { LoadProgress } from './options.ts';
 
@@ -23,3 +24,4 @@ export class LoadError extends DomainError {
     this.remedies = fault?.remedies ?? [];
   }
 }
+recognizeAcrossCopies(LoadError, 'LoadError');

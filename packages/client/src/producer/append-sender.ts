@@ -34,6 +34,8 @@ type Request = Omit<MessageInitShape<typeof AppendRequestSchema>, '$typeName' | 
 /** What the attempts of one append share. */
 export interface Attempts {
   readonly append: Append;
+  /** See `Metadata.subject`. */
+  readonly author: string | undefined;
   readonly deadlineMs: number;
   topicId: string | undefined;
   request?: Request;
@@ -139,7 +141,11 @@ export class AppendSender {
     const idempotencyKey = attempts.key?.use(attempts.mayBeWritten) ?? '';
     const request = { ...attempts.request, topicId, idempotencyKey, timeout: toDuration(timeoutMs) };
     try {
-      const response = await channel.unary(ProducerService.method.append, request, { ...call, timeoutMs });
+      const response = await channel.unary(ProducerService.method.append, request, {
+        ...call,
+        timeoutMs,
+        author: attempts.author,
+      });
       const error = errorOfResult(response, formatTopicPartition(topic, partition));
       const [offset, nextOffset] = [toOffset(response.offset), toOffset(response.nextOffset)];
       if (error === undefined) {

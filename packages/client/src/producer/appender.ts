@@ -64,7 +64,13 @@ export class Appender {
     const { ports, parts } = this.#deps;
     const timeoutMs = Math.min(append.timeoutMs, timeoutMsMax);
     const deadlineMs = ports.clock.monotonicMs() + timeoutMs;
-    const attempts: Attempts = { append, deadlineMs, topicId: append.topicId, mayBeWritten: false };
+    const attempts: Attempts = {
+      append,
+      author: this.#deps.metadata.subject,
+      deadlineMs,
+      topicId: append.topicId,
+      mayBeWritten: false,
+    };
     try {
       if (before !== undefined) await withDeadline(before, 'an earlier append', ports.timers, { timeoutMs, signal });
       const part = parts.loaded(producerPart) ?? (await parts.load(producerPart, { timeoutMs, signal }));

@@ -51,6 +51,8 @@ export interface OutgoingRecord {
   readonly timestampMs: number;
   /** Whether the caller chose the timestamp. */
   readonly hasOwnTime?: boolean;
+  /** See `Metadata.subject`. */
+  author?: string | undefined;
   /** Present if the caller chose the partition. */
   readonly partition?: number | undefined;
   /** The bytes that the record reserves in the budget. */

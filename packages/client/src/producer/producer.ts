@@ -8,6 +8,7 @@
  * everything that is accepted but not settled.
  */
 import { DomainError, isTopicName, whenAborted } from '@fleetmq/shared';
+import { recognizeAcrossCopies } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkCall, checkCloseBounds, checkReadBounds } from '../options/call-bounds.ts';
 import { is, show } from '../options/check-options.ts';
@@ -269,6 +270,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
       throw new DomainError('INVALID_REQUEST', `topic is ${show(topic)}, which is not a valid topic name`);
     }
     const record = acceptRecord(topic, value, options, this.#serdes, nowMs);
+    record.author = this.#deps.metadata.subject;
     return trace === undefined ? record : trace.attach(record);
   }
 
@@ -380,3 +382,4 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     await this.#pipeline.flush();
   }
 }
+recognizeAcrossCopies(Producer, 'Producer');

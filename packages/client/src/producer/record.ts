@@ -116,6 +116,7 @@ export function acceptRecord<Key, Value>(
     context,
     cost,
     trace: undefined,
+    author: undefined,
     isJob,
     checkJob: isJob ? (serdes as { check?: JobCheck }).check : undefined,
   };

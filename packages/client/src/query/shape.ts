@@ -1,6 +1,7 @@
 /** The results of validating a query: its shape, or the error for an invalid expression. */
 import type { ExpressionError, QueryStarted } from '@fleetmq/gen/streaming/stream';
 import { DomainError } from '@fleetmq/shared';
+import { recognizeAcrossCopies } from '@fleetmq/shared/internal';
 import type { QueryColumn } from './row.ts';
 
 /**
@@ -26,6 +27,7 @@ export class InvalidExpressionError extends DomainError {
     this.reason = reason;
   }
 }
+recognizeAcrossCopies(InvalidExpressionError, 'InvalidExpressionError');
 
 /** What a valid query returns. */
 export interface QueryShape {

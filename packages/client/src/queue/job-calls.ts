@@ -12,13 +12,20 @@ import { mapConcurrently } from '@fleetmq/shared/internal';
 import { lookUp, lookupsInFlightMax, type QueueCall, queueCalls } from '../admin/queue-calls.ts';
 import type { JobPosition } from '../admin/queue-types.ts';
 import { finishedStates, positionOf, positionRule, toWirePosition } from '../admin/queue-wire.ts';
-import type { CallBounds } from '../options/call-bounds.ts';
-import { checkArgument, checkBounds, checkReadBounds } from '../options/call-bounds.ts';
+import {
+  type CallBounds,
+  checkArgument,
+  checkBounds,
+  checkCall,
+  checkReadBounds,
+  readSettings,
+} from '../options/call-bounds.ts';
 import { is, show } from '../options/check-options.ts';
 import { toClientError } from '../rpc/errors.ts';
 import { JobError } from './job.ts';
 import { type JobReceipt, jobRules } from './job-options.ts';
 import { errorOf, hasReplaced, type JobRef, type JobStatus, type QueueSerdes, statusOf } from './job-status.ts';
+import { type ResultOptions, withProgress } from './result-progress.ts';
 import { awaitJob, type ResultDeps } from './result-waiter.ts';
 
 const resultTimeoutMs = 300_000;
@@ -63,9 +70,16 @@ export class JobCalls<Key, Value, Result> {
     return count > 0 || (await this.#find(position, bounds))?.state === JobState.CANCELLED;
   }
 
-  async result(job: JobRef, options: CallBounds): Promise<Result> {
-    const bounds = { timeoutMs: resultTimeoutMs, ...checkReadBounds(this.#deps, 'result()', options) };
-    const { position, ended } = hasId(job) ? await this.#awaitId(job, bounds) : await this.#await(job, bounds);
+  async result(job: JobRef, options: ResultOptions): Promise<Result> {
+    const settings = { ...readSettings, added: ['onProgress'] };
+    const { onProgress, ...given } = checkCall(this.#deps, 'result()', options, { onProgress: is.function }, settings);
+    const bounds = { timeoutMs: resultTimeoutMs, ...given };
+    const wait = (within: CallBounds): Promise<Ended> =>
+      hasId(job) ? this.#awaitId(job, within) : this.#await(job, within);
+    const read = async (signal: AbortSignal): Promise<unknown> => (await this.job(job, { signal }))?.progress;
+    const { position, ended } = await (onProgress
+      ? withProgress(this.#deps.metadata, { wait, read, onProgress }, bounds)
+      : wait(bounds));
     if (hasReplaced(ended, position))
       throw new JobError('unknown', `queue ${this.#name} was recreated or restored without this job`);
     if (ended.result === undefined) throw errorOf(this.#name, ended);

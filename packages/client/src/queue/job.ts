@@ -2,7 +2,7 @@
 
 import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, type Occurrence, type Offset } from '@fleetmq/shared';
-import { longJobDelayMaxMs } from '@fleetmq/shared/internal';
+import { longJobDelayMaxMs, recognizeAcrossCopies } from '@fleetmq/shared/internal';
 import { checkArgument } from '../options/call-bounds.ts';
 import { is, type Rules } from '../options/check-options.ts';
 
@@ -84,6 +84,7 @@ export class RetryLaterError extends Error {
     this.at = options?.at;
   }
 }
+recognizeAcrossCopies(RetryLaterError, 'RetryLaterError');
 
 /**
  * Throw it from a job's handler to run the job later without using an attempt. The job keeps its place among those with
@@ -105,6 +106,7 @@ export class PostponeError extends RetryLaterError {
     this.holdQueue = options?.holdQueue === true;
   }
 }
+recognizeAcrossCopies(PostponeError, 'PostponeError');
 
 /** `queue.result` rejects with this if the job has no result. The message of a dead job is its last error. */
 export class JobError extends Error {
@@ -119,6 +121,7 @@ export class JobError extends Error {
     if (stack !== '') this.stack = `JobError: ${message}\n${stack}`;
   }
 }
+recognizeAcrossCopies(JobError, 'JobError');
 
 /**
  * A worker has lost the lease of a job that it was running, so the job may run again elsewhere. It is the reason of
@@ -135,6 +138,7 @@ export class LeaseLostError extends DomainError {
     this.offset = offset;
   }
 }
+recognizeAcrossCopies(LeaseLostError, 'LeaseLostError');
 
 export const delayRules: Rules<JobDelay> = {
   delayMs: is.rule(`0 to ${longJobDelayMaxMs} (366 days)`, is.number(0, longJobDelayMaxMs).accepts),

@@ -41,6 +41,7 @@ import {
 } from './job-options.ts';
 import type { JobRef, JobStatus, QueueSerdes } from './job-status.ts';
 import { type QueueCode, queuePart } from './on-demand.ts';
+import type { ResultOptions } from './result-progress.ts';
 import type { ResultDeps } from './result-waiter.ts';
 import { checkFor, runHeadersOf, runRules } from './run-options.ts';
 import {
@@ -228,7 +229,7 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    * @example
    * const url = await thumbnails.result(await thumbnails.add({ image }));
    */
-  result(job: JobRef, options: CallBounds = {}): Promise<Result> {
+  result(job: JobRef, options: ResultOptions = {}): Promise<Result> {
     return this.#deps.parts.call(queuePart, [job, options], (part, args) => this.#callsOf(part).result(...args));
   }
 

@@ -39,6 +39,7 @@ export interface MetadataOptions {
   /** Default 10,000. */
   readonly topicsMax?: number;
   readonly isEndUser?: () => boolean;
+  readonly subject?: () => string | undefined;
 }
 
 export interface PartitionView {
@@ -105,6 +106,11 @@ export class Metadata {
   /** Whether the client's token has a subject or key grants. It is known once any call has been made. */
   get isEndUser(): boolean {
     return this.#options.isEndUser?.() ?? false;
+  }
+
+  /** The end user to whom a write belongs that is made now. Undefined if the token cannot change, or has not arrived. */
+  get subject(): string | undefined {
+    return this.#options.subject?.();
   }
 
   get viaGateway(): boolean {

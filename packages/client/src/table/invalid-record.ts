@@ -1,5 +1,6 @@
 /** The error for a record that a table cannot apply. */
 import { DomainError, excerpt, formatTopicPartition } from '@fleetmq/shared';
+import { recognizeAcrossCopies } from '@fleetmq/shared/internal';
 import { escapeBytes } from '../values/escape.ts';
 
 /**
@@ -27,3 +28,4 @@ export class InvalidRecordError extends DomainError {
     this.keyBytes = keyBytes && new Uint8Array(keyBytes);
   }
 }
+recognizeAcrossCopies(InvalidRecordError, 'InvalidRecordError');

@@ -8,6 +8,7 @@
  */
 import { backoffMs, DomainError, isDomainError, isGone, OffsetConflictError } from '@fleetmq/shared';
 import { deferred } from '@fleetmq/shared/internal';
+import { otherUser } from '../auth/token-sources.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { Appender } from '../producer/appender.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
@@ -27,6 +28,8 @@ interface Pending<Value> extends Write<Value> {
   readonly retriesUntilMs: number;
   queue?: Queue<Value>;
   /** Whether its record is in flight, or was written. */
+  /** See `Metadata.subject`. */
+  readonly author: string | undefined;
   isSent: boolean;
   /** Whether the table has caught up since the call. */
   isSynced: boolean;
@@ -82,7 +85,13 @@ export class TableWriter<Key, Value> {
     }
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     const state = { isAlone: false, isSent: false, isSynced: false, retriesUntilMs: deadlineMs - timeoutMs / 10 };
-    const write: Pending<Value> = { ...given, ...state, deadlineMs, result: deferred() };
+    const write: Pending<Value> = {
+      ...given,
+      ...state,
+      author: this.#deps.metadata.subject,
+      deadlineMs,
+      result: deferred(),
+    };
     this.#enqueue(write, (this.#follower.current as Scan<Key, Value>).view);
     const settled = write.result.promise.catch(() => undefined);
     this.#pending.add(settled);
@@ -157,12 +166,22 @@ export class TableWriter<Key, Value> {
     }
   }
 
+  #refuseOtherAuthors({ writes }: Queue<Value>): void {
+    const { subject } = this.#deps.metadata;
+    // An earlier user's writes are always the first in the queue.
+    for (const write of writes) {
+      if (!write.author || write.author === subject) return;
+      this.#abandon(write, otherUser(write.author));
+    }
+  }
+
   #partitionOf({ keyBytes, partition }: Pending<Value>, view: TopicView): number {
     return fixedPartition(view, { key: keyBytes, partition }, this.#settings.partitioner) as number;
   }
 
   async #writeBatch(queue: Queue<Value>, scan: Scan<Key, Value>): Promise<void> {
     const { clock } = this.#deps.ports;
+    this.#refuseOtherAuthors(queue);
     const { partition } = queue;
     const { name: topic, topicId } = scan.view;
     const bytesMax = Math.min(batchBytesMax, scan.view.batchBytesMax);

@@ -35,12 +35,14 @@ export interface KeySubscriptionRequest extends KeyRead {
 export interface LastRequest extends KeyRead {
   readonly hasSelection: boolean;
   readonly count: number;
+  readonly timeMs?: number | undefined;
   readonly endOffsets: readonly number[];
 }
 
 export interface LastOffsets {
   readonly offsets: readonly number[];
   readonly isPartial: boolean;
+  readonly laterOffsets?: readonly number[];
 }
 
 export interface HistoryRequest extends KeyRead {
@@ -89,7 +91,10 @@ export function readSubscribeKeys(bytes: Uint8Array): KeySubscriptionRequest {
 }
 
 export function readFindLast(bytes: Uint8Array): LastRequest {
-  const { clientId, topic, selection, partitions, count, endOffsets } = decodeRequest(FindLastRequestSchema, bytes);
+  const { clientId, topic, selection, partitions, count, endOffsets, timeMs } = decodeRequest(
+    FindLastRequestSchema,
+    bytes,
+  );
   checkCommon(clientId, partitions);
   checkCount(count, 1, 10_000, 'records');
   if (endOffsets.length > 0 && endOffsets.length !== partitions.length)
@@ -103,6 +108,7 @@ export function readFindLast(bytes: Uint8Array): LastRequest {
     hasSelection: selection !== undefined,
     count,
     endOffsets: endOffsets.map(Number),
+    timeMs: timeMs === undefined ? undefined : Number(timeMs),
   };
 }
 
@@ -185,8 +191,10 @@ export function encodeDeniedKeys(keys: readonly string[]): Uint8Array {
   return writer.finish();
 }
 
-export function encodeLast({ offsets, isPartial }: LastOffsets): Uint8Array {
-  return writeOffsets(new WireWriter(), 3, offsets).varintField(4, Number(isPartial)).finish();
+export function encodeLast({ offsets, isPartial, laterOffsets }: LastOffsets): Uint8Array {
+  const writer = writeOffsets(new WireWriter(), 3, offsets).varintField(4, Number(isPartial));
+  if (laterOffsets !== undefined) writeOffsets(writer, 5, laterOffsets);
+  return writer.finish();
 }
 
 export function encodeHistory(page: HistoryPage): Uint8Array {

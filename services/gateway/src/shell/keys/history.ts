@@ -5,6 +5,7 @@ import type { Lookup, LookupRange } from '../../wire/key-lookup.ts';
 import type { HistoryPage, HistoryRequest, LastOffsets, LastRequest } from '../../wire/keys.ts';
 import { findRanges } from '../follow/log-reads.ts';
 import { budgetMs } from '../routing/leader-calls.ts';
+import { findTime } from './find-time.ts';
 import type { KeyCall } from './key-calls.ts';
 import type { KeyFeeds } from './key-feeds.ts';
 import { lacksIndex } from './key-lookups.ts';
@@ -38,6 +39,7 @@ export async function findLast(feeds: KeyFeeds, call: KeyCall<LastRequest>, reco
   const ranges = partitions.map(({ partition }, index) => ({ partition, to: endOffsets[index] }));
   const timeoutMs = budgetMs(context.deadlineMs, deadlineDefaultMs) / 2;
   try {
+    if (request.timeMs !== undefined) return await findTime(feeds, call, request.timeMs, timeoutMs);
     const { startOffsets, isPartial } = await findNewest(feeds, call, { ranges, limit: count, timeoutMs });
     return { offsets: startOffsets, isPartial };
   } catch (error) {

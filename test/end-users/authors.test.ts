@@ -1,0 +1,59 @@
+/** Another user logs in from a second tab, so this tab's token function starts to return that user's tokens. */
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { codec, connect } from '@fleetmq/client/node';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { startFleet } from '@fleetmq/testkit';
+
+const topics = { messages: {}, rows: { config: { 'cleanup.policy': 'compact' } } };
+const fleet = await startFleet({ secure: true, brokers: 1, controllers: 1, topics });
+after(() => fleet[Symbol.asyncDispose]());
+const { client: backend } = fleet;
+await backend.admin.queues.create('jobs');
+const names = ['messages', 'rows', 'jobs'];
+const scope = names.map((resourceName) => ({ operation: 'ALL', resourceType: 'key', resourceName, key: 'room' }));
+const otherUser = { code: 'UNAUTHENTICATED', message: /another user than ann/ };
+
+function openTab(cookie, auth = {}) {
+  const token = async () => (await backend.createToken({ subject: await cookie(), scope })).token;
+  return connect({ url: fleet.url, tls: { ca: fleet.security.ca }, auth: { token, ...auth }, strict: true });
+}
+
+test("every kind of pending write fails, and later ones are the new user's", async () => {
+  const login = Promise.withResolvers();
+  let renewals = 0;
+  await using page = await openTab(() => (renewals++ === 0 ? 'ann' : login.promise));
+  const table = await page.table('rows', { onlyKeys: ['room'], value: codec.string });
+  const producer = page.producer();
+  const writeAll = (value) => [
+    producer.send('messages', value, { key: 'room' }),
+    producer.append({ topic: 'messages', partition: 0, records: [{ key: 'room', value }] }),
+    table.set('room', value),
+    page.queue('jobs', { value: codec.string }).add(value, { key: 'room' }),
+  ];
+  await backend.revokeTokens({ subject: 'ann' });
+  await waitFor('the renewal', () => renewals > 1);
+  const failures = writeAll('by ann').map((write) => assert.rejects(write, otherUser));
+  await backend.ping();
+  failures.push(...writeAll('queued by ann').map((write) => assert.rejects(write, otherUser)));
+  login.resolve('bob');
+  await Promise.all(failures);
+  await Promise.all(writeAll('by bob'));
+  const records = backend.consumer({ topics: names, from: 'earliest', until: 'end', value: codec.string });
+  assert.deepEqual(
+    await Array.fromAsync(records, ({ subject, value }) => `${subject} ${value}`),
+    Array(4).fill('bob by bob'),
+  );
+});
+
+test("onlySubject refuses another user's tokens altogether", async () => {
+  let cookie = 'ann';
+  await using page = await openTab(() => cookie, { onlySubject: 'ann' });
+  cookie = 'bob';
+  await assert.rejects(page.renewToken(), otherUser);
+  assert.equal((await page.whoAmI()).subject, 'ann');
+  await assert.rejects(
+    openTab(() => cookie, { onlySubject: 'ann' }),
+    otherUser,
+  );
+});
