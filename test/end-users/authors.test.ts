@@ -27,14 +27,14 @@ test("every kind of pending write fails, and later ones are the new user's", asy
   const producer = page.producer();
   const writeAll = (value) => [
     producer.send('messages', value, { key: 'room' }),
-    producer.append({ topic: 'messages', partition: 0, records: [{ key: 'room', value }] }),
+    page.append('messages', 0, [{ key: 'room', value }]),
     table.set('room', value),
     page.queue('jobs', { value: codec.string }).add(value, { key: 'room' }),
   ];
   await backend.revokeTokens({ subject: 'ann' });
   await waitFor('the renewal', () => renewals > 1);
   const failures = writeAll('by ann').map((write) => assert.rejects(write, otherUser));
-  await backend.ping();
+  await backend.whoAmI();
   failures.push(...writeAll('queued by ann').map((write) => assert.rejects(write, otherUser)));
   login.resolve('bob');
   await Promise.all(failures);

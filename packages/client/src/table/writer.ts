@@ -27,9 +27,9 @@ interface Pending<Value> extends Write<Value> {
   /** After this time a repeated conflict is final, so that the caller gets a definite error instead of a timeout. */
   readonly retriesUntilMs: number;
   queue?: Queue<Value>;
-  /** Whether its record is in flight, or was written. */
   /** See `Metadata.subject`. */
   readonly author: string | undefined;
+  /** Whether its record is in flight, or was written. */
   isSent: boolean;
   /** Whether the table has caught up since the call. */
   isSynced: boolean;
