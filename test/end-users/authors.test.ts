@@ -5,12 +5,12 @@ import { codec, connect } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 
-const topics = { messages: {}, rows: { config: { 'cleanup.policy': 'compact' } } };
+const topics = { messages: {}, ledger: { partitions: 1 }, rows: { config: { 'cleanup.policy': 'compact' } } };
 const fleet = await startFleet({ secure: true, brokers: 1, controllers: 1, topics });
 after(() => fleet[Symbol.asyncDispose]());
 const { client: backend } = fleet;
 await backend.admin.queues.create('jobs');
-const names = ['messages', 'rows', 'jobs'];
+const names = ['messages', 'ledger', 'rows', 'jobs'];
 const scope = names.map((resourceName) => ({ operation: 'ALL', resourceType: 'key', resourceName, key: 'room' }));
 const otherUser = { code: 'UNAUTHENTICATED', message: /another user than ann/ };
 
@@ -27,7 +27,7 @@ test("every kind of pending write fails, and later ones are the new user's", asy
   const producer = page.producer();
   const writeAll = (value) => [
     producer.send('messages', value, { key: 'room' }),
-    page.append('messages', 0, [{ key: 'room', value }]),
+    page.append('ledger', 0, [{ key: 'room', value }], { expectedOffset: 0 }),
     table.set('room', value),
     page.queue('jobs', { value: codec.string }).add(value, { key: 'room' }),
   ];

@@ -5,7 +5,7 @@ import { AuthService, type WhoAmIResponse } from '@fleetmq/gen/client/auth';
 import type { ScramClient } from '@fleetmq/security/scram';
 import { type Clock, DomainError, isDomainError } from '@fleetmq/shared';
 import type { Channel, UnaryCall } from '../rpc/channel.ts';
-import { checkBody, durationMs, toClientError } from '../rpc/errors.ts';
+import { checkBody, durationMs, otherUser, toClientError } from '../rpc/errors.ts';
 import type { Parts } from '../rpc/parts.ts';
 import { authPart } from './on-demand.ts';
 import type { PasswordAuth, TokenProvider } from './options.ts';
@@ -110,10 +110,6 @@ export class ProviderSource implements TokenSource {
 /** Tabs share their cookies, so a token function returns another user's tokens once that user has logged in from any tab. */
 export function assertSubject({ subject }: IssuedToken, expected: string | undefined): void {
   if (expected && subject !== expected) throw otherUser(expected);
-}
-
-export function otherUser(expected: string): DomainError {
-  return new DomainError('UNAUTHENTICATED', `the token now belongs to another user than ${expected}`);
 }
 
 /** Tokens are opaque to the client, so it asks the cluster. */

@@ -1,6 +1,7 @@
 /** The code of all parts, for platforms that have nothing to download. */
 import * as admin from '../admin/part.ts';
 import * as auth from '../auth/part.ts';
+import * as consumer from '../consumer/part.ts';
 import * as history from '../history/part.ts';
 import * as live from '../live/part.ts';
 import * as load from '../load/part.ts';
@@ -10,4 +11,4 @@ import * as queue from '../queue/part.ts';
 import type { LoadedParts } from '../rpc/parts.ts';
 import * as table from '../table/part.ts';
 
-export const allParts: LoadedParts = { admin, auth, history, live, load, producer, query, queue, table };
+export const allParts: LoadedParts = { admin, auth, consumer, history, live, load, producer, query, queue, table };

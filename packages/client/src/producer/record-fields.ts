@@ -67,3 +67,10 @@ function toHeader(entry: unknown): RecordHeader {
 function invalid(message: string): DomainError {
   return new DomainError('INVALID_REQUEST', message);
 }
+
+/** Returns an upper bound on the encoded size of the headers. */
+export function sizeOfHeaders(headers: readonly RecordHeader[]): number {
+  let bytes = 0;
+  for (const { key, value } of headers) bytes += key.length * 3 + value.length + 12;
+  return bytes;
+}

@@ -9,7 +9,7 @@ import type { TopicView } from '../rpc/metadata.ts';
 import { isBytes, type Plain, preferReceived, type Serde } from '../values/serde.ts';
 import type { OutgoingRecord } from './batch.ts';
 import { type Forwarded, original } from './forwarding.ts';
-import { toHeaders, toPartition, toTimestampMs } from './record-fields.ts';
+import { sizeOfHeaders, toHeaders, toPartition, toTimestampMs } from './record-fields.ts';
 import type { SendTrace } from './tracing-hooks.ts';
 
 /** An object, `[name, value]` pairs (a list, a Map or `Headers`), or the `headers` of a consumed record. */
@@ -153,11 +153,4 @@ export function keepRecord(record: Accepted): Accepted {
 /** This avoids `slice`, which returns a view for a Buffer. */
 function copyOf(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes);
-}
-
-/** Returns an upper bound on the encoded size of the headers. */
-export function sizeOfHeaders(headers: readonly RecordHeader[]): number {
-  let bytes = 0;
-  for (const { key, value } of headers) bytes += key.length * 3 + value.length + 12;
-  return bytes;
 }

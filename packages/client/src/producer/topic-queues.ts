@@ -26,7 +26,8 @@ import { PartitionQueue } from './partition-queue.ts';
 import { fixedPartition, type Partitioner, StickyChoice } from './partitioner.ts';
 import type { Publisher } from './publisher.ts';
 import type { TellPlaced } from './receipts.ts';
-import { type Accepted, keepRecord, recordBytesMax, sizeOfHeaders } from './record.ts';
+import { type Accepted, keepRecord, recordBytesMax } from './record.ts';
+import { sizeOfHeaders } from './record-fields.ts';
 import type { Sender } from './sender.ts';
 
 export interface TopicQueuesDeps {

@@ -119,3 +119,7 @@ export function withOutcome(error: DomainError, outcomeUnknown: boolean): Domain
   const text = `${error.message}; ${outcomeUnknown ? 'an attempt may still have been written' : 'nothing was written'}`;
   return new DomainError(error.code, text, { retriable: error.retriable, outcomeUnknown, cause: error });
 }
+
+export function otherUser(expected: string): DomainError {
+  return new DomainError('UNAUTHENTICATED', `the token now belongs to another user than ${expected}`);
+}

@@ -1,5 +1,5 @@
 /**
- * Loads the parts of the client that a consumer does not need, each when it is first used, so that a bundler can put
+ * Loads the parts of the client that a simple consumer does not need, each when it is first used, so that a bundler can put
  * them in separate files. Node supplies them all at once (`node/all-parts.ts`), and never waits for one.
  *
  * Public classes and the checks that throw synchronously stay outside the parts. Code outside may import only types
@@ -14,7 +14,7 @@ import { keepOpening } from './outages.ts';
 import type { ClientPorts } from './ports.ts';
 import { withDeadline, withRetries } from './retry.ts';
 
-type PartName = 'admin' | 'auth' | 'history' | 'live' | 'load' | 'producer' | 'query' | 'queue' | 'table';
+type PartName = 'admin' | 'auth' | 'consumer' | 'history' | 'live' | 'load' | 'producer' | 'query' | 'queue' | 'table';
 export type LoadedParts = Record<PartName, object>;
 
 export interface Part<Code extends object> {

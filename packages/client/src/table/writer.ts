@@ -8,12 +8,11 @@
  */
 import { backoffMs, DomainError, isDomainError, isGone, OffsetConflictError } from '@fleetmq/shared';
 import { deferred } from '@fleetmq/shared/internal';
-import { otherUser } from '../auth/token-sources.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { Appender } from '../producer/appender.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
 import { fixedPartition } from '../producer/partitioner.ts';
-import { toClientError, withOutcome } from '../rpc/errors.ts';
+import { otherUser, toClientError, withOutcome } from '../rpc/errors.ts';
 import type { TopicView } from '../rpc/metadata.ts';
 import { sleep, withDeadline } from '../rpc/retry.ts';
 import type { Follower } from './follower.ts';

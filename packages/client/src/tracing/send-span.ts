@@ -7,8 +7,7 @@ import { traceHeadersOf } from '@fleetmq/shared';
 import type { Span } from '@opentelemetry/api';
 import type { OutgoingRecord, Placed, ProducerBatch } from '../producer/batch.ts';
 import { allReceipts, type Receipt, receiptOf } from '../producer/receipts.ts';
-import { sizeOfHeaders } from '../producer/record.ts';
-import { toHeaders } from '../producer/record-fields.ts';
+import { sizeOfHeaders, toHeaders } from '../producer/record-fields.ts';
 import type { SendTrace } from '../producer/tracing-hooks.ts';
 import { markFailed, messagingAttributes, positionAttributes } from './spans.ts';
 

@@ -10,9 +10,8 @@ import { DomainError, isDomainError } from '@fleetmq/shared';
 import { toWellFormed } from '@fleetmq/shared/internal';
 import type { ProducerDeps } from '../../producer/deps.ts';
 import type { CompressionName } from '../../producer/options.ts';
-import { Producer } from '../../producer/producer.ts';
-import { sizeOfHeaders } from '../../producer/record.ts';
-import { toHeaders } from '../../producer/record-fields.ts';
+import type { Producer } from '../../producer/producer.ts';
+import { sizeOfHeaders, toHeaders } from '../../producer/record-fields.ts';
 import { toClientError } from '../../rpc/errors.ts';
 import { headerText } from '../../values/serde.ts';
 import { describeThrown } from '../../values/thrown.ts';
@@ -29,14 +28,18 @@ const partOverheadBytes = 400;
 /** Leaves room for the dead-letter headers. */
 const ownHeadersMax = defaultBatchLimits.headersMax - 7;
 
+interface DeadLetterDeps extends Pick<ProducerDeps, 'metadata'> {
+  readonly createProducer: (compression: CompressionName) => Producer;
+}
+
 export class DeadLetters {
   readonly #topic: string;
-  readonly #deps: ProducerDeps;
+  readonly #deps: DeadLetterDeps;
   readonly #producers = new Map<CompressionName, Producer>();
 
-  constructor(topic: string, deps: ProducerDeps) {
+  constructor(topic: string, deps: DeadLetterDeps) {
     this.#topic = topic;
-    this.#deps = { ...deps, onClosed: () => undefined };
+    this.#deps = deps;
   }
 
   /**
@@ -134,7 +137,7 @@ export class DeadLetters {
   }
 
   #producer(compression: CompressionName): Producer {
-    const producer = this.#producers.get(compression) ?? new Producer({ compression }, this.#deps);
+    const producer = this.#producers.get(compression) ?? this.#deps.createProducer(compression);
     this.#producers.set(compression, producer);
     return producer;
   }

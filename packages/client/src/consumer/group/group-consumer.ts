@@ -8,12 +8,14 @@
 
 import { DomainError, whenAborted } from '@fleetmq/shared';
 import type { ProducerDeps } from '../../producer/deps.ts';
+import { Producer } from '../../producer/producer.ts';
 import type { PartitionRef } from '../../rpc/offsets.ts';
 import { Consumer, endOfRecords } from '../consumer.ts';
+import { consumerPart } from '../on-demand.ts';
 import { RecordReader } from '../reader.ts';
 import type { ConsumedBatch, ConsumedRecord } from '../record.ts';
 import { checkNextOffsets, type GroupMemberRef, type PartitionOffset } from './calls.ts';
-import { DeadLetters } from './dead-letters.ts';
+import type { DeadLetters } from './dead-letters.ts';
 import type { GroupEvents, GroupListener } from './events.ts';
 import { GroupPartitions } from './group-partitions.ts';
 import { checkCommitExtra, checkGroupOptions, type GroupConsumerOptions, groupSettingsOf } from './options.ts';
@@ -143,7 +145,16 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
     const checked = { ...given, eachRecord };
     this.#reader.claim();
     const { deadLetterTopic } = checked;
-    const deadLetters = deadLetterTopic === undefined ? undefined : new DeadLetters(deadLetterTopic, this.#deps);
+    let deadLetters: DeadLetters | undefined;
+    const openDeadLetters = async (signal: AbortSignal): Promise<void> => {
+      if (deadLetterTopic === undefined) return;
+      const part = await this.#deps.parts.loadWhenOnline(consumerPart, signal);
+      deadLetters = new part.DeadLetters(deadLetterTopic, {
+        metadata: this.#deps.metadata,
+        createProducer: (compression) => new Producer({ compression }, { ...this.#deps, onClosed: () => undefined }),
+      });
+      await deadLetters.check(signal);
+    };
     const runner = new RecordRunner<ConsumedRecord<Key, Value>>({
       concurrency: Math.floor(checked.concurrency ?? 1),
       signal: this.#reader.signal,
@@ -160,7 +171,7 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
     // Deferred, because a handler may have caused the change.
     this.#reader.onChange = () => queueMicrotask(() => runner.look());
     // The records that arrived before a fetch error are still processed.
-    const work = this.#feed(runner, deadLetters).finally(() => runner.drainUnpaused());
+    const work = this.#feed(runner, openDeadLetters).finally(() => runner.drainUnpaused());
     this.#partitions.running = work.catch(() => undefined);
     // Whatever stops the reader, `close` limits the wait for the handlers that are still running.
     const stopped = new Promise<void>((resolve) => whenAborted(this.#reader.signal, resolve));
@@ -174,9 +185,12 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
     }
   }
 
-  async #feed(runner: RecordRunner<ConsumedRecord<Key, Value>>, deadLetters: DeadLetters | undefined): Promise<void> {
+  async #feed(
+    runner: RecordRunner<ConsumedRecord<Key, Value>>,
+    prepare: (signal: AbortSignal) => Promise<void>,
+  ): Promise<void> {
     this.#reader.untilProcessed = () => runner.drainUnpaused();
-    await Promise.all([this.begin(), deadLetters?.check(this.#reader.signal)]);
+    await Promise.all([this.begin(), prepare(this.#reader.signal)]);
     for (let batch = await this.#reader.next(); batch !== undefined; batch = await this.#reader.next()) {
       const { records, buffered } = batch;
       const { progress } = buffered;
