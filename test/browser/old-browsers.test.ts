@@ -96,6 +96,7 @@ test('every feature works without them', needsChromium, async (t) => {
     const count = async (source) => { let n = 0; for await (const _ of source) n++; return n; };
     await client.admin.createTopic('t', { partitions: 2 });
     await client.admin.createTopic('c', { config: { 'cleanup.policy': 'compact' } });
+    await client.admin.createTopic('p');
     await client.admin.queues.create('q', { keepResultsMs: 60_000 });
     const table = await client.table('c', { value: codec.json() });
     await table.update('k', () => 7);
@@ -105,6 +106,8 @@ test('every feature works without them', needsChromium, async (t) => {
     const queue = client.queue('q');
     queue.work(() => 'done');
     const all = { topic: 't', from: 'earliest', until: 'end' };
+    const presence = client.presence('p', 'room', { subject: 'ann' });
+    presence.set('here');
     const results = [
       typeof URL.canParse,
       table.get('k'),
@@ -113,9 +116,11 @@ test('every feature works without them', needsChromium, async (t) => {
       await count(client.consumer({ ...all, onlyKeys: ['k'], from: { last: 2 } })),
       await count(client.query({ topic: 't' })),
       await client.producer().send('t', '\\ud800').then(() => 'stored', () => 'refused'),
+      (await client.view({ topic: 't', onlyKeys: ['k'] }).load()).records.length,
+      await new Promise((resolve) => presence.subscribe(({ members: [ann] }) => ann && resolve(ann.state))),
     ];
     await client.close();
     return results;
   })()`);
-  assert.deepEqual(results, ['undefined', 7, 'done', 4, 2, 4, 'refused']);
+  assert.deepEqual(results, ['undefined', 7, 'done', 4, 2, 4, 'refused', 3, 'here']);
 });

@@ -200,3 +200,46 @@ test('presence lists each user once, under its own subject and whatever its cloc
   backend.presence('presence', 'hall', { subject: 'bot' }).set('idle');
   await shows(watcher, ['bot idle'], names);
 });
+
+test('a view that was closed loads again, and other keys do not inherit its state', async () => {
+  const page = await pageOf('cy', ['again']);
+  for (const value of [1, 2]) await producer.send('messages', value, { key: 'again' });
+  const view = page.view({ topic: 'messages', onlyKeys: ['again', 'secret'], limit: 1, ...json });
+  view.subscribe(() => undefined);
+  await view.close();
+  assert.partialDeepStrictEqual(await view.load(), { hasOlder: true, deniedKeys: ['secret'] });
+  view.setKeys([]);
+  assert.deepEqual([view.snapshot().hasOlder, view.snapshot().deniedKeys], [false, []]);
+});
+
+test('a state that is set after the last subscriber has gone does not enter the room again', async () => {
+  const page = await pageOf('dan', ['left']);
+  const states = ({ members }) => members.map(({ state }) => state);
+  const [left, other] = [0, 1].map(() => page.presence('presence', 'left'));
+  other.subscribe(() => undefined);
+  const unsubscribe = left.subscribe(() => undefined);
+  left.set('here');
+  await shows(other, ['here'], states);
+  unsubscribe();
+  await shows(other, [], states);
+  left.set('late');
+  other.set();
+  await shows(other, [undefined], states);
+});
+
+test('a tab that was frozen loads the room again, instead of showing it as empty', async () => {
+  let frozenMs = 0;
+  const clock = { wallMs: () => Date.now() + frozenMs, monotonicMs: () => performance.now() + frozenMs };
+  const watcher = (await pageOf('fay', ['cold'], { clock })).presence('presence', 'cold');
+  const states = ({ members }) => members.map(({ state }) => state);
+  await using bot = backend.presence('presence', 'cold', { subject: 'bot' });
+  bot.set('before');
+  watcher.subscribe(() => undefined);
+  await shows(watcher, ['before'], states);
+  const counts = new Set();
+  watcher.subscribe(({ members }) => counts.add(members.length));
+  frozenMs = 200_000;
+  bot.set('after');
+  await shows(watcher, ['after'], states);
+  assert.deepEqual([...counts], [1]);
+});

@@ -56,8 +56,9 @@ export async function connect(options: WebConnectOptions): Promise<Client> {
   const entrance = parseAddresses('url', checked.url);
   const fetch: typeof globalThis.fetch = (input, init) => {
     const isLeaveGroup = String(input).endsWith(`/${ConsumerService.method.leaveGroup.name}`);
-    // With `keepalive`, the request outlives the page.
-    return (checked.fetch ?? globalThis.fetch)(input, isLeaveGroup ? { ...init, keepalive: true } : init);
+    // With `keepalive`, the request outlives the page. `event` is still set in the microtasks that follow a listener.
+    const keepalive = isLeaveGroup || Reflect.get(globalThis, 'event')?.type === 'pagehide';
+    return (checked.fetch ?? globalThis.fetch)(input, keepalive ? { ...init, keepalive } : init);
   };
   const tabsOf = (url: string) => limitsOf(url)?.tabs();
   const sharings = new Map<string, StreamSharing>();

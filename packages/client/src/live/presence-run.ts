@@ -1,12 +1,13 @@
 /** Keeps a presence up to date: one loop follows the room's heartbeats, and another writes this tab's. Neither's failure ends the other. */
 import { MetadataService } from '@fleetmq/gen/client/metadata';
+import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { erases } from '@fleetmq/record/internal';
 import { DomainError, pause, randomId, type Timer } from '@fleetmq/shared';
 import { subjectHeader } from '@fleetmq/shared/internal';
 import type { HistoryCursor } from '../consumer/history-cursor.ts';
 import { ConsumedRecord } from '../consumer/record.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
 import { checkIfStrict, is } from '../options/check-options.ts';
-import type { Producer } from '../producer/producer.ts';
 import { checkBody, toClientError } from '../rpc/errors.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 import { codec } from '../values/serde.ts';
@@ -35,7 +36,6 @@ export class PresenceRun<State> {
   readonly #run: Run<PresenceSnapshot<State>>;
   readonly #ports: ClientPorts;
   readonly #heartbeats: Heartbeats;
-  #producer: Producer<string, string> | undefined;
   #writeError: DomainError | undefined;
   /** Publishes the roster. Undefined while no session has one. */
   #refresh: (() => void) | undefined;
@@ -58,13 +58,11 @@ export class PresenceRun<State> {
       this.#run.publish({ status: 'error', error: toClientError(thrown), members: [] });
     }
     ended.abort();
-    if (this.#heartbeats.hasEntered) void this.#leave();
-    // Without this last write, the tab's heartbeat expires.
-    await this.#producer?.close({ timeoutMs: leaveMs }).catch(() => undefined);
+    await this.#leave();
     await writing;
   }
 
-  /** Ends when the device has slept, because the server's time is then unknown, and the feed far behind. */
+  /** Ends when the device has slept or the tab was frozen, because the feed is then far behind, and the server's time may be unknown. */
   async #session(signal: AbortSignal): Promise<void> {
     const { clock, timers } = this.#ports;
     const { topic, room } = this.#target;
@@ -73,13 +71,16 @@ export class PresenceRun<State> {
     const roster = new Roster<State>();
     const from = await this.#load(roster, clock.monotonicMs() + offsetMs - ttlMaxMs, signal);
     let timer: Timer | undefined;
+    let refreshedAtMs = clock.monotonicMs() + offsetMs;
     const refresh = (): void => {
       const nowMs = clock.monotonicMs() + offsetMs;
+      const hasJumped = Math.abs(clock.wallMs() - clock.monotonicMs() - skewMs) >= jumpMs;
+      if (hasJumped || nowMs - refreshedAtMs > ttlMaxMs) return void feed.close();
+      refreshedAtMs = nowMs;
       const { members, untilMs } = roster.at(nowMs);
       timer?.cancel();
       timer = timers.after(Math.min(untilMs - nowMs, heartbeatMs), refresh);
-      if (Math.abs(clock.wallMs() - clock.monotonicMs() - skewMs) < jumpMs) this.#publish(members);
-      else void feed.close();
+      this.#publish(members);
     };
     const feed = this.#run.client.consumer({
       topic,
@@ -162,7 +163,7 @@ export class PresenceRun<State> {
     };
     onVisibility();
     page.addEventListener?.('visibilitychange', onVisibility, { signal });
-    page.addEventListener?.('pagehide', () => this.#heartbeats.hasEntered && this.#leave(), { signal });
+    page.addEventListener?.('pagehide', () => this.#leave(), { signal });
   }
 
   async #write(own: OwnState, signal: AbortSignal): Promise<void> {
@@ -179,8 +180,7 @@ export class PresenceRun<State> {
       await metadata.topic(this.#target.topic, { signal });
       if (!metadata.isEndUser && !this.#target.options.subject)
         throw new DomainError('INVALID_REQUEST', "presence needs an end user's token, or the option subject");
-      signal.throwIfAborted();
-      await this.#send(heartbeat);
+      await this.#send(heartbeat, { timeoutMs: writeMs, signal });
       this.#writeError = undefined;
     } catch (thrown) {
       if (isPermanent(thrown)) this.#writeError = toClientError(thrown);
@@ -189,16 +189,25 @@ export class PresenceRun<State> {
     this.#refresh?.();
   }
 
+  /** If this write fails, the tab's last heartbeat expires. */
   async #leave(): Promise<void> {
-    await this.#send(this.#heartbeats.leave(this.#ports.clock.monotonicMs())).catch(() => undefined);
+    if (!this.#heartbeats.hasEntered) return;
+    const heartbeat = this.#heartbeats.leave(this.#ports.clock.monotonicMs());
+    await this.#send(heartbeat, { timeoutMs: leaveMs }).catch(() => undefined);
   }
 
-  async #send(heartbeat: Heartbeat): Promise<void> {
+  /**
+   * A producer would hold a leave back until the write before it has finished, which a closing tab cannot wait for. Heartbeats need
+   * neither its order nor its protection from duplicates, because they are numbered.
+   */
+  async #send(heartbeat: Heartbeat, bounds: CallBounds): Promise<void> {
     const { topic, room, options } = this.#target;
-    const { client, metadata } = this.#run;
+    const { metadata } = this.#run;
     const headers = options.subject && !metadata.isEndUser ? { [subjectHeader]: options.subject } : {};
-    this.#producer ??= client.producer({ deliveryTimeoutMs: writeMs });
-    await this.#producer.send(topic, JSON.stringify(heartbeat), { key: room, headers });
+    const messages = [{ key: room, text: JSON.stringify(heartbeat), headers }];
+    await metadata.call(bounds, (channel, call) =>
+      channel.unary(MessageService.method.publish, { topic, messages }, call),
+    );
   }
 }
 

@@ -23,7 +23,8 @@ export class Presence<State> extends LiveStore<PresenceSnapshot<State>> {
    */
   set(state?: State, options: OwnState['options'] = {}): void {
     this.#own = { json: JSON.stringify(state), options, atMs: this.#deps.metadata.ports.clock.monotonicMs() };
-    this.start();
+    // A call that comes after its component has unmounted must not enter the room again, with nobody left to leave it.
+    if (!this.hasStarted) this.start();
     this.#run?.wake();
   }
 

@@ -3,8 +3,6 @@ import type { DomainError } from '@fleetmq/shared';
 import type { Consumer } from '../consumer/consumer.ts';
 import type { ConsumerOptions } from '../consumer/options.ts';
 import type { HistoryOptions, HistoryPage } from '../history/options.ts';
-import type { ProducerOptions } from '../producer/options.ts';
-import type { Producer } from '../producer/producer.ts';
 import type { Metadata } from '../rpc/metadata.ts';
 import type { Parts } from '../rpc/parts.ts';
 
@@ -20,11 +18,10 @@ export interface LiveDeps {
   readonly client: {
     history(options: HistoryOptions<string, Uint8Array>): Promise<HistoryPage<string, Uint8Array>>;
     consumer(options: ConsumerOptions<string, Uint8Array>): Consumer<string, Uint8Array>;
-    producer(options: ProducerOptions<string, string>): Producer<string, string>;
   };
   readonly metadata: Metadata;
   readonly parts: Parts;
-  /** Makes the client close this before its producers. Returns the function that undoes that. */
+  /** Makes the client close this before it disconnects. Returns the function that undoes that. */
   readonly own: (close: () => Promise<void>) => () => void;
 }
 

@@ -9,6 +9,8 @@ const permanentCodes: readonly ErrorName[] = [
   'UNAUTHORIZED',
   'INVALID_REQUEST',
   'INVALID_CONFIG',
+  'RECORD_TOO_LARGE',
+  'SCHEMA_VIOLATION',
   'UNIMPLEMENTED',
   'CANCELLED',
 ];

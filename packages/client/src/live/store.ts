@@ -59,10 +59,16 @@ export abstract class LiveStore<Snapshot extends LiveStatus> implements AsyncDis
   /** Resolves once the run's signal has aborted and it has cleaned up. */
   protected abstract run(part: typeof code, run: Run<Snapshot>): Promise<void>;
 
+  protected get hasStarted(): boolean {
+    return this.#ended !== undefined;
+  }
+
   protected start(): void {
     if (this.#running !== undefined) return;
     this.#running = new AbortController();
-    this.#ended = this.#run(this.#running.signal);
+    const { signal } = this.#running;
+    if (this.#snapshot.error) this.publish({ status: 'loading', error: undefined } as Snapshot);
+    this.#ended = this.#run(signal);
   }
 
   protected publish(change: Partial<Snapshot>): void {

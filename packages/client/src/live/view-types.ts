@@ -5,7 +5,7 @@ import type { LiveStatus } from './run.ts';
 /** Up to 5,000 keys, or the text that they begin with. */
 export type ViewKeys = readonly string[] | { readonly prefix: string };
 
-/** A record as plain data. It stays the same object until it is edited. */
+/** A record as plain data. It stays the same object until it is edited, or the view loads again. */
 export interface ViewRecord<Value> {
   /** Unique within the view, and unchanged by edits, so it suits React's `key`. */
   readonly id: string;

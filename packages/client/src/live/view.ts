@@ -5,12 +5,13 @@ import type { LiveDeps, Run } from './run.ts';
 import { LiveStore } from './store.ts';
 import type { ViewKeys, ViewOptions, ViewRecord, ViewSnapshot } from './view-types.ts';
 
+const empty = { records: [], hasOlder: false, isLoadingOlder: false, deniedKeys: [], invalidCount: 0 };
+
 export class View<Value> extends LiveStore<ViewSnapshot<Value>> {
   #options: ViewOptions<Value>;
   #run: code.ViewRun<Value> | undefined;
 
   constructor(options: ViewOptions<Value>, deps: LiveDeps) {
-    const empty = { records: [], hasOlder: false, isLoadingOlder: false, deniedKeys: [], invalidCount: 0 };
     super(deps, options.initial ?? { ...empty, status: 'loading' });
     this.#options = { ...options, onlyKeys: copyOf(options.onlyKeys) };
   }
@@ -22,9 +23,10 @@ export class View<Value> extends LiveStore<ViewSnapshot<Value>> {
   setKeys(onlyKeys: ViewKeys): void {
     if (JSON.stringify(onlyKeys) === JSON.stringify(this.#options.onlyKeys)) return;
     this.#options = { ...this.#options, onlyKeys: copyOf(onlyKeys) };
+    const listed = new Set('prefix' in onlyKeys ? [] : onlyKeys);
     const isKept = ({ key }: ViewRecord<Value>): boolean =>
-      'prefix' in onlyKeys ? key.startsWith(onlyKeys.prefix) : onlyKeys.includes(key);
-    this.publish({ status: 'loading', records: this.snapshot().records.filter(isKept) });
+      'prefix' in onlyKeys ? key.startsWith(onlyKeys.prefix) : listed.has(key);
+    this.publish({ ...empty, status: 'loading', records: this.snapshot().records.filter(isKept) });
     this.reload();
   }
 

@@ -97,7 +97,11 @@ export function inHistoryOrder<Each>(
   all: readonly Each[],
   entryOf: (each: Each) => Pick<Entry<unknown>, 'partition' | 'offset' | 'timeMs'>,
 ): Each[] {
-  const newestFirst = all.map((each) => ({ each, ...entryOf(each) })).sort((a, b) => b.offset - a.offset);
+  const newestFirst = all.map((each) => {
+    const { partition, offset, timeMs } = entryOf(each);
+    return { each, partition, offset, timeMs };
+  });
+  newestFirst.sort((a, b) => b.offset - a.offset);
   const earliestMs: number[] = [];
   for (const entry of newestFirst) {
     entry.timeMs = Math.min(entry.timeMs, earliestMs[entry.partition] ?? entry.timeMs);
@@ -109,12 +113,13 @@ export function inHistoryOrder<Each>(
 }
 
 export function recordOf<Value>(item: Item<Value>): ViewRecord<Value> {
+  const original = item[0].record as ViewRecord<Value>;
+  if (item.length === 1) return original;
   const replaces = item.flatMap(({ record }) => record ?? []);
   const newest = replaces.pop() as ViewRecord<Value>;
-  if (replaces[0] === undefined) return newest;
   const last = item[replaces.length] as Entry<Value>;
-  if (last.edited?.replaces.length !== replaces.length || last.edited.id !== replaces[0].id)
-    last.edited = { ...newest, id: replaces[0].id, replaces };
+  if (last.edited?.replaces.length !== replaces.length || last.edited.id !== original.id)
+    last.edited = { ...newest, id: original.id, replaces };
   return last.edited;
 }
 
