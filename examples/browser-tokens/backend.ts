@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { build } from 'esbuild';
 import { logIn, logOut, userOf } from './accounts.ts';
 import { url } from './cluster.ts';
-import { createRoom, createToken, deleteMessage, invite, markOnline, remove } from './rooms.ts';
+import { createRoom, createToken, deleteMessage, invite, remove } from './rooms.ts';
 import { Refusal } from './service.ts';
 
 const { outputFiles } = await build({
@@ -44,7 +44,6 @@ async function call(request: IncomingMessage, response: ServerResponse): Promise
   if (request.url === '/create') return createRoom(user, field('name'));
   if (request.url === '/invite') return invite(user, field('room'), field('user'));
   if (request.url === '/remove') return remove(user, field('room'), field('user'));
-  if (request.url === '/online') return markOnline(user, field('room'));
   if (request.url === '/delete') return deleteMessage(user, field('room'), integer('partition'), integer('offset'));
   throw new Refusal(404, 'Not found.');
 }

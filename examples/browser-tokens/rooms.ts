@@ -15,8 +15,8 @@ export async function createToken(user: string): Promise<string> {
     lifetimeMs: Number(process.env.TOKEN_MS ?? 900_000),
     scope: [
       { operation: 'ALL', resourceName: 'chat.messages', ...ofOwnRooms },
+      { operation: 'ALL', resourceName: 'chat.presence', ...ofOwnRooms },
       { operation: 'READ', resourceName: 'chat.rosters', ...ofOwnRooms, keySeparator: '/' },
-      { operation: 'READ', resourceName: 'chat.online', ...ofOwnRooms, keySeparator: '/' },
       { operation: 'READ', resourceName: 'chat.members', ...ofUser },
       { operation: 'ALL', resourceName: 'chat.read', ...ofUser },
     ],
@@ -43,12 +43,6 @@ export async function remove(user: string, room: string, member: string): Promis
   await requireMember(user, room);
   await members.delete(`${member}/${room}`);
   await producer.send('chat.rosters', null, { key: `${room}/${member}` });
-}
-
-/** Pages cannot write this table themselves, because a grant for the room's rows would include other members' rows. */
-export async function markOnline(user: string, room: string): Promise<void> {
-  await requireMember(user, room);
-  await producer.send('chat.online', true, { key: `${room}/${user}` });
 }
 
 /** An offset alone would be ambiguous, because a room spans several partitions once the topic has been given more. */

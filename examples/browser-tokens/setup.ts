@@ -12,7 +12,7 @@ const topics = {
   'chat.messages': { erasable: 'true', 'retention.ms': '-1', 'max.message.bytes': '32KiB' }, // ROOM: text
   'chat.members': table, // USER/ROOM: the room's name. This row is what grants access.
   'chat.rosters': table, // ROOM/USER: true
-  'chat.online': { ...expiring, 'retention.ms': '45s' }, // ROOM/USER: true
+  'chat.presence': { 'retention.ms': '10min', 'segment.ms': '10min', 'max.message.bytes': '8KiB' }, // ROOM: a heartbeat
   'chat.read': table, // USER/ROOM: the offset of the last message that the user has seen
   'chat.accounts': table, // USER: a password hash
   'chat.sessions': { ...expiring, 'retention.ms': '30d' }, // a cookie's hash: USER

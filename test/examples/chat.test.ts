@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { connect } from '@fleetmq/client/node';
+import { codec, connect } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import type { Browser, BrowserContext, Page } from 'puppeteer-core';
@@ -188,9 +188,7 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
       await showsMembers(host, [`${hostName} online`]);
       await showsRooms(guest, ['lunch']);
       await showsMessages(guest, []);
-      for (const path of ['/invite', '/online']) {
-        assert.equal(await post(guest, path, { room: plans, user: guestName }), 403);
-      }
+      assert.equal(await post(guest, '/invite', { room: plans, user: guestName }), 403);
       await openRoom(host, 'lunch');
       await showsMessages(host, old.slice(10));
       await enter(host, 'Message', 'noon?');
@@ -202,10 +200,10 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
       await using client = await connect({ url: fleet.url, tls: { ca: fleet.security.ca }, auth: { token } });
       const denied = { code: 'UNAUTHORIZED' };
       const send = (topic: string, key: string) => client.producer().send(topic, 'true', { key });
-      await assert.rejects(send('chat.online', `${lunch}/${hostName}`), denied);
+      await assert.rejects(send('chat.presence', plans), denied);
       await assert.rejects(send('chat.members', `${guestName}/${plans}`), denied);
       await assert.rejects(client.history({ topic: 'chat.messages', onlyKeys: [plans] }), denied);
-      await assert.rejects(client.table('chat.online', { onlyKeys: { prefix: `${plans}/` } }), denied);
+      await assert.rejects(client.history({ topic: 'chat.presence', onlyKeys: [plans] }), denied);
 
       await click(guest, '//button[.="Log out"]');
       await shows(guest, 'h1', ['Team chat']);
@@ -219,7 +217,7 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
     });
   }
 
-  test('five tabs, with 300 rooms and four tables each, use one stream each over HTTP/1.1', async (t) => {
+  test('five tabs, with 300 rooms and three tables each, use one stream each over HTTP/1.1', async (t) => {
     warnings.length = 0;
     const user = 'cat';
     const rooms = numbered('room-', 300);
@@ -261,17 +259,58 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
     assert.deepEqual(warnings, [], 'the client warns if tabs have to take turns');
   });
 
-  test('a user who stops renewing its row goes offline', async (t) => {
-    // A table with `onlyKeys` looks for expired rows eight times per `delete.retention.ms`, and at least once a minute.
-    const { admin } = fleet.client;
-    await admin.alterTopicConfig('chat.online', { set: { 'delete.retention.ms': '8s' } });
-    await write('chat.members', [['dan/quiet', '"quiet"']]);
-    await write('chat.rosters', [['quiet/eve', 'true']]);
-    await write('chat.online', [['quiet/eve', 'true']]);
-    const page = await logIn(await newProfile(t, browsers.chromium), 'dan');
-    await openRoom(page, 'quiet');
-    await showsMembers(page, ['eve online']);
-    await admin.alterTopicConfig('chat.online', { set: { 'retention.ms': '1s' } });
-    await showsMembers(page, ['eve']);
-  });
+  for (const name of ['chromium', 'firefox']) {
+    test(`a user in ${name} types, and leaves by switching rooms, reloading, navigating and closing the tab`, async (t) => {
+      const user = `eve-${name}`;
+      const profile = await newProfile(t, browsers[name]);
+      const guest = await logIn(profile, user);
+      const host = await logIn(await newProfile(t, browsers.chromium), `dan-${name}`);
+      await createRoom(host, 'other', user);
+      const room = await createRoom(host, 'quiet', user);
+      const showsGuest = (suffix) => showsMembers(host, [`dan-${name} online`, user + suffix]);
+      // A heartbeat would also expire, so only the topic shows that the leave was sent.
+      const hasLeft = (count) =>
+        waitFor(`leave ${count}`, async () => {
+          const options = { topic: 'chat.presence', onlyKeys: [room], limit: 1000, value: codec.json() };
+          const { records } = await fleet.client.history(options);
+          return new Set(records.flatMap(({ value }) => (value.ttlMs === 0 ? value.tab : []))).size === count;
+        });
+
+      await openRoom(guest, 'quiet');
+      await waitFor('the host sees the typing', async () => {
+        await (await find(guest, '//input[@aria-label="Message"]')).type('a');
+        return host.$(`xpath///small[contains(., "${user} is typing")]`);
+      });
+      await shows(guest, '.typing', ['']);
+      await guest.keyboard.type('\n');
+      await shows(host, '.typing', ['']);
+
+      await openRoom(guest, 'other');
+      await hasLeft(1);
+      await showsGuest('');
+      await openRoom(guest, 'quiet');
+      await showsGuest(' online');
+      // On this fast network, a request can arrive even without `keepalive`.
+      await guest.evaluate(`{
+        const original = fetch;
+        window.fetch = (input, init) => {
+          if (String(input).endsWith('/Publish') && init.keepalive) sessionStorage.keptAlive = 'yes';
+          return original(input, init);
+        };
+        undefined;
+      }`);
+      await guest.reload();
+      assert.equal(await guest.evaluate('sessionStorage.keptAlive'), 'yes');
+      await hasLeft(2);
+      await showsMembers(guest, [`dan-${name} online`, `${user} online`]);
+      await guest.goto(`${url}/style.css`);
+      await hasLeft(3);
+      await showsGuest('');
+      const tab = await openTab(profile, `${url}/#${room}`);
+      await showsGuest(' online');
+      await tab.close();
+      await hasLeft(4);
+      await showsGuest('');
+    });
+  }
 });

@@ -1,13 +1,14 @@
 /** The login form, and the list of rooms with their unread counts. */
-import { Fragment, type ReactNode, StrictMode, useCallback, useSyncExternalStore } from 'react';
+import { type ReactNode, StrictMode, useCallback, useEffect, useSyncExternalStore } from 'react';
 import { createRoot } from 'react-dom/client';
 import { client, post, showError, user } from './api.ts';
-import { useRecent, useTable } from './hooks.ts';
+import { useLive, useTable } from './hooks.ts';
 import { Prompt } from './prompt.tsx';
-import { Members, Room } from './room.tsx';
+import { Room } from './room.tsx';
 
 /** Counting stops here, so that the list loads as quickly after a year away as after an hour. */
 const unreadMax = 9;
+const recent = client.view({ topic: 'chat.messages', onlyKeys: [], perKey: true, limit: unreadMax + 1 });
 
 const onConnection = (listener: () => void): (() => void) => client.on('connection', listener);
 const reload = (): void => location.reload();
@@ -22,15 +23,16 @@ function Chat(): ReactNode {
   const open = useSyncExternalStore(onNavigation, () => location.hash.slice(1));
   const [rooms] = useTable<string>('chat.members', `${user}/`);
   const [seen, markers] = useTable<number>('chat.read', `${user}/`);
-  const recent = useRecent(rooms, unreadMax + 1);
+  useEffect(() => recent.setKeys([...rooms.keys()]), [rooms]);
+  const unread = new Map<string, number>();
+  for (const { key, offset, subject } of useLive(recent).records) {
+    // A user who has written a message has seen those before it.
+    const isSeen = offset <= (seen.get(key) ?? -1) || subject === user;
+    unread.set(key, isSeen ? 0 : (unread.get(key) ?? 0) + 1);
+  }
 
   function unreadIn(room: string): ReactNode {
-    const messages = recent[room] ?? [];
-    // A user who has written a message has seen those before it.
-    const lastSeen = messages.findLastIndex(
-      ({ offset, subject }) => offset <= (seen.get(room) ?? -1) || subject === user,
-    );
-    const count = messages.length - lastSeen - 1;
+    const count = unread.get(room) ?? 0;
     if (markers === undefined || count === 0) return null;
     return <b title="Unread messages">{count > unreadMax ? `${unreadMax}+` : count}</b>;
   }
@@ -70,10 +72,7 @@ function Chat(): ReactNode {
       {name === undefined ? (
         <main>Choose a room, create one, or ask a member to invite you.</main>
       ) : (
-        <Fragment key={open}>
-          <Room room={open} name={name} onSeen={markSeen} />
-          <Members room={open} />
-        </Fragment>
+        <Room key={open} room={open} name={name} onSeen={markSeen} />
       )}
     </>
   );

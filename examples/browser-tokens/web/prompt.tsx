@@ -5,10 +5,11 @@ interface Props {
   readonly label: string;
   readonly button: string;
   readonly onSubmit: (text: string) => Promise<unknown>;
+  readonly onInput?: () => void;
 }
 
 /** A form with one field. It is cleared at once, and gets its text back if `onSubmit` fails. */
-export function Prompt({ label, button, onSubmit }: Props): ReactNode {
+export function Prompt({ label, button, onSubmit, onInput }: Props): ReactNode {
   const [text, setText] = useState('');
   function submit(event: { preventDefault(): void }): void {
     event.preventDefault();
@@ -25,6 +26,7 @@ export function Prompt({ label, button, onSubmit }: Props): ReactNode {
         placeholder={label}
         value={text}
         onChange={({ target }) => setText(target.value)}
+        onInput={onInput}
         required
       />
       <button type="submit">{button}</button>

@@ -1,7 +1,8 @@
 /** The open room: its messages, and its members. */
-import { type ReactNode, useCallback, useEffect } from 'react';
+import { codec, type ViewRecord } from '@fleetmq/client/web';
+import { type ReactNode, useEffect, useMemo } from 'react';
 import { client, post, showError, user } from './api.ts';
-import { type Message, useHistory, useTable, useTask } from './hooks.ts';
+import { useLive, useTable } from './hooks.ts';
 import { Prompt } from './prompt.tsx';
 
 const producer = client.producer();
@@ -14,8 +15,13 @@ interface Props {
 }
 
 export function Room({ room, name, onSeen }: Props): ReactNode {
-  const [messages, loadOlder] = useHistory(room);
-  const newest = messages.at(-1)?.offset;
+  const view = useMemo(() => client.view({ topic: 'chat.messages', onlyKeys: [room], value: codec.string }), [room]);
+  const { records, hasOlder } = useLive(view);
+  const presence = useMemo(() => client.presence<'typing'>('chat.presence', room), [room]);
+  const { members } = useLive(presence);
+  useEffect(() => presence.set(), [presence]);
+  const typing = members.filter(({ subject, state }) => state === 'typing' && subject !== user);
+  const newest = records.at(-1)?.offset;
   useEffect(() => {
     function markSeen(): void {
       if (newest !== undefined && !document.hidden) onSeen(room, newest);
@@ -24,30 +30,38 @@ export function Room({ room, name, onSeen }: Props): ReactNode {
     document.addEventListener('visibilitychange', markSeen);
     return () => document.removeEventListener('visibilitychange', markSeen);
   }, [room, newest, onSeen]);
+  function send(text: string): Promise<unknown> {
+    presence.set();
+    return producer.send('chat.messages', text, { key: room });
+  }
   return (
-    <main>
-      <h1>{name}</h1>
-      <div className="history" role="log">
-        <ul>
-          {messages.map((message) => (
-            <Line key={`${message.partition}/${message.offset}`} message={message} />
-          ))}
-        </ul>
-        {loadOlder && (
-          <button type="button" onClick={() => loadOlder().catch(showError)}>
-            Load older
-          </button>
-        )}
-      </div>
-      <Prompt label="Message" button="Send" onSubmit={(text) => producer.send('chat.messages', text, { key: room })} />
-    </main>
+    <>
+      <main>
+        <h1>{name}</h1>
+        <div className="history" role="log">
+          <ul>
+            {records.map((message) => (
+              <Line key={message.id} message={message} />
+            ))}
+          </ul>
+          {hasOlder && (
+            <button type="button" onClick={view.loadOlder}>
+              Load older
+            </button>
+          )}
+        </div>
+        <small className="typing">{typing.map(({ subject }) => `${subject} is typing… `)}</small>
+        <Prompt label="Message" button="Send" onSubmit={send} onInput={() => presence.set('typing', { forMs: 5000 })} />
+      </main>
+      <Members room={room} online={members.map(({ subject }) => subject)} />
+    </>
   );
 }
 
-function Line({ message }: { readonly message: Message }): ReactNode {
+function Line({ message }: { readonly message: ViewRecord<string> }): ReactNode {
   const { key, partition, offset, subject, timestampMs, value } = message;
   const erase = () =>
-    post('/delete', { room: key!, partition: String(partition), offset: String(offset) }).catch(showError);
+    post('/delete', { room: key, partition: String(partition), offset: String(offset) }).catch(showError);
   return (
     <li>
       <header>
@@ -64,12 +78,8 @@ function Line({ message }: { readonly message: Message }): ReactNode {
   );
 }
 
-export function Members({ room }: { readonly room: string }): ReactNode {
+function Members({ room, online }: { readonly room: string; readonly online: string[] }): ReactNode {
   const [roster] = useTable('chat.rosters', `${room}/`);
-  const [online] = useTable('chat.online', `${room}/`);
-  // The row expires unless it is renewed, so a failure needs no report.
-  const renew = useCallback(() => post('/online', { room }).catch(console.warn), [room]);
-  useTask(renew, 20_000);
   return (
     <aside>
       <h2>Members</h2>
@@ -77,7 +87,7 @@ export function Members({ room }: { readonly room: string }): ReactNode {
         {[...roster.keys()].sort().map((member) => (
           <li key={member}>
             <span>
-              {member} {online.has(member) && <small className="online">online</small>}
+              {member} {online.includes(member) && <small className="online">online</small>}
             </span>
             <button type="button" onClick={() => post('/remove', { room, user: member }).catch(showError)}>
               {member === user ? 'Leave' : 'Remove'}
