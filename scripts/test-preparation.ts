@@ -28,7 +28,7 @@ export const preparations: readonly Preparation[] = [
   {
     name: 'npm archives',
     neededBy:
-      /^test\/(install\/(archives|client|global|managers|nestjs(-versions)?|outbox-recipes|readme|release|vendored)|shop\/(cluster|growth|memory|server))\./,
+      /^test\/(install\/(archives|client|global|managers|nestjs(-versions)?|nextjs|outbox-recipes|readme|release|vendored)|shop\/(cluster|growth|memory|server))\./,
     program: 'test/install/testing/prepare.ts',
   },
   {
@@ -45,6 +45,11 @@ export const preparations: readonly Preparation[] = [
     name: 'NestJS projects',
     neededBy: /^test\/install\/nestjs/,
     program: 'test/install/testing/prepare-nest.ts',
+  },
+  {
+    name: 'Next.js project',
+    neededBy: /^test\/install\/nextjs\./,
+    program: 'test/install/testing/prepare-next.ts',
   },
   {
     name: "libraries of the outbox's recipes",

@@ -11,7 +11,11 @@ const page = readPage('docs/reference/client-api.md');
 const sources = 'packages/client/src';
 
 /** Only the client itself and the command call these. */
-const internal = /^(Admin\.callIdempotent|Consumer\.begin|GroupConsumer\.beginTransaction|TransactedPosition\.\w+)$/;
+const internal =
+  /^(Admin\.callIdempotent|Consumer\.begin|GroupConsumer\.beginTransaction|LiveStore\.(hasStarted|publish|start)|(Presence|View)\.run|TransactedPosition\.\w+)$/;
+
+/** These are bound to each instance, so no prototype has them. */
+const bound = ['LiveStore.subscribe', 'LiveStore.snapshot', 'LiveStore.reload', 'View.loadOlder'];
 
 /** The names in the first column, where `table.get(key)` stands for `get`. */
 function listedIn(text: string, heading: string): string[] {
@@ -46,5 +50,5 @@ test("each class's section lists exactly its public methods and getters", async 
     return listedIn(section, 'Member').map((member) => `${name}.${member}`);
   });
   const members = (await exportedMembers()).filter((member) => !internal.test(member));
-  assert.deepEqual(listed.sort(), members.sort());
+  assert.deepEqual(listed.sort(), [...members, ...bound].sort());
 });

@@ -10,6 +10,7 @@ const otherFollowers = {
   'docs/tutorial.md': 'test/docs/tutorial.test.ts',
   'docs/using/coming-from-kafka.md': 'test/conformance/suites/mirror-maker.ts',
   'docs/using/nestjs.md': 'test/install/testing/nest.ts',
+  'docs/using/nextjs.md': 'test/install/nextjs.test.ts',
 };
 
 test('a test follows each guide that has blocks to run', () => {

@@ -14,8 +14,10 @@ const html = `<!doctype html><script type="importmap">{"imports": {"@fleetmq/cli
 <script>
   const [shown, hidden, rendered] = [[], [], []];
   const [show, hide, render] = [shown, hidden, rendered].map((list) => (value) => list.push(value));
+  const renderRooms = (records) => (window.lastMessages = records.map(({ key, value }) => key + ' ' + value.text).join());
+  const renderMembers = (members) => (window.present = members);
   let inFragment = (code) => eval(code);
-</script><body><p id="banner" hidden></p>`;
+</script><body><p id="banner" hidden></p><button id="olderButton"></button><input id="input">`;
 
 /** Opens a page that has the client, and whose backend responds to `/token` with the result of `issueToken`. */
 async function openPage(stack, browser, issueToken) {
@@ -80,29 +82,68 @@ test('the browser guide works as written', needsChromium, async (t) => {
 
   // Rooms. The backend's fragment ends by leaving the room.
   const room = 'lobby';
+  const liveList = guide.take('page.view');
   await guide.sh('topic create messages');
   await guide.js('keysFrom', { room });
   const scope = guide.value('scope');
   const chat = await openPage(stack, browser, async () => (await backend.createToken({ subject: 'ann', scope })).token);
-  await chat.run(connect, { room });
-  const loadRoom = guide.take('before: older');
-  await assert.rejects(chat.run(loadRoom), /lobby/);
+  await chat.run(connect, { room, userId: user.id });
+  await assert.rejects(chat.run(liveList), /lobby/);
+  await chat.value('unsubscribe()');
   await guide.value('members').set('ann/lobby', {});
-  await producer.send(numbers(0, 120).map((value) => ({ topic: 'messages', key: room, value })));
-  chat.start(loadRoom);
-  await chat.until('(() => { try { return earlier; } catch {} })()?.records.length');
-  assert.deepEqual(await chat.value('[...earlier.records, ...records].map(({ value }) => value)'), numbers(20, 120));
-  const mine = await chat.value("page.producer({ value: codec.json() }).send('messages', 120, { key: room })");
-  const theirs = await producer.send('messages', 121, { key: room });
-  await chat.until('shown.length >= 2');
-  assert.deepEqual(await chat.value('shown'), [120, 121]);
+  await producer.send(numbers(0, 120).map((text) => ({ topic: 'messages', key: room, value: { text } })));
+  const lists = (texts) => chat.until(`rendered.at(-1).map(({ value }) => value.text).join() === '${texts}'`);
+  await chat.run(liveList);
+  await lists([...numbers(71, 120), 'hello']);
+  await chat.tab.click('#olderButton');
+  await lists([...numbers(21, 120), 'hello']);
+  await chat.value('unsubscribe()');
+
+  await chat.run(guide.take('setKeys'));
+  await chat.until("lastMessages === 'lobby hello'");
+  await producer.send('messages', { text: 'welcome' }, { key: 'hall' });
+  await guide.value('members').set('ann/hall', {});
+  await chat.until("lastMessages === 'lobby hello,hall welcome'");
+
+  await chat.run(guide.take('idOf'));
+  await lists([...numbers(71, 120), 'hello']);
+  for (const text of ['hullo', 'hi']) {
+    await chat.value(`edit(rendered.at(-1).at(-1), '${text}')`);
+    await lists([...numbers(71, 120), text]);
+  }
   const erase = guide.take('admin.erase');
-  await assert.rejects(guide.runJs(erase, { partition: theirs.partition, offset: theirs.offset }), {
-    code: 'INVALID_REQUEST',
-  });
-  await guide.runJs(erase, { partition: mine.partition, offset: mine.offset });
+  const [theirs, mine] = await chat.value('rendered.at(-1).slice(-2).map(versionsOf)');
+  await assert.rejects(guide.runJs(erase, { versions: theirs }), { code: 'INVALID_REQUEST' });
+  await guide.runJs(erase, { versions: mine.slice(0, 1) });
+  await lists(numbers(70, 120));
+  await guide.runJs(erase, { versions: mine });
+  await chat.until("lastMessages === 'lobby 119,hall welcome'");
+
+  await guide.sh('topic create presence');
+  await guide.js('scope.push');
+  await chat.value('page.renewToken()');
+  await chat.run(guide.take('page.presence'));
+  await chat.until("present[0]?.subject === 'ann'");
+  await chat.until("input.oninput(), present[0].state === 'typing'");
+
+  chat.start(guide.take('before: older'));
+  await chat.until('(() => { try { return earlier; } catch {} })()?.records.length');
+  assert.deepEqual(
+    await chat.value('[...earlier.records, ...records].map(({ value }) => value.text)'),
+    numbers(20, 120),
+  );
+  const sent = await chat.value("producer.send('messages', 120, { key: room })");
+  await chat.until("shown.join() === '120'");
+  await guide.runJs(erase, { versions: [sent] });
   await chat.until('hidden.length');
-  assert.partialDeepStrictEqual(await chat.value('hidden[0]'), { fromOffset: mine.offset, toOffset: mine.offset + 1 });
+  assert.partialDeepStrictEqual(await chat.value('hidden[0]'), { fromOffset: sent.offset, toOffset: sent.offset + 1 });
+
+  // The gateway has another origin here, so a closing tab's leave is subject to CORS.
+  await chat.tab.close({ runBeforeUnload: true });
+  await waitFor('the leave', async () => {
+    const { records } = await backend.history({ topic: 'presence', onlyKeys: [room], value: codec.json() });
+    return records.some(({ value }) => value.ttlMs === 0);
+  });
 
   // After partitions were added, two messages of a room can have the same offset.
   const added = (await backend.admin.listOffsets('messages', 'latest')).length;
@@ -110,7 +151,7 @@ test('the browser guide works as written', needsChromium, async (t) => {
   const byAnn = { key: 'moved', headers: { 'fleetmq-subject': 'ann' } };
   await producer.send('messages', 'old', { ...byAnn, partition: added });
   await producer.send('messages', 'new', { ...byAnn, partition: added + 1 });
-  await guide.runJs(erase, { room: 'moved', partition: added, offset: 0 });
+  await guide.runJs(erase, { room: 'moved', versions: [{ partition: added, offset: 0 }] });
   const remaining = async () =>
     (await backend.history({ topic: 'messages', onlyKeys: ['moved'], value: codec.json() })).records;
   await waitFor('the erasure', async () => (await remaining()).length < 2);
