@@ -9,10 +9,11 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { codec } from '@fleetmq/client';
+import { type Client, codec, type Table } from '@fleetmq/client';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { build } from 'esbuild';
+import type { Browser } from 'playwright-core';
 import { launchChromium, needsChromium } from '../browser/testing/chromium.ts';
 import { blocksToRun } from '../docs/testing/guide.ts';
 import { namesIn, readPage, tableRows } from '../docs/testing/markdown.ts';
@@ -52,9 +53,9 @@ describe('the Next.js guide', needsChromium, () => {
   const stack = new AsyncDisposableStack();
   after(() => stack.disposeAsync());
   const project = new Project();
-  let backend;
-  let members;
-  let browser;
+  let backend: Client;
+  let members: Table<string, unknown>;
+  let browser: Browser;
   let url: string;
 
   function write(path, text) {
@@ -131,7 +132,7 @@ describe('the Next.js guide', needsChromium, () => {
     tab.on('pageerror', (error) => errors.push(error.message));
     tab.on('console', (line) => line.type() === 'error' && line.args().length > 0 && errors.push(line.text()));
     async function shows(selector, expected) {
-      let texts;
+      let texts: string[];
       await waitFor(
         () => `${selector} is [${expected}], and not [${texts}]`,
         async () => {

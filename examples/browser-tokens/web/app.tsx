@@ -24,8 +24,9 @@ function Chat(): ReactNode {
   const [rooms] = useTable<string>('chat.members', `${user}/`);
   const [seen, markers] = useTable<number>('chat.read', `${user}/`);
   useEffect(() => recent.setKeys([...rooms.keys()]), [rooms]);
+  const { records } = useLive(recent);
   const unread = new Map<string, number>();
-  for (const { key, offset, subject } of useLive(recent).records) {
+  for (const { key, offset, subject } of records) {
     // A user who has written a message has seen those before it.
     const isSeen = offset <= (seen.get(key) ?? -1) || subject === user;
     unread.set(key, isSeen ? 0 : (unread.get(key) ?? 0) + 1);
