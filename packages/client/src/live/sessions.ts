@@ -2,6 +2,7 @@
 import type { ErrorName } from '@fleetmq/shared';
 import { toClientError } from '../rpc/errors.ts';
 import { sleep } from '../rpc/retry.ts';
+import { withSignal } from '../rpc/signals.ts';
 import type { LiveStatus, Run } from './run.ts';
 
 const permanentCodes: readonly ErrorName[] = [
@@ -30,17 +31,11 @@ export async function repeatSessions(
   let pauseMs = pauseMinMs;
   while (!signal.aborted) {
     const startedAtMs = clock.monotonicMs();
-    const own = new AbortController();
-    const abort = (): void => own.abort();
-    signal.addEventListener('abort', abort);
     try {
-      await session(own.signal);
+      await withSignal([signal], session);
     } catch (thrown) {
       if (isPermanent(thrown)) throw thrown;
       publish({ status: 'error', error: toClientError(thrown) });
-    } finally {
-      signal.removeEventListener('abort', abort);
-      abort();
     }
     pauseMs = clock.monotonicMs() - startedAtMs > pauseMaxMs ? pauseMinMs : Math.min(2 * pauseMs, pauseMaxMs);
     await sleep(pauseMs * (0.5 + random.next() / 2), timers, signal);
