@@ -123,6 +123,6 @@ test("a remedy's command names the subject, as one word of a shell", () => {
   ];
   for (const [code, subject, command, remedy] of cases) {
     const condition = conditionOf({ code, subject, remedy, message: '' }, 'broker 1', 0);
-    assert.equal(/"fleetmq (.*)"/.exec(condition.remedy)[1], command);
+    assert.equal(/"fleetmq (.*?)"/.exec(condition.remedy)[1], command);
   }
 });
