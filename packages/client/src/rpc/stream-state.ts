@@ -249,6 +249,8 @@ export class StreamState<Feed extends Member> {
 
   #take(path: Path): void {
     this.#trustedUntilMs = this.#nowMs + trustMs;
+    // A feed that is alone already has a call of its own, which may be in the middle of a long response.
+    if (path === 'separate' && this.#form === 'alone' && this.phase !== 'idle') return;
     this.probeAtMs = path === 'streaming' ? Infinity : this.#trustedUntilMs;
     if (path === this.path) return;
     this.#close();
