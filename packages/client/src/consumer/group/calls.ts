@@ -1,15 +1,15 @@
 /** The consumer group RPCs as plain values. Each call is retried while its errors are retriable. */
 import { ConsumerService, type GroupMember } from '@fleetmq/gen/client/consumer';
-import type { TopicPartition } from '@fleetmq/gen/common/types';
-import { chunksOf, DomainError, formatTopicPartition, type Offset, toOffset } from '@fleetmq/shared';
+import { chunksOf, DomainError, toOffset } from '@fleetmq/shared';
 import type { CallBounds } from '../../options/call-bounds.ts';
 import { is, wholeNumber } from '../../options/check-options.ts';
 import { CoordinatorCalls } from '../../rpc/coordinator.ts';
-import { checkBody, durationMs, errorOfResult, toClientError, toDuration } from '../../rpc/errors.ts';
+import { checkBody, durationMs, toClientError, toDuration } from '../../rpc/errors.ts';
 import type { Metadata } from '../../rpc/metadata.ts';
 import type { Isolation, PartitionRef } from '../../rpc/offsets.ts';
 import { checkArgument, checkPartitions } from '../arguments.ts';
 import { ConsumedRecord } from '../record.ts';
+import { type CommitResult, resultOf } from './commit-result.ts';
 
 /** Identifies a group member in its commits. Kafka: `ConsumerGroupMetadata`. */
 export interface GroupMemberRef {
@@ -69,15 +69,6 @@ export function checkNextOffsets(offsets: readonly PartitionOffset[]): void {
     checkArgument(`offsets[${index}].offset`, entry.offset, wholeNumber);
     checkArgument(`offsets[${index}].topicId`, entry.topicId ?? '', is.string);
   }
-}
-
-/** The result of a commit for one partition. */
-export interface CommitResult extends PartitionRef {
-  /** The offset that is now committed, or undefined if there is none or the commit was rejected. */
-  readonly offset: Offset | undefined;
-  /** The ID of the topic that has the name now, or empty if there is none. */
-  readonly topicId: string;
-  readonly error: DomainError | undefined;
 }
 
 export interface FetchedOffset extends CommitResult {
@@ -206,25 +197,6 @@ export class GroupCalls {
   get #name(): string {
     return `group ${this.#head.groupId}`;
   }
-}
-
-interface WireOffset {
-  readonly topicPartition?: TopicPartition | undefined;
-  readonly errorCode: number;
-  readonly errorMessage: string;
-  readonly offset?: bigint | undefined;
-  readonly topicId: string;
-}
-
-/** Converts one entry of a response. */
-export function resultOf(result: WireOffset): CommitResult {
-  const ref = refOf(result.topicPartition as TopicPartition);
-  return {
-    ...ref,
-    topicId: result.topicId,
-    offset: result.offset === undefined ? undefined : toOffset(result.offset),
-    error: errorOfResult(result, formatTopicPartition(ref.topic, ref.partition)),
-  };
 }
 
 function refOf({ topic, partition }: PartitionRef): PartitionRef {

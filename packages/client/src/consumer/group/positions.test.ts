@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError, type Offset, toOffset } from '@fleetmq/shared';
 import type { Isolation, PartitionRef } from '../../rpc/offsets.ts';
-import type { CommitResult } from './calls.ts';
+import type { CommitResult } from './commit-result.ts';
 import { GroupPositions } from './positions.ts';
 
 /** Returns a member's start positions in partitions 0 to 3, given the partitions with a committed offset of 7. */

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { TestTime } from '../../testing/test-time.ts';
 import { PartitionProgress } from '../progress.ts';
-import type { CommitResult, PartitionOffset } from './calls.ts';
+import type { PartitionOffset } from './calls.ts';
+import type { CommitResult } from './commit-result.ts';
 import { GroupCommits, type HeldPartition } from './commits.ts';
 import { Rewinds } from './rewinds.ts';
 
