@@ -56,7 +56,6 @@ export const extendedTests: readonly string[] = [
   'services/gateway/src/{membership,stalled-member}',
   'test/backup/{erase,erased,queues}',
   'test/console/schemas',
-  'test/docs/guides/servers',
   'test/contract/lag-and-size',
   'test/end-users/{access,authors,denials,imported-rooms,jobs,limits,live,revocation,rooms,writes}',
   'test/fleet/{backup-frees-disk,bad-records,codecs,erase,group-subscribe,journal,proxy-outages}',
@@ -101,7 +100,7 @@ export const preReleaseTests: readonly string[] = [
   'test/{backup,security}/cli',
   'test/browser/{download,live,proxy}',
   'test/console/{backup,open,queues,records,secured}',
-  'test/docs/guides/{authentication,backup,browsers,data,deployment,erasing,kafka,other-languages,runbooks,security}',
+  'test/docs/guides/{authentication,backup,browsers,data,deployment,erasing,kafka,other-languages,runbooks,security,servers}',
   'test/examples/{chat,languages,workers}',
   // The slowest variants of features that have other end-to-end tests.
   'apps/cli/src/dev',

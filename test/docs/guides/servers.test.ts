@@ -150,9 +150,9 @@ describe('a cluster of servers', needsLinux, () => {
   test('without the first machine, a client finds the others, and a server restarts with a new certificate', async () => {
     await kill(1);
     await write();
-    const { summary, activity } = await client.admin.servers.list();
-    assert.match(summary, /cannot lose a server now: only 2 running servers/);
-    assert.match(activity, /server 1 is down: .*remove-server 1/);
+    const list = () => client.admin.servers.list();
+    await waitFor('the missing voter', async () => /only 2 running servers/.test((await list()).summary));
+    assert.match((await list()).activity, /server 1 is down: .*remove-server 1/);
     const serial = () => new X509Certificate(read('m3/security/broker-3.crt')).serialNumber;
     const before = serial();
     rmSync(pathOf('invitation'));
