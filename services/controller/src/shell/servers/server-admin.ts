@@ -66,6 +66,7 @@ export class ServerAdmin {
   /** A lifetime of 0 selects the default. */
   async invite(lifetimeMs: number, signal: AbortSignal): Promise<CreatedInvitation> {
     const { server, controllerId, leader, clock, random, logger } = this.#options;
+    await leader.confirmed(signal);
     if (server === undefined) {
       const text =
         'only a "fleetmq server" with cluster.address can invite others: restart it with --cluster.address HOST';
