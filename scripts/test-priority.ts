@@ -36,7 +36,7 @@ export const subjects: Readonly<Record<string, RegExp>> = {
   schemas: /schema/,
   security: /secur|auth|certificate|scram/,
   simulator: /simulator/,
-  'starts and stops': /cli\/src\/(dev|server)|lifecycle|shell\/node|deploy|bad-start|shutdown|restart|shop/,
+  'starts and stops': /cli\/src\/(dev|server)|lifecycle|shell\/node|deploy|bad-start|shutdown|restart|servers|shop/,
   tables: /\/table/,
   'test kit': /testkit/,
   tiering: /tier/,
