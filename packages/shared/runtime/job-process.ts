@@ -21,9 +21,9 @@ import {
   type Timers,
 } from '@fleetmq/shared';
 import { LimitExceeded, shortages } from '@fleetmq/shared/internal';
+import { MemoryGuard } from './host/memory-guard.ts';
+import { allocatorEnvironment, formatMemoryLimit, memoryLimitBytes, semiSpaceFlag } from './host/memory-limit.ts';
 import { noteShortage, notingShortage } from './host/shortage-log.ts';
-import { MemoryGuard } from './memory-guard.ts';
-import { allocatorEnvironment, formatMemoryLimit, memoryLimitBytes, semiSpaceFlag } from './memory-limit.ts';
 
 /** The input and the result of each kind of job. Both are plain data. */
 export type JobTable<Jobs> = { readonly [Name in keyof Jobs]: { readonly input: unknown; readonly result: unknown } };

@@ -2,7 +2,7 @@
  * Branded identifiers. Offsets, terms and epochs are safe integers with distinct types, so that they cannot be
  * confused. 64-bit wire values are converted to them in exactly one place: `toOffset` and its siblings.
  */
-import { DomainError } from './errors.ts';
+import { DomainError } from './errors/errors.ts';
 
 declare const brand: unique symbol;
 type Branded<Base, Name extends string> = Base & { readonly [brand]: Name };

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { silentLogger } from '@fleetmq/shared';
 import { Conditions } from '@fleetmq/shared/internal';
-import { nodeClock } from '../node-clock.ts';
 import { MetricsRegistry } from '../ops/metrics.ts';
+import { nodeClock } from '../ports/node-clock.ts';
 import { waitFor } from '../testing/wait.ts';
 import { observeProcess } from './process-conditions.ts';
 

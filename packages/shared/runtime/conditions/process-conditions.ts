@@ -19,8 +19,8 @@ import {
 import { LinkedPath } from '../disk/linked-path.ts';
 import { fileUsage, heapUsage, mapUsage, memoryUsage, readSystemFile, taskUsage } from '../host/host-usage.ts';
 import { noteShortage, recentShortages, watchConnections } from '../host/shortage-log.ts';
-import { nodeClock, nodeTimers } from '../node-clock.ts';
 import type { MetricsRegistry } from '../ops/metrics.ts';
+import { nodeClock, nodeTimers } from '../ports/node-clock.ts';
 import type { RunRecord } from './run-record.ts';
 
 interface ProcessOptions {

@@ -13,7 +13,7 @@ import {
   SupervisedTask,
   taskFailing,
 } from '@fleetmq/shared/internal';
-import { nodeClock, nodeTimers } from '../node-clock.ts';
+import { nodeClock, nodeTimers } from '../ports/node-clock.ts';
 
 interface StoredRun extends Run {
   readonly latestTimeMs: number;

@@ -6,8 +6,8 @@
  */
 import { DomainError } from '@fleetmq/shared';
 import { z } from 'zod';
+import { formatMemoryLimit, scaleToMemory } from '../host/memory-limit.ts';
 import { idleBytes } from '../host/process-budget.ts';
-import { formatMemoryLimit, scaleToMemory } from '../memory-limit.ts';
 import { readFileSource } from './config-file.ts';
 import { type ConfigSchema, listSections, listSettings, type Setting } from './config-schema.ts';
 import { type Found, type Origin, readEnvironmentSource, readFlagSource } from './config-sources.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type Disk, type DiskFile, DomainError, forwardingTo, silentLogger, type Timers } from '@fleetmq/shared';
 import { Conditions, StorageGuard } from '@fleetmq/shared/internal';
-import { nodeClock, nodeTimers } from '../node-clock.ts';
+import { nodeClock, nodeTimers } from '../ports/node-clock.ts';
 import { waitFor } from '../testing/wait.ts';
 import { openDataFolder } from './data-folder.ts';
 

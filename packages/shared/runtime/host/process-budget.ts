@@ -2,11 +2,11 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { MemoryBudget, MemoryGovernor, memoryReserveOf } from '@fleetmq/shared/internal';
-import { anonymousBytes } from '../memory-guard.ts';
-import { memoryLimitBytes, scaleToMemory } from '../memory-limit.ts';
-import { nodeClock } from '../node-clock.ts';
 import type { MetricsRegistry } from '../ops/metrics.ts';
+import { nodeClock } from '../ports/node-clock.ts';
 import { heapLimitBytes } from './host-usage.ts';
+import { anonymousBytes } from './memory-guard.ts';
+import { memoryLimitBytes, scaleToMemory } from './memory-limit.ts';
 
 /** What an idle single node takes of a memory limit, including its code. */
 export const idleBytes = 96 * 2 ** 20;

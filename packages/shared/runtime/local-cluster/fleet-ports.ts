@@ -8,7 +8,7 @@
  */
 import * as net from 'node:net';
 import { DomainError } from '@fleetmq/shared';
-import { nodeRandom } from '../node-random.ts';
+import { nodeRandom } from '../ports/node-random.ts';
 
 export interface GatewayPorts {
   readonly client: number;

@@ -12,7 +12,7 @@ import * as fs from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { createInterface } from 'node:readline';
 import { DomainError } from '@fleetmq/shared';
-import { allocatorEnvironment, semiSpaceFlag } from '../memory-limit.ts';
+import { allocatorEnvironment, semiSpaceFlag } from '../host/memory-limit.ts';
 
 export type FleetRole = 'controller' | 'broker' | 'gateway';
 

@@ -20,8 +20,8 @@ import type { ConfigSchema } from '../config/config-schema.ts';
 import { splitFlags } from '../config/config-sources.ts';
 import { errnoOf } from '../disk/disk-errors.ts';
 import { openFilesWatch } from '../disk/open-files.ts';
+import { memoryLimitBytes } from '../host/memory-limit.ts';
 import { heapGrowthFlag, startProcessBudget } from '../host/process-budget.ts';
-import { memoryLimitBytes } from '../memory-limit.ts';
 import { createLogger, describeError, type LeveledLogger, type LogLevel } from './logger.ts';
 import { onStopSignals } from './stop-signals.ts';
 

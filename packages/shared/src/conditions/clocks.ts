@@ -2,7 +2,7 @@
  * Decides whether a node's wall clock has jumped, by comparing it with the monotonic clock and with the latest time that the
  * node has reached, also in earlier runs. A pause of the process advances both clocks alike, so it is never reported.
  */
-import type { Clock } from '../ports.ts';
+import type { Clock } from '../ports/ports.ts';
 import type { Finding, Subject } from './condition.ts';
 
 const jumpMinMs = 5_000;

@@ -1,6 +1,7 @@
 /** A condition is one thing that is wrong now. Servers decide what is one, and the tools only display them. */
-import { countOf } from '../count-of.ts';
-import { boundText } from '../errors.ts';
+
+import { boundText } from '../errors/errors.ts';
+import { countOf } from '../text/count-of.ts';
 import { type ConditionCode, conditionCatalogue, type Severity } from './catalogue.ts';
 import { nameSubject } from './remedy.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DomainError } from '../errors.ts';
-import { silentLogger } from '../ports.ts';
+import { DomainError } from '../errors/errors.ts';
+import { silentLogger } from '../ports/ports.ts';
 import { HandClock } from '../testing/hand-clock.ts';
 import { conditionOf, nearCapacity } from './condition.ts';
 import { Conditions } from './conditions.ts';

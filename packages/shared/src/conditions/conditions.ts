@@ -2,7 +2,7 @@
  * The conditions of one node. A part of the node either describes its state on demand, so that a condition ends with its
  * cause, or notes an event, which is reported for a while. This keeps the start times, and logs whatever lasts.
  */
-import type { Clock, Logger, Timers } from '../ports.ts';
+import type { Clock, Logger, Timers } from '../ports/ports.ts';
 import { conditionCatalogue } from './catalogue.ts';
 import { type Condition, conditionOf, type Finding, type Subject, sortConditions } from './condition.ts';
 import { LimitExceeded } from './limit-exceeded.ts';

@@ -1,5 +1,5 @@
 /** The refusal of a caller at one of this node's limits. Another node's refusal arrives as a plain DomainError. */
-import { DomainError, type DomainErrorOptions } from '../errors.ts';
+import { DomainError, type DomainErrorOptions } from '../errors/errors.ts';
 import type { Subject } from './condition.ts';
 
 export interface Limit {

@@ -1,5 +1,5 @@
 /** Completes the quoted commands of a remedy with the name of the condition's subject, so that they can be pasted. */
-import { shellWord } from '../shell-word.ts';
+import { shellWord } from '../text/shell-word.ts';
 
 /** The words that stand for a subject, by its type. A queue is a topic too. */
 const placeholders: Readonly<Record<string, readonly string[]>> = {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { DomainError } from '../errors.ts';
-import { silentLogger } from '../ports.ts';
+import { DomainError } from '../errors/errors.ts';
+import { silentLogger } from '../ports/ports.ts';
 import { HandClock } from '../testing/hand-clock.ts';
 import { Conditions } from './conditions.ts';
 import { SupervisedTask } from './supervised-task.ts';

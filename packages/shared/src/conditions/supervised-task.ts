@@ -5,10 +5,10 @@
  * Invariant: rounds never overlap, and none starts after the task has stopped.
  */
 import { assert } from '../assert.ts';
-import { type BackoffOptions, backoffMs } from '../backoff.ts';
-import { DomainError, isDomainError } from '../errors.ts';
-import type { Clock, Logger, Random, Timer, Timers } from '../ports.ts';
-import { whenAborted } from '../when-aborted.ts';
+import { type BackoffOptions, backoffMs } from '../async/backoff.ts';
+import { whenAborted } from '../async/when-aborted.ts';
+import { DomainError, isDomainError } from '../errors/errors.ts';
+import type { Clock, Logger, Random, Timer, Timers } from '../ports/ports.ts';
 import type { Finding } from './condition.ts';
 import type { Conditions } from './conditions.ts';
 import { taskFailing } from './shortages.ts';

@@ -1,5 +1,5 @@
 /** Lets the common kinds of cache join the memory budget. */
-import type { BufferPool } from '../buffer-pool.ts';
+import type { BufferPool } from './buffer-pool.ts';
 import type { MemoryUser } from './memory-budget.ts';
 
 /** An `LRUCache` whose sizes are bytes. */

@@ -4,7 +4,7 @@
  *
  * Invariant: garbage never causes a refusal, and a process that is far from its limit is never collected or restricted.
  */
-import type { Clock } from '../ports.ts';
+import type { Clock } from '../ports/ports.ts';
 import type { MemoryBudget } from './memory-budget.ts';
 
 export interface GovernorPorts {

@@ -5,8 +5,8 @@
  * A loss is permanent for this process, because only recovery can tell what a directory that has come back contains. An
  * error from the file system is never taken for a loss.
  */
-import { DomainError, isDomainError } from '../errors.ts';
-import type { Disk, FileStatus, Logger } from '../ports.ts';
+import { DomainError, isDomainError } from '../errors/errors.ts';
+import type { Disk, FileStatus, Logger } from '../ports/ports.ts';
 
 export type StatDisk = Disk & Required<Pick<Disk, 'stat'>>;
 

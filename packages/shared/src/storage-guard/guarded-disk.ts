@@ -5,8 +5,9 @@
  * It looks at the data directory before each call that takes a path, so it never writes into a directory that has taken
  * the place of the node's. The node must remove or rename a directory with guarded files directly, not through its parent.
  */
-import type { Disk, DiskFile, OpenMode, OpenOptions } from '../ports.ts';
-import { Semaphore } from '../semaphore.ts';
+
+import { Semaphore } from '../async/semaphore.ts';
+import type { Disk, DiskFile, OpenMode, OpenOptions } from '../ports/ports.ts';
 import { type FileContext, GuardedFile, parentOf } from './guarded-file.ts';
 
 /**

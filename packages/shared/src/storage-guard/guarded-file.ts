@@ -8,8 +8,8 @@
  * The caller must not let `check`, `adopt` and its own changes to the path overlap.
  */
 import { assert } from '../assert.ts';
-import { DomainError, isDomainError } from '../errors.ts';
-import type { DiskFile, FileStatus, OpenMode, OpenOptions } from '../ports.ts';
+import { DomainError, isDomainError } from '../errors/errors.ts';
+import type { DiskFile, FileStatus, OpenMode, OpenOptions } from '../ports/ports.ts';
 import { type DirectoryWatch, isSameFile, type StatDisk } from './directory-watch.ts';
 
 export type FileProblem = 'deleted' | 'replaced' | 'truncated';

@@ -9,12 +9,13 @@
  * Every second, this checks the directory, each file that was written, and a share of the others. Nothing is checked on
  * the path of a write. On a disk without `stat`, it does nothing.
  */
+
+import { mapConcurrently } from '../async/map-concurrently.ts';
 import type { Finding } from '../conditions/condition.ts';
 import type { Conditions } from '../conditions/conditions.ts';
 import { SupervisedTask } from '../conditions/supervised-task.ts';
-import { type DomainError, isDomainError } from '../errors.ts';
-import { mapConcurrently } from '../map-concurrently.ts';
-import type { Clock, Disk, Logger, Timers } from '../ports.ts';
+import { type DomainError, isDomainError } from '../errors/errors.ts';
+import type { Clock, Disk, Logger, Timers } from '../ports/ports.ts';
 import { DirectoryWatch, type StatDisk } from './directory-watch.ts';
 import { type FileRole, GuardedDisk } from './guarded-disk.ts';
 import type { FileProblem, GuardedFile } from './guarded-file.ts';

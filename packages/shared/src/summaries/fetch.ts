@@ -1,8 +1,14 @@
 /** What a gateway reads of a FetchResponse (client/consumer.proto). Batches are only skipped. */
-import { WireReader } from '../bytes.ts';
-import { readErrorCode, readErrorMessage, readTopicPartition, type TopicPartitionName } from '../common-fields.ts';
-import { DomainError, type ErrorName } from '../errors.ts';
-import { readMessage, readUint32, readUint53, visitFields } from '../fields.ts';
+
+import { DomainError, type ErrorName } from '../errors/errors.ts';
+import { WireReader } from '../protobuf/bytes.ts';
+import {
+  readErrorCode,
+  readErrorMessage,
+  readTopicPartition,
+  type TopicPartitionName,
+} from '../protobuf/common-fields.ts';
+import { readMessage, readUint32, readUint53, visitFields } from '../protobuf/fields.ts';
 import { readSpan, type Span, Summarizer } from './summarizer.ts';
 
 /** A FetchPartitionResponse. Absent numbers are 0. */

@@ -1,6 +1,7 @@
 /** The fields that every client request starts with: the API version (field 1) and the client ID (field 2). */
-import { type FieldTable, readText } from '../fields.ts';
-import { readVersion } from '../version.ts';
+
+import { readVersion } from '../contract/version.ts';
+import { type FieldTable, readText } from '../protobuf/fields.ts';
 
 const clientIdBytesMax = 249;
 

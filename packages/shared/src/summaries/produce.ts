@@ -1,5 +1,7 @@
 /** What gateways and brokers read of a ProduceRequest and a ProduceResponse (client/producer.proto). Records are only skipped. */
-import { fieldTag, WireReader, wireBytes } from '../bytes.ts';
+
+import { DomainError, type ErrorName } from '../errors/errors.ts';
+import { fieldTag, WireReader, wireBytes } from '../protobuf/bytes.ts';
 import {
   noTopicPartition,
   readDurationMs,
@@ -7,8 +9,7 @@ import {
   readErrorMessage,
   readTopicPartition,
   type TopicPartitionName,
-} from '../common-fields.ts';
-import { DomainError, type ErrorName } from '../errors.ts';
+} from '../protobuf/common-fields.ts';
 import {
   assertWireType,
   type FieldTable,
@@ -19,7 +20,7 @@ import {
   readUint32,
   readUint64,
   text,
-} from '../fields.ts';
+} from '../protobuf/fields.ts';
 import { headFields } from './head-fields.ts';
 import { readSpan, type Span, Summarizer } from './summarizer.ts';
 

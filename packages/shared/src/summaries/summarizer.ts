@@ -5,8 +5,8 @@
  * Invariants: a summary equals what parsing the message would return, so no receiver depends on having one. It holds positions
  * instead of views, so that it is valid for any copy and keeps no message alive.
  */
-import type { WireReader } from '../bytes.ts';
-import { readMessage } from '../fields.ts';
+import type { WireReader } from '../protobuf/bytes.ts';
+import { readMessage } from '../protobuf/fields.ts';
 
 /** The positions of a part of a message. */
 export interface Span {

@@ -1,5 +1,5 @@
 /** A manually advanced clock and its timers, for tests. */
-import type { Clock, Timers } from '../ports.ts';
+import type { Clock, Timers } from '../ports/ports.ts';
 
 export class HandClock {
   nowMs = 0;

@@ -6,7 +6,7 @@
  *
  * Format: github.com/cockroachdb/datadriven.
  */
-import { DomainError } from '../errors.ts';
+import { DomainError } from '../errors/errors.ts';
 
 export interface CommandArgument {
   readonly key: string;
