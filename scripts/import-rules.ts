@@ -47,8 +47,8 @@ const clientLayers = [
   ['auth'],
   ['producer'],
   ['consumer'],
-  ['admin', 'transaction'],
-  ['history', 'load', 'query', 'queue', 'table', 'tracing'],
+  ['admin', 'transactions'],
+  ['history', 'load', 'query', 'queues', 'tables', 'tracing'],
   ['live', 'outbox'],
 ];
 const clientDirectories = clientLayers.flat();

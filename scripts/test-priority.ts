@@ -28,7 +28,7 @@ export const subjects: Readonly<Record<string, RegExp>> = {
   nestjs: /nestjs/,
   'other languages': /languages|foreign|\/messages\/|examples\/(backlog|curl|go|java|python|workers)/,
   outbox: /\/outbox/,
-  pages: /browser|end-users|nextjs|client\/src\/(history|live|rpc|web)|\/(feeds|keys|membership)\/|examples\/chat/,
+  pages: /browser|end-users|nextjs|client\/src\/(history|live|rpc|web)|\/(feeds|keys|rooms)\/|examples\/chat/,
   'queries and loads': /query|\/load|streaming|guides\/data/,
   queues: /queue|job/,
   releases: /releases\/|upgrade|feature-level|metadata\/src\/features/,

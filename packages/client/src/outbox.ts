@@ -6,7 +6,7 @@ import { checkOptions, is } from './options/check-options.ts';
 import { type Pool, Relay } from './outbox/relay.ts';
 import { rowOf } from './outbox/row.ts';
 import { type Executor, OutboxTable } from './outbox/table.ts';
-import type { JobOptions } from './queue/job-options.ts';
+import type { JobOptions } from './queues/job-options.ts';
 import { ambientPorts } from './rpc/ports.ts';
 
 export type { Pool, PooledConnection, Relay } from './outbox/relay.ts';

@@ -1,9 +1,31 @@
-export type { ClassicCaller, Pending } from './classic/requests.ts';
-export { type DescribedConsumer, specialEpochs } from './consumer/requests.ts';
-export { GroupCoordinator } from './coordinator.ts';
-export { defaultGroupLimits, type GroupLimits } from './limits.ts';
-export type { GroupDescription, GroupPage, GroupSummary } from './overview.ts';
-export { assertNativePattern, kafkaPatternLimits, TopicPatterns } from './patterns.ts';
+export type { ClassicCaller, Pending } from './groups/classic/requests.ts';
+export { type DescribedConsumer, specialEpochs } from './groups/consumer/requests.ts';
+export { GroupCoordinator } from './groups/coordinator.ts';
+export { defaultGroupLimits, type GroupLimits } from './groups/limits.ts';
+export type { GroupDescription, GroupPage, GroupSummary } from './groups/overview.ts';
+export { assertNativePattern, kafkaPatternLimits, TopicPatterns } from './groups/patterns.ts';
+export {
+  barrierRecord,
+  decodeGroupRecord,
+  encodeGroupRecord,
+  memberKeyPrefix,
+  type StoredRecord,
+} from './groups/record-codec.ts';
+export type {
+  CallMoment,
+  CommitRequest,
+  Decision,
+  HeartbeatAnswer,
+  HeartbeatRequest,
+  JoinRequest,
+  LeaveRequest,
+  Membership,
+  OffsetAnswer,
+  OffsetToCommit,
+} from './groups/requests.ts';
+export { assertId } from './groups/requests.ts';
+export type { TransactionEnd } from './groups/staged.ts';
+export type { Group, GroupRecord, Member, TopicsView, TopicView } from './groups/values.ts';
 export { type JobEvent, type JobReport, jobEvents } from './queues/attempts.ts';
 export { QueueCoordinator } from './queues/coordinator.ts';
 export { jobResponseBytes } from './queues/leasing.ts';
@@ -33,27 +55,6 @@ export {
   type QueueMoment,
   type QueueRecord,
 } from './queues/values.ts';
-export {
-  barrierRecord,
-  decodeGroupRecord,
-  encodeGroupRecord,
-  memberKeyPrefix,
-  type StoredRecord,
-} from './record-codec.ts';
-export type {
-  CallMoment,
-  CommitRequest,
-  Decision,
-  HeartbeatAnswer,
-  HeartbeatRequest,
-  JoinRequest,
-  LeaveRequest,
-  Membership,
-  OffsetAnswer,
-  OffsetToCommit,
-} from './requests.ts';
-export { assertId } from './requests.ts';
-export type { TransactionEnd } from './staged.ts';
 export { Suspicions } from './suspicions.ts';
 export { TransactionCoordinator } from './transactions/coordinator.ts';
 export { defaultTransactionLimits, type TransactionLimits } from './transactions/limits.ts';
@@ -69,4 +70,3 @@ export type {
   TransactionCaller,
 } from './transactions/requests.ts';
 export type { EnlistedPartition, TransactionalProducer, TransactionRecord } from './transactions/values.ts';
-export type { Group, GroupRecord, Member, TopicsView, TopicView } from './values.ts';

@@ -1,6 +1,6 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
 
-export { isIdleGroupRecord } from './idle-records.ts';
+export { isIdleGroupRecord } from './groups/idle-records.ts';
 export { foldPage, partNameOf } from './queues/change-codec.ts';
 export { Countdowns, expectedDueMs } from './queues/countdowns.ts';
 export { limitWait } from './queues/delays.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { GroupCoordinator } from './coordinator.ts';
-import { defaultGroupLimits } from './limits.ts';
+import { GroupCoordinator } from './groups/coordinator.ts';
+import { defaultGroupLimits } from './groups/limits.ts';
 
 /** In a script, `a` and `b` are heartbeats, `?` suspects a with a grace period of 3 s, and `.` is one second. */
 function isRemoved(script) {

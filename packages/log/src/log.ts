@@ -18,8 +18,6 @@ import {
 import { isErasureMarker } from '@fleetmq/record/internal';
 import { type BufferPool, DomainError, type LeaderEpoch, type Lease, type Offset, toOffset } from '@fleetmq/shared';
 import { type LogConfig, logConfig } from './config.ts';
-import type { Damage, OffsetRange } from './damage/damage.ts';
-import { type RepairRequest, replacementFrom } from './damage/repair.ts';
 import type { EpochEnd, EpochEntry } from './epochs.ts';
 import type { ErasureReport, ErasureRequest } from './erasure/request.ts';
 import { takeFrames } from './follower.ts';
@@ -40,6 +38,8 @@ import { type EarlierAppend, exportProducers } from './producers/producer-snapsh
 import type { ProducedBatch, ProducerState } from './producers/producers.ts';
 import type { EndedTransaction, OpenTransaction, TransactionIndex } from './producers/transactions.ts';
 import { emptyAnswer, type ReadAnswer, type ReadRequest, readSegment } from './reader.ts';
+import type { Damage, OffsetRange } from './repair/damage.ts';
+import { type RepairRequest, replacementFrom } from './repair/repair.ts';
 import type { RetentionRequest } from './retention.ts';
 import { frameTime } from './scan.ts';
 import { agesOf } from './segment-ages.ts';

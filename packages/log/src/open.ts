@@ -11,7 +11,6 @@ import { type Checkpoint, decodeCheckpoint, encodeCheckpoint } from './checkpoin
 import { type CompactionState, cutState, decodeCompaction, nothingCompacted } from './compaction/compaction-state.ts';
 import { finishSwap } from './compaction/swap.ts';
 import { defaultLogConfig, type LogConfig, logConfig } from './config.ts';
-import { addMissing } from './damage/missing.ts';
 import { decodeEpochs, EpochCache } from './epochs.ts';
 import { ErasureProgress } from './erasure/progress.ts';
 import {
@@ -33,6 +32,7 @@ import type { LogOptions, PartitionLog } from './partition-log.ts';
 import { producerVisitor, replayProducers } from './producers/producer-replay.ts';
 import { decodeProducers, ProducerMemory } from './producers/producer-snapshot.ts';
 import { type DurableSegments, missingCheckpoint, openDurable, readTail } from './recover.ts';
+import { addMissing } from './repair/missing.ts';
 import type { LogFolder } from './segment.ts';
 import { Segments } from './segments.ts';
 

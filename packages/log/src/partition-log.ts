@@ -5,8 +5,6 @@
 import type { Codecs, EndOfTransaction, ValidatedBatch } from '@fleetmq/record';
 import type { BufferPool, Checksum, Disk, DomainError, LeaderEpoch, Lease, Offset, Timers } from '@fleetmq/shared';
 import type { LogConfig } from './config.ts';
-import type { Damage, OffsetRange } from './damage/damage.ts';
-import type { RepairRequest } from './damage/repair.ts';
 import type { EpochEnd, EpochEntry } from './epochs.ts';
 import type { ErasureProgress } from './erasure/progress.ts';
 import type { ErasureReport, ErasureRequest } from './erasure/request.ts';
@@ -15,6 +13,8 @@ import type { OpenSegments } from './open-segments.ts';
 import type { ProducedBatch, ProducerState, SequenceCheck } from './producers/producers.ts';
 import type { EndedTransaction, OpenTransaction } from './producers/transactions.ts';
 import type { ReadAnswer, ReadRequest } from './reader.ts';
+import type { Damage, OffsetRange } from './repair/damage.ts';
+import type { RepairRequest } from './repair/repair.ts';
 import type { MaintenanceTime, RetentionRequest, SegmentAge } from './retention.ts';
 import type { TailMemory } from './tail-memory.ts';
 

@@ -8,9 +8,9 @@
 import { type FrameCursor, Trailer, trailerBytes } from '@fleetmq/record';
 import { type DiskFile, DomainError, type Offset, toOffset } from '@fleetmq/shared';
 import type { Checkpoint, RecoveryPoint } from './checkpoint.ts';
-import { formerFrame, locateDamage } from './damage/damage.ts';
-import { addMissing, missingSegment } from './damage/missing.ts';
 import { checkpointName, corruptLog, fileName, offsetsOfKind, salvageAdvice } from './files.ts';
+import { formerFrame, locateDamage } from './repair/damage.ts';
+import { addMissing, missingSegment } from './repair/missing.ts';
 import { indexedFrame, type ScanEnd, scanFrames } from './scan.ts';
 import { type LogFolder, Segment, syncOrFail } from './segment.ts';
 import type { HeaderVisitor, Segments } from './segments.ts';

@@ -1,7 +1,7 @@
 /** Computes the ages of a log's segments, for retention. */
 import { isDomainError } from '@fleetmq/shared';
-import { DamagedRangeError } from './damage/damage.ts';
 import { isOutOfRoom } from './files.ts';
+import { DamagedRangeError } from './repair/damage.ts';
 import type { SegmentAge, SegmentTimes } from './retention.ts';
 import type { Segment } from './segment.ts';
 import type { Segments } from './segments.ts';

@@ -12,8 +12,8 @@ import {
   type Offset,
   type Timers,
 } from '@fleetmq/shared';
-import { type Damage, locateDamage } from './damage/damage.ts';
 import { corruptLog, fileName } from './files.ts';
+import { type Damage, locateDamage } from './repair/damage.ts';
 import type { SegmentTimes } from './retention.ts';
 import { indexedFrame, type ScanEnd, scanFrames } from './scan.ts';
 import { SparseIndex } from './sparse-index.ts';
@@ -60,7 +60,7 @@ export class Segment {
   indexIsProven = false;
   /** The corruption that this process has found, in order. */
   damaged: readonly Damage[] = [];
-  /** Says what is wrong with the file, if it is missing or empty (damage/missing.ts). */
+  /** Says what is wrong with the file, if it is missing or empty (repair/missing.ts). */
   absence: string | undefined;
   /** Whether the in-memory index covers more than its file does, or has no file. */
   indexIsUnsaved = false;

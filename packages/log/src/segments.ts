@@ -8,9 +8,9 @@
 import type { FrameCursor } from '@fleetmq/record';
 import { assert, type DiskFile, type Offset } from '@fleetmq/shared';
 import type { LogConfig } from './config.ts';
-import { type Damage, DamagedRangeError, formerFrame } from './damage/damage.ts';
 import { CorruptFileError, corruptLog } from './files.ts';
 import type { OpenSegments } from './open-segments.ts';
+import { type Damage, DamagedRangeError, formerFrame } from './repair/damage.ts';
 import { scanFrames } from './scan.ts';
 import { type LogFolder, mustFinish, Segment, syncOrFail } from './segment.ts';
 import { SparseIndex } from './sparse-index.ts';

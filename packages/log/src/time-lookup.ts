@@ -5,9 +5,9 @@
  */
 import { type Codecs, type OpenBatch, openBatch, readBatchHeader, viewRecords } from '@fleetmq/record';
 import { isDomainError, type Offset, toOffset } from '@fleetmq/shared';
-import { type Damage, DamagedRangeError } from './damage/damage.ts';
 import { corruptLog } from './files.ts';
 import type { TimeAnswer } from './partition-log.ts';
+import { type Damage, DamagedRangeError } from './repair/damage.ts';
 import { indexedFrame, scanFrames } from './scan.ts';
 import type { Segment } from './segment.ts';
 import type { Segments } from './segments.ts';

@@ -8,8 +8,6 @@
 import { DomainError, isDomainError, type Offset, type Timer, toOffset } from '@fleetmq/shared';
 import { Compaction } from './compaction/compaction.ts';
 import type { CompactionAccess } from './compaction/rewriter.ts';
-import { DamagedRangeError } from './damage/damage.ts';
-import { findDamage, hasTransactions, type RepairRequest, repairSegment } from './damage/repair.ts';
 import { endOfRecordsBefore } from './deleted-end.ts';
 import { ErasurePass } from './erasure/erasure-pass.ts';
 import type { ErasureReport, ErasureRequest } from './erasure/request.ts';
@@ -19,6 +17,8 @@ import { Serial } from './gate.ts';
 import { cutAt, deleteFront, findCut, recordDurableEnd, reset, saveProducersBefore } from './maintain.ts';
 import type { CompactionReport, CompactionRequest, RetentionReport } from './partition-log.ts';
 import { decodeProducers, type ProducerMemory } from './producers/producer-snapshot.ts';
+import { DamagedRangeError } from './repair/damage.ts';
+import { findDamage, hasTransactions, type RepairRequest, repairSegment } from './repair/repair.ts';
 import { countExpired, type RetentionRequest } from './retention.ts';
 import { agesOf } from './segment-ages.ts';
 import type { LogState } from './state.ts';

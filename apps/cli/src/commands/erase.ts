@@ -2,8 +2,8 @@
 import type { Client, EraseProgress, EraseResult, EraseSelector } from '@fleetmq/client';
 import { type DomainError, isDomainError } from '@fleetmq/shared';
 import { confirm, type DestructiveOptions } from '../confirm.ts';
-import { readReceipts, receiptsTopic, writeReceipts } from '../erase/receipts.ts';
-import { describeReport, type Mode, reportOf, type TopicOutcome } from '../erase/report.ts';
+import { readReceipts, receiptsTopic, writeReceipts } from '../erasure/receipts.ts';
+import { describeReport, type Mode, reportOf, type TopicOutcome } from '../erasure/report.ts';
 import { Cancelled, CommandError, describeFailure, exitCode, type Failure, UsageError } from '../failure.ts';
 import { say } from '../output/notices.ts';
 import { printOne } from '../output/print.ts';

@@ -1,6 +1,6 @@
 /** Consumer group administration, which works through a gateway or directly with brokers. */
 import { ConsumerService, type GroupLag, type GroupMember, type GroupSummary } from '@fleetmq/gen/client/consumer';
-import { type CommitResult, resultOf } from '../consumer/group/commit-result.ts';
+import { type CommitResult, resultOf } from '../consumer/groups/commit-result.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { boundsRules, checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
 import { checkIfStrict, is } from '../options/check-options.ts';

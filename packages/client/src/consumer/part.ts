@@ -1,2 +1,2 @@
 /** The consumer code that is loaded on demand: see `rpc/parts.ts`. */
-export { DeadLetters } from './group/dead-letters.ts';
+export { DeadLetters } from './groups/dead-letters.ts';

@@ -1,7 +1,7 @@
 /** How jobs and the state of a queue are named for people. */
 import type { CompletedJob, JobDescription, JobPosition, QueueListing, RateLimit } from '../admin/queue-types.ts';
-import type { JobStatus } from '../queue/job-status.ts';
-import type { ScheduleTiming } from '../queue/schedules.ts';
+import type { JobStatus } from '../queues/job-status.ts';
+import type { ScheduleTiming } from '../queues/schedules.ts';
 import { codec, type Serde } from '../values/serde.ts';
 import { formatDuration } from './quantities.ts';
 

@@ -7,8 +7,8 @@ import * as live from '../live/part.ts';
 import * as load from '../load/part.ts';
 import * as producer from '../producer/part.ts';
 import * as query from '../query/part.ts';
-import * as queue from '../queue/part.ts';
+import * as queue from '../queues/part.ts';
 import type { LoadedParts } from '../rpc/parts.ts';
-import * as table from '../table/part.ts';
+import * as table from '../tables/part.ts';
 
 export const allParts: LoadedParts = { admin, auth, consumer, history, live, load, producer, query, queue, table };

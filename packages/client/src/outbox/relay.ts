@@ -9,7 +9,7 @@
  */
 import { backoffMs, DomainError, type ErrorName, isDomainError, pause, Semaphore, whenAborted } from '@fleetmq/shared';
 import type { Producer } from '../producer/producer.ts';
-import type { Queue } from '../queue/queue.ts';
+import type { Queue } from '../queues/queue.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 import { highestId, jobOf, type Row } from './row.ts';
 import { type Failure, type OutboxTable, plannerSettings, type Queryable } from './table.ts';

@@ -3,8 +3,8 @@ import { DomainError } from '@fleetmq/shared';
 import { checkArgument } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { toHeaders } from '../producer/record-fields.ts';
-import { delayOf } from '../queue/job.ts';
-import { checkJobOptions, type JobOptions, queueNameRule } from '../queue/job-options.ts';
+import { delayOf } from '../queues/job.ts';
+import { checkJobOptions, type JobOptions, queueNameRule } from '../queues/job-options.ts';
 import { fromBase64, toBase64 } from '../values/record-json.ts';
 import { codec, isBytes } from '../values/serde.ts';
 

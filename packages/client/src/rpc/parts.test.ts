@@ -4,8 +4,8 @@ import { adminPart } from '../admin/on-demand.ts';
 import { loadPart } from '../load/on-demand.ts';
 import { producerPart } from '../producer/on-demand.ts';
 import { queryPart } from '../query/on-demand.ts';
-import { queuePart } from '../queue/on-demand.ts';
-import { tablePart } from '../table/on-demand.ts';
+import { queuePart } from '../queues/on-demand.ts';
+import { tablePart } from '../tables/on-demand.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 import { connect } from '../web.ts';
 

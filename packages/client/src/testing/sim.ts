@@ -76,7 +76,7 @@ export { PartitionQueue } from '../producer/partition-queue.ts';
 export { RequestDispatcher, RequestDispatcher as Carrier } from '../producer/request-dispatcher.ts';
 export { Sender } from '../producer/sender.ts';
 export { InFlightWindow } from '../producer/window.ts';
-export { JobProgress } from '../queue/job-progress.ts';
+export { JobProgress } from '../queues/job-progress.ts';
 export type { CoordinatorCalls } from '../rpc/coordinator.ts';
 export { checkBody } from '../rpc/errors.ts';
 export { Metadata } from '../rpc/metadata.ts';

@@ -3,7 +3,7 @@
  * a queue is decoded when it is opened.
  */
 import { assert } from '@fleetmq/shared';
-import type { Decision } from '../requests.ts';
+import type { Decision } from '../groups/requests.ts';
 import { JobTable } from './job-table.ts';
 import { snapshotOf } from './snapshot.ts';
 import type { PendingRead } from './stored-pages.ts';

@@ -26,7 +26,7 @@ import {
   WireWriter,
   writeText,
 } from '@fleetmq/shared';
-import type { StoredRecord } from '../record-codec.ts';
+import type { StoredRecord } from '../groups/record-codec.ts';
 import { encodeOrder, readOrder } from './order-codec.ts';
 import { createJob, type Job, type JobState, type QueueRecord } from './values.ts';
 import { unzigzag, zigzag } from './zigzag.ts';

@@ -1,10 +1,10 @@
 /** A group coordinator with its log, clock and topics, for tests. */
-import { GroupCoordinator } from '../coordinator.ts';
-import { defaultGroupLimits, type GroupLimits } from '../limits.ts';
-import { TopicPatterns } from '../patterns.ts';
-import { decodeGroupRecord, encodeGroupRecord } from '../record-codec.ts';
-import type { CallMoment } from '../requests.ts';
-import type { GroupRecord, TopicView } from '../values.ts';
+import { GroupCoordinator } from '../groups/coordinator.ts';
+import { defaultGroupLimits, type GroupLimits } from '../groups/limits.ts';
+import { TopicPatterns } from '../groups/patterns.ts';
+import { decodeGroupRecord, encodeGroupRecord } from '../groups/record-codec.ts';
+import type { CallMoment } from '../groups/requests.ts';
+import type { GroupRecord, TopicView } from '../groups/values.ts';
 import { StoredLog } from './stored-log.ts';
 
 /** The wall-clock time at which `nowMs` is 0. */

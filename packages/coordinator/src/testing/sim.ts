@@ -1,8 +1,9 @@
 /** The coordinator classes that mutants patch. Only `@fleetmq/simulator` imports this. */
-export { ClassicChange } from '../classic/change.ts';
-export { ClassicGroups } from '../classic/groups.ts';
-export { ConsumerGroups } from '../consumer/groups.ts';
-export { GroupChange } from '../group-change.ts';
+export { ClassicChange } from '../groups/classic/change.ts';
+export { ClassicGroups } from '../groups/classic/groups.ts';
+export { ConsumerGroups } from '../groups/consumer/groups.ts';
+export { GroupChange } from '../groups/group-change.ts';
+export { Sessions } from '../groups/sessions.ts';
 export { EvictedIds } from '../queues/evicted-ids.ts';
 export { JobTable } from '../queues/job-table.ts';
 export { Paging } from '../queues/paging.ts';
@@ -11,4 +12,3 @@ export { attachmentKind } from '../queues/record-codec.ts';
 export { Results } from '../queues/results.ts';
 export { Schedule } from '../queues/schedule.ts';
 export { Timetable } from '../queues/timetable.ts';
-export { Sessions } from '../sessions.ts';

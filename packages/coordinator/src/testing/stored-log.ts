@@ -1,7 +1,7 @@
 /** Stores a coordinator's records as a log would, and replays them after each decision, both in full and compacted. */
 import assert from 'node:assert/strict';
-import type { StoredRecord } from '../record-codec.ts';
-import type { Decision } from '../requests.ts';
+import type { StoredRecord } from '../groups/record-codec.ts';
+import type { Decision } from '../groups/requests.ts';
 
 interface Means<Coordinator, Record> {
   readonly create: () => Coordinator;

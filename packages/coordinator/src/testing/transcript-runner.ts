@@ -22,7 +22,7 @@
 
 import { isDomainError, type TopicPartitionName } from '@fleetmq/shared';
 import type { Command } from '@fleetmq/shared/transcript';
-import type { OffsetAnswer, OffsetToCommit } from '../requests.ts';
+import type { OffsetAnswer, OffsetToCommit } from '../groups/requests.ts';
 import { ReplayingCoordinator } from './replaying.ts';
 
 export class TranscriptRunner {

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { isDomainError } from '@fleetmq/shared';
 import fc from 'fast-check';
-import type { Decision } from '../requests.ts';
+import type { Decision } from '../groups/requests.ts';
 import type { ProducerIdentity } from './requests.ts';
 import { storedTransactions } from './testing/stored.ts';
 import type { TransactionRecord } from './values.ts';

@@ -16,7 +16,7 @@
 
 import { DomainError, formatTopicPartition } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
-import { assertId, type Decision } from '../requests.ts';
+import { assertId, type Decision } from '../groups/requests.ts';
 import type { TransactionLimits } from './limits.ts';
 import type {
   EndRequest,

@@ -18,7 +18,7 @@ import {
   WireWriter,
   writeText,
 } from '@fleetmq/shared';
-import type { StoredRecord } from '../record-codec.ts';
+import type { StoredRecord } from '../groups/record-codec.ts';
 import type {
   EndedEpoch,
   EnlistedPartition,

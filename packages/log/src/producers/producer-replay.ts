@@ -1,7 +1,7 @@
 /** Rebuilds a log's producer state from a snapshot and the frames after it. */
 import type { Offset } from '@fleetmq/shared';
-import { DamagedRangeError } from '../damage/damage.ts';
 import { fileName, salvageAdvice } from '../files.ts';
+import { DamagedRangeError } from '../repair/damage.ts';
 import type { LogFolder } from '../segment.ts';
 import type { HeaderVisitor, Segments } from '../segments.ts';
 import { decodeProducers, noteFrame, type ProducerMemory } from './producer-snapshot.ts';

@@ -10,6 +10,6 @@ export { SubscriptionState } from '../domain/subscription.ts';
 export { gatewayRoutes } from '../rpc/routes.ts';
 export { KafkaServer } from '../shell/kafka/server.ts';
 export { KeySubscription } from '../shell/keys/key-subscription.ts';
-export { MemberTable } from '../shell/membership/member-table.ts';
 export { createGatewayNode, type GatewayNode, type GatewayNodePorts } from '../shell/node.ts';
+export { MemberTable } from '../shell/rooms/member-table.ts';
 export { Upstreams } from '../shell/routing/upstreams.ts';

@@ -13,10 +13,10 @@ import { type Author, keysOf, stampHeaders, stampPublication } from '../../domai
 import { invalid, type Publication, type Receipt } from '../../domain/messages/publish.ts';
 import { encodeEndUserAppend, readEndUserAppend } from '../../wire/end-user-append.ts';
 import { type AppendHead, readAppend } from '../../wire/produce.ts';
-import type { Memberships } from '../membership/memberships.ts';
 import { findTopic, type MessageContext } from '../messages/calls.ts';
 import { type PublishDeps, publish } from '../messages/publish.ts';
 import { append } from '../produce/produce-calls.ts';
+import type { Memberships } from '../rooms/memberships.ts';
 import type { CallShare } from './call-share.ts';
 
 interface WriteDeps extends PublishDeps {

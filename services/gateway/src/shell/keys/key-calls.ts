@@ -6,8 +6,8 @@ import { ownerOf } from '@fleetmq/security/internal';
 import { DomainError } from '@fleetmq/shared';
 import { configOf } from '../../domain/topic-config.ts';
 import type { KeyRead } from '../../wire/keys.ts';
-import type { Membership } from '../membership/memberships.ts';
 import type { GatewayNode } from '../node.ts';
+import type { Membership } from '../rooms/memberships.ts';
 import type { Borrower } from './cached-blocks.ts';
 
 export interface KeyCall<Request> extends Pick<Borrower, 'charge'> {

@@ -1,6 +1,6 @@
 /** The options of a transactional producer and of its transactions, and their validation. */
 
-import type { GroupConsumer } from '../consumer/group/group-consumer.ts';
+import type { GroupConsumer } from '../consumer/groups/group-consumer.ts';
 import { type CheckMode, checkOptions, checkValue, is } from '../options/check-options.ts';
 import { type ProducerOptions, producerRules, producerSettings } from '../producer/options.ts';
 

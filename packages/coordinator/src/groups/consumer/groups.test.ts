@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ReplayingCoordinator } from '../testing/replaying.ts';
+import { ReplayingCoordinator } from '../../testing/replaying.ts';
 
 const groupId = 'g';
 const own = (...partitions) => ({ owned: [{ topicId: 't1', partitions }] });

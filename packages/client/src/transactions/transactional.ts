@@ -7,10 +7,10 @@
  */
 import type { ProducerService } from '@fleetmq/gen/client/producer';
 import { DomainError, isDomainError, randomId } from '@fleetmq/shared';
-import { checkNextOffsets, GroupCalls, type GroupMemberRef, type PartitionOffset } from '../consumer/group/calls.ts';
-import type { GroupConsumer } from '../consumer/group/group-consumer.ts';
-import { historyOfMember } from '../consumer/group/topic-history.ts';
-import type { TransactedPosition, TransactionOutcome } from '../consumer/group/transacted.ts';
+import { checkNextOffsets, GroupCalls, type GroupMemberRef, type PartitionOffset } from '../consumer/groups/calls.ts';
+import type { GroupConsumer } from '../consumer/groups/group-consumer.ts';
+import { historyOfMember } from '../consumer/groups/topic-history.ts';
+import type { TransactedPosition, TransactionOutcome } from '../consumer/groups/transacted.ts';
 import type { ConsumedRecord } from '../consumer/record.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkCloseBounds } from '../options/call-bounds.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ReplayingCoordinator } from '../testing/replaying.ts';
 import { memoryOf } from './offset-room.ts';
 import type { CommitRequest } from './requests.ts';
-import { ReplayingCoordinator } from './testing/replaying.ts';
 
 type Transaction = CommitRequest['transaction'];
 

@@ -14,7 +14,7 @@ import {
 import { warnOfIgnored } from '../options/ignored-keys.ts';
 import type { Receipt } from '../producer/receipts.ts';
 import type { HeaderInput } from '../producer/record.ts';
-import type { Transaction } from '../transaction/transactional.ts';
+import type { Transaction } from '../transactions/transactional.ts';
 import { encodeText } from '../values/serde.ts';
 import { delayRules, type JobDelay } from './job.ts';
 import { type RunOptions, runRules } from './run-options.ts';

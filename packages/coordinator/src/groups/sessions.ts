@@ -2,7 +2,7 @@
  * Tracks each member's session deadline and its deadlines for releasing revoked partitions. None of this is stored, so
  * a coordinator that takes over gives every member the full timeouts again.
  */
-import { Suspicions } from './suspicions.ts';
+import { Suspicions } from '../suspicions.ts';
 import type { Group, Member } from './values.ts';
 
 interface Session {

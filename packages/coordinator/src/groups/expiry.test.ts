@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ReplayingCoordinator } from './testing/replaying.ts';
+import { ReplayingCoordinator } from '../testing/replaying.ts';
 
 const hourMs = 3_600_000;
 

@@ -4,8 +4,8 @@ import { describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { isDomainError, type TopicPartitionName } from '@fleetmq/shared';
 import fc from 'fast-check';
+import { ReplayingCoordinator } from '../testing/replaying.ts';
 import { subscribedBy } from './subscriptions.ts';
-import { ReplayingCoordinator } from './testing/replaying.ts';
 import type { CommittedOffset } from './values.ts';
 
 const groupId = 'g';
