@@ -20,7 +20,7 @@ test('every pre-release test has a subject, and every subject has such a test', 
 
 for (const [path, expected] of [
   ['packages/client/src/rpc/stream-path.ts', 'test/end-users/shared-stream.test.ts'],
-  ['packages/shared/src/storage-guard/guard.ts', 'test/fleet/lost-files.test.ts'],
+  ['packages/shared/src/storage-guard/guard.ts', 'test/storage/lost-files.test.ts'],
   ['packages/coordinator/src/queues/order.ts', 'test/queues/options.test.ts'],
   ['docs/operating/runbooks.md', 'test/docs/guides/runbooks.test.ts'],
 ]) {

@@ -14,11 +14,11 @@ const longest = /^test\/(install\/managers|shop\/(cluster|growth|memory))\./;
 /** Each pattern matches the paths of a subject's sources, pages and tests. A path can have several subjects. */
 export const subjects: Readonly<Record<string, RegExp>> = {
   backup: /backup|restore|\/stores?\//,
-  brokers: /broker\/src\/[^/]+$|replica|shell\/(cluster|partitions)|fleet\/(all-brokers|kill|slow-broker)|chaos\/fleet/,
+  brokers: /broker\/src\/[^/]+$|replica|shell\/(cluster|partitions)|chaos\/fleet/,
   console: /console/,
   contract: /^proto\/|contract\/|\/wire\//,
-  controllers: /controller|raft|quorum|metadata|rebalance|fleet\/(migrate|moves|partition-limits)/,
-  'data path': /^packages\/(record|rpc)\/|produce|fetch|fleet\/(hostile|isolation|live-load|memory|old-gen|scale)/,
+  controllers: /controller|raft|quorum|metadata|rebalance|reassignment|partition-limits/,
+  'data path': /^packages\/(record|rpc)\/|produce|fetch|data-path|client\/isolation/,
   disks: /^packages\/log\/|disk|storage-guard|repair|corrupt|lost-files|\/host\b|broker\/src\/faults/,
   erasing: /eras(e|ing|ure)|removal/,
   groups: /group|consum|liveness|transaction|recreated-topic/,

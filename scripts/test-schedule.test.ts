@@ -4,7 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { runInOrder, runScheduled } from './test-schedule.ts';
 
 const filesIn = (directory) => Array.from({ length: 6 }, (_, index) => `${directory}/${index}.test.ts`);
-const directories = ['packages/log', 'packages/raft', 'test/chaos', 'test/fleet', 'test/install', 'test/releases'];
+const directories = ['packages/log', 'packages/raft', 'test/chaos', 'test/groups', 'test/install', 'test/releases'];
 const files = directories.flatMap(filesIn);
 
 test('three files run at a time, and each runs once', async () => {

@@ -153,7 +153,7 @@ function formatLeftOut(): string[] {
   ];
 }
 
-/** The first two directories of a path, such as `packages/log` or `test/fleet`. */
+/** The first two directories of a path, such as `packages/log` or `test/groups`. */
 function groupOf(file: string): string {
   return file.split('/').slice(0, -1).slice(0, 2).join('/');
 }

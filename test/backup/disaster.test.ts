@@ -10,7 +10,7 @@ import { type Client, codec, connect } from '@fleetmq/client/node';
 import { s3Environment, seaweedSkip, startSeaweed } from '@fleetmq/shared/testing/seaweed';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet } from '@fleetmq/testkit';
-import { audit, History, Load } from '../fleet/load.ts';
+import { audit, History, Load } from '../replication/testing/load.ts';
 import { offsetsOf, readAll, restore } from './cluster.ts';
 
 const partitions = 3;

@@ -7,8 +7,8 @@ import { test } from 'node:test';
 import { codec } from '@fleetmq/client';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet, startTestFleet } from '@fleetmq/testkit';
+import { startProxy } from '../client/testing/refusing-proxy.ts';
 import { startBalancer } from '../conformance/balancer.ts';
-import { startProxy } from '../fleet/testing/refusing-proxy.ts';
 import { languages, loginOf, longWait, startProgram } from './testing/programs.ts';
 import { startSecondGateway } from './testing/second-gateway.ts';
 

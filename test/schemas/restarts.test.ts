@@ -8,7 +8,7 @@ import { connect } from '@fleetmq/client/node';
 import { buildOrder } from '@fleetmq/schema/testing';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet } from '@fleetmq/testkit';
-import { bytesOf, jsonLines } from '../streaming/testing/load.ts';
+import { bytesOf, jsonLines } from '../load/testing/load.ts';
 
 const flags = { controller: ['--raft.snapshot-entries=10'] };
 const fleet = await startTestFleet({ controllers: 1, brokers: 1, flags });

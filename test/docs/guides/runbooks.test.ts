@@ -107,7 +107,7 @@ describe('the runbooks', needsLinux, () => {
   });
 
   test('look for corrupt batches, and free disk space', async () => {
-    // test/fleet/corrupt-batch.test.ts has the repairs.
+    // test/storage/corrupt-batch.test.ts has the repairs.
     assert.match(await guide.run(`{ ${guide.take('partition repair')} } 2>&1`), /no corrupt/);
 
     const [deleteTopic, deleteRecords, lowerRetention] = guide.take('topic delete-records').split('\n');

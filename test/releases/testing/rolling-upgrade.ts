@@ -10,8 +10,8 @@ import { ApiVersions } from '@fleetmq/kafka/messages';
 import { startFleetProcesses } from '@fleetmq/shared/runtime/fleet';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { mainOf } from '@fleetmq/testkit';
-import { audit, History, Load } from '../../fleet/load.ts';
 import { connectWire } from '../../kafka/testing/wire-client.ts';
+import { audit, History, Load } from '../../replication/testing/load.ts';
 import { checkOut, hasCommit } from './checkout.ts';
 
 const topic = 'orders';

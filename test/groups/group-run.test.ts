@@ -9,11 +9,11 @@ import { codec, NonRetriableError } from '@fleetmq/client';
 import { connect } from '@fleetmq/client/node';
 import { seededRandom } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { partitions, startGroupFleet } from './group-fleet.ts';
+import { partitions, startGroupFleet } from './testing/group-fleet.ts';
 
 const { fleet, make, fill, member } = await startGroupFleet('3s');
 after(() => fleet[Symbol.asyncDispose]());
-const workerFile = fileURLToPath(new URL('./group-worker.ts', import.meta.url));
+const workerFile = fileURLToPath(new URL('./testing/group-worker.ts', import.meta.url));
 
 const readAll = (topic, options = {}) =>
   Array.fromAsync(fleet.client.consumer({ topic, from: 'earliest', until: 'end', ...options }));

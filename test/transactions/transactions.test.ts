@@ -10,7 +10,7 @@ import { AcknowledgmentLevel, type RecordBatch } from '@fleetmq/gen/common/types
 import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
-import { TransactionalProducer } from './transactional-producer.ts';
+import { TransactionalProducer } from './testing/transactional-producer.ts';
 
 const transactionsTopic = '__transactions';
 const { READ_COMMITTED, READ_UNCOMMITTED } = IsolationLevel;

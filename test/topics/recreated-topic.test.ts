@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { startGroupFleet } from './group-fleet.ts';
+import { startGroupFleet } from '../groups/testing/group-fleet.ts';
 
 const { fleet, member } = await startGroupFleet();
 after(() => fleet[Symbol.asyncDispose]());

@@ -5,7 +5,7 @@ import { codec } from '@fleetmq/client/node';
 import { createLaneTransport } from '@fleetmq/rpc';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
-import { TransactionalProducer } from './transactional-producer.ts';
+import { TransactionalProducer } from '../transactions/testing/transactional-producer.ts';
 
 const topic = 'unclean';
 const place = { topic, partition: 0 };

@@ -10,7 +10,7 @@ import { type MigratePartitionProgress, PartitionManagementService } from '@flee
 import { createLaneTransport } from '@fleetmq/rpc';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
-import { audit, History, Load } from './load.ts';
+import { audit, History, Load } from '../replication/testing/load.ts';
 
 const topic = 'migrate';
 const topicPartition = { topic, partition: 0 };

@@ -12,7 +12,7 @@ import { startFleetProcesses } from '@fleetmq/shared/runtime/fleet';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { mainOf } from '@fleetmq/testkit';
 import { SlowIo } from '../../bench/availability/slow-io.ts';
-import { audit, History, Load } from './load.ts';
+import { audit, History, Load } from './testing/load.ts';
 
 const cli = fileURLToPath(new URL('../../apps/cli/src/main.ts', import.meta.url));
 const skip = (process.platform !== 'linux' || spawnSync('cc', ['--version']).status !== 0) && 'needs Linux and cc';

@@ -11,7 +11,7 @@ import { seededRandom } from '@fleetmq/shared';
 import { testSeed as seed } from '@fleetmq/shared/testing/seed';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
-import { audit, History, Load } from './load.ts';
+import { audit, History, Load } from './testing/load.ts';
 
 const topic = 'kill';
 const partitions = 6;

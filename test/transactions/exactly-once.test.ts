@@ -11,7 +11,7 @@ import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
 import { DomainError, errorName, isDomainError } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
-import { TransactionalProducer } from './transactional-producer.ts';
+import { TransactionalProducer } from './testing/transactional-producer.ts';
 
 const groupId = 'doubling';
 const inputs = 300;

@@ -8,7 +8,7 @@ import { connect as connectFromPage } from '@fleetmq/client/web';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { createLaneTransport } from '@fleetmq/rpc';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { partitions, startGroupFleet } from './group-fleet.ts';
+import { partitions, startGroupFleet } from './testing/group-fleet.ts';
 
 const { fleet, make, fill, member } = await startGroupFleet();
 after(() => fleet[Symbol.asyncDispose]());

@@ -13,11 +13,11 @@ import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { createLaneTransport } from '@fleetmq/rpc';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
-import { Transformer } from './transformer.ts';
+import { Transformer } from './testing/transformer.ts';
 
 const limitMs = 60_000;
 const partitions = 4;
-const program = fileURLToPath(new URL('./transformer.ts', import.meta.url));
+const program = fileURLToPath(new URL('./testing/transformer.ts', import.meta.url));
 
 describe('group members in transactions', () => {
   let fleet: Fleet;

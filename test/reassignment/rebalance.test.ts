@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { commandsFor } from '../../apps/cli/src/testing/terminal.ts';
-import { audit, History, Load } from './load.ts';
+import { audit, History, Load } from '../replication/testing/load.ts';
 
 test('a new broker gets its share of topics, queues and internal topics, and no record is lost', async () => {
   const settings = {

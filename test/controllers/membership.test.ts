@@ -13,7 +13,7 @@ import type { ControllerStatus } from '@fleetmq/gen/controller/admin';
 import { isDomainError } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { mainOf, startTestFleet, type TestFleet } from '@fleetmq/testkit';
-import { audit, History, Load } from './load.ts';
+import { audit, History, Load } from '../replication/testing/load.ts';
 
 const topic = 'membership';
 const partitions = 2;

@@ -11,7 +11,7 @@ import { type Client, connect } from '@fleetmq/client/node';
 import type { ReassignmentProgress } from '@fleetmq/gen/controller/admin';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
-import { audit, History, Load } from './load.ts';
+import { audit, History, Load } from '../replication/testing/load.ts';
 
 const topic = 'moves';
 const partitions = 3;

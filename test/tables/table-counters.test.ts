@@ -19,7 +19,7 @@ test('P27: racing counters add up exactly while leaders are killed', async (t) =
 
   const results = { a: [], b: [], c: [], d: [] };
   const racers = [{ url: fleet.url }, { brokers: fleet.brokers }, { brokers: fleet.brokers }].map((options) => {
-    const child = fork(new URL('./counter.ts', import.meta.url), [JSON.stringify(options)], { execArgv: [] });
+    const child = fork(new URL('./testing/counter.ts', import.meta.url), [JSON.stringify(options)], { execArgv: [] });
     t.after(() => child.kill('SIGKILL'));
     const racer = { child, closed: once(child, 'close'), counts: { a: 0, b: 0, c: 0, d: 0 } };
     child.on('message', ([key, value]) => {

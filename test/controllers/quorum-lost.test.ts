@@ -7,7 +7,7 @@ import { after, before, describe, test } from 'node:test';
 import { connect } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
-import { audit, History, Load } from './load.ts';
+import { audit, History, Load } from '../replication/testing/load.ts';
 
 const topic = 'on-what-is-known';
 const partitions = 3;

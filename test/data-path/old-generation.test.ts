@@ -9,7 +9,7 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { fleetmq } from '../deploy/testing/command.ts';
 
 const partitions = 100;
-const probe = new URL('./old-generation-probe.mjs', import.meta.url).href;
+const probe = new URL('./testing/old-generation-probe.mjs', import.meta.url).href;
 const skip = process.platform === 'win32' && 'needs SIGUSR2';
 
 test("a record that is written and read leaves under 150 bytes in the server's old generation", { skip }, async () => {

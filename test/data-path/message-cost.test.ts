@@ -14,7 +14,7 @@ const limits = {
   job: { calls: 6_200, promises: 122 },
 };
 const messagesPerRound = 50;
-const probe = new URL('./message-cost-probe.mjs', import.meta.url).href;
+const probe = new URL('./testing/message-cost-probe.mjs', import.meta.url).href;
 const skip = process.platform === 'win32' && 'needs SIGUSR2';
 
 test('one message at a time costs the server few calls and promises', { skip }, async (t) => {

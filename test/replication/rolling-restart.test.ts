@@ -16,7 +16,7 @@ import { createRpcPool } from '@fleetmq/rpc';
 import { isDomainError } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet } from '@fleetmq/testkit';
-import { audit, History, Load } from './load.ts';
+import { audit, History, Load } from './testing/load.ts';
 
 const topic = 'rolling';
 const bareTopic = 'rolling-bare';
