@@ -28,7 +28,7 @@ export const extendedTests: readonly string[] = [
   'test/shop/server',
   'test/storage/disk-full',
   // Long fault and load tests.
-  'packages/log/src/{crash,crash-cut,damage,compaction/compaction{,-crash},journal/journal,keys/cost}',
+  'packages/log/src/{crash,crash-cut,damage,repair,compaction/compaction{,-crash},journal/journal,keys/cost}',
   'packages/simulator',
   'services/broker/src/{compaction,full-disk,groups,reset,silence}',
   'test/backup/takeover',
