@@ -34,7 +34,7 @@ export const subjects: Readonly<Record<string, RegExp>> = {
   releases: /releases\/|upgrade|feature-level|metadata\/src\/features/,
   routing: /\/routing\/|rpc\/gateway|gateway-cuts/,
   schemas: /schema/,
-  security: /secur|auth|certificate|scram/,
+  security: /secur|auth|certificate|scram|guides\/settings/,
   simulator: /simulator/,
   'starts and stops': /cli\/src\/(dev|server)|lifecycle|shell\/node|deploy|bad-start|shutdown|restart|servers|shop/,
   tables: /\/table/,

@@ -116,7 +116,7 @@ export const preReleaseTests: readonly string[] = [
   'packages/testkit/src/{processes,fleet/fleet}',
   'test/browser/{download,live,proxy}',
   'test/console/{backup,open,queues,records,secured}',
-  'test/docs/guides/{authentication,backup,browsers,data,deployment,erasing,kafka,other-languages,runbooks,security,servers}',
+  'test/docs/guides/{authentication,backup,browsers,data,deployment,erasing,kafka,other-languages,runbooks,security,servers,settings}',
   'test/examples/{chat,languages,workers}',
   'test/{backup,security}/cli',
   // The slowest variants of features that have other end-to-end tests.

@@ -20,6 +20,7 @@ describe('the backup guides', { skip: seaweedSkip() || needsLinux.skip }, () => 
   let guide: Guide;
   let stores: Guide;
   let seaweed: Seaweed;
+  let firstUse: string;
   let toDirectory: string;
   let production: string;
 
@@ -60,6 +61,7 @@ describe('the backup guides', { skip: seaweedSkip() || needsLinux.skip }, () => 
 
   before(async () => {
     stores = stack.use(new Guide('docs/operating/backup-stores.md'));
+    firstUse = stores.take('backup sync');
     const writer = stores.take('s3:PutObject');
     const reader = JSON.parse(writer);
     reader.Statement[0].Action.splice(2);
@@ -86,6 +88,17 @@ describe('the backup guides', { skip: seaweedSkip() || needsLinux.skip }, () => 
     await owner.putBucketVersioning({ Bucket, VersioningConfiguration: { Status: 'Enabled' } });
     await owner.putBucketLifecycleConfiguration({ Bucket, LifecycleConfiguration });
     assert.deepEqual((await owner.getBucketLifecycleConfiguration({ Bucket })).Rules, LifecycleConfiguration.Rules);
+  });
+
+  test('the first example on stores writes a restore point to the bucket', async () => {
+    const [server, sync] = firstUse.split('\n');
+    {
+      await using _server = await start(server);
+      await guide.run(sync);
+      const { Contents } = await s3As('reader').listObjectsV2({ Bucket });
+      assert.ok(Contents.some(({ Key }) => Key.includes('points')));
+    }
+    await emptyBucket();
   });
 
   test('a deleted topic and a whole cluster come back', async () => {

@@ -8,6 +8,7 @@ import { connect } from '@fleetmq/client/node';
 import { Guide } from '../testing/guide.ts';
 import { readPage, root } from '../testing/markdown.ts';
 import { ids, needsLinux, network, startMachines } from './testing/machines.ts';
+import { serve } from './testing/terminal.ts';
 
 const lacksSystemd = spawnSync('systemd-analyze', ['--version']).status !== 0 && 'systemd is not installed';
 
@@ -20,6 +21,14 @@ describe('the deployment guide', { skip: needsLinux.skip || lacksSystemd }, () =
     machines = stack.use(await startMachines(guide));
   });
   after(() => stack.disposeAsync());
+
+  test('the first server is healthy, and keeps its data where the page says', async () => {
+    const [server, health] = guide.take('fleetmq server').split(/ *#.*\n/);
+    const { ready, stop } = await serve(guide, `${server} --listen.client.port 0`);
+    assert.match(await guide.run(`${health} --url ${ready.url}`), /^healthy/);
+    assert.match(await guide.run('ls data/server'), /broker-1/);
+    await stop();
+  });
 
   test('the installation creates the user that the units name', async () => {
     // test/install/global.test.ts runs the block's other two lines.

@@ -18,12 +18,14 @@ describe('the runbooks', needsLinux, () => {
   let guide: Guide;
   let machines: Awaited<ReturnType<typeof startMachines>>;
   let client: Client;
-  // These two are taken in the page's order, and run when the installation is ready for them.
+  // These are taken in the page's order, and run when the installation is ready for them.
+  let health: string;
   let rebalance: string;
   let recover: string;
   before(async () => {
     guide = stack.use(new Guide(page, { replace: { TOPIC: 'events' } }));
     machines = stack.use(await startMachines(guide));
+    health = guide.take('cluster health');
     rebalance = guide.take('cluster rebalance');
   });
   after(() => stack.disposeAsync());
@@ -57,6 +59,7 @@ describe('the runbooks', needsLinux, () => {
     await login((await machines.service(1, 'fleetmq').ready()).url, 'admin.password');
     await run(`fleetmq topic create orders -p 1; printf 'coffee\\ntea\\njuice\\n' | fleetmq produce orders`);
     assert.equal(await run(next), 'coffee\n');
+    assert.match(await guide.run(health), /^healthy/);
 
     await run(`rm ${security}/admin.password`);
     machines.edit(1, 'server', (text) => `${text}  ${settingsOf("The administrator's password is lost")[0]}\n`);
