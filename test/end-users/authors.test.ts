@@ -5,13 +5,23 @@ import { codec, connect } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 
-const topics = { messages: {}, ledger: { partitions: 1 }, rows: { config: { 'cleanup.policy': 'compact' } } };
+const topics = {
+  messages: {},
+  presence: {},
+  ledger: { partitions: 1 },
+  rows: { config: { 'cleanup.policy': 'compact' } },
+};
 const fleet = await startFleet({ secure: true, brokers: 1, controllers: 1, topics });
 after(() => fleet[Symbol.asyncDispose]());
 const { client: backend } = fleet;
 await backend.admin.queues.create('jobs');
 const names = ['messages', 'ledger', 'rows', 'jobs'];
-const scope = names.map((resourceName) => ({ operation: 'ALL', resourceType: 'key', resourceName, key: 'room' }));
+const scope = [...names, 'presence'].map((resourceName) => ({
+  operation: 'ALL',
+  resourceType: 'key',
+  resourceName,
+  key: 'room',
+}));
 const otherUser = { code: 'UNAUTHENTICATED', message: /another user than ann/ };
 
 function openTab(cookie, auth = {}) {
@@ -56,4 +66,28 @@ test("onlySubject refuses another user's tokens altogether", async () => {
     openTab(() => cookie, { onlySubject: 'ann' }),
     otherUser,
   );
+});
+
+test('a strict client refuses onlySubject with credentials that it cannot check', async () => {
+  for (const auth of [{ token: 'fixed' }, { username: 'ann', password: 'secret' }])
+    await assert.rejects(
+      connect({ url: fleet.url, auth: { ...auth, onlySubject: 'ann' }, strict: true }),
+      /without a token function/,
+    );
+});
+
+test("a presence does not repeat one user's state as the next user's", async () => {
+  let cookie = 'ann';
+  await using page = await openTab(() => cookie);
+  const presence = page.presence('presence', 'room');
+  const listed = () => presence.snapshot().members.map(({ subject, state }) => `${subject} ${state}`);
+  presence.set('away');
+  await waitFor('ann', () => listed().includes('ann away'));
+  cookie = 'bob';
+  await page.renewToken();
+  presence.reload();
+  await waitFor('the refusal', () => otherUser.message.test(presence.snapshot().error?.message));
+  assert.ok(!listed().includes('bob away'));
+  presence.set('away');
+  await waitFor('bob', () => listed().includes('bob away'));
 });

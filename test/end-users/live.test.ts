@@ -243,3 +243,29 @@ test('a tab that was frozen loads the room again, instead of showing it as empty
   await shows(watcher, ['after'], states);
   assert.deepEqual([...counts], [1]);
 });
+
+test('loadOlder works right after the first subscriber, as when a rendered list is already scrolled to its top', async () => {
+  for (const value of [1, 2, 3]) await producer.send('messages', value, { key: 'top' });
+  const options = { topic: 'messages', onlyKeys: ['top'], limit: 1, ...json };
+  const page = await pageOf('gil', ['top']);
+  const view = page.view({ ...options, initial: await backend.view(options).load() });
+  view.subscribe(() => undefined);
+  await view.loadOlder();
+  assert.deepEqual(
+    view.snapshot().records.map(({ value }) => value),
+    [2, 3],
+  );
+});
+
+test('a state that is too long is an error until the next one, and the others stay listed', async () => {
+  const states = ({ members }) => members.map(({ state }) => state);
+  await using bot = backend.presence('presence', 'long', { subject: 'bot' });
+  bot.set('here');
+  await shows(bot, ['here'], states);
+  const presence = (await pageOf('hal', ['long'])).presence('presence', 'long');
+  presence.set('x'.repeat(1_000));
+  await waitFor('the refusal', () => /at most 1000 characters/.test(presence.snapshot().error?.message));
+  assert.deepEqual(states(presence.snapshot()), ['here']);
+  presence.set('short');
+  await shows(presence, ['here', 'short'], states);
+});

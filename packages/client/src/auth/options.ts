@@ -34,7 +34,7 @@ export type TokenProvider = (context: { readonly signal: AbortSignal }) => strin
 export interface TokenAuth {
   /** A string works until it expires. Give a function to have the client renew the token. */
   readonly token: string | TokenProvider;
-  /** The end user that the page shows. If the function returns another's token, calls and feeds fail with UNAUTHENTICATED. */
+  /** The end user that the page shows. It needs a token function. If that returns another's token, calls and feeds fail with UNAUTHENTICATED. */
   readonly onlySubject?: string | undefined;
 }
 
@@ -60,9 +60,12 @@ const hints = {
 
 /** Throws INVALID_CONFIG unless it is exactly one kind of credentials. */
 export function checkAuth(mode: CheckMode, auth: Auth): Auth {
-  const rules = { username: is.anything, password: is.anything, token: is.anything, onlySubject: usernameRule };
+  const hasFunction = typeof (auth as TokenAuth).token === 'function';
+  const subjectRule = hasFunction ? usernameRule : is.rule('none without a token function', () => false);
+  const rules = { username: is.anything, password: is.anything, token: is.anything, onlySubject: subjectRule };
   const { token, onlySubject, ...login } = checkOptions<Partial<PasswordAuth & TokenAuth>>(mode, 'auth', auth, rules, {
     hints,
+    added: ['onlySubject'],
   });
   if ((token === undefined) === (Object.keys(login).length === 0)) {
     throw new DomainError('INVALID_CONFIG', 'auth needs either a username and a password, or a token');

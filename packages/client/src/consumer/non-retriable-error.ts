@@ -1,3 +1,5 @@
+import { recognizeAcrossCopies } from '@fleetmq/shared/internal';
+
 /**
  * Throw it from `eachRecord` if another attempt cannot succeed. The record then goes straight to the dead-letter topic,
  * or fails `run` if there is none. KafkaJS: `KafkaJSNonRetriableError`.
@@ -5,7 +7,6 @@
  * @example
  * if (order.amount < 0) throw new NonRetriableError(`invalid amount ${order.amount}`);
  */
-import { recognizeAcrossCopies } from '@fleetmq/shared/internal';
 export class NonRetriableError extends Error {
   override name = 'NonRetriableError';
 }

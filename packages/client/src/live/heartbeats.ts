@@ -29,8 +29,7 @@ export class Heartbeats {
 
   dueAtMs(own: OwnState): number {
     const last = this.#last;
-    if (last === undefined || own.json !== last.own.json || own.options.forMs !== last.own.options.forMs)
-      return this.#notBeforeMs;
+    if (last === undefined || !isSameState(own, last.own)) return this.#notBeforeMs;
     const times = [last.atMs + heartbeatMs];
     if (own !== last.own && own.options.forMs !== undefined) times.push(last.own.atMs + own.options.forMs / 2);
     if (this.hiddenAtMs !== undefined && last.ttlMs < ttlMaxMs) times.push(this.hiddenAtMs + hiddenMs);
@@ -58,4 +57,8 @@ export class Heartbeats {
     this.#last = undefined;
     this.#notBeforeMs = nowMs + retryMs;
   }
+}
+
+function isSameState(left: OwnState, right: OwnState): boolean {
+  return left.json === right.json && left.options.forMs === right.options.forMs && left.author === right.author;
 }

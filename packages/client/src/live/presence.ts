@@ -22,7 +22,8 @@ export class Presence<State> extends LiveStore<PresenceSnapshot<State>> {
    * With `forMs`, the state ends after that time, as suits typing. Call it as often as you like: it writes only what others need to know.
    */
   set(state?: State, options: OwnState['options'] = {}): void {
-    this.#own = { json: JSON.stringify(state), options, atMs: this.#deps.metadata.ports.clock.monotonicMs() };
+    const { subject, ports } = this.#deps.metadata;
+    this.#own = { json: JSON.stringify(state), options, author: subject, atMs: ports.clock.monotonicMs() };
     // A call that comes after its component has unmounted must not enter the room again, with nobody left to leave it.
     if (!this.hasStarted) this.start();
     this.#run?.wake();

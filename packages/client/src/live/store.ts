@@ -16,6 +16,8 @@ export abstract class LiveStore<Snapshot extends LiveStatus> implements AsyncDis
   #snapshot: Snapshot;
   #running: AbortController | undefined;
   #ended: Promise<void> | undefined;
+  /** The latest run's download of its code. The run starts before any other code that awaits this. */
+  protected download: Promise<typeof code> | undefined;
 
   constructor(deps: LiveDeps, snapshot: Snapshot) {
     this.#deps = deps;
@@ -90,7 +92,8 @@ export abstract class LiveStore<Snapshot extends LiveStatus> implements AsyncDis
     let disown: (() => void) | undefined;
     try {
       disown = this.#deps.own(() => this.close());
-      const part = await this.#deps.parts.loadWhenOnline(livePart, signal, Number.POSITIVE_INFINITY);
+      this.download = this.#deps.parts.loadWhenOnline(livePart, signal, Number.POSITIVE_INFINITY);
+      const part = await this.download;
       if (!signal.aborted) await this.run(part, { ...this.#deps, signal, snapshot: this.snapshot, publish });
     } catch (thrown) {
       publish({ status: 'error', error: toClientError(thrown) } as Snapshot);

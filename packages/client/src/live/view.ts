@@ -17,7 +17,10 @@ export class View<Value> extends LiveStore<ViewSnapshot<Value>> {
   }
 
   /** Adds `limit` older records. Concurrent calls share one page. It never rejects, because the snapshot has any error. */
-  readonly loadOlder = async (): Promise<void> => await this.#run?.loadOlder();
+  readonly loadOlder = async (): Promise<void> => {
+    await this.download?.catch(() => undefined);
+    await this.#run?.loadOlder();
+  };
 
   /** Follows other keys. The records of those that stay remain visible meanwhile. The same keys again change nothing. */
   setKeys(onlyKeys: ViewKeys): void {
