@@ -11,12 +11,12 @@ test('every figure has its spread, and a target is judged by the median of the p
   assert.deepEqual(formatFigures([{ rounds }], cellsWithTarget).split('\n'), [
     '| Case | Measured | Baseline | Ratio | Target |',
     '| --- | --- | --- | --- | --- |',
-    '| Reads, ms | 30.0 (100%) | 50.0 (160%) | 0.50 (100%) | at least 0.55: missed |',
-    '| Reads, ms | 30.0 (100%) | 50.0 (160%) | 0.50 (100%) | at most 0.55: met |',
+    '| Reads, ms | 30 (100%) | 50 (160%) | 0.50 (100%) | at least 0.55: missed |',
+    '| Reads, ms | 30 (100%) | 50 (160%) | 0.50 (100%) | at most 0.55: met |',
     '',
     '| Case | Ours | Theirs |',
     '| --- | --- | --- |',
-    '| Delay, ms | 30.0 (100%) | 0 (up to 10.0) |',
+    '| Delay, ms | 30 (100%) | 0 (up to 10) |',
   ]);
 });
 
@@ -29,8 +29,14 @@ test('a sliced ratio is the median of the pairs of all rounds, with its interval
   const rowOf = (rounds) => formatFigures([{ rounds }]).split('\n').at(-1);
   assert.equal(
     rowOf([11, 23, 35, 47, 59].map(round)),
-    '| Writes, records/s | 1.00 (0%) | 1.00 (0%) | 0.40 (0.29 to 0.51) |',
+    '| Writes, records/s | 1.0 (0%) | 1.0 (0%) | 0.40 (0.29 to 0.51) |',
   );
   const short = { ...round(0)[0], slices: { value: [1, 3], baseline: [4, 4] } };
-  assert.equal(rowOf([[short]]), '| Writes, records/s | 1.00 | 1.00 | 0.50 |');
+  assert.equal(rowOf([[short]]), '| Writes, records/s | 1.0 | 1.0 | 0.50 |');
+});
+
+test('a page has two significant digits, and leaves out a figure whose spread is over 100%', () => {
+  const round = (Ours, Theirs) => [{ title: 'Writes', unit: 'records/s', values: { Ours, Theirs } }];
+  const rounds = [round(300_183, 100), round(200_000, 50), round(425_000, 151)];
+  assert.equal(formatFigures([{ rounds }]).split('\n').at(-1), '| Writes, records/s | 300,000 (75%) | unstable |');
 });

@@ -1,6 +1,6 @@
 /** The README's table: a few workloads, each with the best result of the other systems that sync before they acknowledge. */
 import type { Comparison } from './apps/app-case.ts';
-import { formatNumber, formatRows } from './page.ts';
+import { formatIfStable, formatRows } from './page.ts';
 import { type Rounds, type Row, samplesOf } from './results.ts';
 import { median } from './statistics.ts';
 
@@ -19,16 +19,16 @@ export function formatHeadline(cases: readonly Rounds[]): string {
     const samples = samplesByTitle.get(title);
     if (samples === undefined) throw new Error(`the results have no row "${title}"`);
     const { unit } = samples[0];
-    const medians = mediansOf(samples);
+    const figures = figuresOf(samples);
     const cellOf = (system: string): string => {
-      const figure = medians.get(system);
-      return figure === undefined ? '-' : formatNumber(figure);
+      const own = figures.get(system);
+      return own === undefined ? '-' : formatIfStable(own);
     };
-    const best = bestThatSyncs(medians, unit);
+    const best = bestThatSyncs(figures, unit);
     return [
       `${workload}, ${unit}`,
       cellOf('FleetMQ'),
-      `${cellOf(best)} (${best.split(',')[0]})`,
+      `${best.split(',')[0]}: ${cellOf(best)}`,
       cellOf('Kafka, default'),
     ];
   });
@@ -38,19 +38,21 @@ export function formatHeadline(cases: readonly Rounds[]): string {
   });
 }
 
-/** Returns the median of each system. */
-function mediansOf(samples: readonly Row[]): Map<string, number> {
+/** Returns the figures of each system, one for each round. */
+function figuresOf(samples: readonly Row[]): Map<string, number[]> {
   const figures = samples.flatMap((row) => Object.entries('values' in row ? row.values : besideBullMq(row)));
   const bySystem = Map.groupBy(figures, ([system]) => system);
-  return new Map([...bySystem].map(([system, own]) => [system, median(own.map(([, figure]) => figure))]));
+  return new Map([...bySystem].map(([system, own]) => [system, own.map(([, figure]) => figure)]));
 }
 
 function besideBullMq({ value, baseline }: Comparison): Record<string, number> {
   return { FleetMQ: value, 'BullMQ, syncing': baseline };
 }
 
-function bestThatSyncs(medians: ReadonlyMap<string, number>, unit: string): string {
-  const ascending = [...medians].filter(([system]) => system.endsWith(', syncing')).sort(([, a], [, b]) => a - b);
+function bestThatSyncs(figures: ReadonlyMap<string, number[]>, unit: string): string {
+  const ascending = [...figures]
+    .filter(([system]) => system.endsWith(', syncing'))
+    .sort(([, a], [, b]) => median(a) - median(b));
   const best = ascending.at(unit === 'ms' ? 0 : -1);
   if (best === undefined) throw new Error('the results have no other system that syncs');
   return best[0];

@@ -1,5 +1,5 @@
 /** The charts of the `peers` suite, which have a group of bars for each row of its tables. */
-import { formatSpread } from '../page.ts';
+import { formatIfStable, isUnstable } from '../page.ts';
 import { type CaseReport, samplesOf, valuesIn } from '../results.ts';
 import { median } from '../statistics.ts';
 import { type BarRow, drawBarChart } from './bar-chart.ts';
@@ -31,6 +31,6 @@ function rowOf(label: string, values: readonly number[]): BarRow {
   return {
     label,
     tone: label === 'FleetMQ' ? 'ours' : 'other',
-    bars: [{ value: median(values), text: formatSpread(values) }],
+    bars: [{ value: isUnstable(values) ? 0 : median(values), text: formatIfStable(values) }],
   };
 }

@@ -29,5 +29,5 @@ test('a sustained rate says if it is outside the ladder', () => {
 });
 
 test('a system that was not measured at a rate has a dash', () => {
-  assert.match(formatSteadyFigures([report, report]), /\| p99 at 2,000 records\/s, ms \| 30\.0 .* \| 120 .* \| - \|/);
+  assert.match(formatSteadyFigures([report, report]), /\| p99 at 2,000 records\/s, ms \| 30 .* \| 120 .* \| - \|/);
 });
