@@ -7,8 +7,8 @@ import { root } from './tools.ts';
 const unitPath = /^(packages\/(coordinator|log|metadata|raft|record|shared)\/src|services\/[^/]+\/src\/domain)\//;
 
 /**
- * The tests that `npm test` leaves to `.ci/run`, as directories or as files without `.test.ts`. Every main feature must keep an
- * end-to-end test that is not listed here.
+ * The tests that `npm test` leaves to `.ci/run`, as directories or as files without `.test.ts`. CONTRIBUTING.md names the features
+ * that must keep an end-to-end test that is not listed here.
  */
 export const extendedTests: readonly string[] = [
   // Installs and other languages, which download packages.

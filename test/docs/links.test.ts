@@ -76,6 +76,14 @@ for (const page of pages) {
   test(`${page} has no broken references`, () => assert.deepEqual(brokenReferences(page), []));
 }
 
+test('the shortened directories in ARCHITECTURE.md exist', () => {
+  const named = [...readPage('ARCHITECTURE.md').matchAll(/`([\w/-]+)\/`/g)].map(([, path]) => path);
+  assert.deepEqual(
+    named.filter((path) => !exists(path) && !files.some((file) => file.endsWith(`/${path}`))),
+    [],
+  );
+});
+
 test('the README links to the index, and the index to every other page of the manual', () => {
   assert.ok(readPage('README.md').includes('](docs/README.md)'));
   const index = readPage('docs/README.md');
