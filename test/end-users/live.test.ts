@@ -93,13 +93,14 @@ test('a view equals the log through outages, erasures and changes of keys', asyn
           own.filter(isShown).map(({ value }) => value),
         );
       };
+      const post = async (value, key, partition) => {
+        // No two records have the same time, so the order of partitions is certain.
+        fleet.clock.advance(5);
+        log.push({ key, value, ...(await producer.send('messages', value, { key, partition })) });
+      };
       for (const [value, { kind, number, chosen }] of steps.entries()) {
-        if (kind === 'post') {
-          // No two records have the same time, so the order of partitions is certain.
-          fleet.clock.advance(5);
-          const key = rooms[number % 3];
-          log.push({ key, value, ...(await producer.send('messages', value, { key, partition: chosen[0] })) });
-        } else if (kind === 'erase') {
+        if (kind === 'post') await post(value, rooms[number % 3], chosen[0]);
+        else if (kind === 'erase') {
           for (const { key, partition, offset } of log.splice(-1 - number, 1))
             await backend.admin.erase('messages', { key, partition, offset });
         } else if (kind === 'keys') {
@@ -109,8 +110,13 @@ test('a view equals the log through outages, erasures and changes of keys', asyn
         else await check(3);
       }
       await check(3);
+      // Once the view has these, no record is in flight that could lengthen it after `loadOlder`.
+      if (keys.length > 0) for (const partition of [0, 1, 2]) await post(`last in ${partition}`, keys[0], partition);
+      await check(3);
       await Promise.all([view.loadOlder(), view.loadOlder()]);
       await check(6);
+      await view.loadOlder();
+      await check(9);
     },
   );
   await fc.assert(property, { numRuns: 8, endOnFailure: true }).finally(() => setCut(false));
@@ -268,4 +274,28 @@ test('a state that is too long is an error until the next one, and the others st
   assert.deepEqual(states(presence.snapshot()), ['here']);
   presence.set('short');
   await shows(presence, ['here', 'short'], states);
+});
+
+test('after loadOlder, 1,000 new records push out nothing that the user is reading', async () => {
+  const range = (from, to) => Array.from({ length: to - from }, (_, at) => from + at);
+  const post = (values) => Promise.all(values.map((value) => producer.send('messages', value, { key: 'back' })));
+  await post(range(0, 10));
+  await using view = backend.view({ topic: 'messages', onlyKeys: ['back'], limit: 2, ...json });
+  view.subscribe(() => undefined);
+  await shows(view, [8, 9]);
+  await view.loadOlder();
+  await post(range(10, 1_010));
+  await shows(view, range(6, 1_010));
+  await post([1_010]);
+  await shows(view, range(7, 1_011));
+});
+
+test('a user who logs out leaves the room first', async () => {
+  const page = await pageOf('ida', ['out']);
+  const presence = page.presence('presence', 'out');
+  presence.set();
+  await shows(presence, 1, ({ members }) => members.length);
+  await page.logout();
+  const { records } = await backend.history({ topic: 'presence', onlyKeys: ['out'], ...json });
+  assert.equal(records.at(-1).value.ttlMs, 0);
 });

@@ -6,8 +6,8 @@ export interface Child {
   close(bounds?: CallBounds): Promise<void>;
 }
 
-/** Each kind may still need the later ones: a handler runs transactions, and both send records. */
-const closingOrder = ['consumer', 'transactional', 'producer'] as const;
+/** Each kind may still need the later ones: a view has a consumer, a handler runs transactions, and both of those send records. */
+const closingOrder = ['live', 'consumer', 'transactional', 'producer'] as const;
 export type ChildKind = (typeof closingOrder)[number];
 
 /** The share of a `close` timeout that is reserved for flushing the producers. */
@@ -35,12 +35,16 @@ export class Children {
     return child;
   }
 
+  of(kind: ChildKind): Child[] {
+    return [...this.#open.keys()].filter((child) => this.#open.get(child) === kind);
+  }
+
   async close({ timeoutMs, signal }: CallBounds, clock: Clock): Promise<PromiseSettledResult<void>[]> {
     const startedAtMs = clock.monotonicMs();
     const results: PromiseSettledResult<void>[] = [];
     for (const kind of closingOrder) {
       this.#closedKinds.add(kind);
-      const children = [...this.#open.keys()].filter((child) => this.#open.get(child) === kind);
+      const children = this.of(kind);
       if (children.length === 0) continue;
       const share = kind === 'producer' ? 1 : 1 - flushShare;
       const leftMs = timeoutMs && Math.max(1, startedAtMs + timeoutMs * share - clock.monotonicMs());

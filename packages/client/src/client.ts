@@ -312,13 +312,16 @@ export class Client implements AsyncDisposable {
 
   /**
    * Revokes this client's current token on every node, and makes the client forget its `auth`. `close` does not log
-   * out.
+   * out. Views and presences are closed first.
    *
    * @throws UNAUTHENTICATED if the token has already expired or been revoked.
    * @throws INVALID_REQUEST for a certificate or an OIDC token, which the cluster cannot revoke.
    */
-  logout(bounds: CallBounds = {}): Promise<void> {
-    return this.#auth([bounds], (calls, args) => calls.logout(...args));
+  async logout(bounds: CallBounds = {}): Promise<void> {
+    // A presence needs the token to leave its room.
+    const live = this.#children.of('live');
+    if (live.length > 0) await Promise.all(live.map((child) => child.close()));
+    await this.#auth([bounds], (calls, args) => calls.logout(...args));
   }
 
   /**
@@ -616,7 +619,7 @@ export class Client implements AsyncDisposable {
   }
 
   get #liveDeps(): LiveDeps {
-    const own: LiveDeps['own'] = (close) => this.#children.add('consumer', (disown) => ({ close, disown })).disown;
+    const own: LiveDeps['own'] = (close) => this.#children.add('live', (disown) => ({ close, disown })).disown;
     return { client: this, metadata: this.#metadata, parts: this.#parts, own };
   }
 

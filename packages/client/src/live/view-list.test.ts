@@ -47,9 +47,9 @@ class Log {
 }
 
 function newest(entries, limit, perKey) {
-  return entries.filter(
-    (entry, at) => entries.slice(at).filter(({ key }) => !perKey || key === entry.key).length <= limit,
-  );
+  const groups = Map.groupBy(entries, ({ key }) => perKey && key);
+  const kept = new Set(groups.values().flatMap((group) => group.slice(-limit)));
+  return entries.filter((entry) => kept.has(entry));
 }
 
 const step = fc.record({
@@ -141,6 +141,30 @@ test('an edit that is not marked as one leaves with its original', () => {
 
 test('a flood of invalid records is not read to its start', () => {
   const log = new Log();
-  for (let count = 0; count < 500; count++) log.append('a', 0, 'invalid');
-  assert.partialDeepStrictEqual(listOf(log, 2).content, { invalidCount: 120, hasOlder: true });
+  for (let count = 0; count < 6_000; count++) log.append('a', 0, 'invalid');
+  assert.partialDeepStrictEqual(listOf(log, 2).content, { invalidCount: 5_400, hasOlder: true });
 });
+
+for (const [perKey, limit] of [
+  [false, 50],
+  [true, 1],
+]) {
+  test(`replies that are streamed as 250 edits each fill a list of ${limit} in few requests`, () => {
+    const log = new Log();
+    for (let reply = 0; reply < 60; reply++) {
+      log.append('a', 0, 'post');
+      for (let edit = 0; edit < 250; edit++) log.append('a', 0, 'edit', log.entries.at(-1));
+    }
+    const list = new ViewList(keys, perKey);
+    let requests = 0;
+    for (let request = list.nextRequest(limit); request; request = list.nextRequest(limit)) {
+      list.addPage(request, log.page(request));
+      requests++;
+    }
+    assert.deepEqual(
+      list.content.records.map(({ replaces }) => replaces.length),
+      Array(limit).fill(250),
+    );
+    assert.ok(requests <= 10, `${requests} requests`);
+  });
+}

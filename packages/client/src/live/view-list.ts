@@ -67,10 +67,14 @@ export class ViewList<Value> {
     for (const key of keys) this.#windowOf(key).extendTo([], true, this.#end.offsets);
   }
 
-  /** Returns undefined if the list is complete. Only the latest request's page may be added. */
-  nextRequest(capacity: number): PageRequest | undefined {
+  resize(capacity: number): void {
     this.#capacity = capacity;
     for (const window of this.#windows.values()) window.capacity = capacity;
+  }
+
+  /** Returns undefined if the list is complete. Only the latest request's page may be added. */
+  nextRequest(capacity: number): PageRequest | undefined {
+    this.resize(capacity);
     const request = this.#end === undefined ? this.#firstRequest() : this.#refillRequest(this.#end);
     this.#erasures = request && [];
     return request && { ...request, limit: Math.min(request.limit, pageMax) };
@@ -114,7 +118,10 @@ export class ViewList<Value> {
     const short = [...this.#windows].filter(([, window]) => window.missingCount > 0);
     const window = short[0]?.[1];
     if (window === undefined) return undefined;
-    const limit = Math.max(window.missingCount, refillMin);
+    // Older items probably have as many edits as the loaded ones. Within one long run of edits, each page doubles what is loaded.
+    const { entries, items, missingCount } = window;
+    const expectedCount = Math.ceil((missingCount * entries.length) / Math.max(1, items.length));
+    const limit = Math.max(missingCount, refillMin, Math.min(expectedCount, entries.length));
     if (!this.#perKey) return { onlyKeys: this.#allowedKeys, perKey: false, limit, before: cursorOf(window, end) };
     // Such a page has no cursor, so it includes the records that the keys already have.
     const keptCount = short.reduce((most, [, { entries }]) => Math.max(most, entries.length), 0);

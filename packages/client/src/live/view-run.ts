@@ -32,12 +32,15 @@ const rules = {
 /** After a page was denied, the feed names the lost keys well within this time. */
 const deniedMs = 3_000;
 const idleMs = 3_600_000;
+/** After `loadOlder`, this many new records lengthen the list, instead of pushing out those that the user is reading. */
+const growthMax = 1_000;
 
 export class ViewRun<Value> {
   readonly #options: ViewOptions<Value>;
   readonly #run: Run<ViewSnapshot<Value>>;
   readonly #limit: number;
   #capacity: number;
+  #growthLeft = 0;
   /** Undefined until a session has filled it. */
   #list: ViewList<Value> | undefined;
   #wake: (() => void) | undefined;
@@ -70,6 +73,7 @@ export class ViewRun<Value> {
     const { snapshot, publish, signal } = this.#run;
     if (this.#older !== undefined || !snapshot().hasOlder || snapshot().error || signal.aborted) return this.#older;
     this.#capacity += this.#limit;
+    if (!this.#options.perKey) this.#growthLeft = growthMax;
     this.#older = new Promise((resolve) => {
       this.#onOlder = resolve;
     });
@@ -119,9 +123,19 @@ export class ViewRun<Value> {
       },
     });
     for await (const batches of feed.polls()) {
-      list.add(batches.flatMap(({ records }) => records.map((record) => this.#entryOf(record))));
+      const entries = batches.flatMap(({ records }) => records.map((record) => this.#entryOf(record)));
+      if (this.#growthLeft > 0) this.#growFor(entries, list);
+      list.add(entries);
       this.#onChange();
     }
+  }
+
+  #growFor(entries: readonly Entry<Value>[], list: ViewList<Value>): void {
+    const shown = entries.filter(({ record, isEdit }) => record !== undefined && !isEdit);
+    const growth = Math.min(shown.length, this.#growthLeft);
+    this.#growthLeft -= growth;
+    this.#capacity += growth;
+    list.resize(this.#capacity);
   }
 
   #onChange(): void {

@@ -24,9 +24,9 @@ export interface Entry<Value> {
 /** The versions of one record, oldest first. */
 export type Item<Value> = [Entry<Value>, ...Entry<Value>[]];
 
-/** Edits and invalid records are not items, but must not fill the memory either. */
-const entriesPerItemMax = 10;
-const spareEntries = 100;
+/** Edits and invalid records are not items, but must not fill the memory either. A streamed reply has hundreds of edits. */
+const entriesPerItemMax = 200;
+const spareEntries = 5_000;
 
 export class Window<Value> {
   /** How many items it keeps. */
