@@ -299,3 +299,45 @@ test('a user who logs out leaves the room first', async () => {
   const { records } = await backend.history({ topic: 'presence', onlyKeys: ['out'], ...json });
   assert.equal(records.at(-1).value.ttlMs, 0);
 });
+
+test('a list of rooms loads only the rooms that are added, and stays live meanwhile', async (t) => {
+  const page = await pageOf('jo', ['old', 'gone', 'new']);
+  for (const key of ['new', 'gone', 'old']) await producer.send('messages', key, { key, partition: 0 });
+  const view = page.view({ topic: 'messages', onlyKeys: ['old', 'gone'], perKey: true, limit: 1, ...json });
+  view.subscribe(() => undefined);
+  await shows(view, ['gone', 'old']);
+  const released = Promise.withResolvers();
+  const history = page.history.bind(page);
+  const { mock } = t.mock.method(page, 'history', (options) => released.promise.then(() => history(options)));
+  view.setKeys(['old', 'new']);
+  await producer.send('messages', 'meanwhile', { key: 'old', partition: 0 });
+  await waitFor('the message', () => view.snapshot().records[0].value === 'meanwhile');
+  assert.equal(view.snapshot().status, 'loading');
+  released.resolve();
+  await shows(view, ['new', 'meanwhile']);
+  assert.deepEqual(
+    mock.calls.map((call) => call.arguments[0].onlyKeys),
+    [['new']],
+  );
+
+  await producer.send('messages', 'later', { key: 'later', partition: 0 });
+  view.setKeys(['old', 'later']);
+  await shows(view, ['later'], ({ deniedKeys }) => deniedKeys);
+  await members.set('jo/later', {});
+  view.setKeys(['old', 'later', 'gone']);
+  await shows(view, ['gone', 'meanwhile', 'later']);
+});
+
+test('after a long outage, a view loads its newest records instead of the whole backlog', async () => {
+  const page = await pageOf('kim', ['backlog']);
+  let readCount = 0;
+  const view = page.view({ topic: 'messages', onlyKeys: ['backlog'], limit: 1, ...json, idOf: () => void readCount++ });
+  view.subscribe(() => undefined);
+  await shows(view, []);
+  setCut(true);
+  const values = [...Array(10_000).fill('x'.repeat(1_000)), 'newest'];
+  await Promise.all(values.map((value) => producer.send('messages', value, { key: 'backlog' })));
+  setCut(false);
+  await shows(view, ['newest']);
+  assert.ok(readCount < 5_000, `it has read ${readCount} records`);
+});

@@ -54,7 +54,7 @@ function newest(entries, limit, perKey) {
 
 const step = fc.record({
   kind: fc.constantFrom(
-    ...'post post post post edit invalid erase erase feed feed page page page older deny'.split(' '),
+    ...'post post post post edit invalid erase erase feed feed page page page older deny toggle'.split(' '),
   ),
   key: fc.constantFrom(...keys),
   partition: fc.nat(1),
@@ -86,6 +86,7 @@ test('however pages and the feed interleave, the list ends up with the newest re
       if (isDenied) list.startAt(cursorAt(log.ends));
       else list.addPage(first, log.page(first));
       let call = {};
+      let listed = keys;
       const advanceCall = () => {
         if (call.page !== undefined) list.addPage(call.request, call.page);
         if (call.request !== undefined && call.page === undefined) call.page = log.page(call.request);
@@ -97,12 +98,18 @@ test('however pages and the feed interleave, the list ends up with the newest re
         else if (each.kind === 'page') advanceCall();
         else if (each.kind === 'older' && each.back < 3) capacity += limit;
         else if (each.kind === 'deny' && each.back === 0) list.deny(['c']);
+        else if (each.kind === 'toggle' && perKey) {
+          listed = keys.filter((key) => listed.includes(key) !== (key === each.key));
+          assert.ok(list.setKeys(listed));
+        }
       }
       for (const deliver of log.feeds.flat()) deliver(list);
       for (let count = 0; count < 50; count++) advanceCall();
 
       assert.equal(call.request, undefined);
-      const originals = log.entries.filter(({ key, record, isEdit }) => record && !isEdit && !list.deniedKeys.has(key));
+      const originals = log.entries.filter(
+        ({ key, record, isEdit }) => record && !isEdit && listed.includes(key) && !list.deniedKeys.has(key),
+      );
       const expected = newest(originals, capacity, perKey).map(({ identity }) => [
         identity,
         log.entries.findLast((each) => each.identity === identity).record.value,

@@ -34,7 +34,9 @@ const refillMin = 20;
 
 export class ViewList<Value> {
   readonly deniedKeys = new Set<string>();
-  readonly #keys: ViewKeys;
+  #keys: ViewKeys;
+  /** The same keys as a set, once they have changed. An earlier feed or page can still deliver others. */
+  #listed: ReadonlySet<string> | undefined;
   readonly #perKey: boolean;
   /** By key or, without `perKey`, the only one under the empty key. */
   readonly #windows = new Map<string, Window<Value>>();
@@ -43,6 +45,8 @@ export class ViewList<Value> {
   #end: HistoryPosition | undefined;
   /** The erasures since the page in flight was requested. Undefined if none is in flight. */
   #erasures: Erasure[] | undefined;
+  /** The keys that were added since then. The page may be older than the start of their feed. */
+  readonly #addedKeys = new Set<string>();
 
   constructor(keys: ViewKeys, perKey: boolean) {
     this.#keys = keys;
@@ -58,6 +62,26 @@ export class ViewList<Value> {
       deniedKeys: [...this.deniedKeys],
       invalidCount: windows.flatMap(({ entries }) => entries.filter(({ record }) => record === undefined)).length,
     };
+  }
+
+  get entryCount(): number {
+    return [...this.#windows.values()].reduce((sum, { entries }) => sum + entries.length, 0);
+  }
+
+  /** Keeps the records of the keys that stay, and tries denied keys again. Returns false unless each listed key has its own window. */
+  setKeys(keys: ViewKeys): boolean {
+    const before = this.#allowedKeys;
+    if (!this.#perKey || 'prefix' in before || 'prefix' in keys) return false;
+    const known = new Set(before);
+    this.#keys = keys;
+    this.#listed = new Set(keys);
+    this.deniedKeys.clear();
+    for (const key of this.#windows.keys()) if (!this.#listed.has(key)) this.#windows.delete(key);
+    for (const key of keys.filter((each) => !known.has(each))) {
+      this.#windowOf(key).needsPage = true;
+      this.#addedKeys.add(key);
+    }
+    return true;
   }
 
   /** Takes the place of a first page that was denied. The feed has every record from this cursor on. */
@@ -77,10 +101,12 @@ export class ViewList<Value> {
     this.resize(capacity);
     const request = this.#end === undefined ? this.#firstRequest() : this.#refillRequest(this.#end);
     this.#erasures = request && [];
+    this.#addedKeys.clear();
     return request && { ...request, limit: Math.min(request.limit, pageMax) };
   }
 
-  addPage(request: PageRequest, page: Page<Value>): void {
+  addPage(request: PageRequest, received: Page<Value>): void {
+    const page = { ...received, entries: received.entries.filter(({ key }) => !this.#addedKeys.has(key)) };
     const isErased = (entry: Entry<Value>): boolean =>
       this.#erasures?.some((erasure) => covers(erasure, entry)) === true;
     this.#end ??= decodeHistoryCursor(page.newer);
@@ -99,7 +125,7 @@ export class ViewList<Value> {
   }
 
   deny(keys: readonly string[]): void {
-    for (const key of keys) {
+    for (const key of keys.filter((each) => this.#isWanted(each))) {
       this.deniedKeys.add(key);
       this.#windows.delete(key);
     }
@@ -108,6 +134,10 @@ export class ViewList<Value> {
 
   get #allowedKeys(): ViewKeys {
     return 'prefix' in this.#keys ? this.#keys : this.#keys.filter((key) => !this.deniedKeys.has(key));
+  }
+
+  #isWanted(key: string): boolean {
+    return !this.deniedKeys.has(key) && (this.#listed?.has(key) ?? true);
   }
 
   #firstRequest(): PageRequest {
@@ -139,7 +169,10 @@ export class ViewList<Value> {
   #extendKeys({ onlyKeys, limit }: PageRequest, { entries, newer }: Page<Value>): void {
     const { offsets } = decodeHistoryCursor(newer);
     const found = this.#byWindow(entries);
-    const windows = 'prefix' in onlyKeys ? [...found.keys()] : onlyKeys.flatMap((key) => this.#windows.get(key) ?? []);
+    const windows =
+      'prefix' in onlyKeys
+        ? [...found.keys()]
+        : onlyKeys.filter((key) => !this.#addedKeys.has(key)).flatMap((key) => this.#windows.get(key) ?? []);
     for (const window of windows) {
       // Records that are newer than the page have already fallen out, so it must be requested again.
       if (window.startOffsets.some((start, partition) => start > (offsets[partition] ?? 0))) continue;
@@ -150,7 +183,7 @@ export class ViewList<Value> {
 
   #byWindow(entries: readonly Entry<Value>[]): Map<Window<Value>, Entry<Value>[]> {
     const groups = new Map<Window<Value>, Entry<Value>[]>();
-    for (const entry of entries.filter(({ key }) => !this.deniedKeys.has(key))) {
+    for (const entry of entries.filter(({ key }) => this.#isWanted(key))) {
       const window = this.#windowOf(entry.key);
       const group = groups.get(window) ?? [];
       group.push(entry);

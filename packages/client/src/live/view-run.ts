@@ -1,6 +1,6 @@
 /**
  * Keeps a view up to date. A session reads the newest page, follows the topic from there, and reads further pages whenever the list is
- * short. After a failure, a new session loads as many records again, while the old ones stay visible.
+ * short. After a failure or a long outage, a new session loads as many records again, while the old ones stay visible.
  */
 import { pause } from '@fleetmq/shared';
 import type { HistoryCursor } from '../consumer/history-cursor.ts';
@@ -13,8 +13,9 @@ import { toClientError } from '../rpc/errors.ts';
 import { codec, type Serde } from '../values/serde.ts';
 import type { Run } from './run.ts';
 import { repeatSessions } from './sessions.ts';
+import { ViewFeed } from './view-feed.ts';
 import { type PageRequest, ViewList } from './view-list.ts';
-import type { ViewOptions, ViewSnapshot } from './view-types.ts';
+import type { ViewKeys, ViewOptions, ViewSnapshot } from './view-types.ts';
 import type { Entry } from './window.ts';
 
 const rules = {
@@ -34,15 +35,20 @@ const deniedMs = 3_000;
 const idleMs = 3_600_000;
 /** After `loadOlder`, this many new records lengthen the list, instead of pushing out those that the user is reading. */
 const growthMax = 1_000;
+/** Even a short list reads this much of a backlog before it loads again, because that takes a pause and two calls. */
+const backlogMin = 200;
 
 export class ViewRun<Value> {
-  readonly #options: ViewOptions<Value>;
+  #options: ViewOptions<Value>;
   readonly #run: Run<ViewSnapshot<Value>>;
   readonly #limit: number;
   #capacity: number;
   #growthLeft = 0;
-  /** Undefined until a session has filled it. */
+  /** Undefined between sessions. */
   #list: ViewList<Value> | undefined;
+  #feed: ViewFeed | undefined;
+  /** A new session's list is shown once it is full. It stays visible and live while it loads further keys. */
+  #phase: 'filling' | 'adding keys' | 'ready' = 'filling';
   #wake: (() => void) | undefined;
   #older: Promise<void> | undefined;
   #onOlder: (() => void) | undefined;
@@ -82,18 +88,32 @@ export class ViewRun<Value> {
     return this.#older;
   }
 
+  /** Returns false if the view must load again instead. That takes only one page of `limit` records without `perKey`. */
+  setKeys(onlyKeys: ViewKeys): boolean {
+    if (this.#run.signal.aborted || !this.#list?.setKeys(onlyKeys)) return false;
+    this.#options = { ...this.#options, onlyKeys };
+    if (this.#phase === 'ready') this.#phase = 'adding keys';
+    this.#feed?.setKeys(onlyKeys);
+    this.#wake?.();
+    return true;
+  }
+
   async #session(signal: AbortSignal): Promise<void> {
     const { topic, onlyKeys, perKey = false } = this.#options;
     const list = new ViewList<Value>(onlyKeys, perKey);
+    this.#list = list;
     const newer = await this.#readPage(list, list.nextRequest(this.#capacity) as PageRequest, signal);
     // Only a feed says which keys are lost, so it opens first if the page is denied.
     const from = newer ?? (await this.#run.client.history({ topic, onlyKeys: [], signal })).newer;
     if (newer === undefined) list.startAt(from);
-    await Promise.all([this.#followFeed(list, from, signal), this.#keepFilled(list, newer === undefined, signal)]);
+    this.#feed = this.#createFeed(list, from);
+    await Promise.race([this.#feed.follow(signal), this.#keepFilled(list, newer === undefined, signal)]);
   }
 
   #endSession(): void {
     this.#list = undefined;
+    this.#feed = undefined;
+    this.#phase = 'filling';
     this.#endLoadingOlder();
     this.#run.publish({ isLoadingOlder: false });
   }
@@ -103,16 +123,14 @@ export class ViewRun<Value> {
     this.#older = undefined;
   }
 
-  async #followFeed(list: ViewList<Value>, from: HistoryCursor, signal: AbortSignal): Promise<void> {
-    const { topic, onlyKeys, key = codec.string } = this.#options;
-    const feed = this.#run.client.consumer({
-      topic,
-      onlyKeys,
-      key,
-      from,
-      signal,
-      unavailableTimeoutMs: Number.POSITIVE_INFINITY,
-      onUnreadable: 'skip',
+  #createFeed(list: ViewList<Value>, from: HistoryCursor): ViewFeed {
+    return new ViewFeed(this.#run.client, this.#options, from, {
+      onRecords: (records) => {
+        const entries = records.map((record) => this.#entryOf(record));
+        if (this.#growthLeft > 0) this.#growFor(entries, list);
+        list.add(entries);
+        this.#onChange();
+      },
       onErase: (erasure) => {
         list.erase(erasure);
         this.#onChange();
@@ -121,13 +139,8 @@ export class ViewRun<Value> {
         list.deny(keys);
         this.#onChange();
       },
+      backlogMax: () => (this.#growthLeft > 0 ? Number.POSITIVE_INFINITY : Math.max(backlogMin, list.entryCount)),
     });
-    for await (const batches of feed.polls()) {
-      const entries = batches.flatMap(({ records }) => records.map((record) => this.#entryOf(record)));
-      if (this.#growthLeft > 0) this.#growFor(entries, list);
-      list.add(entries);
-      this.#onChange();
-    }
   }
 
   #growFor(entries: readonly Entry<Value>[], list: ViewList<Value>): void {
@@ -148,7 +161,7 @@ export class ViewRun<Value> {
     while (!signal.aborted) {
       const request = list.nextRequest(this.#capacity);
       if (request === undefined) {
-        this.#list = list;
+        this.#phase = 'ready';
         this.#endLoadingOlder();
       }
       // A listener may call `loadOlder`, which must find the wait in place.
@@ -192,10 +205,11 @@ export class ViewRun<Value> {
 
   /** Keeps the snapshot, and its list of records, unless they have changed. */
   #publish(): void {
-    if (this.#list === undefined) return;
+    if (this.#list === undefined || this.#phase === 'filling') return;
     const { records, ...rest } = this.#list.content;
     const shown = this.#run.snapshot();
-    const change = { ...rest, status: 'ready', error: undefined, isLoadingOlder: this.#older !== undefined } as const;
+    const status = this.#phase === 'ready' ? 'ready' : 'loading';
+    const change = { ...rest, status, error: undefined, isLoadingOlder: this.#older !== undefined } as const;
     const hasSameRecords =
       records.length === shown.records.length && records.every((each, at) => each === shown.records[at]);
     const hasSameState = Object.entries(change).every(

@@ -29,8 +29,9 @@ export class View<Value> extends LiveStore<ViewSnapshot<Value>> {
     const listed = new Set('prefix' in onlyKeys ? [] : onlyKeys);
     const isKept = ({ key }: ViewRecord<Value>): boolean =>
       'prefix' in onlyKeys ? key.startsWith(onlyKeys.prefix) : listed.has(key);
+    const keepsRunning = this.#run?.setKeys(this.#options.onlyKeys);
     this.publish({ ...empty, status: 'loading', records: this.snapshot().records.filter(isKept) });
-    this.reload();
+    if (!keepsRunning) this.reload();
   }
 
   /** Resolves with the first snapshot that is ready, or rejects with its error. On a server, that gives a page its `initial`. */

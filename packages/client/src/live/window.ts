@@ -32,6 +32,8 @@ export class Window<Value> {
   /** How many items it keeps. */
   capacity: number;
   hasOlder = false;
+  /** Set until an added key has had a page. Its feed alone can fill the window with records that are not the newest. */
+  needsPage = false;
   /** By partition. One that is missing starts at 0. */
   startOffsets: number[] = [];
   entries: Entry<Value>[] = [];
@@ -45,6 +47,7 @@ export class Window<Value> {
 
   /** How many older records would fill it, if they are all items. */
   get missingCount(): number {
+    if (this.needsPage) return this.capacity;
     return this.hasOlder && this.entries.length < this.#entriesMax ? this.capacity - this.items.length : 0;
   }
 
@@ -55,6 +58,7 @@ export class Window<Value> {
   /** Moves the start back to that of a page, which must be added next. */
   extendTo(page: readonly Entry<Value>[], hasOlder: boolean, startOffsets: readonly number[] = []): void {
     this.hasOlder = hasOlder;
+    this.needsPage = false;
     this.startOffsets = [...startOffsets];
     this.#startMs = hasOlder && page.length > 0 ? Math.min(...page.map(({ timeMs }) => timeMs)) : 0;
   }

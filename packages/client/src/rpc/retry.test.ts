@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError } from '@fleetmq/shared';
 import { ambientPorts } from './ports.ts';
-import { withRetries } from './retry.ts';
+import { withDeadline, withRetries } from './retry.ts';
 
 test('a timeout of the last attempt does not hide why the earlier ones failed', async () => {
   const errors = [
@@ -28,4 +28,11 @@ test('does not retry after a process pause that outlasts the deadline', async ()
   await assert.rejects(withRetries(call, { timeoutMs: 6_000, onRetry }, { ...ambientPorts, clock }), {
     message: 'attempt 1',
   });
+});
+
+test('work that fails after its caller had already aborted is not an unhandled rejection', async () => {
+  const work = Promise.reject(new Error('late'));
+  await assert.rejects(withDeadline(work, 'work', undefined, { signal: AbortSignal.abort() }), { code: 'CANCELLED' });
+  // Node reports an unhandled rejection before the next turn, which fails this test.
+  await new Promise(setImmediate);
 });

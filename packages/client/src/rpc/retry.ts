@@ -145,8 +145,9 @@ export function withDeadline<Result>(
       signal?.removeEventListener('abort', onAbort);
       settle();
     };
-    if (signal?.aborted === true) return onAbort();
-    signal?.addEventListener('abort', onAbort, { once: true });
+    if (signal?.aborted === true) onAbort();
+    else signal?.addEventListener('abort', onAbort, { once: true });
+    // This is needed after an abort too, or the work's failure would be an unhandled rejection.
     promise.then(
       (value) => finish(() => resolve(value)),
       (error) => finish(() => reject(error)),
