@@ -9,6 +9,7 @@ export const searchTerms: Readonly<Record<string, string>> = {
   'index#limits-and-platforms': 'requirements, supported Node version, Windows, macOS, ARM, maximum size',
   'index#documentation': 'license',
   install: 'npm package, download, SDK',
+  'install#from-a-git-url': 'cannot find package or module, ERR_MODULE_NOT_FOUND',
   tutorial: 'getting started, hello world, first example',
   'tutorial#which-to-use-when': 'difference between topic, queue, table and stream',
   'repository/examples-README#browser-with-tokens': 'presence, who is online, chat, unread count, React hooks',
@@ -17,6 +18,7 @@ export const searchTerms: Readonly<Record<string, string>> = {
   'using/concepts#how-many-partitions': 'add or increase partitions, partition count',
   'using/concepts#the-cluster': 'architecture, replication, ZooKeeper, KRaft',
   'using/concepts#choosing-delivery-semantics': 'broadcast, fanout to all subscribers, pub/sub, at most once',
+  'using/recommended-settings': 'best practices, defaults to change, new project, consumer stops after an outage',
   'using/producing': 'publish a message, headers, TypeScript types, create a topic in code',
   'using/producing#connecting': 'connection string, several servers, reuse or share a client, connection pool',
   'using/producing#keys-values-and-partitions':
@@ -56,8 +58,8 @@ export const searchTerms: Readonly<Record<string, string>> = {
   'using/queues#managing-queues':
     'pause, empty or clear a queue, count or list waiting jobs, queue length, requeue or move back failed jobs',
   'using/queues#metrics-and-autoscaling': 'KEDA, HPA, scale workers, queue depth',
-  'using/queues#coming-from-bullmq':
-    'migrate from Bull or Redis, flows, parent and child jobs, dependencies, chain, after another job, clean up completed',
+  'using/queues#coming-from-bullmq': 'migrate from Bull or Redis, clean up completed',
+  'using/queues#jobs-that-depend-on-others': 'flows, parent and child jobs, dependencies, chain, after another job',
   'using/outbox': 'transactional outbox, publish an event atomically with a database commit, dual write, Prisma',
   'using/schemas': 'validate messages, Zod',
   'using/schemas#versions': 'schema evolution, breaking change, add a field',

@@ -15,7 +15,7 @@ const consumer = client.consumer({
   instanceId: id,
   topic: 'sales',
   from: 'earliest',
-  until: 'end', // Omit this to keep waiting for new sales.
+  until: 'end', // To keep waiting for new sales, replace this with `unavailableTimeoutMs: Infinity`.
   commit: 'manual',
   value: codec.string,
 });

@@ -11,6 +11,7 @@ export async function openWebhooks(client: Client): Promise<Queue<string, Webhoo
     attempts: 5,
     rateLimit: { max: 10, perMs: 1000 }, // For all workers together.
     keepResultsMs: 3_600_000,
+    keepDeadMs: 30 * 86_400_000,
     ifNotExists: true,
   });
   return client.queue('webhooks', { value: codec.json<Webhook>() });

@@ -21,6 +21,7 @@ const consumer = client.consumer({
   group: 'resizers',
   topic: 'resize-jobs',
   from: 'earliest',
+  unavailableTimeoutMs: Number.POSITIVE_INFINITY, // By default, an outage of two minutes ends the consumer.
   value: codec.json<Job>(),
 });
 consumer.on('rebalance', ({ assigned, revoked }) => {

@@ -132,6 +132,16 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
   const write = (topic: string, rows: [key: string, value: string][]) =>
     fleet.client.producer().send(rows.map(([key, value]) => ({ topic, key, value })));
 
+  test("a page reloads instead of using another user's token", async (t) => {
+    const page = await logIn(await newProfile(t, browsers.chromium), 'first');
+    assert.equal(await post(page, '/login', { user: 'second', password: "second's password" }), 200);
+    // The revocation makes the page ask for a token now, instead of in some minutes.
+    const auth = { username: 'backend', password: 'a password for the test' };
+    await using backend = await connect({ url: fleet.url, tls: { ca: fleet.security.ca }, auth });
+    await backend.revokeTokens({ subject: 'first' });
+    await shows(page, 'nav h2, [role=status]', ['second', 'connected']);
+  });
+
   for (const [hosts, guests] of [
     ['chromium', 'firefox'],
     ['firefox', 'chromium'],

@@ -1,5 +1,5 @@
 /** The page's connections to the backend and to the gateway. */
-import { type Client, connect } from '@fleetmq/client/web';
+import { type Client, connect, isDomainError } from '@fleetmq/client/web';
 
 /** Set by backend.ts. */
 declare const GATEWAY_URL: string;
@@ -12,9 +12,15 @@ export async function post(path: string, fields: Record<string, string> = {}): P
   return response.text();
 }
 
+/** Tabs share their cookies, so another user may have logged in from another tab. */
+async function reloadIfUserChanged(): Promise<void> {
+  if ((await post('/user')) !== user) location.reload();
+}
+
 let errorTimer: number | undefined;
 
 export function showError(error: Error): void {
+  if (isDomainError(error) && error.code === 'UNAUTHENTICATED') reloadIfUserChanged().catch(console.warn);
   const banner = document.querySelector('#error')!;
   banner.textContent = error.message;
   clearTimeout(errorTimer);
@@ -27,7 +33,7 @@ export const user: string = await post('/user');
 /** It asks for a token at its first call, and again before each one expires. */
 export const client: Client = await connect({
   url: GATEWAY_URL,
-  auth: { token: () => post('/token') },
+  auth: { token: () => post('/token'), onlySubject: user || undefined },
   ping: false,
   strict: true,
 });

@@ -54,6 +54,16 @@ test('the browser guide works as written', needsChromium, async (t) => {
   await using guide = new Guide('docs/using/browsers.md');
   await using stack = new AsyncDisposableStack();
   const browser = stack.use(await launchChromium());
+  await t.test('the first example needs no login', async () => {
+    const [commands, source] = [guide.take('topic create news'), guide.take("topic: 'news'")];
+    await using fleet = await startFleet({ controllers: 1, brokers: 1 });
+    await guide.run(`(export FLEETMQ_URL=${fleet.url}\n${commands})`);
+    const news = await openPage(stack, browser);
+    news.start(source.replace('http://127.0.0.1:7600', fleet.url));
+    await news.until("document.body.textContent === 'We are open'");
+    await news.tab.close();
+  });
+
   const server = guide.start('fleetmq server --security.mode secured --listen.client.port 0');
   const address = new URL((await readyLineOf(server)).url).host;
   guide.replace['127.0.0.1:7600'] = address;
@@ -185,8 +195,8 @@ test('the browser guide works as written', needsChromium, async (t) => {
     const [inBackend, inPage] = privateFeed.text.split(/^\/\/ In that user's page.*/m);
     await guide.runJs(inBackend, { user: { id: 'carol' } });
     const feed = await openPage(stack, browser, () => guide.value('token'));
-    await feed.run(connect);
-    feed.start(inPage, { userId: 'carol' });
+    await feed.run(connect, { userId: 'carol' });
+    feed.start(inPage);
     await feed.until("shown.join() === 'Your order has shipped'");
   });
   await t.test("the README's page shows a topic", async () => {

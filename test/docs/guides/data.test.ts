@@ -10,7 +10,7 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { buildOrder } from '../../../packages/schema/src/testing/build.ts';
 import { Guide, needsBash } from '../testing/guide.ts';
-import { root } from '../testing/markdown.ts';
+import { readPage, root } from '../testing/markdown.ts';
 
 const fleet = await startFleet({ controllers: 1, brokers: 1 });
 after(() => fleet[Symbol.asyncDispose]());
@@ -32,14 +32,13 @@ async function open(page, files) {
 
 test('loading', needsBash, async () => {
   await using guide = await open('docs/using/loading.md', {
-    'flights.csv': 'origin,delay\r\nSFO,95\r\nJFK,10\r\n',
     'bank.csv': '2026-03-01;Kiosk;1.250,50\n2026-03-02;Bakery;3,20\n',
     'orders.ndjson.gz': gzipSync('{"customer":"ann"}\n{"customer":"bob"}\n'),
   });
   const valuesOf = (topic) => Array.fromAsync(read(topic), ({ value }) => value);
   const load = guide.take('flights.csv');
   assert.match(await guide.run(load), /SFO/);
-  await guide.run(load.split('\n')[1]);
+  await guide.run(load.split('\n')[2]);
   assert.deepEqual(await valuesOf('flights'), [
     { origin: 'SFO', delay: 95 },
     { origin: 'JFK', delay: 10 },
@@ -102,7 +101,8 @@ test('schemas', needsBash, async () => {
   const output = await guide.sh('buf build');
   assert.equal(output.match(/"id": ?"9007199254740993", ?"quantity": ?2/g)?.length, 2, output);
 
-  await guide.js("'readings'", { client });
+  const [, firstProgram] = /```ts\n(.*?)```/s.exec(readPage('docs/using/schemas.md'));
+  await guide.runJs(firstProgram.replace('http://127.0.0.1:7600', fleet.url));
   await producer.send('readings', { celsius: 21 });
   await assert.rejects(producer.send('readings', { celsius: 'warm' }), { code: 'SCHEMA_VIOLATION' });
 
