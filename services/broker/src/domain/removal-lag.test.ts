@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { effectiveTopicConfig, groupsTopic } from '@fleetmq/metadata';
 import { queuesTopic } from '@fleetmq/shared';
-import { removalLagMs } from './removal-lag.ts';
+import { queueStepDelayMs, removalLagMs } from './removal-lag.ts';
 
 const day = 86_400_000;
 const table = { 'cleanup.policy': 'compact' };
@@ -25,3 +25,7 @@ for (const [what, name, settings, withBackup, without] of [
     assert.deepEqual(lags, [withBackup, without]);
   });
 }
+
+test('a queue puts off a step by an eighth of its lag, and by at most an hour', () => {
+  assert.deepEqual([8_000, day, Number.POSITIVE_INFINITY].map(queueStepDelayMs), [1_000, 3_600_000, 3_600_000]);
+});

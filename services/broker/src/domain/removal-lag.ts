@@ -27,6 +27,11 @@ export function cleanTimePeriodMs(lagMs: number): number {
   return Math.min(Math.max(1, lagMs / 4), hourMs);
 }
 
+/** Returns how long a queue's coordinator may put off each step of removing finished jobs. The replicas need the rest of the lag. */
+export function queueStepDelayMs(lagMs: number): number {
+  return Math.min(lagMs / 8, hourMs);
+}
+
 /** Returns how often the backup's expired objects are deleted. */
 export function expiryPeriodMs(retentionMs: number): number {
   return Math.min(retentionMs / 4, hourMs);

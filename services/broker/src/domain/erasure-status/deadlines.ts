@@ -7,7 +7,13 @@ import type { TopicConfig } from '@fleetmq/metadata';
 import { queuesTopic } from '@fleetmq/shared';
 import { chunkLimitsOf } from '../backup/position.ts';
 import { rewritePeriodMs } from '../backup/rewrite.ts';
-import { type BackupSettings, cleanTimePeriodMs, expiryPeriodMs, removalLagMs } from '../removal-lag.ts';
+import {
+  type BackupSettings,
+  cleanTimePeriodMs,
+  expiryPeriodMs,
+  queueStepDelayMs,
+  removalLagMs,
+} from '../removal-lag.ts';
 
 export interface Schedule {
   readonly compactionCheckMs: number;
@@ -32,7 +38,6 @@ export interface Deadlines {
 export const workMinMs = 30_000;
 /** A pass over the chunks takes four rounds if none of them fails. */
 const roundsAllowed = 10;
-const queueDelayMaxMs = 3_600_000;
 
 export function deadlinesOf(
   erasedAtMs: number,
@@ -60,11 +65,11 @@ export function expiredMs(pointMs: number, schedule: Schedule): number {
 
 /**
  * A queue's state keeps the errors of finished jobs until their pages are folded, and is compacted only once its idle records are
- * backed up. Each takes up to an eighth of a lag: the first that of the queue, and the second that of the state (shell/queues/).
+ * backed up. The queue's lag limits the delay of the first step, and the state's lag that of the second (shell/queues/).
  */
 function queueDelayMs(name: string, config: TopicConfig, { backup }: Schedule): number {
   if (!config.isQueue && name !== queuesTopic) return 0;
-  return Math.min((removalLagMs(name, config, backup) ?? 0) / 8, queueDelayMaxMs);
+  return queueStepDelayMs(removalLagMs(name, config, backup) ?? 0);
 }
 
 function diskDelayMs(name: string, config: TopicConfig, { backup, compactionCheckMs }: Schedule): number {

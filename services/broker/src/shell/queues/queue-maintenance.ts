@@ -4,6 +4,7 @@
  */
 import type { QueueMoment } from '@fleetmq/coordinator';
 import { SupervisedTask } from '@fleetmq/shared/internal';
+import { queueStepDelayMs } from '../../domain/removal-lag.ts';
 import type { JobReaderOptions } from './job-reader.ts';
 import type { RunningQueue } from './running-queue.ts';
 import { Trimmer } from './trimmer.ts';
@@ -13,8 +14,6 @@ type MaintenanceOptions = Pick<JobReaderOptions, 'peers' | 'clock' | 'logger' | 
 /** A backup or a replica may hold up trimming, so it is repeated, but less often the longer the queue has not changed. */
 const trimMsMin = 10_000;
 const trimMsMax = 300_000;
-/** A page's changes are folded within this time, because its older records keep the errors of finished jobs. */
-const foldMs = 3_600_000;
 /** The interval and the window of the tally's samples. */
 const sampleMs = 5_000;
 const sampledMs = 60_000;
@@ -86,7 +85,7 @@ export class QueueMaintenance {
     this.#quietSinceMs = this.#changedAtMs;
     this.#sweepsLeft = this.#runner.queue.values.sweepsPerRound;
     this.#trimAtMs = Math.min(this.#trimAtMs, this.#changedAtMs + this.#withinLag(trimMsMin));
-    this.#foldAtMs = Math.min(this.#foldAtMs, this.#changedAtMs + this.#withinLag(foldMs));
+    this.#foldAtMs = Math.min(this.#foldAtMs, this.#changedAtMs + this.#stepDelayMs);
     this.requestTick();
   }
 
@@ -123,16 +122,20 @@ export class QueueMaintenance {
     return this.#runner.readers.some(({ hasRecords }) => hasRecords);
   }
 
-  /** Limits a delay to an eighth of the queue's lag. The replicas need the rest. */
+  /** A page's changes are folded within this time, because its older records keep the errors of finished jobs. */
+  get #stepDelayMs(): number {
+    return queueStepDelayMs(this.#runner.removalLagMs ?? never);
+  }
+
   #withinLag(delayMs: number): number {
-    return Math.min(delayMs, (this.#runner.removalLagMs ?? never) / 8);
+    return Math.min(delayMs, this.#stepDelayMs);
   }
 
   /** Without any change of the queue's state, its lag may have been lowered, or a failover may have brought records back. */
   #keepDeadlines(nowMs: number): void {
     const { queue, pager } = this.#runner;
     if (this.#hasRecords) this.#trimAtMs = Math.min(this.#trimAtMs, nowMs + this.#withinLag(trimMsMax));
-    if (this.#foldAtMs !== never) this.#foldAtMs = Math.min(this.#foldAtMs, nowMs + this.#withinLag(foldMs));
+    if (this.#foldAtMs !== never) this.#foldAtMs = Math.min(this.#foldAtMs, nowMs + this.#stepDelayMs);
     if (nowMs < this.#foldAtMs) return;
     this.#foldAtMs = never;
     for (const page of queue.table.pages()) queue.table.foldChanges(page);

@@ -35,7 +35,7 @@ import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { DomainError, isDomainError, queuesTopic, Semaphore, type TopicId } from '@fleetmq/shared';
 import type { MemoryBudget } from '@fleetmq/shared/internal';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
-import { removalLagMs } from '../../domain/removal-lag.ts';
+import { queueStepDelayMs, removalLagMs } from '../../domain/removal-lag.ts';
 import { locateTopic } from '../../domain/topics.ts';
 import { Coordinators, type CoordinatorsOptions } from '../coordinators/coordinators.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
@@ -63,7 +63,6 @@ const loadsMax = 16;
 const replaysMax = 2;
 /** How often a coordinator whose workers only wait confirms that it has not been replaced. */
 const confirmMs = 10_000;
-const idleBackupMaxMs = 3_600_000;
 
 export class Queues implements Disposable {
   readonly coordinators: Coordinators<QueueCoordinator, QueueRecord>;
@@ -239,7 +238,7 @@ export class Queues implements Disposable {
   #backUpIdleRecords(nowMs: number): void {
     const topic = this.#options.watch.image.topicByName(queuesTopic);
     const lagMs = topic && this.#removalLagMs(topic);
-    if (lagMs === undefined || nowMs < this.#idleBackedUpAtMs + Math.min(lagMs / 8, idleBackupMaxMs)) return;
+    if (lagMs === undefined || nowMs < this.#idleBackedUpAtMs + queueStepDelayMs(lagMs)) return;
     this.#idleBackedUpAtMs = nowMs;
     for (const host of this.coordinators.hosts()) host.backUpIdleRecords();
   }
