@@ -1,5 +1,9 @@
 /** Parses controller addresses, `id@host:port` or `host:port`, in configuration and in leader hints. */
+
+import { authorityOf } from '@fleetmq/metadata/internal';
 import { DomainError } from '@fleetmq/shared';
+
+export { authorityOf };
 
 export interface ControllerAddress {
   /** Undefined if the ID is unknown. */
@@ -35,11 +39,6 @@ export function parseControllers(text: string): readonly ControllerAddress[] {
   const distinct = new Set(addresses.map(authorityOf));
   if (distinct.size < addresses.length) throw new DomainError('INVALID_CONFIG', `"${text}" names a controller twice`);
   return addresses;
-}
-
-/** Returns `host:port` as it appears in a URL, with an IPv6 address in brackets. */
-export function authorityOf(address: { readonly host: string; readonly port: number }): string {
-  return address.host.includes(':') ? `[${address.host}]:${address.port}` : `${address.host}:${address.port}`;
 }
 
 /** Returns `first`, followed by the addresses of `second` whose host and port are not in `first`. */

@@ -34,4 +34,4 @@ export {
 } from './retention-granularity.ts';
 export * from './servers.ts';
 export { isOfRevokedSubject } from './subject-revocations.ts';
-export { copyOrigin } from './values.ts';
+export { authorityOf, copyOrigin } from './values.ts';

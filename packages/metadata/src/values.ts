@@ -281,9 +281,14 @@ export function endpointOf(broker: BrokerImage, listener: ListenerName): Endpoin
   return broker.endpoints.find((endpoint) => endpoint.listener === listener);
 }
 
+/** Returns `host:port` as it appears in a URL, with an IPv6 address in brackets. */
+export function authorityOf({ host, port }: { readonly host: string; readonly port: number }): string {
+  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
 /** Returns `http(s)://host:port`. A gateway finds a listener in its own process by this exact string. */
 export function urlOfEndpoint({ tls, host, port }: EndpointImage): string {
-  return `${tls ? 'https' : 'http'}://${host.includes(':') ? `[${host}]` : host}:${port}`;
+  return `${tls ? 'https' : 'http'}://${authorityOf({ host, port })}`;
 }
 
 /** Compares strings by UTF-16 code units, so the order is the same on every node, whatever its locale. */

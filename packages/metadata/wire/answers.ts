@@ -38,7 +38,7 @@ import {
   requireSchema,
   type TopicImage,
 } from '@fleetmq/metadata';
-import { importIdOf } from '@fleetmq/metadata/internal';
+import { authorityOf, importIdOf } from '@fleetmq/metadata/internal';
 import { DomainError, type ErrorName, isTopicName, toResultError } from '@fleetmq/shared';
 import { brokerToProto, durationToProto, topicToProto } from './common.ts';
 import { newestSchemaToProto, schemaSummaryToProto, schemaToProto } from './schemas.ts';
@@ -242,7 +242,7 @@ export function clusterMetadataAnswer(image: MetadataImage, context: ClusterAnsw
 
 function gatewaysOf({ cluster }: MetadataImage): string[] {
   const members = cluster.servers?.servers.filter(({ state }) => state === 'member') ?? [];
-  return members.map(({ host, port }) => `${host.includes(':') ? `[${host}]` : host}:${port}`);
+  return members.map(authorityOf);
 }
 
 function brokersOf(image: MetadataImage, listener: ListenerName): BrokerMetadata[] {

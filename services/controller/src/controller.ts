@@ -4,6 +4,7 @@
  * Apart from the OTEL_* variables of its telemetry, it reads no environment variables and keeps no global state.
  */
 
+import { authorityOf } from '@fleetmq/metadata/internal';
 import {
   createHealthState,
   type HealthState,
@@ -46,7 +47,6 @@ import { type PartitionHealth, partitionHealth } from './domain/partition-health
 import { parsePeers } from './domain/peers.ts';
 import { controllerRoutes } from './rpc/routes.ts';
 import { type ControllerNode, createNode } from './shell/node.ts';
-import { authorityOf } from './shell/node-members.ts';
 import type { NodeState } from './shell/quorum/member-status.ts';
 import type { Failpoints } from './shell/raft/failpoint.ts';
 import { ballastTaskName, keepBallast } from './shell/storage/ballast.ts';

@@ -3,6 +3,7 @@
  */
 import type { Transport } from '@connectrpc/connect';
 import type { FeatureLevels } from '@fleetmq/metadata';
+import { authorityOf } from '@fleetmq/metadata/internal';
 import type { LogIndex } from '@fleetmq/shared';
 import type { Membership } from '../domain/membership.ts';
 import type { PeerAddress } from '../domain/peers.ts';
@@ -90,8 +91,4 @@ export function createMembership(
 export function createAsk(transportAt: (address: Address) => Transport, electionTimeoutMs: number): AskAt {
   const timeoutMs = Math.max(1_000, 2 * electionTimeoutMs);
   return (address, signal) => askController(transportAt(address), { place: authorityOf(address), timeoutMs, signal });
-}
-
-export function authorityOf({ host, port }: Address): string {
-  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }

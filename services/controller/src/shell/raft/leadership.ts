@@ -6,6 +6,7 @@
  * a follower again at any time. Listeners are notified of each change.
  */
 
+import { authorityOf } from '@fleetmq/metadata/internal';
 import { DomainError, type Term } from '@fleetmq/shared';
 import { Waiters, type WaitLimits } from '@fleetmq/shared/internal';
 import type { Leadership } from './raft-driver.ts';
@@ -86,7 +87,7 @@ export class LeadershipState {
   /** The leader's `id@host:port`, if the leader is another node. */
   get hint(): string | undefined {
     const endpoint = this.isLeader ? undefined : this.#endpoints.get(this.#now.leaderId);
-    return endpoint && `${endpoint.controllerId}@${authority(endpoint)}`;
+    return endpoint && `${endpoint.controllerId}@${authorityOf(endpoint)}`;
   }
 
   /** Throws NOT_LEADER with a hint, or NOT_AVAILABLE if this node leads but is not ready yet. */
@@ -112,8 +113,4 @@ export class LeadershipState {
     for (const listener of this.#listeners) listener(this);
     this.#waiters.check();
   }
-}
-
-function authority({ host, port }: ControllerEndpoint): string {
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }

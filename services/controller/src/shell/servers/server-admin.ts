@@ -3,7 +3,7 @@
  * An invitation's secret is never stored or logged.
  */
 import type { FeatureLevels, MetadataImage } from '@fleetmq/metadata';
-import { type ServerRegistry, serverPortOffsets } from '@fleetmq/metadata/internal';
+import { authorityOf, type ServerRegistry, serverPortOffsets } from '@fleetmq/metadata/internal';
 import { secretDigest } from '@fleetmq/security/login/internal';
 import {
   assert,
@@ -20,7 +20,6 @@ import { reportServers, type ServerReport } from '../../domain/servers/report.ts
 import { encodeInvitation } from '../../wire/invitation.ts';
 import type { CallOptions, LeaderView } from '../metadata/leader-view.ts';
 import type { ReassignmentAdmin } from '../metadata/reassignment-admin.ts';
-import { authorityOf } from '../node-members.ts';
 import type { NodePorts } from '../node-ports.ts';
 import type { Proposals } from '../raft/propose.ts';
 import type { ServerPlanner } from './server-planner.ts';

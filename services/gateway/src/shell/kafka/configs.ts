@@ -10,7 +10,7 @@ import type {
   IncrementalAlterConfigsRequest,
 } from '@fleetmq/kafka/messages';
 import { replicationFactorOf, type TopicImage } from '@fleetmq/metadata';
-import { keepsSegments } from '@fleetmq/metadata/internal';
+import { authorityOf, keepsSegments } from '@fleetmq/metadata/internal';
 import { DomainError, isTopicName } from '@fleetmq/shared';
 import { createsAutomatically } from './auto-create.ts';
 import type { Handler, KafkaCall, KafkaSession } from './session.ts';
@@ -120,7 +120,7 @@ function describeBroker(session: KafkaSession, name: string): Setting[] {
 function describeGateway({ address: { host, port }, node, socket }: KafkaSession): Setting[] {
   const sasl = node.config.security.mode === 'open' ? '' : 'SASL_';
   const transport = socket.connection.encrypted ? 'SSL' : 'PLAINTEXT';
-  const value = `${sasl}${transport}://${host.includes(':') ? `[${host}]` : host}:${port}`;
+  const value = `${sasl}${transport}://${authorityOf({ host, port })}`;
   return [
     { name: 'advertised.listeners', value, configType: valueTypes.list },
     {
