@@ -6,6 +6,7 @@ export * from './async/map-concurrently.ts';
 export * from './async/polled-stream.ts';
 export * from './async/waiters.ts';
 export * from './collections/busy-collections.ts';
+export * from './collections/first-where.ts';
 export * from './conditions/backup-health.ts';
 export * from './conditions/catalogue.ts';
 export * from './conditions/clocks.ts';

@@ -1,7 +1,7 @@
 /** The erasure markers of one pass, and the records that they cover. */
 import type { RecordView } from '@fleetmq/record';
 import type { Erasure } from '@fleetmq/record/internal';
-import { toLatin1 } from '@fleetmq/shared/internal';
+import { firstWhere, toLatin1 } from '@fleetmq/shared/internal';
 
 interface Range {
   readonly fromOffset: number;
@@ -37,14 +37,7 @@ export class ErasedRecords {
 }
 
 function overlaps(ranges: readonly Range[], fromOffset: number, toOffset: number): boolean {
-  let low = 0;
-  let high = ranges.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((ranges[middle] as Range).toOffset <= fromOffset) low = middle + 1;
-    else high = middle;
-  }
-  const range = ranges[low];
+  const range = ranges[firstWhere(ranges, (each) => each.toOffset > fromOffset)];
   return range !== undefined && range.fromOffset < toOffset;
 }
 

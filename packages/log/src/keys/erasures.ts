@@ -1,8 +1,8 @@
 /** Decides which records the erasure markers in some runs cover. It loads a key's markers when the key first comes up. */
-import { toLatin1 } from '@fleetmq/shared/internal';
+import { firstWhere, toLatin1 } from '@fleetmq/shared/internal';
 import { KeyRanges } from './key-ranges.ts';
 import type { Offsets, Run } from './run.ts';
-import { firstWhere, visitEntries } from './search.ts';
+import { visitEntries } from './search.ts';
 
 /** By the stored key, in the form of `toLatin1`. */
 export type ErasedRanges = ReadonlyMap<string, readonly Offsets[]>;

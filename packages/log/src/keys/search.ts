@@ -3,6 +3,7 @@
  * entries of any selection in the order of their offsets, and reads only the pages that overlap those offsets.
  */
 import type { WireReader } from '@fleetmq/shared';
+import { firstWhere } from '@fleetmq/shared/internal';
 import { Heap } from './heap.ts';
 import { compareKeys, type KeyRange, type KeyRanges } from './key-ranges.ts';
 import { Entry, type PageRef } from './pages.ts';
@@ -26,18 +27,6 @@ function matchingChildren(children: readonly PageRef[], filter: Filter): PageRef
   const first = firstWhere(children, ({ lastKey }) => compareKeys(lastKey, lowest) >= 0);
   const end = firstWhere(children, ({ firstKey }) => compareKeys(firstKey, highest) >= 0);
   return children.slice(first, end).filter((child) => mayMatch(child, filter));
-}
-
-/** Returns the index from which `holds` is true for all items. */
-export function firstWhere<Item>(items: readonly Item[], holds: (item: Item) => boolean): number {
-  let low = 0;
-  let high = items.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (holds(items[middle] as Item)) high = middle;
-    else low = middle + 1;
-  }
-  return low;
 }
 
 function visitLeaf(leaf: Uint8Array, { keys, from, to }: Filter, visit: (entry: Entry) => boolean): boolean {

@@ -1,5 +1,6 @@
 /** A set of offsets that is built in ascending order. Its size depends on the number of gaps, and not on that of the offsets. */
 import { assert } from '@fleetmq/shared';
+import { firstWhere } from '@fleetmq/shared/internal';
 
 export class OffsetRuns {
   readonly #starts: number[] = [];
@@ -16,13 +17,7 @@ export class OffsetRuns {
   }
 
   hasAll(start: number, end: number): boolean {
-    let low = 0;
-    let high = this.#ends.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#ends[middle] as number) < end) low = middle + 1;
-      else high = middle;
-    }
-    return (this.#starts[low] ?? end) <= start;
+    const run = firstWhere(this.#ends, (runEnd) => runEnd >= end);
+    return (this.#starts[run] ?? end) <= start;
   }
 }
