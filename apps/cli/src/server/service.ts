@@ -135,9 +135,6 @@ async function startServices(config: ServerConfig, context: ServiceContext, memb
   }
   broker = await start(brokerService, ...(membership ? [] : singleReplicaFlags)).catch((error: unknown) => {
     if (!isDomainError(error)) throw error;
-    // The cluster has removed this server while it was down, so a supervisor must not restart it.
-    if (error.code === 'INVALID_REQUEST' && membership?.hasPeers)
-      throw new DomainError('INVALID_CONFIG', error.message);
     const isLost = error.code === 'DUPLICATE_REQUEST' && !membership?.hasPeers;
     throw isLost ? lostBrokerDirectory(data.folder, error) : error;
   });

@@ -138,7 +138,8 @@ export class ControllerLink implements AsyncDisposable {
 
   /**
    * Registers the broker with these endpoints and returns the cluster ID. It retries until the controllers have a
-   * leader or the signal fires. WRONG_CLUSTER, DUPLICATE_REQUEST and UNSUPPORTED_VERSION abort the startup.
+   * leader or the signal fires. WRONG_CLUSTER, DUPLICATE_REQUEST, UNSUPPORTED_VERSION and, for a server that has been
+   * removed, INVALID_CONFIG abort the startup.
    */
   async register(clusterId: string, endpoints: readonly EndpointImage[], signal: AbortSignal): Promise<string> {
     const { localId, incarnationId, rackId, diskId, previousBrokerEpoch, calls, logger } = this.#options;

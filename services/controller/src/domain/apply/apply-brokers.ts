@@ -49,7 +49,8 @@ export function applyRegisterBroker(
   }
   if (before === undefined && wasRemoved(view, brokerId)) {
     const text = `server ${brokerId} was removed from the cluster: join again with an empty data directory and a new invitation`;
-    throw new DomainError('INVALID_REQUEST', text);
+    // This error gives the process the exit code after which a supervisor does not restart it.
+    throw new DomainError('INVALID_CONFIG', text);
   }
   if (before !== undefined && before.diskId !== command.diskId) checkNewDisk(view, before);
   const leaving = lostSince(before, command, metadataLevel(view));

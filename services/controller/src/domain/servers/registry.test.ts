@@ -53,7 +53,7 @@ test('of two machines that use an invitation at once, one is admitted', () => {
 test('a removed server can use neither its ID nor its invitation again', () => {
   const model = invited();
   model.remove(2).settle();
-  assert.equal(model.machine.try(model.machine.registration(2, {})), 'INVALID_REQUEST');
+  assert.equal(model.machine.try(model.machine.registration(2, {})), 'INVALID_CONFIG');
   assert.throws(() => admission(model, { secretHash: 'secret-2', machineHash: 'machine-2' }), {
     code: 'UNAUTHENTICATED',
   });
