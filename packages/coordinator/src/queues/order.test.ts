@@ -43,7 +43,7 @@ class Model {
     const barrier = this.jobs.findLast((job) => job.key === key && job.atMs === undefined);
     let turn = [atMs, offset];
     if (atMs === undefined || order === 'added') turn = [addedMs, offset];
-    else if (atMs < addedMs && atMs <= barrier?.addedMs) turn = [barrier.addedMs, barrier.offset + 0.5, atMs, offset];
+    else if (atMs < addedMs && atMs < barrier?.addedMs) turn = [barrier.addedMs, barrier.offset + 0.5, atMs, offset];
     this.jobs.push({ offset, key, addedMs, atMs, turn });
   }
 
@@ -279,4 +279,17 @@ test('a new coordinator finds the barrier of a key in a page that is too old to 
   failOver(here);
   const { offset } = here.add({ key: 'k', delay: '@1000' });
   assert.deepEqual(run(here), [1, offset]);
+});
+
+test('jobs for the very millisecond in which their barrier was added keep the order of adding', () => {
+  for (const event of [undefined, park, failOver]) {
+    const here = new Evicting();
+    const delay = `@${here.timeMs}`;
+    here.add({ key: 'k' });
+    here.add({ key: 'k', delay });
+    here.pass(1_000);
+    event?.(here);
+    const { offset } = here.add({ key: 'k', delay });
+    assert.deepEqual(run(here), [0, 1, offset]);
+  }
 });

@@ -60,7 +60,7 @@ export function lastBarrierOf(job: Entry, known: Barrier | undefined): Barrier |
 
 /** Gives a backdated job its key's last barrier, if its due time would pass that. A replacement keeps the turn that it inherits. */
 export function placeBehind(job: Job, { addedMs, offset }: Barrier): void {
-  if (job.dueMs <= addedMs) job.barrier = { addedMs: Math.min(addedMs, job.firstAddedMs ?? addedMs), offset };
+  if (job.dueMs < addedMs) job.barrier = { addedMs: Math.min(addedMs, job.firstAddedMs ?? addedMs), offset };
 }
 
 /** Call this when an attempt has ended other than by a release. The job's first turn is then over. */
