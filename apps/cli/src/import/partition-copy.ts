@@ -19,6 +19,7 @@ import {
 import { isSameDigest } from '@fleetmq/record/internal';
 import { assert, formatTopicPartition } from '@fleetmq/shared';
 import type { Copy } from './copier.ts';
+import { type CopyState, type FullComparison, nextComparison, nextCopyState } from './copy-states.ts';
 import { gapRange } from './end-gaps.ts';
 import { refusal, unreadable } from './failures.ts';
 import type { Extent, SourcePartition } from './kafka-source.ts';
@@ -39,16 +40,6 @@ export interface CopyOptions {
   readonly startedAtMs: number;
   readonly isEmpty: boolean;
 }
-
-/**
- * - `unsynced`: the stored end is unknown, so nothing is fetched or stored.
- * - `synced`: ranges are compared or appended.
- * - `outdated`: compaction has changed records that were copied, so the topic must be copied again. This state is final.
- */
-type CopyState = 'unsynced' | 'synced' | 'outdated';
-
-/** The comparison of the whole log. It goes from `unneeded` to `running` and `passed`, and is `due` if it must run again. */
-type FullComparison = 'unneeded' | 'running' | 'passed' | 'due';
 
 export class PartitionCopy implements Copy {
   readonly name: string;
@@ -136,7 +127,7 @@ export class PartitionCopy implements Copy {
 
   /** Call this after any failure, because the stored end is then unknown. */
   invalidate(): void {
-    if (this.#state === 'synced') this.#state = 'unsynced';
+    this.#state = nextCopyState(this.#state, 'invalidate');
   }
 
   /** Finds the stored end if it is unknown. Call it before reading Kafka's extent, which another command may be ahead of. */
@@ -148,7 +139,7 @@ export class PartitionCopy implements Copy {
     this.position = this.#fullComparison === 'running' ? stored.startOffset : stored.tailOffset;
     this.#checkedOffset = this.position;
     this.#compactableOffset = stored.compactableOffset;
-    this.#state = 'synced';
+    this.#state = nextCopyState(this.#state, 'sync');
   }
 
   /** Takes Kafka's extent, which was requested at `atMs`, and deletes what Kafka has deleted. */
@@ -157,7 +148,8 @@ export class PartitionCopy implements Copy {
     if (this.#state !== 'synced') return;
     if (endOffset < this.#storedEnd)
       throw this.#diverged(`it ends at offset ${endOffset}, but ${this.#storedEnd} offsets were copied`);
-    if (this.#fullComparison === 'running' && this.position >= this.#storedEnd) this.#fullComparison = 'passed';
+    if (this.#fullComparison === 'running' && this.position >= this.#storedEnd)
+      this.#fullComparison = nextComparison(this.#fullComparison, 'pass');
     if (this.isCaughtUp) {
       this.#caughtUpAtMs = this.#extentAtMs || this.#caughtUpAtMs;
       this.#caughtUpOffset = this.#checkedOffset;
@@ -225,7 +217,7 @@ export class PartitionCopy implements Copy {
       this.invalidate();
       return false;
     }
-    if (mayLackTombstones) this.#fullComparison = 'due';
+    if (mayLackTombstones) this.#fullComparison = nextComparison(this.#fullComparison, 'defer');
     this.position = range.toOffset;
     return true;
   }
@@ -245,7 +237,7 @@ export class PartitionCopy implements Copy {
       this.#storedEnd = Math.max(this.#storedEnd, range.toOffset);
       this.#checkedOffset = range.toOffset;
       this.verifiedOffset = Math.max(this.verifiedOffset, range.toOffset);
-    } else if (this.#tombstoneMs !== undefined) this.#state = 'outdated';
+    } else if (this.#tombstoneMs !== undefined) this.#state = nextCopyState(this.#state, 'mismatch');
     else
       throw this.#diverged(
         `its records from offset ${range.fromOffset} to ${range.toOffset - 1} differ from those that were copied`,
@@ -273,7 +265,7 @@ export class PartitionCopy implements Copy {
     assert(this.#tombstoneMs !== undefined, 'only a compacted partition is compared in full');
     this.position = this.#storedStart;
     this.#checkedOffset = this.#storedStart;
-    this.#fullComparison = 'running';
+    this.#fullComparison = nextComparison(this.#fullComparison, 'start');
     this.#caughtUpAtMs = atMs;
   }
 
