@@ -34,14 +34,13 @@ import {
   isDomainError,
   type Logger,
   type MetadataVersion,
-  pause,
   type Random,
   silentLogger,
   type Timer,
   type Timers,
   toSafeInteger,
 } from '@fleetmq/shared';
-import { BusySet, type Finding, LimitExceeded, type Subject, Waiters } from '@fleetmq/shared/internal';
+import { BusySet, type Finding, LimitExceeded, type Subject, SupervisedTask, Waiters } from '@fleetmq/shared/internal';
 import { authorityOf, type ControllerAddress, joinAddresses } from './addresses.ts';
 import { errorOf } from './errors.ts';
 import { lockImage, unlockImage } from './image-lock.ts';
@@ -112,8 +111,9 @@ export class MetadataWatch implements AsyncDisposable {
   readonly #image = new MetadataImage();
   readonly #listeners = new BusySet<MetadataListener>();
   readonly #waiters = new Waiters();
-  readonly #stopping = new AbortController();
-  #running: Promise<void> | undefined;
+  /** Each round is one stream. */
+  readonly #task: SupervisedTask;
+  #attempt = 0;
   /** The value of `#asked` when each controller was last tried. */
   #askedAt = new Map<string, number>();
   #asked = 0;
@@ -139,6 +139,8 @@ export class MetadataWatch implements AsyncDisposable {
     this.#options = options;
     this.#controllers = options.controllers;
     this.#logger = options.logger ?? silentLogger;
+    const task = { name: 'the metadata watch', clock: options.clock, logger: this.#logger };
+    this.#task = new SupervisedTask(task, () => this.#followNext());
     if (options.locksImage === true) lockImage(this.#image);
   }
 
@@ -221,7 +223,7 @@ export class MetadataWatch implements AsyncDisposable {
    */
   async waitForVersion(version: number, signal: AbortSignal): Promise<void> {
     const { waitersMax = 10_000 } = this.#options;
-    const stopping = this.#stopping.signal;
+    const stopping = this.#task.signal;
     const isOver = (): boolean => this.version >= version || stopping.aborted;
     if (this.#waiters.size >= waitersMax && !isOver() && !signal.aborted) {
       throw new LimitExceeded(`too many calls are waiting for newer metadata (limit ${waitersMax})`);
@@ -232,31 +234,29 @@ export class MetadataWatch implements AsyncDisposable {
 
   /** Starts the watch. It must be called only once. It loads no metadata that is older than `minVersion`. */
   start(minVersion = 0): void {
-    assert(this.#running === undefined, 'the metadata watch was started twice');
+    const { timers, random, backoff = { baseMs: 50, maxMs: 1_000 } } = this.#options;
+    const delayMs = (): number => backoffMs(this.#attempt, backoff, random);
+    this.#task.start({ timers, delayMs, firstDelayMs: Number.POSITIVE_INFINITY });
     this.#minVersion = minVersion;
-    this.#running = this.#run();
+    this.#task.tick();
   }
 
   /** Closes the stream and rejects all pending waits. */
   async stop(): Promise<void> {
-    this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'the metadata watch has stopped'));
+    const stopped = this.#task.stop();
     this.#waiters.check();
-    await this.#running;
+    await stopped;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
   }
 
-  async #run(): Promise<void> {
-    const { timers, random, backoff = { baseMs: 50, maxMs: 1_000 } } = this.#options;
-    const { signal } = this.#stopping;
-    for (let attempt = 1; !signal.aborted; attempt++) {
-      const address = this.#choose();
-      if (await this.#follow(address)) attempt = 1;
-      else await this.#checkReplaced(address);
-      await pause(timers, backoffMs(attempt, backoff, random), signal);
-    }
+  async #followNext(): Promise<void> {
+    const address = this.#choose();
+    const hasAccepted = await this.#follow(address);
+    this.#attempt = hasAccepted ? 1 : this.#attempt + 1;
+    if (!hasAccepted) await this.#checkReplaced(address);
   }
 
   /** Returns the local controller if the watch may return to it now. */
@@ -290,7 +290,7 @@ export class MetadataWatch implements AsyncDisposable {
     const silence = new AbortController();
     const onSilence = (): void =>
       silence.abort(new DomainError('TIMEOUT', `no message received for ${silenceMaxMs} ms`));
-    const signal = AbortSignal.any([this.#stopping.signal, silence.signal]);
+    const signal = AbortSignal.any([this.#task.signal, silence.signal]);
     const features = Object.fromEntries(supportedFeatures);
     const clusterId = this.#clusterId;
     const from = { fromVersion: BigInt(this.version), fromStamp: BigInt(this.#stamp) };
@@ -322,14 +322,14 @@ export class MetadataWatch implements AsyncDisposable {
       const next = await messages.next();
       return next.done === true ? undefined : next.value;
     } catch (thrown) {
-      if (!this.#stopping.signal.aborted) this.#warn(errorOf(thrown), address);
+      if (!this.#task.isStopped) this.#warn(errorOf(thrown), address);
       return undefined;
     }
   }
 
   /** Returns false if the stream must be abandoned. */
   #accept(message: WatchMetadataResponse, address: ControllerAddress): boolean {
-    if (this.#stopping.signal.aborted) return false;
+    if (this.#task.isStopped) return false;
     try {
       this.#receive(message);
       return true;
@@ -369,7 +369,7 @@ export class MetadataWatch implements AsyncDisposable {
     const { timers, transportOf, watcher, silenceMaxMs = 6_000 } = this.#options;
     const done = new AbortController();
     const timer = timers.after(silenceMaxMs, () => done.abort());
-    const signal = AbortSignal.any([this.#stopping.signal, done.signal]);
+    const signal = AbortSignal.any([this.#task.signal, done.signal]);
     const request = { version: apiVersion, watcher, features: Object.fromEntries(supportedFeatures) };
     try {
       const messages = createClient(ControllerBrokerService, transportOf(address)).watchMetadata(request, { signal });

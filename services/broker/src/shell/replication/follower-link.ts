@@ -12,7 +12,8 @@
  */
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
 import type { RawBidiCall } from '@fleetmq/rpc';
-import { backoffMs, DomainError, isDomainError } from '@fleetmq/shared';
+import { backoffMs, isDomainError } from '@fleetmq/shared';
+import { SupervisedTask } from '@fleetmq/shared/internal';
 import { decodeReplicateAnswers, type ReplicateAnswer } from '../../wire/replicate.ts';
 import type { Alarm } from '../alarm.ts';
 import type { Replica } from '../partitions/replica.ts';
@@ -43,13 +44,12 @@ export class FollowerLink {
   readonly #byTopic = new Map<string, Map<number, Feed>>();
   readonly #turns: SendTurns;
   readonly #wakeup = new Wakeup();
-  readonly #stopping = new AbortController();
   readonly #messages: FeedMessages;
   readonly #answers: FeedAnswers;
   readonly #heartbeat: PeerHeartbeat;
-  #running: Promise<void> | undefined;
+  /** Each round is one stream. The task starts with the first feed. */
+  #task: SupervisedTask | undefined;
   #call: RawBidiCall | undefined;
-  #endPause: (() => void) | undefined;
   #brokerEpoch = 0;
   #isSilent = false;
   #awaitsTick = false;
@@ -109,7 +109,7 @@ export class FollowerLink {
     const byPartition = this.#byTopic.get(replica.topicId) ?? new Map<number, Feed>();
     this.#byTopic.set(replica.topicId, byPartition.set(replica.partition, feed));
     this.#markReady(feed);
-    this.#running ??= this.#run();
+    this.#task ??= this.#start();
   }
 
   remove(replica: Replica): void {
@@ -157,14 +157,13 @@ export class FollowerLink {
   onBrokerChanged(): void {
     const epoch = this.#options.addressOf(this.#brokerId)?.brokerEpoch ?? 0;
     if (epoch !== this.#brokerEpoch) this.#call?.close();
-    this.#endPause?.();
+    this.#task?.tick();
   }
 
   async stop(): Promise<void> {
-    this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'replication is shutting down'));
+    const stopped = this.#task?.stop();
     this.#call?.close();
-    this.#endPause?.();
-    await this.#running;
+    await stopped;
   }
 
   /** Runs several times per batch, so it avoids reading the clock. */
@@ -177,18 +176,21 @@ export class FollowerLink {
     if (this.#turns.add(feed) && this.#call !== undefined) this.#wakeup.set();
   }
 
-  async #run(): Promise<void> {
-    const { signal } = this.#stopping;
-    for (let attempt = 1; !signal.aborted; attempt++) {
+  #start(): SupervisedTask {
+    const { clock, timers, logger, limits, random } = this.#options;
+    let failures = 0;
+    const task = new SupervisedTask({ name: 'replication', clock, logger }, async (signal) => {
       const address = this.#options.addressOf(this.#brokerId);
-      if (address !== undefined && (await this.#stream(address))) attempt = 0;
-      if (signal.aborted) return;
-      await this.#pause(Math.max(1, attempt));
-    }
+      const hasResponded = address !== undefined && (await this.#stream(address, signal));
+      failures = hasResponded ? 0 : failures + 1;
+    });
+    const delayMs = (): number => backoffMs(Math.max(1, failures), limits.reconnect, random);
+    task.start({ timers, delayMs, firstDelayMs: Number.POSITIVE_INFINITY }).tick();
+    return task;
   }
 
   /** Runs one stream until it ends, and returns whether the follower responded at all. */
-  async #stream(address: FollowerAddress): Promise<boolean> {
+  async #stream(address: FollowerAddress, signal: AbortSignal): Promise<boolean> {
     const { logger, transportOf } = this.#options;
     if (address.brokerEpoch !== this.#brokerEpoch) {
       for (const { progress } of this.#feeds.values()) progress.resetBackoff();
@@ -196,9 +198,7 @@ export class FollowerLink {
     this.#brokerEpoch = address.brokerEpoch;
     this.#realignAll();
     let answers = 0;
-    const call = transportOf(address.url).rawBidi(BrokerReplicationService.method.replicateStream, {
-      signal: this.#stopping.signal,
-    });
+    const call = transportOf(address.url).rawBidi(BrokerReplicationService.method.replicateStream, { signal });
     this.#call = call;
     this.#heartbeat.start();
     const sending = this.#sendAll(call);
@@ -211,7 +211,7 @@ export class FollowerLink {
       }
     } catch (error) {
       if (!isDomainError(error)) throw error;
-      if (!this.#stopping.signal.aborted) {
+      if (!signal.aborted) {
         const fields = { follower: this.#brokerId, url: address.url, code: error.code, reason: error.message };
         logger.debug(fields, 'replication stream to a follower ended');
         if (answers > 0) this.#options.onClosed?.(this.#brokerId);
@@ -301,18 +301,5 @@ export class FollowerLink {
       this.#turns.count(feed);
       this.#markReady(feed);
     }
-  }
-
-  async #pause(attempt: number): Promise<void> {
-    const { timers, limits, random } = this.#options;
-    const delayMs = backoffMs(attempt, limits.reconnect, random);
-    await new Promise<void>((resolve) => {
-      const timer = timers.after(delayMs, () => this.#endPause?.());
-      this.#endPause = () => {
-        this.#endPause = undefined;
-        timer.cancel();
-        resolve();
-      };
-    });
   }
 }
