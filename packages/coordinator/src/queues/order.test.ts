@@ -39,12 +39,18 @@ function failOver(here) {
 class Model {
   jobs = [];
 
-  add({ offset, key, addedMs, atMs }, order) {
-    const barrier = this.jobs.findLast((job) => job.key === key && job.atMs === undefined);
+  add({ offset, key, addedMs, atMs, hasBarrier }, order) {
+    const last = this.jobs.findLast((job) => job.key === key && job.atMs === undefined);
+    const barrier = !hasBarrier && this.mayForget(last) ? undefined : last;
     let turn = [atMs, offset];
     if (atMs === undefined || order === 'added') turn = [addedMs, offset];
     else if (atMs < addedMs && atMs < barrier?.addedMs) turn = [barrier.addedMs, barrier.offset + 0.5, atMs, offset];
     this.jobs.push({ offset, key, addedMs, atMs, turn });
+  }
+
+  /** A finished barrier is stored only in the jobs that follow it. */
+  mayForget(barrier) {
+    return barrier?.hasRun && this.jobs.every(({ turn, hasRun }) => hasRun || turn[1] !== barrier.offset + 0.5);
   }
 
   promote(job, nowMs) {
@@ -90,8 +96,8 @@ test("in any history, a key's due jobs have one total order, and start in it", (
       const nowMs = here.timeMs;
       const count = 1 + Math.abs(seconds);
       const add = (delay, atMs) => {
-        const { offset } = here.add({ key, priority, delay, sentMs: nowMs });
-        model.add({ offset, key, addedMs: nowMs, atMs }, order);
+        const { offset, barrier } = here.add({ key, priority, delay, sentMs: nowMs });
+        model.add({ offset, key, addedMs: nowMs, atMs, hasBarrier: barrier !== undefined }, order);
       };
       if (kind === 'plain') add(undefined, undefined);
       // A delay is rounded up by a millisecond.

@@ -10,6 +10,7 @@
  *
  * A job's barrier is the last job of its key that was added before it without a due time, unless the key has run out of due jobs
  * since. It is fixed when the job is read, so the turn is a property of the job, and adding one job never reorders two others.
+ * A failover or an eviction may forget a finished barrier that no job follows. A new job then has its turn at its due time.
  *
  * Keys, and jobs without one, compete by priority. Within a priority, promoted jobs start first, and the others by their turns.
  */
