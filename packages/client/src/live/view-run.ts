@@ -102,6 +102,7 @@ export class ViewRun<Value> {
     const { topic, onlyKeys, perKey = false } = this.#options;
     const list = new ViewList<Value>(onlyKeys, perKey);
     this.#list = list;
+    this.#phase = 'filling';
     const newer = await this.#readPage(list, list.nextRequest(this.#capacity) as PageRequest, signal);
     // Only a feed says which keys are lost, so it opens first if the page is denied.
     const from = newer ?? (await this.#run.client.history({ topic, onlyKeys: [], signal })).newer;
@@ -113,7 +114,6 @@ export class ViewRun<Value> {
   #endSession(): void {
     this.#list = undefined;
     this.#feed = undefined;
-    this.#phase = 'filling';
     this.#endLoadingOlder();
     this.#run.publish({ isLoadingOlder: false });
   }
