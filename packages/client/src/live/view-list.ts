@@ -91,14 +91,14 @@ export class ViewList<Value> {
     for (const key of keys) this.#windowOf(key).extendTo([], true, this.#end.offsets);
   }
 
-  resize(capacity: number): void {
+  setCapacity(capacity: number): void {
     this.#capacity = capacity;
     for (const window of this.#windows.values()) window.capacity = capacity;
   }
 
   /** Returns undefined if the list is complete. Only the latest request's page may be added. */
   nextRequest(capacity: number): PageRequest | undefined {
-    this.resize(capacity);
+    this.setCapacity(capacity);
     const request = this.#end === undefined ? this.#firstRequest() : this.#refillRequest(this.#end);
     this.#erasures = request && [];
     this.#addedKeys.clear();

@@ -148,7 +148,7 @@ export class ViewRun<Value> {
     const growth = Math.min(shown.length, this.#growthLeft);
     this.#growthLeft -= growth;
     this.#capacity += growth;
-    list.resize(this.#capacity);
+    list.setCapacity(this.#capacity);
   }
 
   #onChange(): void {
