@@ -91,7 +91,8 @@ function formatOrigins(reports: readonly CaseReport[]): string {
 }
 
 function formatReadmeNote(reports: readonly CaseReport[]): string {
-  if (reports.every(({ jvmWarmUp = [] }) => hasLevelledOff(jvmWarmUp))) return formatOrigins(reports);
+  if (reports.every(({ jvmWarmUp = [] }) => jvmWarmUp.length === 0 || hasLevelledOff(jvmWarmUp)))
+    return formatOrigins(reports);
   const caveat =
     "Kafka's JVMs had not [levelled off](bench/README.md#warm-up) in every case, so its figures may understate it.";
   return `${formatOrigins(reports)}\n${caveat}`;
