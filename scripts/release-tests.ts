@@ -74,11 +74,12 @@ export function staleExcuse({ file, name }: Excuse): Failure {
   return { name, location: file, error: 'the excused failure did not occur; update scripts/release-tests.ts' };
 }
 
+export interface ExcusedResult extends FileResult {
+  readonly excused: readonly Excuse[];
+}
+
 /** Removes a file's excused failures, and adds a failure for each stale excuse. */
-export function applyExcuses(
-  result: FileResult,
-  all: readonly Excuse[],
-): FileResult & { readonly excused: readonly Excuse[] } {
+export function applyExcuses(result: FileResult, all: readonly Excuse[]): ExcusedResult {
   const own = all.filter(({ file }) => file === result.file);
   const covers = ({ name, error }: Excuse, failure: Failure): boolean =>
     name === failure.name && error.test(failure.error);

@@ -1,9 +1,10 @@
 /**
- * `npm run test:release -- [--sample] [--commit COMMIT] [PATH ...]` runs the last release's black-box tests, unchanged,
- * against this checkout. release-tests.ts selects the tests and lists the excused failures.
+ * `npm run test:release -- [--sample] [--commit COMMIT] [--journal DIRECTORY] [PATH ...]` runs the last release's black-box
+ * tests, unchanged, against this checkout. release-tests.ts selects the tests and lists the excused failures.
  *
  * - `--sample` selects about a minute of them, and PATH the files whose path contains it.
  * - `--commit` takes the tests from another commit, and excuses nothing.
+ * - `--journal` records each file that passes, and counts those that it has recorded without running them again.
  *
  * The last line is `N passed, N failed`, in which an excused failure counts as neither. The exit code is 1 if anything failed or
  * an excuse is stale, and 2 for invalid arguments.
@@ -13,9 +14,10 @@ import { constants, tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
 import { parseArgs } from 'node:util';
 import { buildOverlay } from './release-overlay.ts';
-import { applyExcuses, excuses, lastRelease, sample, staleExcuse } from './release-tests.ts';
+import { applyExcuses, type ExcusedResult, excuses, lastRelease, sample, staleExcuse } from './release-tests.ts';
 import { bundlePrograms, loaderEnvironment } from './test-bundles.ts';
 import { type Failure, formatFailure, runTestFile, stopRunningTests } from './test-file.ts';
+import { formatResumed, TestJournal } from './test-journal.ts';
 import { preparations, prepare } from './test-preparation.ts';
 import { runScheduled, timeoutMsOf } from './test-schedule.ts';
 import { applyFilters } from './test-selection.ts';
@@ -46,23 +48,30 @@ const totals = { files: 0, passed: 0, failed: 0 };
 const summary: string[] = [];
 
 print(`running ${selected.length} of the ${files.length} black-box test files of ${commit.slice(0, 8)}`);
+const journal = flags.journal === undefined ? undefined : new TestJournal<ExcusedResult>(flags.journal);
+const { earlier, remaining } = journal?.split(selected) ?? { earlier: [], remaining: selected };
+print(...formatResumed(earlier, remaining));
+for (const result of earlier) record(result);
 recordFailures(applicable.filter(({ file }) => !files.includes(file)).map(staleExcuse));
-for (const each of preparations.filter(({ neededBy }) => selected.some((file) => neededBy.test(file)))) {
+for (const each of preparations.filter(({ neededBy }) => remaining.some((file) => neededBy.test(file)))) {
   const name = `preparing the ${each.name}`;
   print(`${name}...`);
   const { failure, stderr } = await prepare(each, overlay);
   if (failure !== undefined) recordFailures([{ name, location: each.program, error: `${failure}\n${stderr}` }]);
 }
 if (filters.length === 0) await bundlePrograms(bundles);
-await runScheduled(selected, runFile);
+await runScheduled(remaining, runFile);
 print(...summary, `${totals.passed} passed, ${totals.failed} failed`);
 process.exitCode = totals.failed === 0 ? 0 : 1;
 
 function readArguments() {
   try {
-    return parseArgs({ options: { sample: { type: 'boolean' }, commit: { type: 'string' } }, allowPositionals: true });
+    return parseArgs({
+      options: { sample: { type: 'boolean' }, commit: { type: 'string' }, journal: { type: 'string' } },
+      allowPositionals: true,
+    });
   } catch (error) {
-    const usage = `usage: npm run ${program} -- [--sample] [--commit COMMIT] [PATH ...]`;
+    const usage = `usage: npm run ${program} -- [--sample] [--commit COMMIT] [--journal DIRECTORY] [PATH ...]`;
     return refuse(program, `${(error as Error).message}\n${usage}`);
   }
 }
@@ -76,15 +85,21 @@ function scratchDirectory(prefix: string): string {
 async function runFile(file: string, worker: number): Promise<void> {
   const env = { ...loaderEnvironment(bundles), FLEET_TEST_WORKER: String(worker) };
   const result = applyExcuses(await runTestFile(file, timeoutMsOf(file), env, overlay), applicable);
-  const { passed, failed, excused, skips, output } = result;
+  const { passed, failed, excused, skips } = result;
   const counts = Object.entries({ passed, FAILED: failed, excused: excused.length, skipped: skips.length })
     .flatMap(([label, count]) => (count > 0 ? [`${count} ${label}`] : []))
     .join(', ');
-  const progress = `${++totals.files}/${selected.length}`.padStart(7);
+  const progress = `${totals.files + 1}/${selected.length}`.padStart(7);
   print(`${progress}  ${file.padEnd(44)} ${counts.padEnd(24)} ${formatSeconds(result.tookMs).padStart(8)}`);
+  record(result);
+  journal?.record(result);
+}
+
+function record({ file, passed, failed, failures, excused, skips, output }: ExcusedResult): void {
+  totals.files++;
   totals.passed += passed;
   summary.push(...skips.map(formatSkip), ...excused.map(({ name, reason }) => `excused  ${file}: ${name} (${reason})`));
-  recordFailures(result.failures, failed);
+  recordFailures(failures, failed);
   if (failed > 0 && output !== '') print(output.trimEnd().replace(/^/gm, '  | '));
 }
 

@@ -1,6 +1,6 @@
 /**
- * `npm test -- [--unit | --extended | --pre-release | --all] [--strict] [--seconds N] [PATH ...]` runs test files, in the order
- * of test-schedule.ts.
+ * `npm test -- [--unit | --extended | --pre-release | --all] [--strict] [--seconds N] [--journal DIRECTORY] [PATH ...]` runs
+ * test files, in the order of test-schedule.ts.
  *
  * - By default, it leaves out the extended and pre-release tests that test-selection.ts lists. `--extended`, `--pre-release` and
  *   `--unit` each select only those tests, and `--all` everything.
@@ -8,6 +8,7 @@
  *   bundles, so stack traces name the right lines.
  * - `--strict` fails on a skipped test unless test-skips.ts lists it. Without it, skipped tests are only reported.
  * - `--seconds` runs as many files as fit into that time, in the order of test-priority.ts, and lists the others.
+ * - `--journal` records each file that passes, and counts those that it has recorded without running them again.
  *
  * The last line is `N passed, N failed`. The exit code is 1 if anything failed, and 2 for invalid arguments.
  */
@@ -18,6 +19,7 @@ import { parseArgs } from 'node:util';
 import { bundlePrograms, loaderEnvironment } from './test-bundles.ts';
 import { formatSlowest, recordDurations } from './test-durations.ts';
 import { type FileResult, formatFailure, runTestFile, stopRunningTests } from './test-file.ts';
+import { formatResumed, TestJournal } from './test-journal.ts';
 import { type Preparation, preparations, preparationTimeoutMs, prepare } from './test-preparation.ts';
 import { prioritize, readRecentChanges } from './test-priority.ts';
 import { runInOrder, runScheduled, timeoutMsOf } from './test-schedule.ts';
@@ -45,7 +47,11 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   });
 }
 
-const finished = await runAll(selected);
+const journal = flags.journal === undefined ? undefined : new TestJournal(flags.journal);
+const { earlier, remaining } = journal?.split(selected) ?? { earlier: [], remaining: selected };
+print(...formatResumed(earlier, remaining));
+for (const result of earlier) record(result);
+const finished = await runAll(remaining);
 recordDurations(finished);
 print(
   ...formatSlowest(finished),
@@ -67,13 +73,14 @@ function readArguments() {
         all: flag,
         strict: flag,
         seconds: { type: 'string' },
+        journal: { type: 'string' },
       },
       allowPositionals: true,
     });
   } catch (error) {
     return refuse(
       'test',
-      `${(error as Error).message}\nusage: npm test -- [--unit | --extended | --pre-release | --all] [--strict] [--seconds N] [PATH ...]`,
+      `${(error as Error).message}\nusage: npm test -- [--unit | --extended | --pre-release | --all] [--strict] [--seconds N] [--journal DIRECTORY] [PATH ...]`,
     );
   }
 }
@@ -129,6 +136,7 @@ async function runAll(files: readonly string[]): Promise<FileResult[]> {
     const soFar = [...(results.get(group) ?? []), result];
     results.set(group, soFar);
     record(result);
+    journal?.record(result);
     if (flags.seconds !== undefined) showGroup(file.padEnd(64), [result]);
     else if (soFar.length === groups.get(group)?.length) showGroup(group, soFar);
   };
@@ -142,7 +150,7 @@ async function runAll(files: readonly string[]): Promise<FileResult[]> {
 }
 
 function formatLeftOut(): string[] {
-  const leftOut = selected.filter((file) => !finished.some((result) => result.file === file));
+  const leftOut = remaining.filter((file) => !finished.some((result) => result.file === file));
   if (leftOut.length === 0) return [];
   const nameOf = (file: string): string =>
     basename(file, '.test.ts') + (interrupted.includes(file) ? ' (stopped)' : '');

@@ -37,6 +37,19 @@ test('a failed seed is retried until it passes', () => {
   assert.equal(new Journal(path, 'third').passed(task(1))?.commit, 'second');
 });
 
+test('a mutant counts as passed once it was caught, whenever the next run has to end', () => {
+  const path = join(folder, 'mutants');
+  const mutant = { kind: 'mutant', scenario: 'fleet', name: 'no-sync', from: 1, seedsMax: 100, untilMs: 1 };
+  const survived = { task: mutant, caught: undefined, otherFailures: [], seedsRun: 100, seconds: 1 };
+  new Journal(path, 'first').append(survived);
+  const second = new Journal(path, 'second');
+  assert.equal(second.passed(mutant), undefined);
+  second.append({ ...survived, caught: { seed: 3, failure: { kind: 'safety', name: 'a rule', text: '', atMs: 1 } } });
+  const third = new Journal(path, 'third');
+  assert.equal(third.passed({ ...mutant, untilMs: 2 })?.commit, 'second');
+  assert.equal(third.passed({ ...mutant, name: 'no-fence' }), undefined);
+});
+
 test('a journal truncated at any byte keeps its complete lines and accepts new ones', () => {
   const path = join(folder, 'torn');
   for (const seed of [1, 2]) new Journal(path, 'first').append(done(seed));

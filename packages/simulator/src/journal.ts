@@ -1,15 +1,15 @@
 /**
- * Records each seed's result in a long run as a line of JSON, so that hours of work survive the process. Every line
- * names its commit, so a run that is resumed after a code change says so in its report.
+ * Records the result of each seed or mutant in a long run as a line of JSON, so that hours of work survive the process. Every
+ * line names its commit, so a run that is resumed after a code change says so in its report.
  */
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, readFileSync, truncateSync } from 'node:fs';
-import type { SeedDone, SeedTask } from './tasks.ts';
+import type { Done, MutantDone, MutantTask, SeedDone, SeedTask, Task } from './tasks.ts';
 
-export interface JournalEntry extends SeedDone {
+export type JournalEntry<Result extends Done = Done> = Result & {
   /** The commit of the code that ran, from `currentCommit`. */
   readonly commit: string;
-}
+};
 
 const lineStart = '{"commit":';
 
@@ -36,12 +36,14 @@ export class Journal {
   }
 
   /** Returns the entry only if this exact task passed in an earlier run, so that failed tasks are retried. */
-  passed(task: SeedTask): JournalEntry | undefined {
+  passed(task: SeedTask): JournalEntry<SeedDone> | undefined;
+  passed(task: MutantTask): JournalEntry<MutantDone> | undefined;
+  passed(task: Task): JournalEntry | undefined {
     const entry = this.#entries.get(keyOf(task));
-    return entry?.failure === undefined ? entry : undefined;
+    return entry !== undefined && hasPassed(entry) ? entry : undefined;
   }
 
-  append(done: SeedDone): void {
+  append(done: Done): void {
     appendFileSync(this.#path, `${JSON.stringify({ commit: this.#commit, ...done })}\n`);
   }
 }
@@ -56,14 +58,20 @@ export function currentCommit(): string {
   }
 }
 
-function keyOf({ scenario, seed, twice, faultsMs }: SeedTask): string {
-  return `${scenario} ${seed} ${twice} ${faultsMs}`;
+function keyOf(task: Task): string {
+  if (task.kind === 'mutant') return `${task.scenario} mutant ${task.name} ${task.from} ${task.seedsMax}`;
+  return `${task.scenario} seed ${task.seed} ${task.twice} ${task.faultsMs}`;
+}
+
+function hasPassed(done: Done): boolean {
+  if (done.task.kind === 'mutant') return (done as MutantDone).caught !== undefined;
+  return (done as SeedDone).failure === undefined;
 }
 
 function entryOf(line: string): JournalEntry | undefined {
   try {
     const entry = JSON.parse(line) as JournalEntry;
-    return entry.task.kind === 'seed' ? entry : undefined;
+    return ['seed', 'mutant'].includes(entry.task.kind) ? entry : undefined;
   } catch {
     return undefined;
   }

@@ -9,7 +9,7 @@
  * - `--mutants [name,...]` applies each mutant in turn and runs seeds until the failure that it names occurs. Without
  *   `--from`, the search starts at the mutant's own seed. The exit code is 1 if a mutant survives `--seeds` seeds.
  * - `--mutants --sample` applies only the scenario's fixed sample of mutants, which nearly every seed catches.
- * - `--journal FILE` records each seed and skips those that have already passed, so an interrupted run can resume.
+ * - `--journal FILE` records each seed or mutant and skips those that have already passed, so an interrupted run can resume.
  * - `--workers N` uses N threads, `--seconds T` starts no seed after that time, and `--keep-going` continues after a failure.
  * - `-o json` prints one JSON value instead of text.
  *
@@ -88,7 +88,7 @@ async function runSeeds(): Promise<number> {
     workers,
     print: values.trace ? print : undefined,
     onDone: (done) => {
-      journal?.append(done as SeedDone);
+      journal?.append(done);
       const failed = report.add(done as SeedDone);
       if (failed === undefined) return true;
       if (!isJson) print(describeFailure(failed));
@@ -131,10 +131,14 @@ async function catchMutants(): Promise<boolean> {
   const unknown = names.filter((name) => !known.some((task) => task.name === name));
   if (unknown.length > 0) refuse(`unknown mutant ${unknown.join(', ')}`);
   const tasks = known.filter(({ name }) => names.length === 0 || names.includes(name));
-  const results: MutantDone[] = [];
-  await performAll(tasks, {
+  const journal = openJournal();
+  const results: MutantDone[] = tasks.flatMap((task) => journal?.passed(task) ?? []);
+  const remaining = tasks.filter((task) => journal?.passed(task) === undefined);
+  if (results.length > 0 && !isJson) print(`${results.length} mutants come from the journal`);
+  await performAll(remaining, {
     workers,
     onDone: (done) => {
+      journal?.append(done);
       results.push(done as MutantDone);
       if (!isJson) print(describeMutant(done as MutantDone, values.trace));
       return true;

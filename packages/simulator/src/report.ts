@@ -37,7 +37,7 @@ export class Report {
   }
 
   /** Adds a seed that passed in an earlier run. It counts toward everything except seeds per second. */
-  addEarlier(entry: JournalEntry): void {
+  addEarlier(entry: JournalEntry<SeedDone>): void {
     this.add(entry);
     this.#earlier.add(entry.commit);
   }
