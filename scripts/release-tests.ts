@@ -2,8 +2,8 @@
 import { posix } from 'node:path';
 import type { Failure, FileResult } from './test-file.ts';
 
-/** 0.6.0. */
-export const lastRelease: string = '571d92d855c6aa98b358255bd6919b7fbb873111';
+/** 0.7.0. */
+export const lastRelease: string = '51b5200555a60f10aa1cf9fcda264b51108ae9b6';
 
 export interface Excuse {
   readonly file: string;
@@ -17,23 +17,7 @@ export interface Excuse {
   readonly mayPass?: boolean;
 }
 
-export const excuses: readonly Excuse[] = [
-  {
-    file: 'test/examples/outbox.test.ts',
-    name: "the schema is the example's, and upgrades a table of release 0.5.0 as the error advises",
-    error: /exampleSchema\.includes/,
-    reason:
-      "It compares the text of outbox.schema with the release's example, whose table the file's other tests still use.",
-  },
-  {
-    file: 'test/queues/queues.test.ts',
-    name: "a client's idle workers leave room on its connection for other calls",
-    error: /workers <= 64|falsy value/,
-    reason:
-      'All idle workers are now counted. The release counted only 64 of one client, which was a documented limit.',
-    mayPass: true,
-  },
-];
+export const excuses: readonly Excuse[] = [];
 
 /** Tests that use the product from outside, as globs that git also understands. */
 export const blackBoxTests: readonly string[] = [
@@ -59,11 +43,14 @@ const leftOut = [
 /** Quick files that cover the main interfaces, and need nothing but npm. */
 export const sample: readonly string[] = [
   'apps/cli/src/commands/produce.test.ts',
-  'test/fleet/{bad-input,groups,table,transactions}.test.ts',
+  'test/groups/groups.test.ts',
   'test/kafka/kafkajs.test.ts',
   'test/queues/queues.test.ts',
+  'test/records/bad-input.test.ts',
   'test/schemas/schemas.test.ts',
   'test/security/client.test.ts',
+  'test/tables/table.test.ts',
+  'test/transactions/transactions.test.ts',
 ];
 
 export function isLeftOut(file: string): boolean {

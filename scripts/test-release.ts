@@ -11,7 +11,7 @@
  */
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
-import { join, posix } from 'node:path';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { buildOverlay } from './release-overlay.ts';
 import { applyExcuses, type ExcusedResult, excuses, lastRelease, sample, staleExcuse } from './release-tests.ts';
@@ -39,7 +39,10 @@ const bundles = scratchDirectory('fleetmq-test-run-');
 const files = await buildOverlay(commit, overlay).catch((error: Error) =>
   refuse(program, `cannot extract ${commit} (a shallow clone needs \`git fetch --unshallow\`): ${error.message}`),
 );
-const candidates = files.filter((file) => !flags.sample || sample.some((glob) => posix.matchesGlob(file, glob)));
+const missing = flags.sample ? sample.filter((file) => !files.includes(file)) : [];
+if (missing.length > 0)
+  refuse(program, `the release lacks ${missing.join(', ')}: update the sample in scripts/release-tests.ts`);
+const candidates = flags.sample ? sample : files;
 const { selected, unmatched } = applyFilters(candidates, filters);
 if (unmatched.length > 0) refuse(program, `no selected test of the release matches ${unmatched.join(', ')}`);
 

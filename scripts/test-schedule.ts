@@ -6,10 +6,9 @@ import { tierOf } from './test-selection.ts';
 
 /**
  * These limit recovery or response times, or run nine servers, so they run first, one at a time, and with only one other file beside them.
- * The last release's tests, which follow the same schedule, have `hostile` in test/fleet.
  */
 const timed =
-  /^test\/(chaos\/|(data-path|fleet)\/hostile\.|backup\/disaster\.|liveness\/faults\.|shop\/(cluster|growth|memory)\.)/;
+  /^test\/(chaos\/|data-path\/hostile\.|backup\/disaster\.|liveness\/faults\.|shop\/(cluster|growth|memory)\.)/;
 /** These run one at a time, because each keeps every core busy with installs and builds. */
 const exclusive = /^test\/install\//;
 /** The shop mostly waits for its events to pass, so it starts early, while there is other work for the CPU. */
