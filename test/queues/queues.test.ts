@@ -331,8 +331,15 @@ test("the client's close lets running jobs finish and add others, and leases no 
   const other = await connect({ url: fleet.url });
   const queue = other.queue('closing', { value: codec.json() });
   const gate = Promise.withResolvers();
-  const worker = queue.work(({ value }) => gate.promise.then(() => void queue.add(10 * value)), { concurrency: 2 });
-  await counts('closing', { running: 2, waiting: 1 });
+  let started = 0;
+  const handle = async ({ value }) => {
+    started++;
+    await gate.promise;
+    void queue.add(10 * value);
+  };
+  const worker = queue.work(handle, { concurrency: 2 });
+  // The queue counts a job as running before its worker has received it.
+  await waitFor('both handlers to start', () => started === 2);
   const closed = other.close();
   gate.resolve();
   await Promise.all([closed, worker.done]);
@@ -346,16 +353,20 @@ test("the client's close lets running jobs finish and add others, and leases no 
 test('a close that times out, or an aborted worker, returns the job without using an attempt', async () => {
   const queue = await create('stuck');
   await queue.add(1);
-  const untilAborted = ({ signal }) => new Promise((_, reject) => signal.addEventListener('abort', reject));
+  let started = 0;
+  const untilAborted = ({ signal }) => {
+    started++;
+    return new Promise((_, reject) => signal.addEventListener('abort', reject));
+  };
   const aborting = new AbortController();
   const aborted = queue.work(untilAborted, { signal: aborting.signal });
-  await counts('stuck', { running: 1 });
+  await waitFor('the handler to start', () => started === 1);
   aborting.abort();
   await aborted.done;
   await counts('stuck', { waiting: 1 });
 
   const worker = queue.work(untilAborted);
-  await counts('stuck', { running: 1 });
+  await waitFor('the handler to start again', () => started === 2);
   const timedOut = assert.rejects(worker.close({ timeoutMs: 5000 }), { code: 'TIMEOUT' });
   fleet.clock.advance(5000);
   await timedOut;

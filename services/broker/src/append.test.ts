@@ -10,7 +10,8 @@ import { record } from './testing/one-broker.ts';
 const topicPartition = { topic: 'a', partition: 0 };
 
 async function start(ids, level = 12) {
-  const fleet = await TestFleet.start(ids);
+  // A stopped follower must stay in the ISR, however long a test takes.
+  const fleet = await TestFleet.start(ids, { lagTimeMaxMs: 600_000 });
   fleet.controller.setLevel(level);
   const topic = fleet.controller.createTopic('a', ids);
   const replicaOf = (id) => fleet.broker(id).partitions.byName('a', 0);
