@@ -199,6 +199,61 @@ test('times that differ by more than their tolerance start by time, also after a
   }
 });
 
+test('a series of closely spaced times starts by time, also across failovers', () => {
+  for (const [sender, gapMs] of Object.entries({ client: 30, endUser: 30, olderClient: 25, publish: 200 })) {
+    for (const event of [undefined, park, failOver]) {
+      const here = new Evicting();
+      const atMs = here.timeMs + 9_000;
+      const offsets = Array.from({ length: 30 }, (_, count) => {
+        const { offset } = here.add({ key: 'k', ...senders[sender](atMs - count * gapMs, here.timeMs) });
+        event?.(here);
+        here.pass(1);
+        return offset;
+      });
+      here.pass(10_000);
+      // The first two may count as the same time.
+      assert.deepEqual(run(here).slice(0, -2), offsets.slice(2).reverse(), `${sender}, ${event?.name}`);
+    }
+  }
+});
+
+test('whatever the delays, a job is put off by at most the tolerance, and equal delays keep their order', () => {
+  const step = fc.record({
+    delayMs: fc.integer({ min: 500, max: 515 }).map((count) => 10 * count),
+    pauseMs: fc.constantFrom(0, 0, 1, 20),
+    event: fc.constantFrom(undefined, undefined, park, failOver),
+  });
+  const property = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (history) => {
+    const here = new Evicting();
+    const lastDueMs = new Map();
+    for (const { delayMs, pauseMs, event } of history) {
+      here.pass(pauseMs);
+      const { dueMs } = here.add({ key: 'k', delay: `${delayMs}`, sentMs: here.timeMs });
+      assert.ok(dueMs <= here.timeMs + delayMs + 1 + 40);
+      assert.ok(dueMs >= (lastDueMs.get(delayMs) ?? 0));
+      lastDueMs.set(delayMs, dueMs);
+      event?.(here);
+    }
+  });
+  fc.assert(property, { numRuns: 200 });
+});
+
+test('jobs with the same delay keep their order when only the first is for the time of a slow job', () => {
+  for (const event of [undefined, failOver]) {
+    const here = new Evicting();
+    const slow = senders.olderClient(here.timeMs + 2_000, here.timeMs);
+    here.pass(500);
+    here.add({ key: 'k', ...slow });
+    for (let count = 0; count < 3; count++) {
+      here.pass(30);
+      here.add({ key: 'k', delay: '1500', sentMs: here.timeMs });
+      event?.(here);
+    }
+    here.pass(10_000);
+    assert.deepEqual(run(here), [0, 1, 2, 3]);
+  }
+});
+
 test('an intended time makes no job earlier, affects no other key, and puts a job off by at most 10 s', () => {
   const here = new Evicting();
   const waitOf = (key, delay, time = '~1') => here.add({ key, time, delay }).dueMs - here.timeMs - 1;

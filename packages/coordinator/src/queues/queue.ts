@@ -189,7 +189,7 @@ export class Queue {
     const barrier = isBackdated(job) ? this.schedule.barrierOf(job.key) : undefined;
     if (barrier !== undefined) placeBehind(job, barrier);
     if (fields.hasDelay) job.waitMs = Math.max(1, job.dueMs - job.addedMs);
-    this.#sameTimes.remember(job);
+    this.#sameTimes.remember(job, fields.dueMs);
     this.index.add(job);
     this.countdowns.onAdded(job);
     if (job.state === 'archived') this.#onEvent('dead', job);

@@ -5,6 +5,9 @@
  *
  * It must never make a job due earlier, so no sender can pass another job by what it claims to have meant. Comparing due times
  * with a tolerance instead would not be transitive, and would not stop a job from starting just before its predecessor is due.
+ *
+ * Shifts must never chain toward earlier times, or delays of 2000, 1970, 1940 ms and so on would all end with the first. A job that
+ * was meant for an earlier time than its predecessor therefore waits only for that one's unshifted due time.
  */
 import { assert } from '@fleetmq/shared';
 import type { JobTable } from './job-table.ts';
@@ -23,6 +26,8 @@ const recalledPagesMax = 200;
 interface Entry extends Intent {
   addedMs: number;
   dueMs: number;
+  /** The due time before `align` put the job off. */
+  unshiftedMs: number;
 }
 
 export class SameTimes {
@@ -54,7 +59,7 @@ export class SameTimes {
     this.#unrecalled ??= newestTimedPages(this.#table);
     for (let page = this.#unrecalled.at(-1); page !== undefined; page = this.#unrecalled.at(-1)) {
       if (page.summary !== undefined) return page;
-      for (const job of page.jobs) this.remember(job);
+      for (const job of page.jobs) this.#recall(job);
       this.#unrecalled.pop();
     }
     return undefined;
@@ -69,17 +74,17 @@ export class SameTimes {
     if (this.#currentCount === 0) return;
     const ownMs = job.dueMs || job.addedMs;
     let dueMs = ownMs;
-    for (const entry of this.#entriesNear(job.key, intent)) {
-      const isLater = entry.dueMs > dueMs && entry.dueMs <= ownMs + shiftMaxMs;
-      if (isLater && mayBeSameTime(entry, intent, entry.addedMs === job.addedMs)) dueMs = entry.dueMs;
+    for (const entry of this.#predecessorsOf(job, intent)) {
+      const untilMs = intent.timeMs < entry.timeMs ? entry.unshiftedMs : entry.dueMs;
+      if (untilMs <= ownMs + shiftMaxMs) dueMs = Math.max(dueMs, untilMs);
     }
     if (dueMs === ownMs) return;
     job.dueMs = dueMs;
     job.intent = intent;
   }
 
-  /** Call this for each job that is admitted. */
-  remember(job: Job): void {
+  /** Call this for each job that is admitted, with the due time that it had before `align`. */
+  remember(job: Job, ownMs: number): void {
     const { key, addedMs, dueMs } = job;
     const intent = dueMs > addedMs ? intentOf(job) : undefined;
     if (intent === undefined) return;
@@ -90,12 +95,14 @@ export class SameTimes {
     const name = bucketOf(key, timeMs);
     const bucket = this.#current.get(name) ?? [];
     const same = bucket.find((entry) => entry.timeMs === timeMs && entry.source === source);
+    const unshiftedMs = Math.min(dueMs, Math.max(ownMs, same?.unshiftedMs ?? 0));
     if (same !== undefined) {
       same.addedMs = addedMs;
       same.dueMs = dueMs;
+      same.unshiftedMs = unshiftedMs;
       return;
     }
-    this.#current.set(name, bucket.concat({ timeMs, source, addedMs, dueMs }));
+    this.#current.set(name, bucket.concat({ timeMs, source, addedMs, dueMs, unshiftedMs }));
     this.#currentCount++;
   }
 
@@ -106,6 +113,14 @@ export class SameTimes {
     if (waitingCount === 0) this.#startGeneration(new Map());
   }
 
+  /** Pages do not store unshifted times. If a job may have been put off, the time that it was meant for is the best estimate. */
+  #recall(job: Job): void {
+    const intent = intentOf(job);
+    if (intent === undefined) return;
+    const mayBeShifted = this.#predecessorsOf(job, intent).some(({ dueMs }) => dueMs >= job.dueMs);
+    this.remember(job, mayBeShifted ? intent.timeMs : job.dueMs);
+  }
+
   #startGeneration(previous: Map<string, Entry[]>): void {
     this.#previous = previous;
     this.#previousCount = previous.size === 0 ? 0 : this.#currentCount;
@@ -113,13 +128,14 @@ export class SameTimes {
     this.#currentCount = 0;
   }
 
-  #entriesNear(key: number, { timeMs }: Intent): Entry[] {
+  /** Returns the entries of the job's key that may have been meant for the same time. */
+  #predecessorsOf({ key, addedMs }: Job, intent: Intent): Entry[] {
     let entries: Entry[] = [];
     for (const step of [-slackMs.append, 0, slackMs.append]) {
-      const name = bucketOf(key, timeMs + step);
+      const name = bucketOf(key, intent.timeMs + step);
       entries = entries.concat(this.#previous.get(name) ?? [], this.#current.get(name) ?? []);
     }
-    return entries;
+    return entries.filter((entry) => mayBeSameTime(entry, intent, entry.addedMs === addedMs));
   }
 }
 
