@@ -49,6 +49,65 @@ test('after a clock that was ahead is corrected, times are right, no record is o
   });
 });
 
+test('a restore has every record from before its time, although the clock jumped ahead meanwhile', async (t) => {
+  using store = storeDirectory();
+  await using fleet = await startBackedUp(store.path, {
+    topics: { orders: { config: { 'retention.ms': '-1' } } },
+    broker: { 'backup.interval-ms': '1h' },
+  });
+  const { client, clock } = fleet;
+  const { backup } = client.admin;
+  const wallMs = clock.wallMs.bind(clock);
+  let errorMs = 0;
+  t.mock.method(clock, 'wallMs', () => wallMs() + errorMs);
+  const written = [];
+  const add = async (value) => {
+    await write(client, 'orders', [value]);
+    written.push(value);
+  };
+  const check = async (as, at, expected) => {
+    await restore(client, { topic: 'orders', as, at });
+    assert.deepEqual(await valuesOf(client, as), expected, as);
+  };
+
+  await backup.sync();
+  errorMs = 60_000;
+  await add('dated after the time, but before its point');
+  errorMs = 0;
+  await add('dated correctly');
+  clock.advance(10_000);
+  const afterJumpMs = wallMs();
+  clock.advance(120_000);
+  await add('too late');
+  await backup.sync();
+  await check('brief-jump', afterJumpMs, written.slice(0, -1));
+
+  errorMs = 2 * dayMs;
+  await add('in the first point that is ahead');
+  const aheadMs = await backup.sync();
+  await add('in the second');
+  await backup.sync();
+  const whileAheadMs = wallMs();
+  const writtenWhileAhead = [...written];
+  clock.advance(10_000);
+  errorMs = 0;
+  await check('still-ahead', whileAheadMs, writtenWhileAhead);
+  await add('after the correction');
+  await backup.sync();
+  await check('corrected', whileAheadMs, writtenWhileAhead);
+  await check('future', aheadMs + 1, written);
+
+  errorMs = 3 * dayMs;
+  await add('before the deletion');
+  await backup.sync();
+  errorMs = 0;
+  await client.admin.deleteTopic('orders');
+  await client.admin.createTopic('orders');
+  await backup.sync();
+  const [, advised] = /restore to (\S+Z)/.exec((await backup.plan({ topic: 'orders', as: 'copy' })).notes.join());
+  await check('earlier-topic', Date.parse(advised), written);
+});
+
 test('a backup that is behind after a downtime raises a condition only if it does not catch up', async () => {
   using store = storeDirectory();
   await using fleet = await startBackedUp(store.path, { brokers: 2 });

@@ -147,17 +147,17 @@ interface Rehearsal {
 async function expectationOf(
   { counts, fail, seed }: FleetWorld,
   { ledger: { skewMs }, points }: BackupWatch,
-  { backup: { archive, history, newest }, disaster, timeMs, restored }: Rehearsal,
+  { backup: { archive, history }, disaster, timeMs, restored }: Rehearsal,
 ): Promise<Expectation> {
   const name = `after a disaster at ${Math.floor(disaster.atMs)}, the restore to ${timeMs ?? 'the end'}`;
   const { time, problems = [] } = restored.plan.summary ?? {};
   const planMs = time === undefined ? 0 : timestampMs(time);
   const earlier = history.points.filter((point) => point.timeMs < (timeMs ?? Number.POSITIVE_INFINITY));
-  const next = timeMs === undefined ? newest : history.at(timeMs, 0).point;
+  const { point: next, before } = history.at(timeMs ?? Number.POSITIVE_INFINITY, 0);
   counts.add(
     `restores: ${problems.length > 0 ? 'with problems' : `to ${timeMs === undefined ? 'the end' : 'a time'}`}`,
   );
-  if (problems.length > 0 && next.isComplete && !(timeMs && (await hasBreak(archive, history.previous(next), next)))) {
+  if (problems.length > 0 && next.isComplete && !(timeMs && (await hasBreak(archive, before, next)))) {
     fail(
       'safety',
       'the plan of a complete point has no problems',

@@ -131,6 +131,20 @@ test('a cut that includes a commit moves past all its writes, and past those of 
   );
 });
 
+test('a cut that is raised counts the commits that it passes, and can be lowered again', () => {
+  const cut = new Cut();
+  for (const key of ['a', 'b']) cut.set(key, 10);
+  cut.onWrite('a', 'local', 11);
+  cut.onCommit('a', 'local', 12);
+  cut.onCommit('a', 'spread', 13);
+  cut.raise('a', 20);
+  cut.set('a', 14);
+  cut.onCommit('a', 'late', 15);
+  cut.onWrite('b', 'spread', 12);
+  assert.equal(cut.close(), 1);
+  assert.deepEqual([[...cut.committed], cut.offsetOf('a'), cut.offsetOf('b')], [['local', 'spread'], 14, 12]);
+});
+
 test("a reading counts only if it is the current leader's and every broker in service has responded", () => {
   const metadata = {
     version: 5,

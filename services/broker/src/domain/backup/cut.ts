@@ -43,6 +43,16 @@ export class Cut {
     this.#logOf(key).cutOffset = cutOffset;
   }
 
+  /**
+   * Moves a log's tentative cut forward again, past every write and commit of that log that has been reported. The caller
+   * may then lower it as before.
+   */
+  raise(key: string, cutOffset: number): void {
+    const log = this.#logOf(key);
+    for (const writes of this.#writes.values()) writes.delete(log);
+    this.#extend(log, cutOffset);
+  }
+
   offsetOf(key: string): number {
     return this.#logOf(key).cutOffset;
   }

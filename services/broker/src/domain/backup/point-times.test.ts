@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import fc from 'fast-check';
 import { BoundedWall } from '../bounded-wall.ts';
 import { History } from './history.ts';
 
@@ -20,13 +21,40 @@ test('a restore ends in the point after its time, whichever way the clock has ju
     ['after the corrected end', [10, 900, 12], 13, 14, 12],
     ['a time that was passed twice', [10, 12, 14, 11, 13, 15], 12.5, 16, 13],
     ['behind, and corrected', [10, 11, 1, 2, 14], 10.5, 15, 11],
-    ['still behind', [10, 11, 1, 2], 10.5, 3, 11],
+    ['behind twice', [10, 11, 1, 2, 14, 15, 1, 18], 10.5, 19, 11],
+    ['while the clock was ahead', [10, 900, 901, 12, 13], 11.5, 14, 12],
+    ['while the clock was slightly ahead', [10, 12, 14, 11, 13], 10.5, 16, 11],
+    ['still ahead', [10, 900, 901], 11.5, 12, 901],
+    ['a broker whose own clock is behind', [10, 11, 12], 10.5, 1, 11],
   ]) {
     const { point, wasBehind } = historyOf(hours).at(at * hour, now * hour);
     assert.deepEqual([point.timeMs / hour, wasBehind], [expected, false], name);
   }
   assert.equal(historyOf([10, 11, 1, 2, 14]).at(12 * hour, 15 * hour).wasBehind, true);
   assert.equal(historyOf([900, 901, 12, 13]).firstMs, 12 * hour);
+});
+
+test('if the clock may have been either ahead or behind, a restore gets the later records and says so', () => {
+  for (const [name, hours, at, now, expected] of [
+    ['ahead and corrected, or still behind', [40, 41, 1, 2], 40.5, 3, 2],
+    ['ahead twice, or behind and corrected', [40, 41, 1, 2, 45], 40.5, 3, 45],
+    ['ahead before a downtime, or behind after one', [9, 20, 21, 10, 11, 23], 20.5, 24, 23],
+  ]) {
+    const { point, wasBehind } = historyOf(hours).at(at * hour, now * hour);
+    assert.deepEqual([point.timeMs / hour, wasBehind], [expected, true], name);
+  }
+});
+
+test('a restore ends in no point from before its time, whenever the clock was days ahead or behind', () => {
+  const errors = fc.array(fc.constantFrom(0, 0, 0, 500, 800, -500, -800), { minLength: 1, maxLength: 12 });
+  const property = fc.property(errors, fc.nat(), (errorHours, pick) => {
+    const trueHours = [0, ...errorHours].map((_, index) => 1_000 + index);
+    const history = historyOf(trueHours.map((each, index) => each + (errorHours[index - 1] ?? 0)));
+    const index = pick % trueHours.length;
+    const { point } = history.at((trueHours[index] + 0.5) * hour, (trueHours.at(-1) + 1) * hour);
+    assert.ok(history.points.indexOf(point) >= Math.min(index + 1, trueHours.length - 1));
+  });
+  fc.assert(property, { numRuns: 2_000 });
 });
 
 test('a misdated point expires with the next correctly dated one', () => {

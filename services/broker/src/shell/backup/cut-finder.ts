@@ -62,7 +62,7 @@ interface Scanner {
  */
 export async function findCut(
   sources: readonly NamedSource[],
-  { timeMs, after }: Pick<ChosenPoints, 'timeMs' | 'after'>,
+  { timeMs, writtenByMs }: Pick<ChosenPoints, 'timeMs' | 'writtenByMs'>,
   problems: Problems,
   queues: QueueStates,
   reader: ReaderOptions,
@@ -102,10 +102,16 @@ export async function findCut(
     while (cursor.next() === 'frame') {
       const { baseOffset, appendTimeMs } = cursor.trailer;
       const start = Math.max(baseOffset, source.range.startOffset);
-      if (appendTimeMs > timeMs && start >= source.windowOffset && start < source.cutOffset) {
-        // Append times stay ahead after a clock has been set back (P23), so such a frame may well precede the time.
-        if (appendTimeMs > after.timeMs + clockToleranceMs) hasMisdated = true;
-        else if (start < cut.offsetOf(key)) cut.set(key, start);
+      if (start >= source.windowOffset && start < source.cutOffset) {
+        const isBeforeCut = start < cut.offsetOf(key);
+        if (appendTimeMs <= timeMs) {
+          // The frame at the cut was dated ahead, since this one follows it. The queues' state before this frame has been
+          // dropped already, and an older state only makes jobs run again.
+          if (!isBeforeCut && source.topic !== queuesTopic) cut.raise(key, source.cutOffset);
+        } else if (appendTimeMs > writtenByMs + clockToleranceMs) {
+          // Append times stay ahead after a clock has been set back (P23), so such a frame may well precede the time.
+          hasMisdated = true;
+        } else if (isBeforeCut) cut.set(key, start);
       }
       scanner.onFrame(cursor);
     }
@@ -191,7 +197,7 @@ function groupScanner(key: string, cut: Cut, { decidedOffset }: NamedSource, gro
       for (const [record] of recordsOf(cursor, decodeGroupRecord)) {
         if (record.kind === 'staged') noteStaged(record, endOffset);
         previous = record;
-        if (endOffset <= cut.offsetOf(key)) groups.apply(record);
+        if (later.length === 0 && endOffset <= cut.offsetOf(key)) groups.apply(record);
         else later.push({ record, endOffset });
       }
     },

@@ -6,14 +6,16 @@ import { equals } from '@bufbuild/protobuf';
 import { type ArchiveMetadata, ArchiveMetadataSchema, type ArchiveTopic } from '@fleetmq/gen/broker/archive';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { PointName } from '../../domain/backup/names.ts';
-import { clockToleranceMs, nextSetBack } from '../../domain/backup/point-times.ts';
+import { clockToleranceMs, nextSetBack, type PointAt } from '../../domain/backup/point-times.ts';
 import type { Point } from '../store/archive.ts';
 import { type ClusterBackup, formatTime } from './catalog.ts';
 
 export interface ChosenPoints {
-  /** The point that precedes `after`, or undefined if `after` is the backup's first point. */
+  /** The point that precedes `after`, apart from any that are dated ahead. It is undefined if `after` is the first. */
   readonly before: Point | undefined;
   readonly after: Point;
+  /** The latest time at which `after` can have been written. */
+  readonly writtenByMs: number;
   /** The time at which the records are cut off. It is Infinity if the restore takes everything up to `after`. */
   readonly timeMs: number;
   /** The metadata of the last point at or before `timeMs`. */
@@ -45,8 +47,8 @@ export async function choosePoints(
     const text = `the backup of cluster ${archive.clusterId} starts at ${formatTime(history.firstMs)}, after ${formatTime(timeMs)}`;
     throw new DomainError('BACKUP_NOT_FOUND', text);
   }
-  const name = timeMs === undefined ? newest : choosePoint(backup, timeMs, nowMs, notes);
-  const chosen = await load(backup, name, timeMs, signal);
+  const names = timeMs === undefined ? endingIn(backup, newest) : choosePoint(backup, timeMs, nowMs, notes);
+  const chosen = await load(backup, names, timeMs, signal);
   if (topic === '') return chosen;
 
   const { deletions, topics } = await archive.readMetadata(chosen.after, signal);
@@ -55,7 +57,8 @@ export async function choosePoints(
   const isLive = topics.some(({ state }) =>
     existed ? state?.topicId === existed.state?.topicId : state?.name === topic,
   );
-  if (isLive) {
+  // The time that the note below advises must select the deleted topic even if a wrong clock has dated it.
+  if (isLive && timeMs !== Number(deleted?.timeMs)) {
     if (deleted !== undefined) {
       notes.push(
         `An earlier topic named ${topic} was deleted. To restore that one instead, restore to ${formatTime(Number(deleted.timeMs))}.`,
@@ -71,35 +74,38 @@ export async function choosePoints(
     );
   }
   notes.push(`Topic ${topic} was deleted soon after ${formatTime(last.timeMs)}.`);
-  return await load(backup, last, undefined, signal);
+  return await load(backup, endingIn(backup, last), undefined, signal);
 }
 
-/** Returns the point in which a restore to `timeMs` ends, and notes if it cannot end at exactly that time. */
-function choosePoint({ history, newest }: ClusterBackup, timeMs: number, nowMs: number, notes: string[]): PointName {
-  const { point, wasBehind } = history.at(timeMs, nowMs);
-  const setBack = nextSetBack(history.points, point);
+function endingIn({ history }: ClusterBackup, point: PointName): PointAt {
+  return { point, before: history.previous(point), writtenByMs: point.timeMs, wasBehind: false };
+}
+
+/** Returns the points for a restore to `timeMs`, and notes if it cannot end at exactly that time. */
+function choosePoint({ history, newest }: ClusterBackup, timeMs: number, nowMs: number, notes: string[]): PointAt {
+  const found = history.at(timeMs, nowMs);
+  const { point, before, wasBehind } = found;
+  const setBack = nextSetBack(history.points, before !== undefined && timeMs < point.timeMs ? before : point);
   if (timeMs > point.timeMs) notes.push(`The backup ends at ${formatTime(newest.timeMs)}, before the requested time.`);
-  if (wasBehind) {
-    notes.push(
-      `The backup's clock may have been behind at that time, so records up to ${formatTime(point.timeMs)} may be included.`,
-    );
-  }
+  if (wasBehind) notes.push("The backup's clock may have been behind at that time, so later records may be included.");
   if (setBack !== undefined) {
     const [from, to] = [formatTime((history.previous(setBack) as PointName).timeMs), formatTime(setBack.timeMs)];
-    notes.push(
-      `The backup's clock was later set back from ${from} to ${to}. If it was already ahead at the requested time, the restore lacks records from before that time. A restore to ${to} has them all.`,
-    );
-  } else if (point.timeMs > Math.max(timeMs, nowMs + clockToleranceMs)) {
+    const effect =
+      setBack.round <= point.round
+        ? 'The restore may include records from after the requested time.'
+        : 'If it was already ahead at the requested time, the restore lacks records from before that time. A restore without a time has them all.';
+    notes.push(`The backup's clock was later set back from ${from} to ${to}. ${effect}`);
+  } else if (found.writtenByMs > Math.max(timeMs, nowMs + clockToleranceMs)) {
     notes.push(
       `The next restore point is dated ${formatTime(point.timeMs)}, which is in the future, so the restore may lack records from before the requested time. A restore without a time has them all.`,
     );
   }
-  return point;
+  return found;
 }
 
 async function load(
   { archive, history }: ClusterBackup,
-  name: PointName,
+  { point: name, before: previous, writtenByMs }: PointAt,
   wantedMs: number | undefined,
   signal: AbortSignal,
 ): Promise<ChosenPoints> {
@@ -118,12 +124,19 @@ async function load(
     archive.readPoint(point, signal).catch(advise(({ round }) => round < point.round));
   const readMetadata = (point: PointName): Promise<ArchiveMetadata> =>
     archive.readMetadata(point, signal).catch(advise(({ round }) => round < point.edition));
-  const previous = history.previous(name);
   const after = await readPoint(name);
   const before = previous && (await readPoint(previous));
   const later = await readMetadata(name);
   if (before === undefined || wantedMs === undefined || wantedMs >= after.timeMs) {
-    return { before, after, timeMs: Number.POSITIVE_INFINITY, metadata: later, newTopics: [], hasLaterChanges: false };
+    return {
+      before,
+      after,
+      writtenByMs,
+      timeMs: Number.POSITIVE_INFINITY,
+      metadata: later,
+      newTopics: [],
+      hasLaterChanges: false,
+    };
   }
   const metadata = await readMetadata(before);
   const hasLaterChanges = !equals(ArchiveMetadataSchema, metadata, later);
@@ -136,6 +149,7 @@ async function load(
   return {
     before,
     after,
+    writtenByMs,
     timeMs: wantedMs,
     metadata,
     hasLaterChanges,
