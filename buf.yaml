@@ -37,10 +37,6 @@ lint:
     RPC_RESPONSE_STANDARD_NAME: *irregular_rpcs
     RPC_REQUEST_RESPONSE_UNIQUE: *irregular_rpcs
 breaking:
+  # This is the strictest category. An exception here would apply to every baseline, so exceptions are in scripts/contract.ts.
   use:
-    - PACKAGE
-    - WIRE_JSON
-  except:
-    # Unlike in the oldest baseline, Record.key and Record.value have explicit presence, because an absent value is a
-    # tombstone. The wire format is the same.
-    - FIELD_SAME_CARDINALITY
+    - FILE

@@ -8,6 +8,7 @@ import { existsSync, globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { conditionsPage, conditionsPagePath } from './conditions-page.ts';
+import { baselines, checkCompatibility } from './contract.ts';
 import { errorsPage, errorsPagePath } from './errors-page.ts';
 import { importRules, importRulesPath } from './import-rules.ts';
 import { formatSeconds, refuse, root, runTool, type ToolResult } from './tools.ts';
@@ -18,14 +19,13 @@ interface Check {
   readonly run: () => Promise<ToolResult>;
 }
 
-const baselines = globSync('proto/baseline/*.binpb', { cwd: root }).sort();
 const allChecks: readonly Check[] = [
   { name: 'format, lint, fence', run: () => runTool('biome', ['ci', '--colors=off', '--max-diagnostics=60', '.']) },
   { name: 'types', run: () => runTool('tsc', ['-b']) },
   { name: 'contract: lint', run: () => runTool('buf', ['lint']) },
   ...baselines.map((baseline) => ({
-    name: `contract: ${baseline.replace(/.*\/|\.binpb$/g, '')}`,
-    run: () => runTool('buf', ['breaking', '--against', baseline]),
+    name: `contract: ${baseline}`,
+    run: () => checkCompatibility(baseline),
   })),
   { name: 'contract: baseline', run: requireBaseline },
   { name: 'generated code', run: compareGenerated },
@@ -57,9 +57,7 @@ process.exitCode = failed === 0 ? 0 : 1;
 
 /** Compatibility is promised against images; without one, the check above would pass by not being there. */
 async function requireBaseline(): Promise<ToolResult> {
-  const missing = baselines.includes(join('proto', 'baseline', 'design.binpb'))
-    ? ''
-    : 'proto/baseline/design.binpb is missing';
+  const missing = baselines.includes('design') ? '' : 'proto/baseline/design.binpb is missing';
   return { code: missing === '' ? 0 : 1, output: missing, tookMs: 0 };
 }
 
