@@ -4,13 +4,13 @@
  */
 import { existsSync, mkdirSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
-import { isRecent, nodeVersion, oldest, privateNode } from '../apps/cli/bin/node-runtime.mjs';
+import { isRecent, nodeVersion, oldestFor, privateNode } from '../apps/cli/bin/node-runtime.mjs';
 
 /** Returns the path of the binary. `modules` is the workspace's node_modules. Throws an error with a one-line message. */
 export function workspaceNode(modules, { execPath, versions } = process) {
   // `npm run` starts an earlier download through the link below, and the pinned version may have changed since.
   if (isRecent(versions.node) && !execPath.startsWith(modules + sep)) return execPath;
-  const binary = privateNode(nodeVersion, join(modules, '.cache'), oldest);
+  const binary = privateNode(nodeVersion, join(modules, '.cache'), oldestFor(versions.node));
   // On Windows, creating a symbolic link requires a privilege.
   if (process.platform !== 'win32') link(join(modules, '.bin', 'node'), binary);
   return binary;

@@ -26,7 +26,7 @@ const running = (node, execPath = '/usr/bin/node') => ({ execPath, versions: { n
 describe('the Node of the workspace', { skip: process.platform === 'win32' && 'needs a POSIX shell' }, () => {
   test("is the machine's own if that is recent, even where nothing can be downloaded", (t) => {
     const modules = workspace(t, 'exit 1');
-    for (const version of ['24.21.0', '24.100.0', '26.0.0']) {
+    for (const version of ['24.21.0', '24.100.0', '26.8.0-alpha.0.0.0', '26.8.1', '26.15.1', '27.0.0']) {
       assert.equal(workspaceNode(modules, running(version)), '/usr/bin/node');
     }
     assert.ok(!existsSync(modules));
@@ -34,7 +34,8 @@ describe('the Node of the workspace', { skip: process.platform === 'win32' && 'n
 
   test('is the pinned one, linked into .bin, under an old Node or an earlier download', (t) => {
     const modules = workspace(t, installsNodeThatExits(0));
-    for (const current of [running('20.20.2'), running('24.9.0'), running('24.22.0', join(modules, 'old', 'node'))]) {
+    const old = ['20.20.2', '22.30.0', '24.9.0', '24.20.0', '25.0.0', '25.9.0', '25.30.0', '26.0.0', '26.7.9'];
+    for (const current of [...old.map((node) => running(node)), running('24.22.0', join(modules, 'old', 'node'))]) {
       assert.equal(workspaceNode(modules, current), realpathSync(join(modules, '.bin', 'node')));
     }
   });
@@ -45,6 +46,7 @@ describe('the Node of the workspace', { skip: process.platform === 'win32' && 'n
       () => workspaceNode(modules, running('22.0.0')),
       /does not run on this system\); install Node 24\.21\.0 or later$/,
     );
+    assert.throws(() => workspaceNode(modules, running('25.9.0')), /install Node 26\.8\.0 or later$/);
     assert.ok(!existsSync(join(modules, '.bin', 'node')));
   });
 });

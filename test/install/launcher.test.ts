@@ -64,6 +64,22 @@ describe(`on Node ${earlyVersion}`, { skip: process.platform !== 'linux' && 'may
     assert.equal(await project.run(`${early} bin/fleetmq.mjs cat /dev/fd/5 5< <(echo substituted)`), 'substituted\n');
   });
 
+  test('also avoids the later versions that can hang, unless the private Node lacks one of its flags', async () => {
+    // The private Node inherits the flag that loads this file, and must not claim the version too.
+    project.write(
+      'claim.cjs',
+      `if (process.versions.node === '${earlyVersion}') {
+         Object.defineProperty(process.versions, 'node', { value: process.env.CLAIM });
+         if (process.env.FLAG) process.execArgv.push(process.env.FLAG);
+       }`,
+    );
+    const versionWith = (env) => project.run(`${env} ${early} --require ./claim.cjs bin/fleetmq.mjs version`);
+    assert.equal(await versionWith('CLAIM=25.9.0'), nodeVersion);
+    assert.equal(await versionWith('CLAIM=26.7.0'), nodeVersion);
+    assert.equal(await versionWith('CLAIM=26.8.1'), '26.8.1');
+    assert.equal(await versionWith('CLAIM=26.7.0 FLAG=--flag-of-a-later-node'), '26.7.0');
+  });
+
   test('runs silently without the download, and attempts it only once a day', async () => {
     project.write('npm', '#!/bin/sh\necho attempt >>"$ATTEMPTS"\nexit 1');
     await project.run('mkdir failing && mv npm failing && chmod +x failing/npm');

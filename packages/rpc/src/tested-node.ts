@@ -1,17 +1,25 @@
 /**
  * Decides whether this process may rely on undocumented behavior of Node: who else uses a buffer that Node has delivered, when
  * Node stops reading one that it was given, and the private state of sockets and streams. A minor release has changed such
- * behavior before, so any version that is not listed takes the plain path, which copies what it sends and leaves Node's
- * objects to the garbage collector. docs/internals/data-path.md lists the differences, and says how to add a version.
+ * behavior before, so any minor version that is not listed takes the plain path, which copies what it sends and leaves
+ * Node's objects to the garbage collector. docs/internals/data-path.md lists the differences, and says how to add a version.
  */
 import type { Logger } from '@fleetmq/shared';
 
-export const testedNodeVersions: readonly string[] = ['24.21.0', '24.23.0', '24.24.0', '26.15.1'];
+/** The releases on which the tests have run. Each stands for every patch release of its minor version. */
+export const testedNodeVersions: readonly string[] = ['24.21.0', '24.23.0', '24.24.0', '26.8.0', '26.15.1'];
+
+export function isTestedVersion(version: string): boolean {
+  return testedNodeVersions.some((tested) => minorOf(tested) === minorOf(version));
+}
+
+function minorOf(version: string): string {
+  return version.split('.', 2).join('.');
+}
 
 /** Other runtimes report a Node version too, but have their own internals. */
 export const isTestedNode: boolean =
-  testedNodeVersions.includes(process.versions.node) &&
-  !['bun', 'deno', 'electron'].some((runtime) => runtime in process.versions);
+  isTestedVersion(process.versions.node) && !['bun', 'deno', 'electron'].some((runtime) => runtime in process.versions);
 
 let hasLogged = false;
 
