@@ -21,6 +21,7 @@ import {
   type Timers,
 } from '@fleetmq/shared';
 import { LimitExceeded, shortages } from '@fleetmq/shared/internal';
+import { detectedMemoryLimit, statedMemoryLimit } from './host/host-memory.ts';
 import { MemoryGuard } from './host/memory-guard.ts';
 import { allocatorEnvironment, formatMemoryLimit, memoryLimitBytes, semiSpaceFlag } from './host/memory-limit.ts';
 import { noteShortage, notingShortage } from './host/shortage-log.ts';
@@ -66,7 +67,9 @@ const idleMs = 60_000;
 /** A job that got less than this share of its deadline as CPU time is not at fault, so its deadline starts again. */
 const starvedShare = 0.2;
 const deadlinesMax = 4;
-const memoryGuard = new MemoryGuard(memoryLimitBytes());
+const detectedLimit = detectedMemoryLimit();
+/** Created with the first child, when the service has read its configuration. */
+let memoryGuard: MemoryGuard | undefined;
 
 export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
   /** The number of jobs that overran their deadline or crashed the child. */
@@ -143,6 +146,7 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
     };
     const child = notingShortage(() => fork(entry, options));
     this.#child = child;
+    memoryGuard ??= new MemoryGuard(statedMemoryLimit() ?? detectedLimit);
     memoryGuard.watch(child, () => this.#onOutcome !== undefined);
     const report = (outcome: Outcome): void => {
       if (this.#child !== child) return;

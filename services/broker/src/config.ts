@@ -7,6 +7,7 @@
  */
 import { listenerSettings } from '@fleetmq/rpc';
 import { listenAddress, logLevels, securitySettings, setting } from '@fleetmq/shared/node';
+import { memorySettings } from '@fleetmq/shared/runtime/internal';
 import { tracingSettings } from '@fleetmq/telemetry';
 import { z } from 'zod';
 
@@ -214,6 +215,7 @@ export const brokerSchema = z.strictObject({
     'metric-series': count({ default: 2_000, min: 1, max: 100_000 }),
     ...listenerSettings,
   }),
+  memory: memorySettings,
   tracing: tracingSettings,
   log: z.strictObject({
     level: z.enum(logLevels).default('info'),

@@ -2,6 +2,7 @@
  * The controller's settings, with their types, ranges and defaults. `main.ts` loads them once; tests parse their own.
  */
 import { controllerSecuritySettings, listenAddress, logLevels, setting } from '@fleetmq/shared/node';
+import { memorySettings } from '@fleetmq/shared/runtime/internal';
 import { tracingSettings } from '@fleetmq/telemetry';
 import { z } from 'zod';
 
@@ -80,6 +81,7 @@ export const controllerSchema = z.strictObject({
     /** Below this much free space, ordinary changes are rejected so that elections and failover keep working. */
     'disk-reserve-bytes': size({ default: '64 MiB', min: 0 }),
   }),
+  memory: memorySettings,
   tracing: tracingSettings,
   log: z.strictObject({
     level: z.enum(logLevels).default('info'),

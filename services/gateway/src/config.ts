@@ -1,6 +1,7 @@
 /** The gateway's settings, with their types, ranges and defaults. `main.ts` loads them once; tests parse their own. */
 import { listenerSettings } from '@fleetmq/rpc';
 import { listenAddress, logLevels, securitySettings, setting } from '@fleetmq/shared/node';
+import { memorySettings } from '@fleetmq/shared/runtime/internal';
 import { tracingSettings } from '@fleetmq/telemetry';
 import { z } from 'zod';
 
@@ -204,6 +205,7 @@ export const gatewaySchema = z.strictObject({
       'replay-ms': duration({ default: '23h', min: 0, max: '23h' }),
     })
     .prefault({}),
+  memory: memorySettings,
   tracing: tracingSettings,
   log: z.strictObject({ level: z.enum(logLevels).default('info') }),
 });

@@ -5,8 +5,15 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { totalmem } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { type FleetRole, serviceEnvironment, serviceNodeFlags } from '@fleetmq/shared/runtime/fleet';
+import type { FleetRole } from '@fleetmq/shared/runtime/fleet';
+import {
+  peekStatedLimit,
+  startupEnvironment,
+  startupNodeFlags,
+  stateMemoryLimit,
+} from '@fleetmq/shared/runtime/internal';
 import { memoryLimitBytes } from '@fleetmq/shared/runtime/memory-limit';
 import { connectionSettings } from '../connection/settings.ts';
 import { exitCode, UsageError } from '../failure.ts';
@@ -26,11 +33,16 @@ export async function server(
   if (interrupted.aborted) return;
   const main =
     role === undefined ? new URL('../server/main.ts', import.meta.url) : import.meta.resolve(`@fleetmq/${role}/main`);
+  const statedBytes = peekStatedLimit(settings, env);
+  if (statedBytes !== undefined) stateMemoryLimit(statedBytes);
+  const limitBytes = memoryLimitBytes();
+  const isSeenByNode = limitBytes === Math.min(process.constrainedMemory() || Number.POSITIVE_INFINITY, totalmem());
+  const heap = heapFlags(env['NODE_OPTIONS'], limitBytes, isSeenByNode);
   // A flag would override the same flag in NODE_OPTIONS.
-  const nodeFlags = serviceNodeFlags.filter((flag) => !env['NODE_OPTIONS']?.includes(flag.replace(/=.*/, '')));
+  const nodeFlags = startupNodeFlags().filter((flag) => !env['NODE_OPTIONS']?.includes(flag.replace(/=.*/, '')));
   const inherited = Object.entries(env).filter(([name]) => !clientVariables.includes(name));
-  const args = [...nodeFlags, ...heapFlags(env['NODE_OPTIONS']), ...process.execArgv, fileURLToPath(main), ...settings];
-  const variables = { ...serviceEnvironment, ...Object.fromEntries(inherited) };
+  const args = [...nodeFlags, ...heap, ...process.execArgv, fileURLToPath(main), ...settings];
+  const variables = { ...startupEnvironment(), ...Object.fromEntries(inherited) };
   if (process.platform === 'win32') return await runAsChild(args, variables);
   if (process.execve === undefined) {
     throw new UsageError('fleetmq server does not run on this system: use the container image, or fleetmq dev');
@@ -40,13 +52,21 @@ export async function server(
 
 /**
  * Node gives its heap half of a memory limit, and at least 256 MiB. Under a small limit, the code and full queues need more than that,
- * and V8 would abort before the memory budget has anything to refuse.
+ * and V8 would abort before the memory budget has anything to refuse. Node sees only its own cgroup and the machine, so any other
+ * limit always needs the flag.
  */
-export function heapFlags(nodeOptions = '', limitBytes: number | undefined = memoryLimitBytes()): string[] {
-  const limitMiB = (limitBytes ?? 0) / 2 ** 20;
-  const heapMiB = Math.floor(Math.min((3 * limitMiB) / 4, limitMiB / 2 + 192));
-  const isSet = /--max[-_](old[-_]space|heap)[-_]size/.test(nodeOptions);
-  return isSet || heapMiB <= 256 || limitMiB >= 2_048 ? [] : [`--max-old-space-size=${heapMiB}`];
+export function heapFlags(
+  nodeOptions: string | undefined,
+  limitBytes: number | undefined,
+  isSeenByNode = true,
+): string[] {
+  const isSet = /--max[-_](old[-_]space|heap)[-_]size/.test(nodeOptions ?? '');
+  if (isSet || limitBytes === undefined) return [];
+  const limitMiB = limitBytes / 2 ** 20;
+  const nodeMiB = Math.floor(Math.min(Math.max(limitMiB / 2, 256), 4_096));
+  const raisedMiB = limitMiB < 2_048 ? Math.floor(Math.min((3 * limitMiB) / 4, limitMiB / 2 + 192)) : 0;
+  if (isSeenByNode && raisedMiB <= nodeMiB) return [];
+  return [`--max-old-space-size=${Math.max(nodeMiB, raisedMiB)}`];
 }
 
 /** The console delivers Ctrl-C to the child too. If this process is killed, Windows ends the child through Node's job object. */

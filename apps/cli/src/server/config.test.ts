@@ -41,3 +41,11 @@ test('an explicit setting wins over the memory limit, and still fits the buffer 
     [256 * mib, 64 * mib, 40 * mib],
   );
 });
+
+test('a stated limit replaces the detected one, and leaves explicit settings alone', () => {
+  const stated = (detected, limit, ...flags) => load(detected, `--memory.limit-bytes=${limit}`, ...flags).config;
+  assert.deepEqual(stated(undefined, '512MiB').limits, load(512).config.limits);
+  assert.deepEqual(stated(512, '4GiB').limits, load(undefined).config.limits);
+  assert.equal(stated(undefined, '256MiB', '--kafka.buffer-bytes=100MiB').kafka['buffer-bytes'], 100 * mib);
+  assert.throws(() => stated(undefined, '512'), /memory.limit-bytes = 512 .*must be at least 128 MiB/);
+});

@@ -12,6 +12,7 @@
  * This module must not use top-level await, which would break `require()` of the client and CommonJS bundles.
  */
 import { createRequire } from 'node:module';
+import { totalmem } from 'node:os';
 import { promisify } from 'node:util';
 // Node 20 has no zstd, so named imports would fail there.
 import zlib, { type ZstdOptions } from 'node:zlib';
@@ -38,7 +39,7 @@ const decompressFrom = 16 * 1024;
  */
 function addonThresholds(): Pick<BackgroundCodec, 'compressFrom' | 'decompressFrom'> {
   const hasLargePool = Number(process.env['UV_THREADPOOL_SIZE']) > 4;
-  const limitBytes = process.constrainedMemory?.() || Number.POSITIVE_INFINITY;
+  const limitBytes = Math.min(process.constrainedMemory?.() || Number.POSITIVE_INFINITY, totalmem());
   if (!hasLargePool && limitBytes > 2 ** 30) return { compressFrom, decompressFrom };
   return { compressFrom: Number.POSITIVE_INFINITY, decompressFrom: Number.POSITIVE_INFINITY };
 }

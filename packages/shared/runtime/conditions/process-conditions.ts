@@ -17,8 +17,10 @@ import {
   warningShare,
 } from '@fleetmq/shared/internal';
 import { LinkedPath } from '../disk/linked-path.ts';
-import { fileUsage, heapUsage, mapUsage, memoryUsage, readSystemFile, taskUsage } from '../host/host-usage.ts';
+import { memoryLimit } from '../host/host-memory.ts';
+import { fileUsage, heapUsage, mapUsage, memoryUsage, taskUsage } from '../host/host-usage.ts';
 import { noteShortage, recentShortages, watchConnections } from '../host/shortage-log.ts';
+import { readSystemFile } from '../host/system-files.ts';
 import type { MetricsRegistry } from '../ops/metrics.ts';
 import { nodeClock, nodeTimers } from '../ports/node-clock.ts';
 import type { RunRecord } from './run-record.ts';
@@ -70,7 +72,7 @@ export function observeProcess(conditions: Conditions, { metrics, logger, dataPa
   }
   measure('open files', checkMs, () => ({ usage: fileUsage(readSystemFile) }));
   measure('processes', checkMs, () => ({ usage: taskUsage(readSystemFile) }));
-  measure('memory', checkMs, () => ({ usage: [...heapUsage(), ...memoryUsage(readSystemFile)] }));
+  measure('memory', checkMs, () => ({ usage: [...heapUsage(), ...memoryUsage(readSystemFile, memoryLimit())] }));
   measure('memory maps', mapsCheckMs, () => ({ usage: mapUsage(readSystemFile) }));
   stack.use(watchConnections());
   stack.defer(conditions.watch(() => hostFindings(conditions, [...readings.values()], dataPath !== undefined)));

@@ -3,7 +3,7 @@
  * their origin, and reports every unknown key together with the closest known one.
  */
 import { readFileSync } from 'node:fs';
-import { suggestion } from '@fleetmq/shared';
+import { DomainError, suggestion } from '@fleetmq/shared';
 import type { Setting } from './config-schema.ts';
 import { expandHome } from './home-path.ts';
 
@@ -64,7 +64,7 @@ interface Flag {
 }
 
 /** Pairs each flag with its value, which follows `=` or is the next argument. */
-export function splitFlags(flags: readonly string[]): Flag[] {
+function splitFlags(flags: readonly string[]): Flag[] {
   const result: Flag[] = [];
   for (let index = 0; index < flags.length; index++) {
     const argument = flags[index] as string;
@@ -73,6 +73,22 @@ export function splitFlags(flags: readonly string[]): Flag[] {
     result.push({ name: name ?? argument, text: takesNext ? flags[++index] : text });
   }
   return result;
+}
+
+/** Separates `--config` from the settings. Throws INVALID_CONFIG if it names no file. */
+export function settingSources(
+  argv: readonly string[],
+  environment: Readonly<Record<string, string | undefined>>,
+): { file: string | undefined; flags: string[] } {
+  const flags = splitFlags(argv);
+  const config = flags.findLast(({ name }) => name === '--config');
+  if (config !== undefined && !config.text) throw new DomainError('INVALID_CONFIG', '--config needs a file name');
+  return {
+    file: config?.text ?? (environment['FLEETMQ_CONFIG'] || undefined),
+    flags: flags
+      .filter(({ name }) => name !== '--config')
+      .map(({ name, text }) => (text === undefined ? name : `${name}=${text}`)),
+  };
 }
 
 /** Reads `--section.key=value` and `--section.key value`. A boolean setting without a value is true. */

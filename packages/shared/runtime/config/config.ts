@@ -11,6 +11,7 @@ import { idleBytes } from '../host/process-budget.ts';
 import { readFileSource } from './config-file.ts';
 import { type ConfigSchema, listSections, listSettings, type Setting } from './config-schema.ts';
 import { type Found, type Origin, readEnvironmentSource, readFlagSource } from './config-sources.ts';
+import { statedLimitOf } from './memory-settings.ts';
 
 const PREFIX = 'FLEETMQ';
 
@@ -24,7 +25,7 @@ export interface ConfigInputs<Schema extends ConfigSchema> {
   readonly flags?: readonly string[];
   /** Variables that begin with `FLEETMQ_` and belong to other programs. */
   readonly ignoredVariables?: readonly string[];
-  /** Lowers the defaults of large buffers. Default: no limit. */
+  /** Lowers the defaults of large buffers, unless `memory.limit-bytes` states another limit. Default: no limit. */
   readonly memoryLimitBytes?: number | undefined;
 }
 
@@ -53,7 +54,8 @@ export function loadConfig<Schema extends ConfigSchema>(inputs: ConfigInputs<Sch
   if (!parsed.success || problems.length > 0) throw new DomainError('INVALID_CONFIG', problems.join('\n'));
   const fallback: Origin = { kind: 'default', place: '' };
   const origins = new Map(settings.map(({ key }) => [key, winners.get(key)?.origin ?? fallback]));
-  if (inputs.memoryLimitBytes !== undefined) shrinkDefaults(parsed.data, origins, settings, inputs.memoryLimitBytes);
+  const limitBytes = statedLimitOf(parsed.data) ?? inputs.memoryLimitBytes;
+  if (limitBytes !== undefined) shrinkDefaults(parsed.data, origins, settings, limitBytes);
   return { config: parsed.data, origins, settings };
 }
 

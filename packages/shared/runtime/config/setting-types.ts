@@ -103,6 +103,11 @@ export const setting = {
   addresses: z.preprocess(joinAddresses, z.string(addressAdvice).min(1, addressAdvice)).meta(listType),
 };
 
+/** A size without a default. Yields bytes. */
+export function optionalSize(range: Range) {
+  return quantity(parseByteSize)(range).optional();
+}
+
 /** The host and port of a listener. It binds to loopback by default. */
 export function listenAddress(defaultPort: number) {
   return z.strictObject({ host: setting.host.default('127.0.0.1'), port: setting.port.default(defaultPort) });

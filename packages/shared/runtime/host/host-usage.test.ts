@@ -81,6 +81,19 @@ test('a limit is reported by its setting from 80% on', () => {
   }
 });
 
+test("a limit that is not a cgroup's is measured too, and one that is, only once", () => {
+  const files = {
+    ...v2,
+    '/proc/self/status': `RssAnon:\t${40 * 1024} kB\n`,
+    [`${unit}/memory.max`]: mebibytes(100),
+    [`${unit}/memory.stat`]: `anon ${mebibytes(45)}\n`,
+  };
+  const usageUnder = (limit) => memoryUsage((path) => files[path], limit).map(({ used, max }) => `${used} of ${max}`);
+  assert.deepEqual(usageUnder({ bytes: 100 * 2 ** 20 }), ['45 of 100']);
+  assert.deepEqual(usageUnder({ bytes: 50 * 2 ** 20 }), ['45 of 100', '40 of 50']);
+  assert.deepEqual(usageUnder({ bytes: 90 * 2 ** 20, sharedUsedBytes: () => 80 * 2 ** 20 }), ['45 of 100', '80 of 90']);
+});
+
 test('a shortage is an error only if it makes writes fail', () => {
   const isError = (name) => conditionOf(shortageFinding('broker 1', shortages[name]), 'broker 1', 0).unhealthy;
   const errors = ['openFiles', 'systemFiles', 'inodes', 'quota', 'fileSize', 'readOnly'];

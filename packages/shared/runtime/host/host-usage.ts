@@ -1,34 +1,12 @@
-/**
- * Measures how much of the host's limits this process uses, from Linux's /proc and cgroup files. Those reads never wait for a
- * disk, so they are synchronous, and work while the thread pool is stuck. A platform or sandbox that lacks a file has no such
- * measurement, which is not a failure.
- *
- * Sources: proc(5), and the kernel's documentation of cgroup v1 and v2.
- */
-import { readdirSync, readFileSync, statSync } from 'node:fs';
-import { posix } from 'node:path';
+/** Measures how much of the host's limits this process uses. A platform or sandbox that lacks a file has no such measurement. */
+import { readdirSync, statSync } from 'node:fs';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { shortages, type Usage } from '@fleetmq/shared/internal';
-import { errnoOf } from './errno.ts';
+import { type MemoryLimit, usedBytesOf } from './host-memory.ts';
 import { largestWrittenFile } from './shortage-log.ts';
-
-/** Returns a file's text, or undefined if the platform lacks the file. */
-export type ReadText = (path: string) => string | undefined;
+import { cgroupsOf, cgroupUsedBytes, numberIn, type ReadText, unlessAbsent } from './system-files.ts';
 
 const mebibyte = 2 ** 20;
-const absentCodes = new Set(['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM', 'ENOSYS', 'ENOTSUP', 'EINVAL']);
-
-export const readSystemFile: ReadText = (path) => unlessAbsent(() => readFileSync(path, 'latin1'));
-
-function unlessAbsent<Result>(read: () => Result): Result | undefined {
-  if (process.platform !== 'linux') return undefined;
-  try {
-    return read();
-  } catch (error) {
-    if (absentCodes.has(errnoOf(error) ?? '')) return undefined;
-    throw error;
-  }
-}
 
 /** From Linux 6.2 on, the directory's size is the count, which saves listing thousands of entries. */
 function countDescriptors(): number | undefined {
@@ -52,16 +30,23 @@ export function taskUsage(read: ReadText): Usage[] {
   });
 }
 
-/** Leaves out the page cache, which fills any limit and which the kernel evicts as needed. */
-export function memoryUsage(read: ReadText): Usage[] {
-  return cgroupsOf('memory', read).flatMap((directory) => {
+/** Measures each cgroup that has a hard limit, and the process's own limit if that is another one, such as the machine's memory. */
+export function memoryUsage(read: ReadText, limit?: MemoryLimit): Usage[] {
+  const readings = cgroupsOf('memory', read).flatMap((directory) => {
     const maxBytes = numberIn(read(`${directory}/memory.max`) ?? read(`${directory}/memory.limit_in_bytes`));
     // Version 1 shows the absence of a limit as a huge number.
     if (maxBytes === 0 || !Number.isSafeInteger(maxBytes)) return [];
-    const stat = read(`${directory}/memory.stat`);
-    const bytes = numberIn(stat, /^(?:anon|total_rss) (\d+)/m) + numberIn(stat, /^(?:total_)?shmem (\d+)/m);
-    return { shortage: shortages.memory, used: bytes / mebibyte, max: Math.round(maxBytes / mebibyte) };
+    return { usedBytes: cgroupUsedBytes(directory, read), maxBytes };
   });
+  if (limit !== undefined && !readings.some(({ maxBytes }) => maxBytes === limit.bytes)) {
+    const ownBytes = 1024 * numberIn(read('/proc/self/status'), /^RssAnon:\s*(\d+)/m);
+    readings.push({ usedBytes: usedBytesOf(limit, ownBytes), maxBytes: limit.bytes });
+  }
+  return readings.map(({ usedBytes, maxBytes }) => ({
+    shortage: shortages.memory,
+    used: usedBytes / mebibyte,
+    max: Math.round(maxBytes / mebibyte),
+  }));
 }
 
 export function mapUsage(read: ReadText): Usage[] {
@@ -80,23 +65,4 @@ export function heapUsage(): Usage[] {
   const max = Math.round(heapLimitBytes() / mebibyte);
   const old = getHeapSpaceStatistics().filter(({ space_name }) => !space_name.startsWith('new_'));
   return [{ shortage: shortages.heap, used: old.reduce((sum, each) => sum + each.space_used_size, 0) / mebibyte, max }];
-}
-
-/**
- * Returns the directories of this process's cgroup and its ancestors, any of which may set a limit. A container may see its
- * own cgroup as the root, and the others then do not exist.
- */
-function cgroupsOf(controller: 'pids' | 'memory', read: ReadText): string[] {
-  const text = read('/proc/self/cgroup') ?? '';
-  const legacyPath = new RegExp(`^\\d+:${controller}:(/.*)$`, 'm').exec(text)?.[1];
-  const path = legacyPath ?? /^0::(\/.*)$/m.exec(text)?.[1];
-  if (path === undefined) return [];
-  const root = legacyPath === undefined ? '/sys/fs/cgroup' : `/sys/fs/cgroup/${controller}`;
-  const names = posix.normalize(path).split('/').filter(Boolean);
-  return Array.from({ length: names.length + 1 }, (_, depth) => posix.join(root, ...names.slice(0, depth)));
-}
-
-/** Returns 0 for a missing file, and for a word such as "unlimited" or "max". */
-function numberIn(text: string | undefined, pattern = /^(\d+)/): number {
-  return Number(pattern.exec(text ?? '')?.[1] ?? 0);
 }

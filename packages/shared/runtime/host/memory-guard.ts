@@ -5,18 +5,19 @@
  */
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { type MemoryLimit, usedBytesOf } from './host-memory.ts';
 
 /** For code, sockets and the page cache, which count against the limit too. */
 const reserveBytes = 24 * 2 ** 20;
 const checkMs = 50;
 
 export class MemoryGuard {
-  readonly #limitBytes: number | undefined;
+  readonly #limit: MemoryLimit | undefined;
   readonly #children = new Map<ChildProcess, () => boolean>();
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(limitBytes: number | undefined) {
-    this.#limitBytes = limitBytes;
+  constructor(limit: MemoryLimit | undefined) {
+    this.#limit = limit;
   }
 
   /** Watches the child until it exits. Idle children are killed first, and then the largest. It does nothing outside Linux. */
@@ -27,9 +28,9 @@ export class MemoryGuard {
     } catch {
       // The child has already exited, or a sandbox protects /proc.
     }
-    const limitBytes = this.#limitBytes;
-    if (limitBytes === undefined) return;
-    if (this.#children.size === 0) this.#timer = setInterval(() => this.#check(limitBytes), checkMs).unref();
+    const limit = this.#limit;
+    if (limit === undefined) return;
+    if (this.#children.size === 0) this.#timer = setInterval(() => this.#check(limit), checkMs).unref();
     this.#children.set(child, isBusy);
     child.once('exit', () => {
       this.#children.delete(child);
@@ -37,12 +38,12 @@ export class MemoryGuard {
     });
   }
 
-  #check(limitBytes: number): void {
+  #check(limit: MemoryLimit): void {
     const children = [...this.#children]
       .filter(([child]) => !child.killed)
       .map(([child, isBusy]) => ({ child, isBusy: isBusy(), bytes: anonymousBytes(child.pid) }));
-    const usedBytes = children.reduce((sum, { bytes }) => sum + bytes, anonymousBytes(process.pid));
-    if (usedBytes + reserveBytes <= limitBytes) return;
+    const ownBytes = children.reduce((sum, { bytes }) => sum + bytes, anonymousBytes(process.pid));
+    if (usedBytesOf(limit, ownBytes) + reserveBytes <= limit.bytes) return;
     children.sort((left, right) => Number(left.isBusy) - Number(right.isBusy) || right.bytes - left.bytes);
     children[0]?.child.kill('SIGKILL');
   }

@@ -1,12 +1,12 @@
-/** Reads the memory limit of this process's cgroup, such as a container or a systemd unit, and scales sizes to fit it. */
+/** Scales sizes to fit the memory limit of this process, which host-memory.ts finds. */
+import { memoryLimit } from './host-memory.ts';
 
 /** The full sizes fit this limit. */
 const ampleBytes = 2 * 2 ** 30;
 
-/** Undefined without a limit, which Node reports as 0 or as a huge number. */
+/** Undefined without a limit. */
 export function memoryLimitBytes(): number | undefined {
-  const bytes = process.constrainedMemory();
-  return bytes > 0 && Number.isSafeInteger(bytes) ? bytes : undefined;
+  return memoryLimit()?.bytes;
 }
 
 /** Shrinks `full` in proportion to a limit below 2 GiB, but not below `floor`. */

@@ -1,12 +1,13 @@
-/** Connects the memory budget to a real process: its cgroup's limit, V8's heap and collector, and its metrics. */
+/** Connects the memory budget to a real process: its memory limit, V8's heap and collector, and its metrics. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { MemoryBudget, MemoryGovernor, memoryReserveOf } from '@fleetmq/shared/internal';
 import type { MetricsRegistry } from '../ops/metrics.ts';
 import { nodeClock } from '../ports/node-clock.ts';
+import { memoryLimit, usedBytesOf } from './host-memory.ts';
 import { heapLimitBytes } from './host-usage.ts';
 import { anonymousBytes } from './memory-guard.ts';
-import { memoryLimitBytes, scaleToMemory } from './memory-limit.ts';
+import { scaleToMemory } from './memory-limit.ts';
 
 /** What an idle single node takes of a memory limit, including its code. */
 export const idleBytes = 96 * 2 ** 20;
@@ -19,13 +20,16 @@ const checkMs = { limited: 100, unlimited: 250 };
  * that memory. Closed HTTP/2 streams live until then (`closed-stream.ts` in `@fleetmq/rpc`), so unary calls fill all of it.
  * With half as much, the buffers that a burst of load needs after a pause are enough to start a collection.
  */
-export const heapGrowthFlag: string = `--heap-growing-percent=${scaleToMemory(100, 50)}`;
+export function heapGrowthFlag(): string {
+  return `--heap-growing-percent=${scaleToMemory(100, 50)}`;
+}
 
 let gc: NodeJS.GCFunction | undefined;
 
 /** The budget lasts as long as the process. */
 export function startProcessBudget(isExplicit: (setting: string) => boolean): MemoryBudget {
-  const limitBytes = memoryLimitBytes() ?? Number.POSITIVE_INFINITY;
+  const limit = memoryLimit() ?? { bytes: Number.POSITIVE_INFINITY };
+  const limitBytes = limit.bytes;
   const isLimited = Number.isFinite(limitBytes);
   const budget = new MemoryBudget({
     // The other half of a limit is for buffers and garbage.
@@ -33,7 +37,7 @@ export function startProcessBudget(isExplicit: (setting: string) => boolean): Me
     cacheMarginBytes: 1.5 * memoryReserveOf(limitBytes),
     isExplicit,
   });
-  const usedBytes = (): number => anonymousBytes(process.pid);
+  const usedBytes = (): number => usedBytesOf(limit, anonymousBytes(process.pid));
   const governor = new MemoryGovernor(budget, limitBytes, { clock: nodeClock, usedBytes, saveMemory, collect });
   const check = (): void => {
     if (isLimited) governor.check();
@@ -51,7 +55,7 @@ export function addBudgetMetric(metrics: MetricsRegistry, budget: MemoryBudget |
 }
 
 function saveMemory(isSaving: boolean): void {
-  setFlagsFromString(isSaving ? '--heap-growing-percent=15' : heapGrowthFlag);
+  setFlagsFromString(isSaving ? '--heap-growing-percent=15' : heapGrowthFlag());
   // This also compacts the pages that are partly empty.
   setFlagsFromString(isSaving ? '--memory-saver-mode' : '--no-memory-saver-mode');
 }

@@ -9,10 +9,9 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import * as fs from 'node:fs';
-import { availableParallelism } from 'node:os';
 import { createInterface } from 'node:readline';
 import { DomainError } from '@fleetmq/shared';
-import { allocatorEnvironment, semiSpaceFlag } from '../host/memory-limit.ts';
+import { startupEnvironment, startupNodeFlags } from '../host/service-options.ts';
 
 export type FleetRole = 'controller' | 'broker' | 'gateway';
 
@@ -39,18 +38,8 @@ export interface ProcessEnd {
   readonly signal: NodeJS.Signals | null;
 }
 
-/** With its default of four threads, Node syncs only four files at a time, and a broker may be writing to thousands. */
-export const serviceEnvironment: Readonly<Record<string, string>> = {
-  UV_THREADPOOL_SIZE: '16',
-  ...allocatorEnvironment(),
-};
-
-/** The reasons for these are in docs/operating/deployment.md, "Process settings". */
-export const serviceNodeFlags: readonly string[] = [
-  '--disable-warning=ExperimentalWarning',
-  semiSpaceFlag(),
-  `--v8-pool-size=${Math.max(1, Math.min(4, availableParallelism() - 1))}`,
-];
+export const serviceEnvironment: Readonly<Record<string, string>> = startupEnvironment();
+export const serviceNodeFlags: readonly string[] = startupNodeFlags();
 
 /** How much of the end of the log is searched for the reason for a failed start. */
 const logTailBytes = 64 * 1024;

@@ -40,6 +40,12 @@ function run(
 }
 
 describe('a service process', () => {
+  test('has the memory limit that its configuration states', async () => {
+    const { stderr } = await run(['--memory.limit-bytes=200MiB'], { up: ['SIGTERM'] });
+    assert.match(stderr, /"limitBytes":209715200/);
+    assert.doesNotMatch(stderr, /exceeds the memory/);
+  });
+
   test('starts, and stops in reverse order on SIGTERM or SIGINT, with code 0', async () => {
     for (const signal of ['SIGTERM', 'SIGINT'] as const) {
       const ended = await run([], { up: [signal] });

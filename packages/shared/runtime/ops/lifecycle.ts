@@ -12,14 +12,16 @@
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { setFlagsFromString } from 'node:v8';
-import { DomainError, errorCatalogue, isDomainError } from '@fleetmq/shared';
+import { errorCatalogue, isDomainError } from '@fleetmq/shared';
 import type { MemoryBudget } from '@fleetmq/shared/internal';
 import type { z } from 'zod';
 import { configJsonSchema, formatConfig, type LoadedConfig, loadConfig } from '../config/config.ts';
 import type { ConfigSchema } from '../config/config-schema.ts';
-import { splitFlags } from '../config/config-sources.ts';
+import { settingSources } from '../config/config-sources.ts';
+import { statedLimitOf } from '../config/memory-settings.ts';
 import { errnoOf } from '../disk/disk-errors.ts';
 import { openFilesWatch } from '../disk/open-files.ts';
+import { detectedMemoryLimit, stateMemoryLimit } from '../host/host-memory.ts';
 import { memoryLimitBytes } from '../host/memory-limit.ts';
 import { heapGrowthFlag, startProcessBudget } from '../host/process-budget.ts';
 import { createLogger, describeError, type LeveledLogger, type LogLevel } from './logger.ts';
@@ -67,12 +69,11 @@ export interface ServiceDefinition<Schema extends ConfigSchema, Service extends 
   readonly stopDeadlineMs?: (config: z.output<Schema>) => number;
 }
 
-const v8Flags = [
-  heapGrowthFlag,
-  // After one burst in which a literal's objects survive a collection, V8 would allocate all later ones in the old generation.
-  // Each would then keep its whole request alive until a full collection.
-  '--no-allocation-site-pretenuring',
-];
+/**
+ * After one burst in which a literal's objects survive a collection, V8 would allocate all later ones in the old generation.
+ * Each would then keep its whole request alive until a full collection.
+ */
+const noPretenuringFlag = '--no-allocation-site-pretenuring';
 const stopWithStdin = '--stop-with-stdin';
 const LINGER_MS = 2_000;
 const OPEN_FILES_CHECK_MS = 30_000;
@@ -84,7 +85,6 @@ export async function runService<Schema extends ConfigSchema, Service extends As
 ): Promise<void> {
   const loaded = configure(definition);
   if (loaded === undefined) return;
-  for (const flag of v8Flags) setFlagsFromString(flag);
   // The reader of the ready line may have exited, or stdout may be on a full disk.
   process.stdout.on('error', () => undefined);
   const { config } = loaded;
@@ -95,6 +95,9 @@ export async function runService<Schema extends ConfigSchema, Service extends As
     level: definition.logLevel?.(config) ?? 'info',
     fields: { service: definition.name, pid: process.pid },
   });
+  applyStatedLimit(statedLimitOf(config), logger);
+  setFlagsFromString(heapGrowthFlag());
+  setFlagsFromString(noPretenuringFlag);
   const ending = listenForEnding(logger, definition.stopDeadlineMs?.(config) ?? 30_000);
   if (process.argv.includes(stopWithStdin)) onStdinEnd(() => ending.stop('stdin closed'));
   logger.debug({ config: formatConfig(loaded) }, 'configuration');
@@ -138,6 +141,17 @@ export async function runService<Schema extends ConfigSchema, Service extends As
   ending.ended();
 }
 
+function applyStatedLimit(statedBytes: number | undefined, logger: LeveledLogger): void {
+  if (statedBytes === undefined) return;
+  stateMemoryLimit(statedBytes);
+  const detectedBytes = detectedMemoryLimit()?.bytes ?? Number.POSITIVE_INFINITY;
+  if (statedBytes <= detectedBytes) return;
+  logger.warn(
+    { statedBytes, detectedBytes },
+    'memory.limit-bytes exceeds the memory of the machine or the limit of a cgroup, so the kernel may kill this process',
+  );
+}
+
 /** Returns undefined if there is nothing to run, because the configuration is invalid or was only printed. */
 function configure<Schema extends ConfigSchema>(
   definition: ServiceDefinition<Schema>,
@@ -152,10 +166,11 @@ function configure<Schema extends ConfigSchema>(
     process.stdout.write(`${JSON.stringify(configJsonSchema(definition.schema), undefined, 2)}\n`);
     return undefined;
   }
+  const settings = argv.filter((argument) => !switches.includes(argument));
   try {
     const loaded = loadConfig({
       schema: definition.schema,
-      ...settingSources(argv),
+      ...settingSources(settings, process.env),
       environment: process.env,
       memoryLimitBytes: memoryLimitBytes(),
       ignoredVariables: ['FLEETMQ_CONFIG', ...cliVariables],
@@ -192,19 +207,7 @@ const printed = [
   ['--print-config', 'values'],
 ] as const;
 
-/** Separates `--config` from the settings. Throws INVALID_CONFIG if it names no file. */
-function settingSources(argv: readonly string[]): { file: string | undefined; flags: string[] } {
-  const switches: readonly string[] = [stopWithStdin, ...printed.map(([flag]) => flag)];
-  const flags = splitFlags(argv.filter((argument) => !switches.includes(argument)));
-  const config = flags.findLast(({ name }) => name === '--config');
-  if (config !== undefined && !config.text) throw new DomainError('INVALID_CONFIG', '--config needs a file name');
-  return {
-    file: config?.text ?? (process.env['FLEETMQ_CONFIG'] || undefined),
-    flags: flags
-      .filter(({ name }) => name !== '--config')
-      .map(({ name, text }) => (text === undefined ? name : `${name}=${text}`)),
-  };
-}
+const switches: readonly string[] = [stopWithStdin, ...printed.map(([flag]) => flag)];
 
 interface Ending {
   readonly stopping: AbortSignal;

@@ -1,6 +1,8 @@
 /** A service for lifecycle.test.ts. Its configuration selects its behavior, and it reports events on stdout. */
 import { DomainError } from '@fleetmq/shared';
 import { z } from 'zod';
+import { memorySettings } from '../config/memory-settings.ts';
+import { memoryLimitBytes } from '../host/memory-limit.ts';
 import { runService } from '../ops/lifecycle.ts';
 import { MetricsRegistry } from '../ops/metrics.ts';
 import { startOps } from '../ops/ops.ts';
@@ -8,6 +10,7 @@ import { Readiness } from '../ops/readiness.ts';
 
 const schema = z.object({
   listen: z.object({ port: z.number().int().min(0).max(65_535).default(0) }),
+  memory: memorySettings,
   behaviour: z.object({
     start: z.enum(['up', 'hang', 'throw', 'wrong-cluster', 'no-address', 'no-name']).default('up'),
     run: z.enum(['wait', 'throw', 'reject', 'fail']).default('wait'),
@@ -36,7 +39,7 @@ await runService({
     if (behaviour.run === 'throw') setTimeout(() => Promise.reject(new Error('a bug')), 1);
     if (behaviour.run === 'reject') void Promise.reject(new Error('a bug'));
     if (behaviour.run === 'fail') setTimeout(() => fail('the disk is gone', new Error('EIO')), 1);
-    logger.info({}, 'up');
+    logger.info({ limitBytes: memoryLimitBytes() }, 'up');
     say('up');
     return opened.move();
   },

@@ -63,7 +63,8 @@ export const shortages = {
     what: 'MiB of memory',
     state: 'has run out of memory',
     setting: 'MemoryMax',
-    remedy: "raise MemoryMax (a container's memory limit), or reduce the load",
+    remedy:
+      "raise MemoryMax (a container's memory limit), the machine's memory or any memory.limit-bytes, or reduce the load",
   },
   heap: {
     what: 'MiB of JavaScript heap',

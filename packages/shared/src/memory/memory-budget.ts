@@ -70,7 +70,7 @@ const unlimited = Number.POSITIVE_INFINITY;
 export const memoryBudgetLimit = {
   setting: shortages.memory.setting,
   remedy:
-    "raise MemoryMax (a container's memory limit) and any --max-old-space-size, or reduce the largest use in the metric fleetmq_memory_budget_bytes",
+    "raise MemoryMax (a container's memory limit) or the machine's memory, and any memory.limit-bytes and --max-old-space-size, or reduce the largest use in the metric fleetmq_memory_budget_bytes",
 } as const;
 
 export function memoryBudgetText(what: string): string {

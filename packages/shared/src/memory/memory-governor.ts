@@ -9,7 +9,7 @@ import type { MemoryBudget } from './memory-budget.ts';
 
 export interface GovernorPorts {
   readonly clock: Pick<Clock, 'monotonicMs'>;
-  /** The memory that the kernel cannot evict. */
+  /** The memory that the kernel cannot evict, including that of other processes if they share the limit. */
   readonly usedBytes: () => number;
   /** Makes the collector trade CPU time for a small heap. It rarely returns memory, so this must come before the heap has grown. */
   readonly saveMemory: (isSaving: boolean) => void;

@@ -68,7 +68,7 @@ export interface HostOptions<Machine extends Coordinator<Record>, Record> {
 }
 
 /** Many coordinators may replay at once, and each copies what it reads. */
-const readBytesMax = scaleToMemory(1024, 128) * 1024;
+const readBytesMax = (): number => scaleToMemory(1024, 128) * 1024;
 /** Upper bounds on the overhead of a batch and of a record, in bytes, in addition to keys and values. */
 const [batchRoom, recordRoom] = [100, 20];
 /** Compaction waits for the backup, so idle records are backed up after all once they have reached this size. */
@@ -376,8 +376,8 @@ async function replay(
   show: ShowRecord,
 ): Promise<number> {
   let from: number = log.startOffset;
-  const read = (): Promise<number> =>
-    showRecords(log, { from, upTo: log.endOffset, maxBytes: readBytesMax }, checksum, show);
+  const maxBytes = readBytesMax();
+  const read = (): Promise<number> => showRecords(log, { from, upTo: log.endOffset, maxBytes }, checksum, show);
   while (from < log.endOffset) {
     const nextOffset = await (turns?.run(read) ?? read());
     if (nextOffset <= from) {

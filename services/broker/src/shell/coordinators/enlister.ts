@@ -21,8 +21,6 @@ type TellRefusal = (refusal: unknown) => void;
 
 /** The maximum number of partitions in one call. */
 const partitionsMax = 1_000;
-/** The maximum total size of the batches that wait to be enlisted. */
-const waitingBytesMax = scaleToMemory(32, 16) * 1024 * 1024;
 
 interface Gathering {
   readonly partitions: EnlistedPartition[];
@@ -30,6 +28,8 @@ interface Gathering {
 }
 
 export class Enlister {
+  /** The maximum total size of the batches that wait to be enlisted. */
+  readonly #waitingBytesMax = scaleToMemory(32, 16) * 1024 * 1024;
   readonly #brokers: Pick<BrokerCalls, 'image' | 'leaderOf'>;
   readonly #peers: Pick<TransactionPeers, 'enlist'>;
   readonly #latest: Pick<LatestMetadata, 'reach'>;
@@ -96,7 +96,7 @@ export class Enlister {
     if (transactionalId === '') {
       return new DomainError('INVALID_REQUEST', 'a transactional batch requires a transactional_id');
     }
-    if (this.#waitingBytes + bytes <= waitingBytesMax) return undefined;
+    if (this.#waitingBytes + bytes <= this.#waitingBytesMax) return undefined;
     const text = `too many batches are waiting for transaction coordinators (${this.#waitingBytes} bytes)`;
     return new LimitExceeded(text, { retryAfterMs: 50 });
   }

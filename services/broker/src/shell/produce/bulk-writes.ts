@@ -15,10 +15,10 @@ interface Write {
 
 /** The small batches of one request stay together, so that they share a sync and a message to each follower. */
 const bulkBytesMin = 32 * 1024;
-const waitingBytesMax = scaleToMemory(32, 4) * 1024 * 1024;
 const waitingMax = 4_096;
 
 export class BulkWrites {
+  readonly #waitingBytesMax = scaleToMemory(32, 4) * 1024 * 1024;
   readonly #timers: Timers;
   readonly #waiting: Write[] = [];
   /** The last waiting write of each partition. */
@@ -40,7 +40,7 @@ export class BulkWrites {
     this.#waiting.push(write);
     this.#newest.set(write.partition, write);
     this.#bytes += bytes;
-    while (this.#bytes > waitingBytesMax || this.#waiting.length > waitingMax) this.#runOldest();
+    while (this.#bytes > this.#waitingBytesMax || this.#waiting.length > waitingMax) this.#runOldest();
     if (!this.#isRunning) void this.#runAll();
   }
 

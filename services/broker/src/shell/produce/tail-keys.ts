@@ -51,9 +51,6 @@ interface Work {
 }
 
 const mebibyte = 1_048_576;
-const cacheBytes = scaleToMemory(64, 16) * mebibyte;
-const waitingBytesMax = cacheBytes / 2;
-const windowBytesMax = cacheBytes / 4;
 const searchMax = { offsets: 500_000, bytes: 64 * mebibyte };
 /** What a waiting append or an empty window costs. */
 const overheadBytes = 2_048;
@@ -61,8 +58,11 @@ const warnEveryMs = 60_000;
 
 export class TailKeys {
   readonly #options: TailKeysOptions;
+  readonly #cacheBytes = scaleToMemory(64, 16) * mebibyte;
+  readonly #waitingBytesMax = this.#cacheBytes / 2;
+  readonly #windowBytesMax = this.#cacheBytes / 4;
   readonly #tails = new LRUCache<string, Tail>({
-    maxSize: cacheBytes,
+    maxSize: this.#cacheBytes,
     sizeCalculation: ({ window }) => overheadBytes + window.bytes,
   });
   #waitingBytes = 0;
@@ -87,7 +87,7 @@ export class TailKeys {
 
   /** Reads what `windowFrom` lacks, and calls `retry` before the event loop can add more. `heldBytes` is the request's size. */
   async extend(replica: Replica, offset: number, heldBytes: number, retry: () => void): Promise<void> {
-    if (this.#waitingBytes > waitingBytesMax) {
+    if (this.#waitingBytes > this.#waitingBytesMax) {
       const text = 'too many appends are waiting for a search of their keys';
       throw this.#logged(replica, new LimitExceeded(text, { retryAfterMs: 50 }));
     }
@@ -140,7 +140,7 @@ export class TailKeys {
       work.bytes += batch?.bytes.length ?? 0;
       work.turnBytes += batch?.bytes.length ?? 0;
       if (work.bytes > searchMax.bytes) window.raiseFloor(log.endOffset);
-      window.shrink(windowBytesMax);
+      window.shrink(this.#windowBytesMax);
       if (work.turnBytes < mebibyte || next === log.endOffset) continue;
       work.turnBytes = 0;
       await nextSlice(timers);

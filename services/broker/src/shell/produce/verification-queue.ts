@@ -39,13 +39,13 @@ interface Lane {
 
 /** What the event loop verifies itself, because a handoff would cost about as much as the work. */
 const inlineBytesMax = { compressed: 4 * 1024, decompressed: 64 * 1024, decompressedPerTurn: 256 * 1024 };
-const waitingBytesMax = scaleToMemory(32, 16) * 1024 * 1024;
+const waitingBytesMax = (): number => scaleToMemory(32, 16) * 1024 * 1024;
 const waitingPerPartitionMax = 1_000;
 
 export class VerificationQueue {
   readonly #options: VerificationQueueOptions;
   readonly #lanes = new Map<string, Lane>();
-  readonly #waiting = new ByteBudget('batches waiting for verification', waitingBytesMax);
+  readonly #waiting = new ByteBudget('batches waiting for verification', waitingBytesMax());
   #inlineBytes = 0;
 
   constructor(options: VerificationQueueOptions) {

@@ -2,7 +2,6 @@
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 
 const requestsMax = 16;
-const bytesMax = scaleToMemory(48, 8) * 1024 * 1024;
 
 /** Yields each item with its result, in order, while later items are already being fetched. It reads `items` lazily. */
 export async function* prefetch<Item, Result>(
@@ -10,6 +9,7 @@ export async function* prefetch<Item, Result>(
   sizeOf: (item: Item) => number,
   fetch: (item: Item) => Promise<Result>,
 ): AsyncGenerator<[Item, Result]> {
+  const bytesMax = scaleToMemory(48, 8) * 1024 * 1024;
   const pending: { readonly item: Item; readonly result: Promise<Result> }[] = [];
   let bytes = 0;
   const next = async (): Promise<[Item, Result]> => {

@@ -39,9 +39,9 @@ export interface ReadOptions {
 /** The approximate limits on buffered matches, per partition and in total. */
 const matchBytes = { partition: 4 * 1024 * 1024, total: 16 * 1024 * 1024 };
 /** Every open query and subscription can be fetching at once, for example after a burst of records. */
-const fetchBytesMax = scaleToMemory(1024, 128) * 1024;
-/** The fetches of a scan's tiered partitions share this, so that a broker's cache can hold what each is reading. */
-const tieredBytes = { total: scaleToMemory(12 * 1024, 2 * 1024) * 1024, min: 16 * 1024 };
+const fetchBytesMax = (): number => scaleToMemory(1024, 128) * 1024;
+/** The fetches of a scan's tiered partitions share a total, so that a broker's cache can hold what each is reading. */
+const tieredBytes = { total: (): number => scaleToMemory(12 * 1024, 2 * 1024) * 1024, min: 16 * 1024 };
 /** A scanner that is keeping up waits this long between fetches, so that frequent small writes are read together. */
 const lingerMs = 20;
 /** How long a fetch of the history waits for records that the leader is loading from tiered storage. */
@@ -81,6 +81,7 @@ export class Scanner {
   readonly #selection: Selection;
   readonly #scans: PartitionScan[];
   readonly #historyOffsets: number;
+  readonly #fetchBytesMax = fetchBytesMax();
   readonly #unreadableSinceMs = new Map<PartitionScan, number>();
   #delayMs = 0;
 
@@ -107,9 +108,10 @@ export class Scanner {
     const tiered = new Set(
       ranges.filter(({ topic }) => isTiered(deps.upstreams.image.topicByName(topic)?.config ?? new Map())),
     );
-    const shareBytes = Math.min(fetchBytesMax, Math.max(tieredBytes.min, Math.floor(tieredBytes.total / tiered.size)));
+    const fullBytes = fetchBytesMax();
+    const shareBytes = Math.min(fullBytes, Math.max(tieredBytes.min, Math.floor(tieredBytes.total() / tiered.size)));
     const scans = ranges.map(
-      (range) => new PartitionScan(range, isBackward, tiered.has(range) ? shareBytes : fetchBytesMax),
+      (range) => new PartitionScan(range, isBackward, tiered.has(range) ? shareBytes : fullBytes),
     );
     // Equal timestamps are ordered by partition, and a backward scan reverses that too.
     return new Scanner(deps, call, query, selection, isBackward ? scans.reverse() : scans);
@@ -182,7 +184,7 @@ export class Scanner {
     const { context, clientId, charge } = this.#call;
     const { isolationLevel } = this.#selection.params;
     const ranges = scans.map((scan) => scan.nextFetch());
-    const maxBytes = this.isLive ? fetchBytesMax : (ranges[0]?.maxBytes ?? 0);
+    const maxBytes = this.isLive ? this.#fetchBytesMax : (ranges[0]?.maxBytes ?? 0);
     const request = {
       ranges,
       maxBytes,
@@ -201,7 +203,7 @@ export class Scanner {
       bytes += frames?.length ?? 0;
     }
     this.totals.scannedBytes += bytes;
-    if (this.isLive && bytes < fetchBytesMax / 16) this.#delayMs ||= lingerMs;
+    if (this.isLive && bytes < this.#fetchBytesMax / 16) this.#delayMs ||= lingerMs;
     const result = chunks.size === 0 ? undefined : await this.#evaluate(chunks, options);
     if (this.#selection.times.untilMs === undefined || (result?.scannedRecords ?? 0) > 0) this.budgetedBytes += bytes;
     charge(Math.max(0, bytes - scans.reduce((sum, scan) => sum + scan.bufferedBytes, 0)));
