@@ -5,6 +5,7 @@ import { codec, connect, headerText } from '@fleetmq/client/node';
 import { createLogger } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
+import { KeyIndex } from '../../packages/log/src/keys/key-index.ts';
 
 const log = [];
 const logger = createLogger({ level: 'info', destination: { write: (line) => void log.push(JSON.parse(line)) } });
@@ -133,7 +134,7 @@ test('a table has its own keys, and follows changes and new partitions', async (
   assert.deepEqual(await feed.has(1), ['new']);
 });
 
-test('a page of a table loads only its own records', async () => {
+async function assertPagesLoadOwnRecords() {
   const topic = await newTopic(3, compact);
   await producer.send(numbered(topic, 5_000, (index) => `ann/${index % 500}/${index}`, 100));
   const before = await loadedBytes();
@@ -145,17 +146,38 @@ test('a page of a table loads only its own records', async () => {
     assert.deepEqual(await Promise.all(Array.from({ length: 6 }, open)), Array(6).fill(10));
   const loaded = (await loadedBytes()) - before;
   assert.ok(loaded > 12_000 && loaded < 40_000, `${loaded} bytes`);
+}
+
+test('a page of a table loads only its own records', assertPagesLoadOwnRecords);
+
+test('a page of a table loads only its own records although its lookups time out before the index is built', async (t) => {
+  const { extend } = KeyIndex.prototype;
+  const indexing = Promise.withResolvers();
+  // Each lookup waits here once, so this lets six pages time out about twice in each of three partitions.
+  let waitsLeft = 3 * 6 * 3;
+  t.mock.method(KeyIndex.prototype, 'extend', async function (...args) {
+    if (--waitsLeft > 0) return await indexing.promise;
+    indexing.resolve();
+    return await extend.apply(this, args);
+  });
+  await assertPagesLoadOwnRecords();
+  assert.ok(waitsLeft <= 0, 'the lookups have waited for the index');
 });
 
 test('readers that have missed the same few records soon get them from the cache', async () => {
   const topic = await newTopic(1);
   await producer.send(numbered(topic, 10, () => 'everyone'));
-  const readMany = async () => {
-    for (let reader = 0; reader < 20; reader++)
-      assert.equal((await read(ann, { topic, onlyKeys: ['everyone'] })).length, 10);
+  // The gateway may forget its count of readers at any moment at which the topic has no subscriber.
+  await using feed = await follow(bob, { topic, onlyKeys: ['bob'] });
+  await producer.send(topic, 'live', { key: 'bob' });
+  await feed.has(1);
+  const readOnce = async () => {
+    assert.equal((await read(ann, { topic, onlyKeys: ['everyone'] })).length, 10);
     return await loadedBytes();
   };
-  assert.equal(await readMany(), await readMany());
+  await waitFor('a read that loads nothing', async () => (await loadedBytes()) === (await readOnce()));
+  const loaded = await loadedBytes();
+  for (let reader = 0; reader < 20; reader++) assert.equal(await readOnce(), loaded);
 });
 
 for (const [what, keyLength, valueLength] of [

@@ -12,13 +12,19 @@ import { LogScans } from './scan/log-scans.ts';
 const lookupBytes = { total: 1024 * 1024, min: 16 * 1024, max: 256 * 1024 };
 /**
  * After a restart, all readers have missed the same records, which are cheaper to fetch once than to look up for each. A fetch
- * costs about as much as `lookups` lookups, so one follows that many that were within `offsets` of the end.
+ * costs about as much as `readers` lookups, so one follows when that many readers were within `offsets` of the end.
  */
-const nearEnd = { offsets: 20_000, lookups: 16 };
+const nearEnd = { offsets: 20_000, readers: 16 };
+
+/** The readers that have been near a log's end since its last fetch. */
+interface Crowd {
+  readonly readers: WeakSet<Borrower>;
+  size: number;
+}
 
 export class KeyBlocks extends CachedBlocks {
   readonly scans = new LogScans(this);
-  readonly #nearLookups = new WeakMap<Log, number>();
+  readonly #crowds = new WeakMap<Log, Crowd>();
 
   /** The bytes that were fetched for readers that are behind. */
   get loadedBytes(): number {
@@ -27,7 +33,7 @@ export class KeyBlocks extends CachedBlocks {
 
   /** Returns a block that has `offset`, which no cached one has. Nothing from `end` on is missing. */
   async load(log: Log, offset: number, end: number, borrower: Borrower): Promise<Block> {
-    if (end - offset <= nearEnd.offsets && this.#countNearLookup(log) % nearEnd.lookups === 0) {
+    if (end - offset <= nearEnd.offsets && this.#completesCrowd(log, borrower)) {
       // This only fills the cache, because the log may still have erased records. The lookup reports any error.
       this.scans.load(log, offset, end, borrower).catch(() => undefined);
     }
@@ -39,10 +45,16 @@ export class KeyBlocks extends CachedBlocks {
     return (await this.#lookUp(log, offset, borrower)) ?? (await this.scans.readValues(log, offset, borrower));
   }
 
-  #countNearLookup(log: Log): number {
-    const count = (this.#nearLookups.get(log) ?? 0) + 1;
-    this.#nearLookups.set(log, count);
-    return count;
+  /** A reader counts once, because it repeats a lookup that is slow or fails. A fetch would then only add to the leader's load. */
+  #completesCrowd(log: Log, borrower: Borrower): boolean {
+    const crowd = this.#crowds.get(log) ?? { readers: new WeakSet(), size: 0 };
+    if (crowd.readers.has(borrower)) return false;
+    crowd.readers.add(borrower);
+    crowd.size++;
+    const isComplete = crowd.size === nearEnd.readers;
+    if (isComplete) this.#crowds.delete(log);
+    else this.#crowds.set(log, crowd);
+    return isComplete;
   }
 
   /** The block has only the borrower's records. Returns undefined if the leader has no index. */
