@@ -38,6 +38,7 @@ export const extendedTests: readonly string[] = [
   'test/liveness/killed',
   'test/reassignment/{drain,rebalance}',
   'test/replication/unclean-election',
+  'test/servers',
   'test/storage/last-copy',
   'test/transactions/exactly-once',
   // Exhaustive tests that start many programs or a browser.

@@ -6,10 +6,9 @@ import { createInterface } from 'node:readline';
 import { root } from '../../../scripts/tools.ts';
 import { startupCaches } from './startup-caches.ts';
 
-const bin = join(root, 'apps/cli/bin/fleetmq.mjs');
-
 /** Disposing of the result kills the process. `ready` resolves with its first line of JSON, and rejects if it exits first. */
-export function fleetmq(args: readonly string[], variables: NodeJS.ProcessEnv = {}, cwd?: string) {
+export function fleetmq(args: readonly string[], variables: NodeJS.ProcessEnv = {}, cwd?: string, checkout = root) {
+  const bin = join(checkout, 'apps/cli/bin/fleetmq.mjs');
   const env = { ...startupCaches, ...variables };
   const child = spawn(process.execPath, [bin, ...args], { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] });
   const lines: string[] = [];

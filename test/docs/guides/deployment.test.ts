@@ -5,9 +5,10 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { connect } from '@fleetmq/client/node';
+import { network } from '../../servers/testing/network.ts';
 import { Guide } from '../testing/guide.ts';
 import { readPage, root } from '../testing/markdown.ts';
-import { ids, needsLinux, network, startMachines } from './testing/machines.ts';
+import { ids, needsLinux, startMachines } from './testing/machines.ts';
 import { serve } from './testing/terminal.ts';
 
 const lacksSystemd = spawnSync('systemd-analyze', ['--version']).status !== 0 && 'systemd is not installed';

@@ -6,9 +6,10 @@ import { after, before, describe, test } from 'node:test';
 import { type Client, connect } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { valuesOf } from '../../backup/cluster.ts';
+import { network } from '../../servers/testing/network.ts';
 import { blocksToRun, Guide } from '../testing/guide.ts';
 import { readPage } from '../testing/markdown.ts';
-import { ids, needsLinux, network, startMachines } from './testing/machines.ts';
+import { ids, needsLinux, startMachines } from './testing/machines.ts';
 import { runConfirming } from './testing/terminal.ts';
 
 const page = 'docs/operating/runbooks.md';

@@ -12,8 +12,9 @@ import { JoinService } from '@fleetmq/gen/controller/join';
 import { InvitationSchema } from '@fleetmq/gen/controller/servers';
 import { createLaneTransport } from '@fleetmq/rpc';
 import { waitFor } from '@fleetmq/shared/testing/wait';
+import { network } from '../../servers/testing/network.ts';
 import { blocksToRun, Guide, readyLineOf } from '../testing/guide.ts';
-import { needsLinux, network } from './testing/machines.ts';
+import { needsLinux } from './testing/machines.ts';
 
 const [first, invite, joinWith, wait] = blocksToRun('docs/operating/deployment.md')
   .find(({ text }) => text.includes('cluster invite'))

@@ -9,6 +9,7 @@ import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fleetmq } from '../../../deploy/testing/command.ts';
 import { hasCommand } from '../../../foreign/toolchains.ts';
+import { network } from '../../../servers/testing/network.ts';
 import type { Guide } from '../../testing/guide.ts';
 import { readPage } from '../../testing/markdown.ts';
 
@@ -16,8 +17,6 @@ import { readPage } from '../../testing/markdown.ts';
 const isEquipped = process.platform === 'linux' && hasCommand('bash', '-c', 'type curl jq openssl script');
 export const needsLinux = { skip: !isEquipped && 'needs Linux with curl, jq, openssl and script' };
 
-/** The pages' ports are fixed, so each run has its own addresses. */
-export const network = `127.${1 + ((process.pid >> 8) % 250)}.${process.pid % 256}.`;
 export const ids = [1, 2, 3];
 
 export async function startMachines(guide: Guide) {
