@@ -19,12 +19,15 @@ const replacing = { jobId: 'id', ifPending: 'replace' };
 const firstSchema = `CREATE TABLE outbox (
   id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, job_id uuid NOT NULL DEFAULT gen_random_uuid(), queue text NOT NULL,
   key text, value json NOT NULL, error text, retry_at timestamptz NOT NULL DEFAULT '-infinity');`;
+const secondSchema = `${firstSchema}
+  ALTER TABLE outbox ALTER value DROP NOT NULL, ADD bytes bytea CHECK ((bytes IS NULL) <> (value IS NULL)),
+    ADD options jsonb NOT NULL DEFAULT '{}', ADD created_at timestamptz NOT NULL DEFAULT clock_timestamp();
+  CREATE INDEX outbox_by_due ON outbox (queue, retry_at, id);`;
 const releasedSchemas = {
   '0.5.0': firstSchema,
-  '0.6.0': `${firstSchema}
-    ALTER TABLE outbox ALTER value DROP NOT NULL, ADD bytes bytea CHECK ((bytes IS NULL) <> (value IS NULL)),
-      ADD options jsonb NOT NULL DEFAULT '{}', ADD created_at timestamptz NOT NULL DEFAULT clock_timestamp();
-    CREATE INDEX outbox_by_due ON outbox (queue, retry_at, id);`,
+  '0.6.0': secondSchema,
+  '0.7.0': `${secondSchema}
+    CREATE INDEX outbox_by_job ON outbox (hashtext(queue || (options->>'jobId'))) WHERE retry_at > '-infinity';`,
 };
 
 const fill = (count, queue, retryAt = '-infinity') => `INSERT INTO outbox (queue, value, options, retry_at)

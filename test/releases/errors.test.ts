@@ -15,6 +15,7 @@ const commits = {
   '0.4.0': 'f9332421',
   '0.5.0': 'c5763d55',
   '0.6.0': '571d92d8',
+  '0.7.0': '51b52005',
 };
 const known = MetadataService.method.getClusterMetadata;
 const unknownMethods = [

@@ -1,8 +1,7 @@
 /** A release's queues of `metadata.version` 21 open intact, at their own level and after an upgrade and a restart. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { codec, NonRetriableError } from '@fleetmq/client/node';
-import { waitFor } from '@fleetmq/shared/testing/wait';
+import { NonRetriableError } from '@fleetmq/client/node';
 import { storeDirectory } from '../backup/cluster.ts';
 import { age } from './testing/age.ts';
 import {
@@ -15,17 +14,8 @@ import {
   parkedValues,
 } from './testing/contents.ts';
 import { releases } from './testing/release.ts';
+import { runJobs } from './testing/run-jobs.ts';
 import { startFrozen } from './testing/start-frozen.ts';
-
-/** Returns the values of the next jobs, in the order of their starts. */
-async function run(client, name, count, concurrency = 1) {
-  const values = [];
-  await using _ = client
-    .queue(name, { value: codec.string })
-    .work(({ value }) => void values.push(value), { concurrency });
-  await waitFor(`${count} jobs of ${name}`, () => values.length >= count);
-  return values;
-}
 
 async function assertParked(client, name, { lastDueMs }) {
   const { queues } = client.admin;
@@ -44,7 +34,7 @@ async function assertParked(client, name, { lastDueMs }) {
   // A job whose ID was forgotten would run before the last one.
   const ids = [...Object.keys(parkedCounts).flatMap(parkedValues), 'new'];
   await client.queue(name).addMany(ids.map((jobId) => ({ value: jobId, jobId, key: 'busy' })));
-  assert.deepEqual(await run(client, name, waiting + 1, 10), [...parkedValues('waiting'), 'new']);
+  assert.deepEqual(await runJobs(client, name, waiting + 1, 10), [...parkedValues('waiting'), 'new']);
 }
 
 for (const { version, parked } of releases().filter((release) => 'parked' in release)) {
@@ -87,7 +77,7 @@ for (const { version, parked } of releases().filter((release) => 'parked' in rel
       });
 
       await t.test('due times before the append still order their jobs', async () => {
-        assert.deepEqual(await run(client, 'overdue', 3), ['2020', '2021', '2022']);
+        assert.deepEqual(await runJobs(client, 'overdue', 3), ['2020', '2021', '2022']);
       });
 
       await t.test('a maximum wait still counts from the first job, and a replaced job stays dead', async () => {
@@ -104,10 +94,10 @@ for (const { version, parked } of releases().filter((release) => 'parked' in rel
 
       await t.test('after a year of maintenance, the jobs run with their own or their saved values', async () => {
         await age(fleet, 365);
-        assert.deepEqual((await run(client, 'held', 2)).sort(), ['held up', 'saved']);
-        assert.deepEqual(await run(client, 'parked', parkedCounts.delayed, 500), parkedValues('delayed').reverse());
+        assert.deepEqual((await runJobs(client, 'held', 2)).sort(), ['held up', 'saved']);
+        assert.deepEqual(await runJobs(client, 'parked', parkedCounts.delayed, 500), parkedValues('delayed').reverse());
         await queues.retry('parked', 'dead');
-        assert.deepEqual(await run(client, 'parked', parkedCounts.dead, 500), parkedValues('dead'));
+        assert.deepEqual(await runJobs(client, 'parked', parkedCounts.dead, 500), parkedValues('dead'));
       });
     });
   }

@@ -2,24 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import kafkajs from 'kafkajs';
 import { restore, startBackedUp, storeDirectory } from '../backup/cluster.ts';
 import { releases } from '../releases/testing/release.ts';
 import { startFrozen } from '../releases/testing/start-frozen.ts';
+import { logInWithSha512 } from './testing/kafka-login.ts';
 
-const sasl = { mechanism: 'scram-sha-512', username: 'mover', password: 'a long enough password' } as const;
+const sasl = { username: 'mover', password: 'a long enough password' };
+const logIn = (fleet) => logInWithSha512(fleet, sasl);
 const setPassword = ({ client }) => client.admin.users.set(sasl.username, sasl.password, { iterations: 4_096 });
-
-async function logIn({ url, security }): Promise<boolean> {
-  const options = { brokers: [new URL(url).host], ssl: { ca: security.ca }, sasl, retry: { retries: 0 } };
-  const admin = new kafkajs.Kafka({
-    ...options,
-    logLevel: kafkajs.logLevel.NOTHING,
-    connectionTimeout: 60_000,
-  }).admin();
-  await admin.connect().finally(() => admin.disconnect());
-  return true;
-}
 
 test('a cluster that can still be rolled back to 0.6.0 stores no keys for SCRAM-SHA-512', async (t) => {
   using directory = storeDirectory();

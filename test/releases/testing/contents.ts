@@ -137,3 +137,45 @@ export const importedRecords = [1_000, 1_007].map((offset) => ({
   timestampMs: Date.UTC(2025, 0, 1) + offset,
 }));
 export const importedEnd = 1_010;
+
+/**
+ * Since 0.7.0, a sixth cluster has the queues of `metadata.version` 22, and the memory of `parkedSettings`. In the queue `results`,
+ * these jobs have finished, and their results do not fit into that memory. The end user `ann` has added the first.
+ */
+export const resultIds = Array.from({ length: 1_000 }, (_, index) => `result-${index}`);
+export const resultOf = (id) => id.padEnd(3_000, '.');
+export const byAnn = { headers: { 'fleetmq-subject': 'ann' } };
+
+/** The queue `changes` had these delayed jobs in one page. Then the first died, the second was cancelled and the third was promoted. */
+export const changedIds = Array.from({ length: 100 }, (_, index) => `job-${index}`);
+
+/** These jobs keep the coordinator from reading to the end of the queue `backlog`. */
+export const backlogValues = Array.from({ length: 2_500 }, (_, index) => String(index));
+
+/**
+ * Since 0.7.0, a seventh cluster is secured, and has the other data of `metadata.version` 22. The topics `rewritten` and `marked` had these
+ * messages, and then `ann` was erased. The backup has a rewritten chunk of the former, and the latter has only its markers so far.
+ */
+export const messagesOf = (topic) => [
+  { topic, key: 'bob', value: `first in ${topic}` },
+  { topic, value: `secret without a key in ${topic}`, ...byAnn },
+  { topic, key: 'ann', value: `secret with a key in ${topic}`, ...byAnn },
+  { topic, value: `last in ${topic}` },
+];
+
+/** The topics `late` and `interrupted` got this record after their import. For the latter, the metadata does not have the new position. */
+export const lateRecord = { offset: importedEnd + 3, value: 'late', timestampMs: Date.UTC(2025, 0, 2) };
+export const lateEnd = importedEnd + 5;
+
+/** The topic `compacting` is still closed, and has these rows of two keys. It may be compacted below `compactableOffset`. */
+export const importedRows = Array.from({ length: 8 }, (_, offset) => ({
+  offset,
+  key: `key-${offset % 2}`,
+  value: `row ${offset}`.padEnd(4_096, '.'),
+  timestampMs: Date.UTC(2025, 0, 1) + offset,
+}));
+export const compactableOffset = 4;
+
+/** Since 0.7.0, an eighth cluster has three servers, whose directories remember these addresses. network.ts gives them to no other test. */
+export const serversNetwork = '127.254.7.';
+export const serverValues = Array.from({ length: 30 }, (_, index) => `order ${index}`);

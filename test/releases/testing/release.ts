@@ -7,7 +7,7 @@ const directory = dirname(import.meta.dirname);
 
 /**
  * Each has `version`, `exports` (names by entry point) and `files` (see `pack`). Further clusters are `withStore` since 0.4.0,
- * `restored` since 0.5.0, and `parked` and `secured` since 0.6.0.
+ * `restored` since 0.5.0, `parked` and `secured` since 0.6.0, and `changed`, `rewritten` and `servers` since 0.7.0.
  */
 export function releases() {
   return globSync('*.json.gz', { cwd: directory })

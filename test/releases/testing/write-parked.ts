@@ -39,7 +39,7 @@ export async function writeParked(startFleet, library) {
   return { files, writtenAtMs: Date.now(), lastDueMs, firstAddedMs, restoreId };
 }
 
-function untilCount({ admin }, name, state, count) {
+export function untilCount({ admin }, name, state, count) {
   return waitFor(
     `${count} ${state} jobs in ${name}`,
     async () => (await admin.queues.describe(name))[state] === count,

@@ -29,10 +29,16 @@ import {
   user,
 } from './contents.ts';
 import { exportedNames, pack } from './release.ts';
+import { writeChanged } from './write-changed.ts';
 import { writeParked } from './write-parked.ts';
 import { writeRestored } from './write-restored.ts';
+import { writeRewritten } from './write-rewritten.ts';
 import { writeSecured } from './write-secured.ts';
+import { writeServers } from './write-servers.ts';
 import { writeWithStore } from './write-with-store.ts';
+
+// Failed jobs store their stack traces, which must not name the directories of this machine.
+Error.prepareStackTrace = (error, frames) => [error, ...frames].join('\n    at ').replaceAll(/file:\S*\//g, '');
 
 const checkout = resolve(process.argv[2]);
 const version = process.argv[3] ?? JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8')).version;
@@ -133,9 +139,13 @@ const withStore = await writeWithStore(startFleet);
 const restored = await writeRestored(startFleet);
 const parked = await writeParked(startFleet, library);
 const secured = await writeSecured(startFleet);
+const changed = await writeChanged(startFleet, library);
+const rewritten = await writeRewritten(startFleet, checkout);
+const servers = await writeServers(checkout);
+const clusters = { withStore, restored, parked, secured, changed, rewritten, servers };
 const exports = await exportedNames(checkout);
 const target = new URL(`../${version}.json.gz`, import.meta.url);
-writeFileSync(target, gzipSync(JSON.stringify({ exports, files, withStore, restored, parked, secured })));
+writeFileSync(target, gzipSync(JSON.stringify({ exports, files, ...clusters })));
 rmSync(folder, { recursive: true });
 console.log(`wrote ${paths.length} files of release ${version} to ${target.pathname}`);
 process.exit(0);

@@ -2,12 +2,7 @@
 import assert from 'node:assert/strict';
 import { globSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { create, toBinary } from '@bufbuild/protobuf';
-import { timestampFromMs } from '@bufbuild/protobuf/wkt';
-import { RecordBatchSchema } from '@fleetmq/gen/common/types';
-import { tableChecksum } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { DigestBuilder } from '../../../packages/record/src/digest.ts';
 import { storeDirectory, valuesOf } from '../../backup/cluster.ts';
 import {
   chat,
@@ -19,7 +14,7 @@ import {
   storeSettings,
   user,
 } from './contents.ts';
-import { callImport } from './import-calls.ts';
+import { appendImport, callImport, createImportTopic } from './import-calls.ts';
 import { pack } from './release.ts';
 
 const keep = { 'retention.ms': '-1' };
@@ -79,43 +74,9 @@ async function writeTokens(client) {
 
 /** Fills a closed topic, and gives the group of the same name an offset in it. */
 async function startImport(admin, topic) {
-  const importId = `import-${Date.now()}-0123abcd`;
-  const { metadataVersion } = await callImport(admin, 'createImportTopic', {
-    ref: { importId },
-    name: topic,
-    sourceId: 'abc',
-    partitionCount: 1,
-    replicationFactor: 1,
-    config: keep,
-  });
-  const ref = { importId, metadataVersion };
-  await callImport(admin, 'appendImport', {
-    ref,
-    topicPartition: { topic, partition: 0 },
-    toOffset: BigInt(importedEnd),
-    batches: importedRecords.map(batchOf),
-    digest: digestOf(importedRecords),
-  });
+  const ref = await createImportTopic(admin, topic, keep);
+  await appendImport(admin, ref, topic, importedRecords, { toOffset: BigInt(importedEnd) });
   const offsets = [{ topic, partition: 0, offset: BigInt(importedRecords[1].offset) }];
   await callImport(admin, 'importOffsets', { ref, groupId: topic, offsets });
   return ref;
-}
-
-function batchOf({ offset, value, timestampMs }) {
-  const batch = create(RecordBatchSchema, {
-    records: [{ value: Buffer.from(value), timestamp: timestampFromMs(timestampMs) }],
-  });
-  return { baseOffset: BigInt(offset), endOffset: BigInt(offset + 1), records: toBinary(RecordBatchSchema, batch) };
-}
-
-function digestOf(records) {
-  const builder = new DigestBuilder(tableChecksum);
-  for (const { offset, value, timestampMs } of records) {
-    const bytes = Buffer.from(value);
-    builder.beginRecord(offset, timestampMs);
-    builder.addField(bytes, 0, -1);
-    builder.addField(bytes, 0, bytes.length);
-    builder.endRecord();
-  }
-  return { recordCount: BigInt(records.length), checksum: builder.digest.checksum };
 }
