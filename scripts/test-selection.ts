@@ -37,7 +37,7 @@ export const extendedTests: readonly string[] = [
   'test/lifecycle',
   'test/liveness/killed',
   'test/reassignment/{drain,rebalance}',
-  'test/replication/unclean-election',
+  'test/replication/{failover,unclean-election}',
   'test/servers',
   'test/storage/last-copy',
   'test/transactions/exactly-once',
@@ -75,13 +75,13 @@ export const extendedTests: readonly string[] = [
   'test/queues/{admin,control,copies,costs,idle,linger,order,pause,progress,security}',
   'test/records/{bad-records,codecs}',
   'test/security/{call-stream,login,oidc,partitions,password-rotation,rotation,trusted-proxies}',
-  'test/storage/journal',
+  'test/storage/{journal,maintenance}',
   'test/tracing',
 ];
 
 /**
- * The tests of which `.ci/run` runs only some, in the order of test-priority.ts. This list outranks the one above. Every feature must
- * keep an end-to-end test that is not listed here.
+ * The tests of which `.ci/run` runs only some, in the order of test-priority.ts. This list outranks the one above. It must not have
+ * the end-to-end tests that ARCHITECTURE.md's table names for each feature.
  */
 export const preReleaseTests: readonly string[] = [
   // Older releases, and the ways to install that the README does not show.

@@ -1,6 +1,6 @@
 /** Follows the runbook "A batch is corrupt" for each state in which no in-sync replica is intact. */
 import assert from 'node:assert/strict';
-import { mkdir, open, readdir, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
@@ -9,6 +9,7 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, type FleetOptions, startFleet } from '@fleetmq/testkit';
 import { commandsFor } from '../../apps/cli/src/testing/terminal.ts';
 import { temporaryFolder } from '../../packages/testkit/src/temporary-folder.ts';
+import { flip } from './testing/flip.ts';
 
 const topic = 'orders';
 const target = { topic, partition: 0 };
@@ -33,21 +34,6 @@ async function fill({ client }: Fleet, from: number, to: number): Promise<void> 
 
 function offsets(from: number, to: number): number[] {
   return Array.from({ length: to - from }, (_, index) => from + index);
-}
-
-/** Flips a bit where `text` first appears in one of the broker's logs. */
-async function flip(folder: string, brokerId: number, text: string, topicId = ''): Promise<void> {
-  const logs = join(folder, `broker-${brokerId}`, 'partitions');
-  const names = (await readdir(logs, { recursive: true })).filter((name) => name.endsWith('.log'));
-  for (const name of names.filter((each) => each.startsWith(topicId)).sort()) {
-    await using file = await open(join(logs, name), 'r+');
-    const bytes = await file.readFile();
-    const at = bytes.indexOf(text);
-    if (at < 0) continue;
-    await file.write(Uint8Array.of((bytes[at] as number) ^ 1), 0, 1, at);
-    return;
-  }
-  assert.fail(`broker ${brokerId} does not have "${text}"`);
 }
 
 /** Returns the path of the segment of `orders` that starts at this offset. */
