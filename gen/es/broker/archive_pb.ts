@@ -78,7 +78,7 @@ export type ArchivePosition = Message<"rustmq.broker.ArchivePosition"> & {
   chunkEndOffset: bigint;
 
   /**
-   * The checksum of the frame that ends at end_offset.
+   * The checksum of the frame that ends at end_offset, or 0 if records have been removed from it.
    *
    * @generated from field: fixed32 last_checksum = 8;
    */

@@ -73,7 +73,9 @@ export class RemovalTrial {
       left = waiting + running;
     }
     await worker.close();
+    this.step = 'the backup catches up';
     await site.sync();
+    this.step = 'restores are rehearsed';
     await this.#repeat(this.#rehearse, statedMs);
     this.#searchStore();
     site.kill();

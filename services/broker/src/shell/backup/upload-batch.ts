@@ -9,6 +9,7 @@ import type { PartitionLog } from '@fleetmq/log';
 import { readTrailer } from '@fleetmq/record';
 import { assert, type Clock, type DomainError, isDomainError } from '@fleetmq/shared';
 import { formatChunk, formatStamp, type Stamp } from '../../domain/backup/names.ts';
+import { lastChecksumOf } from '../../domain/backup/last-frame.ts';
 import {
   afterBaseChunk,
   afterChunk,
@@ -175,7 +176,8 @@ export class UploadBatch {
 function release({ parts, leases, bytes }: Run): Uploaded {
   const last = parts.at(-1);
   assert(last !== undefined, 'the backup uploaded a run without frames');
-  const { endOffset, batchChecksum: lastChecksum } = readTrailer(last.frames);
+  const { endOffset } = readTrailer(last.frames);
+  const lastChecksum = lastChecksumOf(last.frames);
   for (const lease of leases) lease?.release();
   return { endOffset, bytes, lastChecksum };
 }

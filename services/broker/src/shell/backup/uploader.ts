@@ -8,10 +8,10 @@
  */
 
 import type { PartitionLog } from '@fleetmq/log';
-import { FrameCursor, isGap } from '@fleetmq/record';
 import { type Clock, DomainError, type Offset, type Random } from '@fleetmq/shared';
 import { mapConcurrently } from '@fleetmq/shared/internal';
 import type { Stamp } from '../../domain/backup/names.ts';
+import { lastChecksumOf, mayBeSameFrame } from '../../domain/backup/last-frame.ts';
 import {
   type ChunkLimits,
   chunkLimitsOf,
@@ -242,7 +242,5 @@ async function endsWith(
   if (endOffset > highWatermark) return false;
   if (endOffset <= Math.max(startOffset, log.startOffset, log.compactedOffset)) return true;
   const { bytes } = await log.read({ from: (endOffset - 1) as Offset, upTo: endOffset as Offset, maxBytes: 1 });
-  const cursor = new FrameCursor(bytes);
-  // A gap is not compared, because reading part of a gap changes its checksum.
-  return cursor.next() === 'frame' && (isGap(cursor) || cursor.trailer.batchChecksum === lastChecksum);
+  return bytes.length > 0 && mayBeSameFrame(lastChecksumOf(bytes), lastChecksum);
 }
