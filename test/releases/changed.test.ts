@@ -6,7 +6,7 @@ import { partNameOf } from '../../packages/coordinator/src/queues/change-codec.t
 import { QueueCoordinator } from '../../packages/coordinator/src/queues/coordinator.ts';
 import { restore, storeDirectory } from '../backup/cluster.ts';
 import { age } from './testing/age.ts';
-import { backlogValues, changedIds, parkedSettings, resultIds, resultOf } from './testing/contents.ts';
+import { backlogValues, changedIds, dayMs, parkedSettings, resultIds, resultOf } from './testing/contents.ts';
 import { releases } from './testing/release.ts';
 import { runJobs } from './testing/run-jobs.ts';
 import { startFrozen } from './testing/start-frozen.ts';
@@ -72,7 +72,8 @@ for (const { version, changed } of releases().filter((release) => 'changed' in r
     });
 
     await t.test('neither an erased job of the backlog nor the duplicate of a discarded one runs', async () => {
-      // The discarded job's ID applies only to the backlog of that moment.
+      // Unlike a completed job's ID, the discarded one's applies only to the backlog of that moment.
+      await admin.queues.configure('backlog', { deduplicationMs: dayMs });
       await client.queue('backlog').add('new', { jobId: 'once' });
       const values = await runJobs(client, 'backlog', backlogValues.length + 1, 500);
       assert.deepEqual(values.sort(), [...backlogValues, 'new'].sort());

@@ -52,7 +52,7 @@ async function writeBacklog(client) {
   const { queues } = client.admin;
   await queues.create('backlog', { attempts: 1 });
   const queue = client.queue('backlog');
-  const original = await queue.add('original', { jobId: 'once' });
+  await queue.add('original', { jobId: 'once' });
   const worker = queue.work(() => Promise.reject(new Error('no')));
   await untilCount(client, 'backlog', 'dead', 1);
   await worker.close();
@@ -64,7 +64,8 @@ async function writeBacklog(client) {
   });
   await queue.add('duplicate', { jobId: 'once' });
   await queue.add('erased', byAnn);
-  await queues.discard('backlog', [original]);
+  // A discard by position would store a cancelled ID, which is an older kind of data.
+  await queues.discard('backlog', 'dead');
   await client.admin.erase('backlog', { subject: 'ann' });
   assert.equal(
     (await queues.describe('backlog')).unread,

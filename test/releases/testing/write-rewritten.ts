@@ -63,6 +63,9 @@ async function writeRewrittenChunk({ client, clock }, directory) {
   await backup.sync();
   await client.admin.erase('rewritten', { subject: 'ann' });
   await waitFor('the erasure', async () => (await valuesOf(client, 'rewritten')).length === 2);
+  // A pass that began before the log had recorded the erasure would find nothing, and the next one is a day later.
+  await waitFor('the record of the erasure', () => globSync('data/**/erasure', { cwd: directory }).length > 0);
+  await backup.sync();
   clock.advance(dayMs);
   await waitFor('the rewrite', () => objectsOf(directory, 'chunks').some((path) => path.endsWith('-r')));
   for (let round = 0; round < 3; round++) await backup.sync();
