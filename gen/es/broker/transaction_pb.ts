@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file broker/transaction.proto.
  */
 export const file_broker_transaction: GenFile = /*@__PURE__*/
-  fileDesc("Chhicm9rZXIvdHJhbnNhY3Rpb24ucHJvdG8SDXJ1c3RtcS5icm9rZXIiSgoUVHJhbnNhY3Rpb25QYXJ0aXRpb24SDQoFdG9waWMYASABKAkSEAoIdG9waWNfaWQYAiABKAkSEQoJcGFydGl0aW9uGAMgASgNItgBChpFbmxpc3RJblRyYW5zYWN0aW9uUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhgKEHRyYW5zYWN0aW9uYWxfaWQYAiABKAkSEwoLcHJvZHVjZXJfaWQYAyABKAQSFgoOcHJvZHVjZXJfZXBvY2gYBCABKA0SNwoKcGFydGl0aW9ucxgFIAMoCzIjLnJ1c3RtcS5icm9rZXIuVHJhbnNhY3Rpb25QYXJ0aXRpb24SDgoGZ3JvdXBzGAYgAygJImIKG0VubGlzdEluVHJhbnNhY3Rpb25SZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCSKcAgoVRW5kVHJhbnNhY3Rpb25SZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SHQoVY29vcmRpbmF0b3JfcGFydGl0aW9uGAIgASgNEhkKEWNvb3JkaW5hdG9yX2Vwb2NoGAMgASgNEhMKC3Byb2R1Y2VyX2lkGAQgASgEEhIKCm5leHRfZXBvY2gYBSABKA0SEQoJY29tbWl0dGVkGAYgASgIEjcKCnBhcnRpdGlvbnMYByADKAsyIy5ydXN0bXEuYnJva2VyLlRyYW5zYWN0aW9uUGFydGl0aW9uEg4KBmdyb3VwcxgIIAMoCRIYChBjb250aW51ZWRfZXBvY2hzGAkgASgNIogBChZFbmRUcmFuc2FjdGlvblJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEikKB3Jlc3VsdHMYAyADKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZTLhAQoSVHJhbnNhY3Rpb25TZXJ2aWNlEmwKE0VubGlzdEluVHJhbnNhY3Rpb24SKS5ydXN0bXEuYnJva2VyLkVubGlzdEluVHJhbnNhY3Rpb25SZXF1ZXN0GioucnVzdG1xLmJyb2tlci5Fbmxpc3RJblRyYW5zYWN0aW9uUmVzcG9uc2USXQoORW5kVHJhbnNhY3Rpb24SJC5ydXN0bXEuYnJva2VyLkVuZFRyYW5zYWN0aW9uUmVxdWVzdBolLnJ1c3RtcS5icm9rZXIuRW5kVHJhbnNhY3Rpb25SZXNwb25zZWIGcHJvdG8z", [file_common_errors, file_common_types]);
+  fileDesc("Chhicm9rZXIvdHJhbnNhY3Rpb24ucHJvdG8SDXJ1c3RtcS5icm9rZXIiSgoUVHJhbnNhY3Rpb25QYXJ0aXRpb24SDQoFdG9waWMYASABKAkSEAoIdG9waWNfaWQYAiABKAkSEQoJcGFydGl0aW9uGAMgASgNItgBChpFbmxpc3RJblRyYW5zYWN0aW9uUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhgKEHRyYW5zYWN0aW9uYWxfaWQYAiABKAkSEwoLcHJvZHVjZXJfaWQYAyABKAQSFgoOcHJvZHVjZXJfZXBvY2gYBCABKA0SNwoKcGFydGl0aW9ucxgFIAMoCzIjLnJ1c3RtcS5icm9rZXIuVHJhbnNhY3Rpb25QYXJ0aXRpb24SDgoGZ3JvdXBzGAYgAygJImIKG0VubGlzdEluVHJhbnNhY3Rpb25SZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCSKcAgoVRW5kVHJhbnNhY3Rpb25SZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SHQoVY29vcmRpbmF0b3JfcGFydGl0aW9uGAIgASgNEhkKEWNvb3JkaW5hdG9yX2Vwb2NoGAMgASgNEhMKC3Byb2R1Y2VyX2lkGAQgASgEEhIKCm5leHRfZXBvY2gYBSABKA0SEQoJY29tbWl0dGVkGAYgASgIEjcKCnBhcnRpdGlvbnMYByADKAsyIy5ydXN0bXEuYnJva2VyLlRyYW5zYWN0aW9uUGFydGl0aW9uEg4KBmdyb3VwcxgIIAMoCRIYChBjb250aW51ZWRfZXBvY2hzGAkgASgNIogBChZFbmRUcmFuc2FjdGlvblJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEikKB3Jlc3VsdHMYAyADKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZSKOAQobRmluZE5hbWVkVHJhbnNhY3Rpb25SZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SGQoRdHJhbnNhY3Rpb25hbF9pZHMYAiADKAkSEwoLY2FsbGVyX2hhc2gYAyABKAcSEwoLcHJvZHVjZXJfaWQYBCABKAQiqgEKHEZpbmROYW1lZFRyYW5zYWN0aW9uUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSGAoQdHJhbnNhY3Rpb25hbF9pZBgDIAEoCRITCgtwcm9kdWNlcl9pZBgEIAEoBBIWCg5wcm9kdWNlcl9lcG9jaBgFIAEoDTLSAgoSVHJhbnNhY3Rpb25TZXJ2aWNlEmwKE0VubGlzdEluVHJhbnNhY3Rpb24SKS5ydXN0bXEuYnJva2VyLkVubGlzdEluVHJhbnNhY3Rpb25SZXF1ZXN0GioucnVzdG1xLmJyb2tlci5Fbmxpc3RJblRyYW5zYWN0aW9uUmVzcG9uc2USXQoORW5kVHJhbnNhY3Rpb24SJC5ydXN0bXEuYnJva2VyLkVuZFRyYW5zYWN0aW9uUmVxdWVzdBolLnJ1c3RtcS5icm9rZXIuRW5kVHJhbnNhY3Rpb25SZXNwb25zZRJvChRGaW5kTmFtZWRUcmFuc2FjdGlvbhIqLnJ1c3RtcS5icm9rZXIuRmluZE5hbWVkVHJhbnNhY3Rpb25SZXF1ZXN0GisucnVzdG1xLmJyb2tlci5GaW5kTmFtZWRUcmFuc2FjdGlvblJlc3BvbnNlYgZwcm90bzM", [file_common_errors, file_common_types]);
 
 /**
  * A partition that takes part in a transaction.
@@ -253,6 +253,97 @@ export const EndTransactionResponseSchema: GenMessage<EndTransactionResponse> = 
   messageDesc(file_broker_transaction, 4);
 
 /**
+ * Looks up the transactional IDs that the records of one batch name.
+ *
+ * @generated from message rustmq.broker.FindNamedTransactionRequest
+ */
+export type FindNamedTransactionRequest = Message<"rustmq.broker.FindNamedTransactionRequest"> & {
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * The IDs, which the receiver must coordinate.
+   *
+   * @generated from field: repeated string transactional_ids = 2;
+   */
+  transactionalIds: string[];
+
+  /**
+   * A hash of the writer's principal and client ID.
+   *
+   * @generated from field: fixed32 caller_hash = 3;
+   */
+  callerHash: number;
+
+  /**
+   * The batch's producer ID, which identifies the writer instead of the hash. 0 means none.
+   *
+   * @generated from field: uint64 producer_id = 4;
+   */
+  producerId: bigint;
+};
+
+/**
+ * Describes the message rustmq.broker.FindNamedTransactionRequest.
+ * Use `create(FindNamedTransactionRequestSchema)` to create a new message.
+ */
+export const FindNamedTransactionRequestSchema: GenMessage<FindNamedTransactionRequest> = /*@__PURE__*/
+  messageDesc(file_broker_transaction, 5);
+
+/**
+ * One of the transactional IDs that the writer has initialized.
+ *
+ * @generated from message rustmq.broker.FindNamedTransactionResponse
+ */
+export type FindNamedTransactionResponse = Message<"rustmq.broker.FindNamedTransactionResponse"> & {
+  /**
+   * OK, or the cause of the failure.
+   *
+   * @generated from field: rustmq.common.ErrorCode error_code = 1;
+   */
+  errorCode: ErrorCode;
+
+  /**
+   * Describes the failure. Empty if and only if error_code is OK.
+   *
+   * @generated from field: string error_message = 2;
+   */
+  errorMessage: string;
+
+  /**
+   * Empty if the writer has initialized none of them.
+   *
+   * @generated from field: string transactional_id = 3;
+   */
+  transactionalId: string;
+
+  /**
+   * Its producer ID.
+   *
+   * @generated from field: uint64 producer_id = 4;
+   */
+  producerId: bigint;
+
+  /**
+   * The epoch of its open transaction, or of the next one if none is open.
+   *
+   * @generated from field: uint32 producer_epoch = 5;
+   */
+  producerEpoch: number;
+};
+
+/**
+ * Describes the message rustmq.broker.FindNamedTransactionResponse.
+ * Use `create(FindNamedTransactionResponseSchema)` to create a new message.
+ */
+export const FindNamedTransactionResponseSchema: GenMessage<FindNamedTransactionResponse> = /*@__PURE__*/
+  messageDesc(file_broker_transaction, 6);
+
+/**
  * Served on internal listeners only.
  *
  * @generated from service rustmq.broker.TransactionService
@@ -278,6 +369,18 @@ export const TransactionService: GenService<{
     methodKind: "unary";
     input: typeof EndTransactionRequestSchema;
     output: typeof EndTransactionResponseSchema;
+  },
+  /**
+   * Sent to transaction coordinators by a partition leader, to find out whether a write joins a transaction that its
+   * records name in Record.transactional_id. Errors are meant to be passed on to the producer. Safe to retry. It needs
+   * metadata.version 23.
+   *
+   * @generated from rpc rustmq.broker.TransactionService.FindNamedTransaction
+   */
+  findNamedTransaction: {
+    methodKind: "unary";
+    input: typeof FindNamedTransactionRequestSchema;
+    output: typeof FindNamedTransactionResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_broker_transaction, 0);

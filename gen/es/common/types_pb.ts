@@ -151,7 +151,10 @@ export type Record = Message<"rustmq.common.Record"> & {
   compressionType: number;
 
   /**
-   * For information only. The batch's producer_id decides which transaction a record belongs to.
+   * Makes the record part of this transaction, if its writer has initialized the ID. The writer is recognized by the
+   * request's producer_id or, without one, by its user and client_id. All records of the batch must then have the same
+   * ID, or the write fails with INVALID_REQUEST. Otherwise the field is only stored, as it also is in a compressed or
+   * transactional batch, in Append, and below metadata.version 23.
    *
    * @generated from field: bytes transactional_id = 6;
    */
@@ -314,7 +317,8 @@ export type RecordBatch = Message<"rustmq.common.RecordBatch"> & {
 
   /**
    * The sequence number of the first record. Sequences start at 0 for each producer and partition, and wrap at 2^31. An
-   * unexpected value is OUT_OF_ORDER_SEQUENCE.
+   * unexpected value is OUT_OF_ORDER_SEQUENCE. The number of one of the producer's last five batches marks a retry if
+   * the keys, values and headers are the same, or if that batch has since been deleted.
    *
    * @generated from field: uint32 base_sequence = 13;
    */
@@ -331,8 +335,8 @@ export type RecordBatch = Message<"rustmq.common.RecordBatch"> & {
 
   /**
    * Deduplicates retries for callers without a producer ID. Repeating a key on the same partition within 10 minutes
-   * returns the original response, or DUPLICATE_REQUEST if the content differs. At most 256 bytes, and not allowed in a
-   * transactional batch.
+   * returns the original response, or DUPLICATE_REQUEST if the content differs. At most 256 bytes. In a transactional
+   * batch, it needs metadata.version 23 and applies only within that transaction.
    *
    * @generated from field: string idempotency_key = 15;
    */

@@ -1,6 +1,7 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
 
 export { isIdleGroupRecord } from './groups/idle-records.ts';
+export { isValidId } from './groups/requests.ts';
 export { foldPage, partNameOf } from './queues/change-codec.ts';
 export { Countdowns, expectedDueMs } from './queues/countdowns.ts';
 export { limitWait } from './queues/delays.ts';
@@ -23,3 +24,4 @@ export type { Throughput } from './queues/tally.ts';
 export { startsWithParked, UnfinishedRuns, unfinishedRunsOf } from './queues/unfinished-runs.ts';
 export { updatedValueOf } from './queues/updated-values.ts';
 export { type Entry, isFinished, isStandIn, isSuspect } from './queues/values.ts';
+export { type NamingCaller, namedTransactionOf } from './transactions/named.ts';

@@ -18,7 +18,7 @@ interface Feature {
 
 export const features = {
   'metadata.version': {
-    level: 22,
+    level: 23,
     brings: [
       'replicas move to other brokers, settings of the cluster change by compare-and-set, controllers are replaced in one step',
       'replicas that left the ISR with all committed records may lead (KIP-966), brokers stay drained, moves are throttled',
@@ -41,6 +41,7 @@ export const features = {
       'Pull in groups, tokens for end users, ACLs for certificate subjects and more operations, the setting retention.granularity, millions of producers per partition, restores that open tiered topics early, and jobs with priorities and other options',
       'tokens whose keys come from a table, revoking the tokens of a subject, erasing records, queues that keep parked jobs on disk and let workers update jobs, keeping a previous password, extend in Pull, imports from Kafka, and cheaper idle groups',
       'the setting queue.order, intended_time in Publish, SCRAM-SHA-512, servers that join by invitation, late records and compaction in imports, and queues that store only what has changed and keep results on disk',
+      'records that name their transaction in transactional_id, and idempotency keys in transactions',
     ],
   },
 } as const satisfies Record<string, Feature>;
@@ -171,6 +172,9 @@ export const jobOrderLevel = { name: 'metadata.version', level: 22 } as const;
 
 /** The level from which queues store changes to their pages, and keep more results than fit in memory. */
 export const jobChangesLevel = { name: 'metadata.version', level: 22 } as const;
+
+/** The level at which coordinators store who has initialized a transactional ID, and an idempotency key ends with its transaction. */
+export const namedTransactionsLevel = { name: 'metadata.version', level: 23 } as const;
 
 /** The highest supported level of each feature, sorted by name. A node advertises these to the controllers. */
 export const supportedFeatures: FeatureLevels = new Map(

@@ -13,6 +13,7 @@ export {
   kafkaAclsLevel,
   manyProducersLevel,
   membershipLevel,
+  namedTransactionsLevel,
   removalLevel,
   restoreOutcomeLevel,
   sessionTimeoutLevel,

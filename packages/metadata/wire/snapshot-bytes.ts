@@ -3,6 +3,7 @@
  * message for each, and they share their common values (topic IDs and replica lists). Everything else is decoded
  * through messages. The results, and the inputs that are rejected, are the same as with `snapshotFromProto`.
  */
+
 import { fromBinary } from '@bufbuild/protobuf';
 import { UncleanElectionSchema } from '@fleetmq/gen/common/metadata';
 import {
@@ -35,6 +36,7 @@ import {
   WireReader,
   WireWriter,
 } from '@fleetmq/shared';
+import { equalBytes } from '@fleetmq/shared/internal';
 import { snapshotFromProto } from './log.ts';
 import { remoteLogFromProto } from './remote-log.ts';
 import { brokerIdFromProto, moveFromProto, topicIdFromProto, uncleanElectionFromProto } from './values.ts';
@@ -167,10 +169,4 @@ function noPartition(): PartitionFields {
     eligibleReplicas: noBytes,
     uncleanElection: undefined,
   };
-}
-
-function equalBytes(left: Uint8Array, right: Uint8Array): boolean {
-  if (left.length !== right.length) return false;
-  for (let position = 0; position < left.length; position++) if (left[position] !== right[position]) return false;
-  return true;
 }

@@ -6,4 +6,6 @@ export { type Erasure, erases, erasureOf, isErasureMarker } from './erasure.ts';
 export { erasureBatch } from './erasure-marker.ts';
 export { decodeText, emptyHeader } from './header.ts';
 export { type CheckedImport, checkImportedBatch, digestStoredBatch, type ImportedBatch } from './imported.ts';
+export { asTransactional, transactionalIdsOf, withBaseSequence } from './producer-fields.ts';
+export { hasSameRecords } from './same-records.ts';
 export { type SingleRecord, singleRecordsOf } from './single-records.ts';

@@ -5,6 +5,8 @@
 import { DomainError } from '@fleetmq/shared';
 
 export interface BatchLimits {
+  /** Whether every replica limits a transactional batch's idempotency key to its transaction. Default false. */
+  readonly allowsTransactionalKey?: boolean;
   /** The maximum size of a batch as transmitted. Default 1 MiB (`max.message.bytes`). */
   readonly batchBytesMax: number;
   /** The maximum number of records in a batch. Default 100,000. */

@@ -18,6 +18,8 @@ export interface RecordRules extends Pick<BatchLimits, 'headersMax' | 'unknownFi
    * Whether other fields may appear between the `records` entries. They may in a batch, but not in decompressed data.
    */
   readonly otherFieldsAllowed: boolean;
+  /** The check sets this if a record has a `transactional_id`. */
+  namesTransaction?: boolean;
 }
 
 /**
@@ -54,9 +56,14 @@ function checkRecord(reader: WireReader, end: number, rules: RecordRules): void 
     switch (tag) {
       case recordField.key * 8 + wireBytes:
       case recordField.value * 8 + wireBytes:
-      case recordField.transactionalId * 8 + wireBytes:
         reader.position = lengthEnd(reader, end);
         break;
+      case recordField.transactionalId * 8 + wireBytes: {
+        const idEnd = lengthEnd(reader, end);
+        if (idEnd > reader.position) rules.namesTransaction = true;
+        reader.position = idEnd;
+        break;
+      }
       case recordField.headers * 8 + wireBytes:
         if (++headers > rules.headersMax) throw corruptBatch(`a record has more than ${rules.headersMax} headers`);
         checkHeader(reader, lengthEnd(reader, end));

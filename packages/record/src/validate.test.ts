@@ -199,6 +199,7 @@ test('any order of fields is accepted, and counts may be left out', () => {
           crc: crcOf('x', 'y', 'z'),
           bytesCrc: undefined,
           compressed: undefined,
+          namesTransaction: false,
         },
       );
     }),

@@ -43,6 +43,8 @@ export interface ValidatedBatch {
   readonly bytesCrc: number | undefined;
   /** Present if the batch is compressed. It must pass `verifyCompressed` before a broker appends it. */
   readonly compressed?: CompressedRecords | undefined;
+  /** Whether a record has a `transactional_id`. It is false for a compressed batch, whose records have not been read. */
+  readonly namesTransaction?: boolean;
 }
 
 /** Below this many record bytes, checksumming them twice is faster and simpler than combining CRCs. */
@@ -71,7 +73,8 @@ export function validateProduced(
   const header = knownHeader ?? readBatchHeader(bytes);
   checkOrigin(header, limits);
   checkForm(header);
-  const recordCount = checkCount(bytes, header, limits);
+  const recordCount = checkCount(header, limits);
+  const namesTransaction = header.compressedEntries === 0 && checkPlainRecords(bytes, header, limits);
   checkProducer(header, limits);
   const crc = checkCrc(bytes, header, checksum);
   const { compressionType: codec, compressedStart, compressedEnd } = header;
@@ -87,6 +90,7 @@ export function validateProduced(
     attributes: header.attributes,
     idempotencyKey: header.idempotencyKey,
     crc,
+    namesTransaction,
     bytesCrc: crc === 0 ? undefined : crcAround(bytes, header, crc, checksum),
     compressed:
       codec === codecId.none
@@ -128,7 +132,7 @@ function checkForm(header: BatchHeader): void {
   }
 }
 
-function checkCount(bytes: Uint8Array, header: BatchHeader, limits: BatchLimits): number {
+function checkCount(header: BatchHeader, limits: BatchLimits): number {
   const compressed = header.compressedEntries > 0;
   const count = compressed ? header.recordCount : header.recordEntries;
   if (count === 0) throw new DomainError('INVALID_REQUEST', 'a compressed batch must carry record_count');
@@ -141,11 +145,21 @@ function checkCount(bytes: Uint8Array, header: BatchHeader, limits: BatchLimits)
   if (header.lastOffsetDelta !== 0 && header.lastOffsetDelta !== count - 1) {
     throw corruptBatch(`last_offset_delta is ${header.lastOffsetDelta}, but must be ${count - 1} for ${count} records`);
   }
-  if (!compressed) {
-    const rules = { ...limits, offsetDeltaAllowed: false, otherFieldsAllowed: true };
-    checkRecords(bytes, header.recordsStart, header.recordsEnd, rules);
-  }
   return count;
+}
+
+/** Returns whether a record has a `transactional_id`. */
+function checkPlainRecords(bytes: Uint8Array, header: BatchHeader, limits: BatchLimits): boolean {
+  const { headersMax, unknownFieldsMax } = limits;
+  const rules = {
+    headersMax,
+    unknownFieldsMax,
+    offsetDeltaAllowed: false,
+    otherFieldsAllowed: true,
+    namesTransaction: false,
+  };
+  checkRecords(bytes, header.recordsStart, header.recordsEnd, rules);
+  return rules.namesTransaction;
 }
 
 function checkProducer(header: BatchHeader, limits: BatchLimits): void {
@@ -158,11 +172,10 @@ function checkProducer(header: BatchHeader, limits: BatchLimits): void {
   if (header.attributes === attribute.transactional && header.producerId === 0n) {
     throw new DomainError('INVALID_REQUEST', 'a transactional batch needs a producer ID');
   }
-  if (header.attributes === attribute.transactional && header.idempotencyKey !== '') {
-    // The key would outlive an abort, so a retry of the records would be dropped as a duplicate.
+  if (header.attributes === attribute.transactional && header.idempotencyKey !== '' && !limits.allowsTransactionalKey) {
     throw new DomainError(
       'INVALID_REQUEST',
-      'a transactional batch cannot have an idempotency_key; its sequence number prevents duplicates',
+      'a transactional batch cannot have an idempotency_key below metadata.version 23; its sequence number prevents duplicates',
     );
   }
   if (header.baseSequence >= sequenceModulus) {

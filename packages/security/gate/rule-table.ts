@@ -449,7 +449,11 @@ const nodeRules = [
     readReplica: brokers,
     repairReplica: brokers,
   }),
-  ...rulesOf(TransactionService, { enlistInTransaction: brokers, endTransaction: brokers }),
+  ...rulesOf(TransactionService, {
+    enlistInTransaction: brokers,
+    endTransaction: brokers,
+    findNamedTransaction: brokers,
+  }),
   ...rulesOf(QueuePeerService, {
     readJobs: brokers,
     trimJobs: brokers,

@@ -28,6 +28,7 @@ export * from './memory/memory-governor.ts';
 export type { MemoryUseName } from './memory/memory-uses.ts';
 export * from './memory/server-buffers.ts';
 export * from './portable.ts';
+export { equalBytes } from './protobuf/equal-bytes.ts';
 export * from './queues/job-options.ts';
 export * from './queues/wait-session.ts';
 export type { FileRole } from './storage-guard/guarded-disk.ts';

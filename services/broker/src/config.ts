@@ -53,6 +53,12 @@ export const brokerSchema = z.strictObject({
     /** How often high watermarks are saved. */
     'watermark-checkpoint-ms': duration({ default: '5s', min: '100ms', max: '10min' }),
   }),
+  produce: z
+    .strictObject({
+      /** The level of a write whose `acks` is unset. Protobuf cannot tell that from ACK_NONE, so this applies to both. */
+      'unset-acks': z.enum(['none', 'all']).default('none'),
+    })
+    .prefault({}),
   journal: z
     .strictObject({
       /** Appends up to this size are synced in the journal, together with those of other partitions. 0 disables it. */

@@ -96,6 +96,7 @@ function variantsOf({ clusterId, queueId, controllerPort, login }: ClusterFacts)
     CommitTransaction: producer,
     AbortTransaction: producer,
     EnlistInTransaction: producer,
+    FindNamedTransaction: { transactionalIds: ['native'] },
     EndTransaction: { producerId: 1, nextEpoch: 1, coordinatorEpoch: 100 },
     ResolveTransaction: { ...producer, purpose: 1 },
     EndResolvedTransaction: producer,

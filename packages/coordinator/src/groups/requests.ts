@@ -143,9 +143,13 @@ export interface OffsetAnswer {
 
 const idMax = 249;
 
+export function isValidId(value: string, lengthMin = 1): boolean {
+  return value.length >= lengthMin && value.length <= idMax;
+}
+
 /** Throws INVALID_REQUEST for a group, member or instance ID of invalid length. With `lengthMin` 0, it is optional. */
 export function assertId(value: string, name: string, lengthMin = 1): void {
-  if (value.length >= lengthMin && value.length <= idMax) return;
+  if (isValidId(value, lengthMin)) return;
   const text = `${name} has ${value.length} characters; ${lengthMin} to ${idMax} are allowed`;
   throw new DomainError('INVALID_REQUEST', text);
 }

@@ -18,6 +18,7 @@ import { DomainError, formatTopicPartition } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
 import { assertId, type Decision } from '../groups/requests.ts';
 import type { TransactionLimits } from './limits.ts';
+import { initializedBy, uninterrupted } from './named.ts';
 import type {
   EndRequest,
   EnlistRequest,
@@ -103,11 +104,14 @@ export class TransactionCoordinator {
    * - DUPLICATE_REQUEST for a late init attempt by the producer that already owns the ID.
    */
   init(request: InitRequest): TransactionDecision<NextIdentity> {
-    const { transactionalId, newProducerId, incarnationId = '' } = request;
+    const { transactionalId, newProducerId, incarnationId = '', callerHash } = request;
     assertId(transactionalId, 'transactional_id');
     assertId(incarnationId, 'incarnation_id', 0);
     const timeoutMs = this.#timeoutMs(request.timeoutMs);
-    const fresh = idle({ transactionalId, producerId: newProducerId, incarnationId, timeoutMs });
+    const fresh = initializedBy(
+      idle({ transactionalId, producerId: newProducerId, incarnationId, timeoutMs }),
+      callerHash,
+    );
     const known = this.find(transactionalId);
     if (known === undefined) {
       if (request.producerId !== 0n) throw unknownProducer(transactionalId);
@@ -117,8 +121,7 @@ export class TransactionCoordinator {
     const { producerId, producerEpoch } = known;
     if (request.producerId !== 0n) {
       const isSame = request.producerId === producerId;
-      if (isSame && isRenewed(known, request.producerEpoch))
-        return { answer: { producerId, producerEpoch }, records: [] };
+      if (isSame && isRenewed(known, request.producerEpoch)) return confirmed(known);
       if (isAhead(known, request)) return { answer: undefined, records: [] };
       const isLatest = request.producerEpoch === producerEpoch || request.producerEpoch === known.kept?.producerEpoch;
       if (!isSame || !isLatest) throw fenced(known, request);
@@ -126,7 +129,7 @@ export class TransactionCoordinator {
     if (isEnding(known)) return { answer: undefined, records: [] };
     if (known.phase === 'open') return { answer: undefined, records: [recordOf(interrupted(known))] };
     if (producerEpoch >= epochMax) return ready(fresh);
-    const next = { ...withoutKeptEpoch(known), timeoutMs, producerEpoch: producerEpoch + 1 };
+    const next = { ...initializedBy(withoutKeptEpoch(known), callerHash), timeoutMs, producerEpoch: producerEpoch + 1 };
     if (request.producerId === 0n) return ready({ ...next, incarnationId, ended: undefined });
     return ready({ ...next, ended: { producerEpoch: request.producerEpoch, outcome: 'renewed' } });
   }
@@ -171,14 +174,14 @@ export class TransactionCoordinator {
     if (known.producerEpoch !== producerEpoch) {
       if (ended?.producerEpoch !== producerEpoch || ended.outcome === 'renewed') throw fenced(known, request);
       assertOutcome(known.transactionalId, ended, isCommit);
-      return { answer: { producerId: known.producerId, producerEpoch: known.producerEpoch }, records: [] };
+      return confirmed(known);
     }
     if (isEnding(known)) {
       assertOutcome(known.transactionalId, endOf(known), isCommit);
       return { answer: undefined, records: [] };
     }
     const producer = request.keepsEpoch ? known : withoutKeptEpoch(known);
-    const next = { ...producer, phase: isCommit ? 'committing' : 'aborting' } as const;
+    const next = { ...uninterrupted(producer), phase: isCommit ? 'committing' : 'aborting' } as const;
     // The epoch ends even if nothing was enlisted, because a write may still be in flight.
     return known.phase === 'open' ? { answer: undefined, records: [recordOf(next)] } : ready(finished(next));
   }
@@ -339,8 +342,19 @@ function assertEpochsLeft({ producerId, producerEpoch }: TransactionalProducer):
 
 /** Aborts the open transaction without its producer's request. */
 function interrupted(producer: TransactionalProducer): TransactionalProducer {
-  const { kept } = producer;
-  return { ...producer, phase: 'aborting', ...(kept && { kept: { ...kept, isExpired: true } }) };
+  const { kept, initializers } = producer;
+  return {
+    ...producer,
+    phase: 'aborting',
+    ...(kept && { kept: { ...kept, isExpired: true } }),
+    ...(initializers && { isInterrupted: true }),
+  };
+}
+
+/** Repeats the next identity to a producer that asks about its previous epoch. It now knows how that has ended. */
+function confirmed(known: TransactionalProducer): TransactionDecision<NextIdentity> {
+  const { producerId, producerEpoch, isInterrupted } = known;
+  return { answer: { producerId, producerEpoch }, records: isInterrupted ? [recordOf(uninterrupted(known))] : [] };
 }
 
 function withoutKeptEpoch({ kept: _, ...producer }: TransactionalProducer): TransactionalProducer {

@@ -5,6 +5,7 @@
  *            5 topic (1 name, 2 topic id, 3 partition numbers, packed), repeated   6 group id, repeated
  *            7 outcome of the previous epoch (1 committed, 2 aborted, 3 renewed)   8 that epoch   9 incarnation id
  *            from metadata.version 8:   10 kept epoch, plus 1   11 whether it has expired
+ *            from metadata.version 23:  12 caller hashes, packed   13 whether it is interrupted
  */
 import {
   DomainError,
@@ -53,10 +54,9 @@ function encodeProducer(producer: TransactionalProducer): Uint8Array {
   const writer = new WireWriter(256).varint64Field(1, producerId).varintField(2, producerEpoch);
   writer.varintField(3, timeoutMs).varintField(4, phases.indexOf(phase));
   for (const [topicId, enlisted] of Map.groupBy(partitions.values(), (each) => each.topicId)) {
-    const numbers = new WireWriter(enlisted.length * 2);
-    for (const { partition } of enlisted) numbers.varint(partition);
+    const numbers = packed(enlisted.map(({ partition }) => partition));
     const topic = writeText(writeText(new WireWriter(128), 1, enlisted[0]?.topic ?? ''), 2, topicId);
-    writer.bytesField(5, topic.bytesField(3, numbers.finish()).finish());
+    writer.bytesField(5, topic.bytesField(3, numbers).finish());
   }
   for (const groupId of groups) writeText(writer, 6, groupId);
   if (ended !== undefined) {
@@ -65,7 +65,21 @@ function encodeProducer(producer: TransactionalProducer): Uint8Array {
   if (producer.incarnationId !== '') writeText(writer, 9, producer.incarnationId);
   const { kept } = producer;
   if (kept !== undefined) writer.varintField(10, kept.producerEpoch + 1).varintField(11, Number(kept.isExpired));
+  if (producer.initializers !== undefined) writer.bytesField(12, packed(producer.initializers));
+  if (producer.isInterrupted) writer.varintField(13, 1);
   return writer.finish();
+}
+
+function packed(numbers: readonly number[]): Uint8Array {
+  const writer = new WireWriter(numbers.length * 2);
+  for (const number of numbers) writer.varint(number);
+  return writer.finish();
+}
+
+function readPacked(value: WireReader, name: string): number[] {
+  const numbers: number[] = [];
+  for (const reader = readMessage(value, name); !reader.done; ) numbers.push(reader.varint());
+  return numbers;
 }
 
 function decodeProducer(reader: WireReader, transactionalId: string): TransactionalProducer {
@@ -76,6 +90,8 @@ function decodeProducer(reader: WireReader, transactionalId: string): Transactio
   const kept = { producerEpoch: -1, isExpired: false };
   let producerId = 0n;
   let phase = 0;
+  let initializers: number[] | undefined;
+  let isInterrupted = false;
   visitFields(reader, (field, value) => {
     if (field === 1) producerId = readUint64(value, 'producer_id');
     else if (field === 2) plain.producerEpoch = readUint53(value, 'producer_epoch');
@@ -89,6 +105,8 @@ function decodeProducer(reader: WireReader, transactionalId: string): Transactio
     else if (field === 9) plain.incarnationId = readText(value, 'incarnation_id', textMax);
     else if (field === 10) kept.producerEpoch = readUint53(value, 'kept_epoch') - 1;
     else if (field === 11) kept.isExpired = readUint53(value, 'expired') !== 0;
+    else if (field === 12) initializers = readPacked(value, 'initializers');
+    else if (field === 13) isInterrupted = readUint53(value, 'interrupted') !== 0;
   });
   const named = <Name>(names: readonly Name[], number: number, what: string): Name => {
     if (number < names.length) return names[number] as Name;
@@ -106,18 +124,18 @@ function decodeProducer(reader: WireReader, transactionalId: string): Transactio
     groups,
     ended,
     ...(kept.producerEpoch >= 0 && { kept }),
+    ...(initializers !== undefined && { initializers }),
+    ...(isInterrupted ? { isInterrupted } : {}),
   };
 }
 
 function readTopic(value: WireReader): EnlistedPartition[] {
-  const entry = { topic: '', topicId: '', numbers: new WireReader(new Uint8Array(0)) };
+  const entry = { topic: '', topicId: '', numbers: [] as number[] };
   visitFields(readMessage(value, 'topic'), (field, reader) => {
     if (field === 1) entry.topic = readText(reader, 'topic', textMax);
     else if (field === 2) entry.topicId = readText(reader, 'topic_id', textMax);
-    else if (field === 3) entry.numbers = readMessage(reader, 'partitions');
+    else if (field === 3) entry.numbers = readPacked(reader, 'partitions');
   });
   const { topic, topicId, numbers } = entry;
-  const partitions: EnlistedPartition[] = [];
-  while (!numbers.done) partitions.push({ topic, topicId, partition: numbers.varint() });
-  return partitions;
+  return numbers.map((partition) => ({ topic, topicId, partition }));
 }

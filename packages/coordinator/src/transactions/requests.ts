@@ -23,6 +23,8 @@ export interface InitRequest extends TransactionCaller {
   readonly newProducerId: bigint;
   /** Undefined selects the default. */
   readonly timeoutMs: number | undefined;
+  /** See `NamingCaller`. It is absent below metadata.version 23. */
+  readonly callerHash?: number | undefined;
 }
 
 export interface EnlistRequest extends TransactionCaller {

@@ -9,7 +9,7 @@
  * - The key count, and for each the key, CRC, record count, base offset and append time.
  * - The transactions, if there are any (transactions.ts).
  */
-import { type BatchHeader, readBatchHeader, recordsChecksum, type Trailer } from '@fleetmq/record';
+import { attribute, type BatchHeader, readBatchHeader, recordsChecksum, type Trailer } from '@fleetmq/record';
 import { type Checksum, DomainError, type Offset, toOffset } from '@fleetmq/shared';
 import type { LogConfig } from '../config.ts';
 import { newEnvelope, openEnvelope, sealEnvelope } from '../files.ts';
@@ -60,7 +60,7 @@ export class ProducerMemory {
    * table, the idempotency window and the transaction index.
    */
   check(batch: IdentifiedBatch, now: SequenceCheck): EarlierAppend | undefined {
-    const earlier = this.table.check(batch, now) ?? this.keys.check(batch.idempotencyKey, batch, now);
+    const earlier = this.table.check(batch, now) ?? this.keys.check(keyOf(batch), batch, now);
     if (earlier === undefined) this.transactions.check(batch, this.#config.transactionsMax);
     return earlier;
   }
@@ -86,7 +86,7 @@ export class ProducerMemory {
     const keysLedMs = this.#keysTime.advance(leaderEpoch, appendTimeMs, this.#config.idempotencyWindowMs);
     const { crc, recordCount } = batch;
     this.table.record(batch, baseOffset, { appendTimeMs, ledMs });
-    this.keys.record(batch.idempotencyKey, { crc, recordCount, baseOffset, appendTimeMs }, keysLedMs);
+    this.keys.record(keyOf(batch), { crc, recordCount, baseOffset, appendTimeMs }, keysLedMs);
     this.transactions.note(batch, baseOffset);
   }
 
@@ -132,6 +132,12 @@ export class ProducerMemory {
     this.table.configure(config);
     this.keys.configure(config);
   }
+}
+
+/** A key ends with its transaction. Otherwise, redoing an aborted write would count as a retry of it. */
+function keyOf({ idempotencyKey, attributes, producerId, producerEpoch }: IdentifiedBatch): string {
+  if (idempotencyKey === '' || (attributes & attribute.transactional) === 0) return idempotencyKey;
+  return `${idempotencyKey} (in transaction ${producerEpoch} of producer ${producerId})`;
 }
 
 /** Returns a stored batch's identity, or undefined if it has none, as most batches do not. */

@@ -4,7 +4,7 @@
  * lingers.
  *
  * A batch is checked by its (producer ID, epoch, base sequence):
- * - If it equals one of the last 5, it is a duplicate and gets the original response.
+ * - If it equals one of the last 5, it is a duplicate and gets the original response. The table has no records, so the broker compares them.
  * - If it is next in sequence, it is new. Any other sequence is OUT_OF_ORDER_SEQUENCE. Sequences wrap at 2^31.
  * - An older epoch is PRODUCER_FENCED, and a newer one must start at sequence 0, unless it continues the known epoch.
  *   That is for Kafka clients that do not know that each of their transactions has its own epoch.
@@ -307,7 +307,7 @@ function expectFirst(batch: ProducedBatch, code: 'UNKNOWN_PRODUCER' | 'OUT_OF_OR
   if (batch.baseSequence === 0) return undefined;
   throw new DomainError(
     code,
-    `producer ${batch.producerId} ${why}, but its batch has sequence ${batch.baseSequence} instead of 0`,
+    `producer ${batch.producerId} ${why}, but its batch has sequence ${batch.baseSequence} instead of 0 in base_sequence`,
   );
 }
 
@@ -319,6 +319,6 @@ function findDuplicate(batch: ProducedBatch, state: ProducerState): StoredBatch 
   if (first !== undefined) return first;
   throw new DomainError(
     'OUT_OF_ORDER_SEQUENCE',
-    `producer ${batch.producerId} sent sequence ${baseSequence} (${recordCount} records), expected ${expected}`,
+    `producer ${batch.producerId} sent sequence ${baseSequence} (${recordCount} records), expected ${expected} in base_sequence`,
   );
 }

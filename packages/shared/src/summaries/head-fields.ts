@@ -3,7 +3,7 @@
 import { readVersion } from '../contract/version.ts';
 import { type FieldTable, readText } from '../protobuf/fields.ts';
 
-const clientIdBytesMax = 249;
+export const clientIdBytesMax = 249;
 
 /** Validates both fields and keeps neither. The readers throw UNSUPPORTED_VERSION or INVALID_REQUEST. */
 export const headFields: FieldTable<unknown> = {

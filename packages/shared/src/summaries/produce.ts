@@ -21,10 +21,11 @@ import {
   readUint64,
   text,
 } from '../protobuf/fields.ts';
-import { headFields } from './head-fields.ts';
+import { clientIdBytesMax, headFields } from './head-fields.ts';
 import { readSpan, type Span, Summarizer } from './summarizer.ts';
 
 export interface ProduceSummary {
+  readonly clientId: string;
   readonly target: TopicPartitionName;
   /** From the tag of the first unbatched record to the end of the last. Other fields may be between them. */
   readonly records: Span;
@@ -40,6 +41,7 @@ export interface ProduceSummary {
   readonly producerEpoch: number;
   readonly baseSequence: number;
   readonly resumesSequence: boolean;
+  readonly isRetry: boolean;
   readonly transactional: boolean;
   /** Empty unless the producer is transactional. */
   readonly transactionalId: string;
@@ -52,6 +54,7 @@ const recordsTag = fieldTag(recordsField, wireBytes);
 
 const requestFields: FieldTable<ProduceSummary> = {
   ...headFields,
+  2: property('clientId', 'client_id', text(clientIdBytesMax)),
   3: property('target', 'topic_partition', readTopicPartition),
   5: property('acks', 'acks', readUint32),
   6: property('customAckCount', 'custom_ack_count', readUint32),
@@ -65,6 +68,7 @@ const requestFields: FieldTable<ProduceSummary> = {
   14: property('transactionalId', 'transactional_id', text(transactionalIdBytesMax)),
   17: property('batch', 'batch', readSpan),
   18: property('resumesSequence', 'resumes_sequence', readBool),
+  19: property('isRetry', 'is_retry', readBool),
 };
 
 /** Reading throws INVALID_REQUEST or UNSUPPORTED_VERSION. */
@@ -73,6 +77,7 @@ export const produceRequests: Summarizer<ProduceSummary> = new Summarizer(parseR
 function parseRequest(request: Uint8Array): ProduceSummary {
   const records = { start: 0, end: 0 };
   const summary: ProduceSummary = {
+    clientId: '',
     target: noTopicPartition,
     records,
     batch: undefined,
@@ -85,6 +90,7 @@ function parseRequest(request: Uint8Array): ProduceSummary {
     producerEpoch: 0,
     baseSequence: 0,
     resumesSequence: false,
+    isRetry: false,
     transactional: false,
     transactionalId: '',
   };

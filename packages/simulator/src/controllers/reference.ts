@@ -5,6 +5,7 @@
  * A wrong rule would be equally wrong on every node, so it also checks independently that each command's effect was
  * allowed: epochs were compared, and leaders came from the ISR or had all committed records (P10, P11).
  */
+
 import {
   type ControllerNode,
   decodeCommand,
@@ -16,6 +17,7 @@ import {
 import { type BrokerImage, equalValues, MetadataImage, type PartitionImage } from '@fleetmq/metadata';
 import { decodeConfChange, type Entry, emptyConfState, leaveJointChange } from '@fleetmq/raft';
 import type { LogIndex, Term } from '@fleetmq/shared';
+import { equalBytes } from '@fleetmq/shared/internal';
 import { nodeChecksum } from '@fleetmq/shared/node';
 import { Configurations, type Membership } from './configurations.ts';
 import { Demotions } from './invariants/demotions.ts';
@@ -287,8 +289,4 @@ export class Reference {
 function commandOf(entry: Entry): MetadataCommand | undefined {
   if (entry.type !== 'EntryNormal' || entry.data.length === 0) return undefined;
   return decodeCommand(splitEntryData(entry.data).command);
-}
-
-function equalBytes(left: Uint8Array, right: Uint8Array): boolean {
-  return left.length === right.length && left.every((byte, position) => byte === right[position]);
 }

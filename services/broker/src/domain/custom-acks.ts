@@ -28,6 +28,16 @@ const committedRules: readonly AckRule[] = Array.from({ length: 17 }, (_, replic
   replicas,
 }));
 
+/** Returns the level that applies to a write. `unset` is the broker's `produce.unset-acks`. */
+export function ackLevelOf(
+  { acks, transactionalId }: { readonly acks: number; readonly transactionalId?: string | undefined },
+  unset: 'none' | 'all',
+): number {
+  // A commit would succeed without a write that a failover has lost (P17).
+  if (transactionalId && (acks === ackLevel.none || acks === ackLevel.leader)) return ackLevel.all;
+  return acks === ackLevel.none ? ackLevel[unset] : acks;
+}
+
 /** Throws INVALID_ACKS for an unknown level, or for a custom count that is not between 1 and the replication factor. */
 export function ackRule(level: number, customCount: number, replicationFactor: number): AckRule {
   switch (level) {

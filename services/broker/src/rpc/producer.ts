@@ -38,7 +38,7 @@ export function producerRoutes(context: RpcContext): ServiceRoutes {
       },
       produceBatch(request: Uint8Array, call: RawContext) {
         const ask = decodeProduceBatch(request, assertEntryCount);
-        const { entries, acks, customAckCount, timeoutMs, transactionalId } = ask;
+        const { entries, acks, customAckCount, timeoutMs, transactionalId, clientId, trustsSequence } = ask;
         const outcomes = new Array<ProduceOutcome>(entries.length);
         const [callMs, rights, span] = [call.deadlineMs, rightsOf(call), spanOf(call)];
         const lease = buffers.leaseOf(request);
@@ -55,6 +55,8 @@ export function producerRoutes(context: RpcContext): ServiceRoutes {
               customAckCount,
               timeoutMs,
               transactionalId,
+              clientId,
+              trustsSequence,
               callMs,
               listener,
               rights,

@@ -5,6 +5,7 @@ import type { ServiceImpl } from '@connectrpc/connect';
 import {
   EndTransactionResponseSchema,
   EnlistInTransactionResponseSchema,
+  FindNamedTransactionResponseSchema,
   TransactionService,
 } from '@fleetmq/gen/broker/transaction';
 import {
@@ -17,10 +18,13 @@ import {
   type ProducerService,
 } from '@fleetmq/gen/client/producer';
 import type { ErrorCode } from '@fleetmq/gen/common/errors';
+import { hasLevel } from '@fleetmq/metadata';
+import { namedTransactionsLevel } from '@fleetmq/metadata/internal';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError, errorNumber, formatTopicPartition, type TopicId } from '@fleetmq/shared';
 import { pageOf } from '../domain/transaction-page.ts';
+import { callerHashOf } from '../shell/produce/named-transactions.ts';
 import { endedFromProto, endFromProto, enlistFromProto, initFromProto, summaryToProto } from '../wire/transactions.ts';
 import type { RpcContext } from './context.ts';
 
@@ -37,9 +41,15 @@ type TransactionCalls = Pick<
 /** The highest epoch for a producer without a transactional ID. A producer that has reached it gets a new ID. */
 const producerEpochMax = 32_767;
 
-export function transactionCalls({ transactions, producerIds, listener, assertServing }: RpcContext): TransactionCalls {
+export function transactionCalls({
+  transactions,
+  producerIds,
+  listener,
+  assertServing,
+  image,
+}: RpcContext): TransactionCalls {
   return {
-    async initTransaction(request, { signal }) {
+    async initTransaction(request, call) {
       assertServing();
       const { transactionalId, producerId, producerEpoch } = request;
       if (transactionalId === '' && producerId !== 0n && producerEpoch < producerEpochMax) {
@@ -49,7 +59,10 @@ export function transactionCalls({ transactions, producerIds, listener, assertSe
       if (transactionalId === '') {
         return create(InitTransactionResponseSchema, { producerId: newProducerId, producerEpoch: 0 });
       }
-      const identity = await transactions.init(initFromProto(request, newProducerId), { listener, signal });
+      const storesCaller = hasLevel(image.cluster.features, namedTransactionsLevel);
+      const callerHash = storesCaller ? callerHashOf(rightsOf(call), request.clientId) : undefined;
+      const init = { ...initFromProto(request, newProducerId), callerHash };
+      const identity = await transactions.init(init, { listener, signal: call.signal });
       return create(InitTransactionResponseSchema, identity);
     },
     async commitTransaction(request, { signal }) {
@@ -106,6 +119,10 @@ export function transactionRoutes({ transactions, participants, image }: RpcCont
       }
       await transactions.enlist(enlisted);
       return create(EnlistInTransactionResponseSchema);
+    },
+    async findNamedTransaction({ transactionalIds, callerHash, producerId }) {
+      const found = await transactions.findNamed(transactionalIds, { callerHash, producerId });
+      return create(FindNamedTransactionResponseSchema, found);
     },
     async endTransaction(request) {
       const codes = await participants.end(endedFromProto(request));

@@ -30,9 +30,11 @@ import type { RemovableEnd } from './maintenance/log-ages.ts';
 import type { Partitions } from './partitions/partitions.ts';
 import { AppendConditions } from './produce/append-conditions.ts';
 import { BulkWrites } from './produce/bulk-writes.ts';
+import { NamedTransactions } from './produce/named-transactions.ts';
 import { Producer, type ProducerOptions } from './produce/producer.ts';
 import { ProducerIds } from './produce/producer-ids.ts';
 import { SchemaEnforcer } from './produce/schema-enforcer.ts';
+import { Sequencer } from './produce/sequencer.ts';
 import { TailKeys } from './produce/tail-keys.ts';
 import { VerificationQueue } from './produce/verification-queue.ts';
 import { QueuePeers } from './queues/queue-peers.ts';
@@ -72,6 +74,14 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
       tails: new TailKeys({ codecs: nodeCodecs, memoryBudget, checksum, clock, timers, logger }),
     }),
     enlister,
+    namedTransactions: new NamedTransactions({
+      brokers,
+      peers,
+      timers,
+      latest: options.latest,
+      createTopic: () => handlers.transactions.createTopic(),
+    }),
+    sequencer: new Sequencer({ codecs: nodeCodecs, checksum, timers }),
     bulkWrites: new BulkWrites(timers),
     verification: new VerificationQueue({ codecs: nodeCodecs, inflater: options.inflater, timers, logger }),
     schemas: new SchemaEnforcer(watch.image, options.schemaChecker),
@@ -83,6 +93,7 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
     pendingShare: budgets.pendingShare,
     headroom: budgets.disk,
     bounds: defaultProduceBounds,
+    unsetAcks: config.produce['unset-acks'],
     batchLimits: defaultBatchLimits,
     assertServing: serving.assertWritable,
     ...writeObservers(options, budgets, limitLog),

@@ -17,6 +17,7 @@ import { decodeProduce, type ProduceOutcome, type ProduceParams } from './produc
 
 const readTopicId = text(64);
 const nextOffsetField = 30;
+const duplicateField = 31;
 
 /** Throws INVALID_REQUEST for a malformed AppendRequest or one without a condition, or UNSUPPORTED_VERSION. */
 export function decodeAppend(request: Uint8Array): ProduceParams {
@@ -56,6 +57,7 @@ export function encodeAppendResponse(outcome: ProduceOutcome, recordCount: numbe
     writer.varintField(3, outcome.offset);
     writer.varintField(5, outcome.appendTimeMs);
     writer.varintField(nextOffsetField, outcome.offset + recordCount);
+    writer.varintField(duplicateField, Number(outcome.isDuplicate));
   }
   return writer.finish();
 }

@@ -9,6 +9,7 @@ import {
   InvalidRecords,
   noTopicPartition,
   property,
+  readBool,
   readBytes,
   readDurationMs,
   readField,
@@ -25,6 +26,7 @@ import {
   writeText,
 } from '@fleetmq/shared';
 import {
+  clientIdBytesMax,
   headFields,
   type ProduceSummary,
   produceRequests,
@@ -81,6 +83,8 @@ export interface ProduceBatchEntry {
 }
 
 export interface ProduceBatchParams {
+  readonly clientId: string;
+  readonly trustsSequence: boolean;
   readonly entries: readonly ProduceBatchEntry[];
   readonly acks: number;
   readonly customAckCount: number;
@@ -91,16 +95,26 @@ export interface ProduceBatchParams {
 
 const produceBatchFields: FieldTable<ProduceBatchParams> = {
   ...headFields,
+  2: property('clientId', 'client_id', text(clientIdBytesMax)),
   4: property('acks', 'acks', readUint32),
   5: property('timeoutMs', 'timeout', readDurationMs),
   6: property('customAckCount', 'custom_ack_count', readUint32),
   7: property('transactionalId', 'transactional_id', text(transactionalIdBytesMax)),
+  8: property('trustsSequence', 'trusts_sequences', readBool),
 };
 
 /** Throws INVALID_REQUEST for a malformed ProduceBatchRequest, UNSUPPORTED_VERSION, or the error of `assertCount`. */
 export function decodeProduceBatch(request: Uint8Array, assertCount: (count: number) => void): ProduceBatchParams {
   const entries: ProduceBatchEntry[] = [];
-  const ask: ProduceBatchParams = { entries, acks: 0, customAckCount: 0, timeoutMs: undefined, transactionalId: '' };
+  const ask: ProduceBatchParams = {
+    clientId: '',
+    trustsSequence: false,
+    entries,
+    acks: 0,
+    customAckCount: 0,
+    timeoutMs: undefined,
+    transactionalId: '',
+  };
   const reader = new WireReader(request);
   while (!reader.done) {
     const field = reader.next();
@@ -132,6 +146,7 @@ export type ProduceOutcome =
       readonly appendTimeMs: number;
       readonly logStartOffset: number;
       readonly leaderId: number;
+      readonly isDuplicate: boolean;
     }
   | DomainError;
 
@@ -158,6 +173,7 @@ export function encodeProduceAnswer(outcome: ProduceOutcome, correlationId: bigi
     writer.varintField(5, outcome.appendTimeMs);
     writeText(writer, 6, String(outcome.leaderId));
     writer.varintField(12, outcome.logStartOffset);
+    writer.varintField(13, Number(outcome.isDuplicate));
   }
   return writer.varint64Field(7, correlationId).finish();
 }
@@ -196,5 +212,6 @@ function writePartitionOutcome(writer: WireWriter, target: TopicPartitionName, o
     writer.varintField(5, outcome.appendTimeMs);
     writer.varintField(6, outcome.logStartOffset);
     writeText(writer, 7, String(outcome.leaderId));
+    writer.varintField(13, Number(outcome.isDuplicate));
   }
 }

@@ -70,7 +70,7 @@ export function isStoreOutage(result: { readonly code: ErrorName | 'OK'; readonl
 
 /** Whether the write may be in the log despite this failure. */
 export function isOpen(failure: Failure): boolean {
-  return failure.outcomeUnknown || openCodes.has(failure.code);
+  return failure.outcomeUnknown || openCodes.has(failure.code) || failure.code === 'STORAGE_FAILED';
 }
 
 /**

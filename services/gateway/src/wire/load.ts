@@ -1,5 +1,6 @@
 /** Converts the messages of a bulk load, and encodes its checkpoints and its writes. */
 import { create, toBinary } from '@bufbuild/protobuf';
+import { ProduceBatchRequestSchema } from '@fleetmq/gen/client/producer';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import {
   type BulkLoadChunk,
@@ -79,6 +80,7 @@ export function encodeProduceBatch({ topic, needsMajority }: LoadSpec, batches: 
     writer.bytesHeader(produceBatchLayout.entries, head.length + bytes.length);
     writer.raw(head).raw(bytes);
   }
+  writer.varintField(ProduceBatchRequestSchema.field.trustsSequences.number, 1);
   return writer.varintField(4, needsMajority ? AcknowledgmentLevel.ACK_MAJORITY : AcknowledgmentLevel.ACK_ALL).finish();
 }
 

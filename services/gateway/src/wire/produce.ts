@@ -3,7 +3,9 @@
  * retry is safe if the broker can detect a duplicate, by producer ID and sequence number or by idempotency key.
  */
 
+import { ProduceRequestSchema } from '@fleetmq/gen/client/producer';
 import {
+  concatBytes,
   type DomainError,
   type ErrorName,
   encodeMs,
@@ -37,6 +39,13 @@ export function readProduce(request: Uint8Array): ProduceHead {
   const { topic, partition } = target;
   const isSafe = producerId !== 0n || (key !== undefined && key.end > key.start);
   return { topic, partition, request, summary, timeoutMs: boundTimeout(summary.timeoutMs), correlationId, isSafe };
+}
+
+/** Returns the request for another attempt after one that may have been written. The leader would otherwise number it again. */
+export function asRetry(head: ProduceHead): ProduceHead {
+  if (head.summary?.baseSequence !== 0 || head.summary.batch !== undefined) return head;
+  const field = new WireWriter(8).varintField(ProduceRequestSchema.field.isRetry.number, 1).finish();
+  return { ...head, request: concatBytes([head.request, field]), summary: { ...head.summary, isRetry: true } };
 }
 
 export interface AppendHead extends ProduceHead {

@@ -136,7 +136,7 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
     const { assertServing, watch } = this.#options;
     assertId(id, this.#kind.idField);
     assertServing();
-    if (watch.image.topicByName(this.#kind.topic) === undefined) await this.#createTopic();
+    if (watch.image.topicByName(this.#kind.topic) === undefined) await this.createTopic();
     return this.hostAt(partitionOfId(id, this.#topicOf(watch.image).partitionCount), listener);
   }
 
@@ -223,7 +223,7 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
     throw creationLate(this.#kind.topic);
   }
 
-  async #createTopic(): Promise<void> {
+  async createTopic(): Promise<void> {
     this.#creating ??= this.#askForTopic().finally(() => {
       this.#creating = undefined;
     });

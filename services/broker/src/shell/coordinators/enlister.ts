@@ -114,9 +114,7 @@ export class Enlister {
     try {
       await this.#peers.enlist(this.#brokers.leaderOf(topic.topicId, coordinator), { ...caller, partitions, groups });
     } catch (error) {
-      if (!isDomainError(error) || !error.retriable || error.code === 'LIMIT_EXCEEDED') throw error;
-      const text = `the transaction coordinator is unavailable: ${error.message}`;
-      throw new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 50, cause: error });
+      throw isDomainError(error) ? coordinatorError(error) : error;
     }
   }
 
@@ -130,6 +128,13 @@ export class Enlister {
     const text = 'this broker knows no transaction coordinator and cannot reach the controllers';
     throw new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 200 });
   }
+}
+
+/** Returns the error that a producer gets when a call to its coordinator has failed. */
+export function coordinatorError(error: DomainError): DomainError {
+  if (!error.retriable || error.code === 'LIMIT_EXCEEDED') return error;
+  const text = `the transaction coordinator is unavailable: ${error.message}`;
+  return new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 50, cause: error });
 }
 
 function keyOf({ transactionalId, producerId, producerEpoch }: TransactionCaller): string {

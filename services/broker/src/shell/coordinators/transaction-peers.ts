@@ -2,7 +2,8 @@
  * The transaction calls between brokers. A broker calls itself directly instead of over the network, because every
  * round trip adds to the producer's latency.
  */
-import type { EnlistedPartition, EnlistRequest, TransactionEnd } from '@fleetmq/coordinator';
+import type { EnlistedPartition, EnlistRequest, TransactionCaller, TransactionEnd } from '@fleetmq/coordinator';
+import type { NamingCaller } from '@fleetmq/coordinator/internal';
 import { TransactionService } from '@fleetmq/gen/broker/transaction';
 import { apiVersion } from '@fleetmq/metadata';
 import type { BrokerId, ErrorName } from '@fleetmq/shared';
@@ -21,7 +22,10 @@ export interface EndedTransaction extends TransactionEnd {
 
 /** The local handlers of the same calls. */
 interface LocalPeer {
-  readonly transactions: { enlist(request: EnlistRequest): Promise<void> };
+  readonly transactions: {
+    enlist(request: EnlistRequest): Promise<void>;
+    findNamed(ids: readonly string[], caller: NamingCaller): Promise<TransactionCaller | undefined>;
+  };
   readonly participants: { end(ended: EndedTransaction): Promise<readonly (ErrorName | 'OK')[]> };
 }
 
@@ -48,6 +52,26 @@ export class TransactionPeers {
     const { partitions, groups, ...caller } = request;
     const message = { version: apiVersion, ...caller, partitions: [...partitions], groups: [...groups] };
     assertOk(await brokers.call(brokerId, TransactionService.method.enlistInTransaction, message, enlistTimeoutMs));
+  }
+
+  /** See `Transactions.findNamed`. Rejects like `enlist`. */
+  async findNamed(
+    brokerId: BrokerId,
+    transactionalIds: string[],
+    caller: NamingCaller,
+  ): Promise<TransactionCaller | undefined> {
+    const { localId, brokers, local } = this.#options;
+    if (brokerId === localId) return await local().transactions.findNamed(transactionalIds, caller);
+    const message = { version: apiVersion, transactionalIds, ...caller };
+    const response = await brokers.call(
+      brokerId,
+      TransactionService.method.findNamedTransaction,
+      message,
+      enlistTimeoutMs,
+    );
+    assertOk(response);
+    const { transactionalId, producerId, producerEpoch } = response;
+    return transactionalId === '' ? undefined : { transactionalId, producerId, producerEpoch };
   }
 
   /**

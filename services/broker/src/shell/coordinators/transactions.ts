@@ -14,11 +14,13 @@ import {
   type Resolved,
   type ResolveRequest,
   type TransactionalProducer,
+  type TransactionCaller,
   TransactionCoordinator,
   type TransactionLimits,
   type TransactionRecord,
 } from '@fleetmq/coordinator';
-import { type ListenerName, transactionsTopic } from '@fleetmq/metadata';
+import { type NamingCaller, namedTransactionOf } from '@fleetmq/coordinator/internal';
+import { type ListenerName, partitionOfId, transactionsTopic } from '@fleetmq/metadata';
 import { type DomainError, isDomainError, type Logger } from '@fleetmq/shared';
 import type { Replica } from '../partitions/replica.ts';
 import { Coordinators, type CoordinatorsOptions } from './coordinators.ts';
@@ -121,6 +123,31 @@ export class Transactions implements Disposable {
     }
   }
 
+  /** Returns one of these transactions that the caller has initialized, if there is one. Rejects with the errors of `namedTransactionOf`. */
+  async findNamed(ids: readonly string[], caller: NamingCaller): Promise<TransactionCaller | undefined> {
+    const partitionCount = this.#options.watch.image.topicByName(transactionsTopic)?.partitionCount ?? 1;
+    const byCoordinator = Map.groupBy(ids, (id) => partitionOfId(id, partitionCount));
+    const found = await Promise.all([...byCoordinator.values()].map((own) => this.#findNamedAt(own, caller)));
+    return found.find((transaction) => transaction !== undefined);
+  }
+
+  async #findNamedAt(ids: readonly string[], caller: NamingCaller): Promise<TransactionCaller | undefined> {
+    for (;;) {
+      const host = await this.#hostOf(ids[0] as string, 'internal');
+      const found = await host.call((coordinator) => ({ answer: firstNamed(coordinator, ids, caller), records: [] }));
+      // A deposed coordinator may not know the ID, and the records would then outlive an abort. A stale epoch is fenced anyway.
+      if (found === undefined) return await host.read(() => undefined);
+      const { transactionalId, identity } = found;
+      if (identity !== 'ending') return { transactionalId, ...identity };
+      await this.#options.ends.finish(host, transactionalId);
+    }
+  }
+
+  /** Creates the coordinators' topic in the background. The next call that needs it tries again after a failure. */
+  createTopic(): void {
+    this.#coordinators.createTopic().catch(assertDomainError);
+  }
+
   async resolve(request: ResolveRequest, { listener, signal }: TransactionCall): Promise<Resolved> {
     for (;;) {
       const host = await this.#hostOf(request.transactionalId, listener);
@@ -198,6 +225,18 @@ export class Transactions implements Disposable {
   #hostOf(transactionalId: string, listener: ListenerName): Promise<TransactionHost> {
     return this.#coordinators.hostOf(transactionalId, listener);
   }
+}
+
+function firstNamed(
+  coordinator: TransactionCoordinator,
+  ids: readonly string[],
+  caller: NamingCaller,
+): { readonly transactionalId: string; readonly identity: ProducerIdentity | 'ending' } | undefined {
+  for (const transactionalId of ids) {
+    const identity = namedTransactionOf(coordinator.find(transactionalId), caller);
+    if (identity !== undefined) return { transactionalId, identity };
+  }
+  return undefined;
 }
 
 /** Rethrows any other error. */

@@ -21,7 +21,8 @@ import {
   withSummary,
 } from '../../wire/produce.ts';
 import { Wakeup } from '../wakeup.ts';
-import type { AppendCommand, Producer, TellOutcome } from './producer.ts';
+import type { AppendCommand, TellOutcome } from './append-command.ts';
+import type { Producer } from './producer.ts';
 
 export interface ProduceStreamOptions {
   readonly producer: Producer;

@@ -38,6 +38,8 @@ function outcomesOf(
     onWrite: () => undefined,
     enlister: { enlistPartition },
     bulkWrites: { mustWait: () => false },
+    namedTransactions: { concerns: () => false },
+    sequencer: { number: ({ batch }) => batch },
     verification: { admit: () => true },
   } as unknown as ProducerOptions);
   const builder = new BatchBuilder();

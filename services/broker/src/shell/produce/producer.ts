@@ -1,14 +1,13 @@
 /**
  * Handles one produced batch: finds the partition, validates the request, appends the batch and waits for
- * acknowledgments. Before the append, a batch may wait for verification or for its transaction's coordinator, and any
- * refusal means that nothing was written. After the append, an error claims only what is certain: the write was rolled
+ * acknowledgments. Before the append, a batch may wait for verification, for a transaction's coordinator or for a
+ * comparison with an earlier batch, and any refusal means that nothing was written. After the append, an error claims only what is certain: the write was rolled
  * back, too few replicas are in sync, or the outcome is unknown (P5).
  *
  * The outcome goes to a callback instead of a promise. It is reported exactly once, possibly before the method returns.
  */
 
 import type { AppendOutcome, LeaderStamp, PartitionLog } from '@fleetmq/log';
-import type { ListenerName } from '@fleetmq/metadata';
 import {
   type BatchLimits,
   type EndOfTransaction,
@@ -16,8 +15,7 @@ import {
   type ValidatedBatch,
   validateProduced,
 } from '@fleetmq/record';
-import { type Erasure, erasureBatch } from '@fleetmq/record/internal';
-import type { Rights } from '@fleetmq/security';
+import { asTransactional, type Erasure, erasureBatch } from '@fleetmq/record/internal';
 import {
   type Checksum,
   type Clock,
@@ -26,7 +24,6 @@ import {
   isDomainError,
   type LeaderEpoch,
   type Lease,
-  type TopicPartitionName,
 } from '@fleetmq/shared';
 import {
   LimitExceeded,
@@ -35,10 +32,8 @@ import {
   memoryBudgetText,
   shortageOf,
 } from '@fleetmq/shared/internal';
-import type { RequestSpan } from '@fleetmq/telemetry';
-import type { AppendCondition } from '../../domain/append-condition.ts';
 import { BoundedWall, type WallReading } from '../../domain/bounded-wall.ts';
-import { type AckRule, ackLevel, ackRule } from '../../domain/custom-acks.ts';
+import { type AckRule, ackLevel, ackLevelOf, ackRule } from '../../domain/custom-acks.ts';
 import type { LeaderState } from '../../domain/leader.ts';
 import {
   ackTimeoutMs,
@@ -57,10 +52,13 @@ import type { Enlister } from '../coordinators/enlister.ts';
 import type { DiskHeadroom } from '../disk-headroom.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
+import type { AppendCommand, TellOutcome } from './append-command.ts';
 import type { AppendConditions, ConditionalAppend } from './append-conditions.ts';
 import { traceAppend } from './append-events.ts';
 import type { BulkWrites } from './bulk-writes.ts';
+import type { NamedTransactions, NamingWrite } from './named-transactions.ts';
 import type { SchemaEnforcer } from './schema-enforcer.ts';
+import type { SequencedWrite, Sequencer } from './sequencer.ts';
 import type { VerificationQueue } from './verification-queue.ts';
 
 /** The process's memory budget never refuses a write of this size, such as a commit or a job's outcome. */
@@ -75,7 +73,10 @@ export interface ProducerOptions {
   readonly checksum: Checksum;
   readonly clock: Clock;
   readonly bounds: ProduceBounds;
+  readonly unsetAcks: 'none' | 'all';
   readonly enlister: Pick<Enlister, 'enlistPartition'>;
+  readonly namedTransactions: Pick<NamedTransactions, 'admit' | 'concerns' | 'isEnabled'>;
+  readonly sequencer: Pick<Sequencer, 'number' | 'confirmRetry'>;
   readonly verification: Pick<VerificationQueue, 'admit'>;
   readonly bulkWrites: BulkWrites;
   readonly conditions: Pick<AppendConditions, 'admit'>;
@@ -91,41 +92,6 @@ export interface ProducerOptions {
   /** Receives the result of every batch, whether it was refused, acknowledged or failed after the append. */
   readonly onWrite: (error: DomainError | undefined) => void;
 }
-
-/** The parameters of an append. */
-export interface AppendCommand {
-  readonly target: TopicPartitionName;
-  readonly acks: number;
-  readonly customAckCount: number;
-  readonly timeoutMs: number | undefined;
-  /** The time left until the call's deadline, or undefined if it has none. */
-  readonly callMs: number | undefined;
-  /** The listener whose addresses appear in leader hints. */
-  readonly listener: ListenerName;
-  /** The caller's rights. They are absent for the broker's own writes. */
-  readonly rights?: Rights | undefined;
-  /** Present if the request is sampled. */
-  readonly span?: RequestSpan | undefined;
-  /** Whether the write comes from this broker itself, which may write to internal topics. Default false. */
-  readonly isOwn?: boolean;
-  /** Whether a gateway has transcoded the batch. See `transcodedHeader`. */
-  readonly isTranscoded?: boolean | undefined;
-  /** See `ProduceRequest.resumes_sequence`. */
-  readonly resumesSequence?: boolean | undefined;
-  /** Empty or absent unless the producer is transactional. */
-  readonly transactionalId?: string;
-  /**
-   * The ID of the topic whose partition is already enlisted with the transaction coordinator. By default, the partition
-   * is enlisted when necessary.
-   */
-  readonly enlistedTopicId?: string;
-  /** Refuses the batch unless it is a duplicate, which was accepted before the schema or its enforcement changed. */
-  readonly violation?: DomainError;
-  /** Present only in an Append. */
-  readonly condition?: AppendCondition | undefined;
-}
-
-export type TellOutcome = (outcome: ProduceOutcome) => void;
 
 const schemaRefusals: ReadonlySet<ErrorName> = new Set(['SCHEMA_VIOLATION', 'SCHEMA_NOT_FOUND']);
 
@@ -156,7 +122,7 @@ export class Producer {
       return buildLooseBatch(ask.request, ask.records, ask, this.#now.latestMs);
     };
     // Spreading two objects takes V8's slow path, which is noticeable when each request has one record.
-    const { target, acks, customAckCount, timeoutMs, transactionalId, condition } = ask;
+    const { target, acks, customAckCount, timeoutMs, transactionalId, condition, isRetry } = ask;
     const { callMs, listener, rights, span, isTranscoded } = context;
     const command = {
       target,
@@ -169,10 +135,19 @@ export class Producer {
       rights,
       span,
       condition,
+      // An Append is never part of a transaction.
+      clientId: condition === undefined ? ask.clientId : undefined,
+      isUnbatched: ask.batch === undefined,
+      isRetry,
     };
     if (ask.batch !== undefined)
       this.appendBatch(
-        { ...command, isTranscoded, resumesSequence: isTranscoded && ask.resumesSequence },
+        {
+          ...command,
+          isTranscoded,
+          trustsSequence: isTranscoded,
+          resumesSequence: isTranscoded && ask.resumesSequence,
+        },
         ask.batch,
         tell,
         lease,
@@ -192,12 +167,10 @@ export class Producer {
 
   /** Submits a write as bulk work, with the time that its call has left by then. */
   #defer(ask: AppendCommand, bytes: number, lease: Lease | undefined, submit: (ask: AppendCommand) => void): void {
-    const { clock, bulkWrites } = this.#options;
-    const receivedMs = clock.monotonicMs();
+    const later = this.#afterWait(ask);
     lease?.retain();
-    bulkWrites.add(ask.target, bytes, () => {
-      const callMs = ask.callMs === undefined ? undefined : ask.callMs - (clock.monotonicMs() - receivedMs);
-      submit({ ...ask, callMs });
+    this.#options.bulkWrites.add(ask.target, bytes, () => {
+      submit(later());
       lease?.release();
     });
   }
@@ -230,7 +203,7 @@ export class Producer {
   }
 
   #submit(ask: AppendCommand, batchOf: (replica: Replica) => UncheckedBatch, tell: TellOutcome, lease?: Lease): void {
-    const { clock, verification, schemas } = this.#options;
+    const { clock, verification, schemas, namedTransactions } = this.#options;
     try {
       ask.rights?.require('WRITE', 'topic', ask.target.topic, ask.target.partition);
       if (ask.transactionalId) ask.rights?.require('WRITE', 'transactional_id', ask.transactionalId);
@@ -239,6 +212,7 @@ export class Producer {
       if (replica.config.isQueue) ask.rights?.require('WRITE', 'topic', replica.topic);
       const rule = this.#ruleOf(replica, leaderOf(replica), ask);
       const batch = this.#validate(replica, ask, batchOf(replica));
+      if (namedTransactions.concerns(batch) && !this.#admitNamed(replica, ask, batch, tell, lease)) return;
       const receivedMs = this.#now.monotonicMs;
       const proceed = (refusal: DomainError | undefined): void => {
         const callMs = ask.callMs === undefined ? undefined : ask.callMs - (clock.monotonicMs() - receivedMs);
@@ -252,6 +226,32 @@ export class Producer {
     } catch (error) {
       this.#refuse(ask, error, tell);
     }
+  }
+
+  /** Returns false if the batch waits for the transaction that its records may name. It is then submitted again. */
+  #admitNamed(replica: Replica, ask: AppendCommand, batch: ValidatedBatch, tell: TellOutcome, lease?: Lease): boolean {
+    const { clientId, rights } = ask;
+    if (clientId === undefined) return true;
+    const later = this.#afterWait({ ...ask, clientId: undefined });
+    const proceed: NamingWrite['proceed'] = (found) => {
+      if (isDomainError(found)) return this.#refuse(ask, found, tell);
+      if (found === undefined) return this.#submit(later(), () => ({ bytes: batch.bytes }), tell, lease);
+      // A batch's own epoch stays, so that it fences a late write.
+      const isAnonymous = batch.producerId === 0n;
+      const bytes = asTransactional(batch, isAnonymous ? found : batch);
+      this.#submit({ ...later(), transactionalId: found.transactionalId, isAnonymous }, () => ({ bytes }), tell);
+    };
+    return this.#options.namedTransactions.admit({ partition: replica.name, batch, lease, rights, clientId, proceed });
+  }
+
+  /** Returns a function that gives the command with the time that its call has left by then. */
+  #afterWait(ask: AppendCommand): () => AppendCommand {
+    const { clock } = this.#options;
+    const sinceMs = clock.monotonicMs();
+    return () => ({
+      ...ask,
+      callMs: ask.callMs === undefined ? undefined : ask.callMs - (clock.monotonicMs() - sinceMs),
+    });
   }
 
   /** Appends a batch that has waited, during which the partition's leader or ISR may have changed. */
@@ -301,21 +301,25 @@ export class Producer {
     replica: Replica,
     rule: AckRule,
     ask: AppendCommand,
-    batch: ValidatedBatch,
+    received: ValidatedBatch,
     tell: TellOutcome,
     lease: Lease | undefined,
   ): void {
     const leader = leaderOf(replica);
     const log = replica.openLog();
     const appendTimeMs = this.#now.latestMs;
-    this.#assertRoom(batch.bytes.length);
+    this.#assertRoom(received.bytes.length);
     // The topic may have been recreated during the call to the coordinator, and nothing would end the transaction in
     // the new topic.
     const isEnlisted = ask.enlistedTopicId === replica.topicId;
-    if (batch.attributes !== 0 && !isEnlisted && log.opensTransaction(batch, appendTimeMs)) {
-      this.#enlist(replica, ask, batch, tell, lease);
+    if (received.attributes !== 0 && !isEnlisted && log.opensTransaction(received, appendTimeMs)) {
+      this.#enlist(replica, ask, received, tell, lease);
       return;
     }
+    const { sequencer } = this.#options;
+    const batch =
+      received.attributes === 0 ? received : sequencer.number(this.#sequenced(replica, ask, received, tell, lease));
+    if (batch === undefined) return;
     this.#options.headroom?.admit(ask.isOwn === true ? 'internal' : 'producer', batch.bytes.length);
     const ledMs = this.#now.monotonicMs - Math.max(leader.sinceMs, this.#wall.jumpedAtMs);
     const { condition, violation, resumesSequence } = ask;
@@ -330,7 +334,31 @@ export class Producer {
     }
     const appended = log.appendAsLeader(batch, stamp, lease);
     if (appended.kind === 'appended') this.#options.onProduced(replica.topic, batch.recordCount, batch.bytes.length);
+    else if (!sequencer.confirmRetry(this.#sequenced(replica, ask, batch, tell, lease), appended.baseOffset)) return;
     this.#answer(replica, rule, ask, appended, tell);
+  }
+
+  #sequenced(
+    replica: Replica,
+    ask: AppendCommand,
+    batch: ValidatedBatch,
+    tell: TellOutcome,
+    lease?: Lease,
+  ): SequencedWrite {
+    const later = this.#afterWait(ask);
+    const proceed: SequencedWrite['proceed'] = (comparison) => {
+      if (isDomainError(comparison)) this.#refuse(ask, comparison, tell);
+      else this.#resume({ ...later(), comparison }, batch, tell, lease);
+    };
+    return {
+      partition: replica.name,
+      log: replica.openLog(),
+      leaderEpoch: leaderOf(replica).leaderEpoch,
+      ask,
+      batch,
+      lease,
+      proceed,
+    };
   }
 
   /** A transaction's first batch waits until the partition is enlisted. Later batches wait too, to preserve order. */
@@ -373,7 +401,7 @@ export class Producer {
       throw new DomainError('DISK_FULL', text, { cause });
     }
     // A reassignment's new replicas do not count toward a majority, because they may need hours to catch up.
-    const rule = ackRule(ask.acks, ask.customAckCount, replica.replicationFactor);
+    const rule = ackRule(ackLevelOf(ask, this.#options.unsetAcks), ask.customAckCount, replica.replicationFactor);
     leader.assertCanAck(rule);
     if (replica.acks.hasRoom(rule)) return rule;
     throw new LimitExceeded(`too many requests are waiting for acknowledgments on ${replica.name}`, {
@@ -389,6 +417,7 @@ export class Producer {
       appendTimeMs: appended.appendTimeMs,
       logStartOffset: replica.startOffset,
       leaderId: localId,
+      isDuplicate: appended.kind === 'duplicate',
     };
     const onAcknowledged = ask.span && traceAppend(ask.span, replica, rule, appended);
     replica.onAppended();
@@ -413,7 +442,8 @@ export class Producer {
     const { batchLimits, checksum } = this.#options;
     const { config } = replica;
     const batchBytesMax = ask.isTranscoded ? storedInflationLimits.inflatedBytesMax : config.maxMessageBytes;
-    const batch = validateProduced(bytes, { ...batchLimits, batchBytesMax }, checksum, header);
+    const allowsTransactionalKey = Boolean(ask.transactionalId) && this.#options.namedTransactions.isEnabled;
+    const batch = validateProduced(bytes, { ...batchLimits, batchBytesMax, allowsTransactionalKey }, checksum, header);
     if (batch.continuedEpochs !== 0 && !ask.isTranscoded) {
       throw new DomainError('INVALID_REQUEST', "continued_epochs is reserved for a gateway's Kafka clients");
     }

@@ -15,10 +15,8 @@ import {
   verifyCompressed,
 } from '@fleetmq/record';
 import { DomainError, isDomainError, type Lease, type Logger, type Timers } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
-import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
-import { ByteBudget } from '../byte-budget.ts';
 import type { BatchInflater } from '../fetch/inflater.ts';
+import { WaitingBatches } from './waiting-batches.ts';
 
 export interface VerificationQueueOptions {
   readonly codecs: Codecs;
@@ -30,22 +28,13 @@ export interface VerificationQueueOptions {
 /** Receives undefined if the batch may be appended now. */
 type Proceed = (refusal: DomainError | undefined) => void;
 
-/** The waiting batches of one partition. */
-interface Lane {
-  size: number;
-  /** Resolves when the newest one has left. */
-  last: Promise<void>;
-}
-
 /** What the event loop verifies itself, because a handoff would cost about as much as the work. */
 const inlineBytesMax = { compressed: 4 * 1024, decompressed: 64 * 1024, decompressedPerTurn: 256 * 1024 };
-const waitingBytesMax = (): number => scaleToMemory(32, 16) * 1024 * 1024;
 const waitingPerPartitionMax = 1_000;
 
 export class VerificationQueue {
   readonly #options: VerificationQueueOptions;
-  readonly #lanes = new Map<string, Lane>();
-  readonly #waiting = new ByteBudget('batches waiting for verification', waitingBytesMax());
+  readonly #waiting = new WaitingBatches('verification', waitingPerPartitionMax);
   #inlineBytes = 0;
 
   constructor(options: VerificationQueueOptions) {
@@ -67,24 +56,10 @@ export class VerificationQueue {
     const { compressed, bytes } = batch;
     const unverified = compressed === undefined || this.#verifyInline(compressed) ? undefined : compressed;
     const isVerified = unverified === undefined && checkRecords === undefined;
-    if (isVerified && (this.#lanes.size === 0 || !this.#lanes.has(partition))) return true;
-
-    const lane = this.#lanes.get(partition) ?? { size: 0, last: Promise.resolve() };
-    if (lane.size >= waitingPerPartitionMax || !this.#waiting.fits(bytes.length)) {
-      const text = `too many batches are waiting for verification (${this.#waiting.bytes} bytes; ${lane.size} batches for ${partition})`;
-      throw new LimitExceeded(text, { retryAfterMs: 50 });
-    }
-    this.#lanes.set(partition, lane);
-    lane.size++;
-    this.#waiting.adjust(bytes.length);
-    lease?.retain();
-    const verdict = isVerified ? undefined : this.#verify(unverified, lane, checkRecords);
-    lane.last = Promise.all([verdict, lane.last]).then(([refusal]) => {
-      this.#waiting.release(bytes.length);
-      proceed(refusal);
-      lease?.release();
-      if (--lane.size === 0) this.#lanes.delete(partition);
-    });
+    if (isVerified && !this.#waiting.has(partition)) return true;
+    const work = (owner: object): Promise<DomainError | undefined> | undefined =>
+      isVerified ? undefined : this.#verify(unverified, owner, checkRecords);
+    this.#waiting.add({ key: partition, bytes: bytes.length, lease, work, proceed });
     return false;
   }
 
@@ -111,11 +86,11 @@ export class VerificationQueue {
 
   async #verify(
     records: CompressedRecords | undefined,
-    lane: Lane,
+    owner: object,
     checkRecords: (() => Promise<void>) | undefined,
   ): Promise<DomainError | undefined> {
     try {
-      if (records !== undefined) await this.#options.inflater.verify(records, lane);
+      if (records !== undefined) await this.#options.inflater.verify(records, owner);
       await checkRecords?.();
       return undefined;
     } catch (error) {

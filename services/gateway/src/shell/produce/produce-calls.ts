@@ -18,7 +18,14 @@ import {
   readResult,
   splitAnswer,
 } from '../../wire/entries.ts';
-import { type AppendHead, isSafeEntry, produceError, readProduceBatch, readProduceCode } from '../../wire/produce.ts';
+import {
+  type AppendHead,
+  asRetry,
+  isSafeEntry,
+  produceError,
+  readProduceBatch,
+  readProduceCode,
+} from '../../wire/produce.ts';
 import {
   type AttemptOptions,
   budgetMs,
@@ -44,7 +51,9 @@ export function produceOne(
   context: CallContext,
 ): Promise<Uint8Array> {
   const headers = forwardedHeaders(context);
-  return writeOne(upstreams, head, context, (leader, options) => multiplexer.send(leader, head, headers, options));
+  return writeOne(upstreams, head, context, (leader, options, isRetry) =>
+    multiplexer.send(leader, isRetry ? asRetry(head) : head, headers, options),
+  );
 }
 
 /** Forwards one AppendRequest. Failures are returned in the AppendResponse. */
@@ -58,7 +67,7 @@ export function append(upstreams: Upstreams, head: AppendHead, context: CallCont
   return writeOne(upstreams, head, context, send, { topicId: head.topicId, isFinal });
 }
 
-type SendOne = (leader: Leader, options: AttemptOptions) => Promise<Uint8Array>;
+type SendOne = (leader: Leader, options: AttemptOptions, isRetry: boolean) => Promise<Uint8Array>;
 
 async function writeOne(
   upstreams: Upstreams,
@@ -76,8 +85,8 @@ async function writeOne(
     isWrite: true,
     isSafe: () => head.isSafe,
     isFinal: rules?.isFinal,
-    async send(leader: Leader, _, options) {
-      const content = await send(leader, options);
+    async send(leader: Leader, _, options, isRetry) {
+      const content = await send(leader, options, isRetry);
       return [{ ...readProduceCode(content), content }];
     },
     refuse: produceError,

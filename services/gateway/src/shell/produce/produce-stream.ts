@@ -26,7 +26,7 @@ import { deniedLocation, isKnown, type Leader } from '../../domain/locate.ts';
 import type { ProduceHead } from '../../domain/produce-pipeline.ts';
 import { type PipelinedRequest, ProducePipeline } from '../../domain/produce-pipeline.ts';
 import { type Failure, failureInBody, stepAfter } from '../../domain/retry.ts';
-import { produceError, readProduce, readProduceCode } from '../../wire/produce.ts';
+import { asRetry, produceError, readProduce, readProduceCode } from '../../wire/produce.ts';
 import { forwardedHeaders, type RoutingPolicy, type Upstreams } from '../routing/upstreams.ts';
 import { ProduceUpstream } from './produce-upstream.ts';
 
@@ -213,7 +213,11 @@ class ProduceStream implements PolledSource<Uint8Array> {
       while (upstream.hasRoom) {
         const request = pipeline.send(upstream, nowMs);
         if (request === undefined) break;
-        upstream.send(request.head, { pipeline, request, attempt: request.attempt });
+        upstream.send(request.isOpen ? asRetry(request.head) : request.head, {
+          pipeline,
+          request,
+          attempt: request.attempt,
+        });
       }
     } else if (this.#context.failsFast) {
       const text = `partition ${pipeline.partition} of ${pipeline.topic} has no leader`;

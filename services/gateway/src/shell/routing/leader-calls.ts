@@ -51,9 +51,14 @@ export interface LeaderCall<Part extends TopicPartitionName> extends RoutingPoli
   readonly isFinal?: ((code: ErrorName) => boolean) | undefined;
   /**
    * Makes one attempt and returns the outcomes in the order of `parts`. Throws a DomainError if the leader rejected the
-   * whole request or was unreachable.
+   * whole request or was unreachable. `isRetry` says whether an earlier attempt of one of the parts may have taken effect.
    */
-  readonly send: (leader: Leader, parts: readonly Part[], options: AttemptOptions) => Promise<readonly PartOutcome[]>;
+  readonly send: (
+    leader: Leader,
+    parts: readonly Part[],
+    options: AttemptOptions,
+    isRetry: boolean,
+  ) => Promise<readonly PartOutcome[]>;
   /** Encodes the result of a part that failed in the gateway. */
   readonly refuse: (part: Part, error: DomainError) => Uint8Array;
   /** How long to keep retrying a part that no leader has served. */
@@ -158,7 +163,8 @@ class CallRun<Part extends TopicPartitionName> {
     const { attemptMs, signal, isSafe, failsWhole = false, failsFast } = this.#call;
     const parts = pending.map((each) => each.part);
     const timeoutMs = Math.max(1, attemptMs - this.#spentMs());
-    const send = (attempt: AbortSignal) => this.#call.send(leader, parts, { signal: attempt, timeoutMs });
+    const isRetry = pending.some((each) => each.isOpen);
+    const send = (attempt: AbortSignal) => this.#call.send(leader, parts, { signal: attempt, timeoutMs }, isRetry);
     const isLeft = (): boolean =>
       (failsFast && this.#upstreams.isFenced(leader)) ||
       !parts.some((part) => isLedBy(this.#upstreams.locate(part), leader));
