@@ -9,3 +9,4 @@ export { type CheckedImport, checkImportedBatch, digestStoredBatch, type Importe
 export { asTransactional, transactionalIdsOf, withBaseSequence } from './producer-fields.ts';
 export { hasSameRecords } from './same-records.ts';
 export { type SingleRecord, singleRecordsOf } from './single-records.ts';
+export { BatchSlices } from './slices.ts';

@@ -67,6 +67,6 @@ function markerOf({ baseOffset, header }: OpenBatch): Uint8Array {
   return writer.endMessage(content).finish();
 }
 
-function writeAppendTime(writer: WireWriter, appendTimeMs: number): void {
+export function writeAppendTime(writer: WireWriter, appendTimeMs: number): void {
   writer.varint(batchField.appendTimeMs * 8 + 1).fixed64(BigInt(appendTimeMs));
 }

@@ -94,14 +94,17 @@ export function groupCalls(context: RpcContext): GroupCalls {
       const answer = await host.call((coordinator, moment) => {
         const decision = coordinator.heartbeat(heartbeat, moment);
         assertReadable(rightsOf(call), decision.answer.assignment ?? heartbeat.owned);
-        return decision;
+        const { rebalanceTimeoutMs = 0 } = coordinator.groups.get(request.groupId)?.members.get(request.memberId) ?? {};
+        return { ...decision, answer: { ...decision.answer, rebalanceTimeoutMs } };
       });
-      const { memberEpoch, heartbeatMs, assignment } = answer;
+      const { memberEpoch, heartbeatMs, assignment, rebalanceTimeoutMs } = answer;
       return create(GroupHeartbeatResponseSchema, {
         memberEpoch,
         heartbeatInterval: durationToProto(heartbeatMs),
         missingTopics: [...answer.missingTopics],
-        ...(assignment === undefined ? {} : { assignment: { partitions: [...assignment] } }),
+        ...(assignment === undefined
+          ? {}
+          : { assignment: { partitions: [...assignment] }, rebalanceTimeout: durationToProto(rebalanceTimeoutMs) }),
       });
     },
     async leaveGroup(request) {

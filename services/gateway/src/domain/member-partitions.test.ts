@@ -2,27 +2,109 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemberPartitions } from './member-partitions.ts';
 
-const at = (partition: number) => ({ topic: 'orders', partition });
+const at = (partition, offset) => ({ topic: 'orders', partition, ...(offset !== undefined && { offset }) });
 
-test('a revoked partition is no longer read, but stays with the member until its delay expires', () => {
-  const partitions = new MemberPartitions(1_000);
-  assert.deepEqual(partitions.assign([at(0), at(1)], 0), { gone: [], added: [at(0), at(1)] });
+function reading(numbers, rules = {}) {
+  const partitions = new MemberPartitions({ releaseDelayMs: undefined, expectsCommits: true, ...rules });
+  const assignment = numbers.map((number) => at(number));
+  assert.deepEqual(partitions.assign(assignment, 0, 0), { gone: [], added: assignment });
   assert.deepEqual(partitions.ownedAt(0), [], 'nobody has said where they begin');
-  partitions.begin([at(0), at(1)]);
-  assert.deepEqual(partitions.assign([at(1)], 100), { gone: [at(0)], added: [] });
-  assert.deepEqual(partitions.reading, [at(1)]);
-  assert.equal(partitions.nextReleaseMs, 1_100);
-  assert.deepEqual(partitions.ownedAt(1_099), [at(1), at(0)]);
-  assert.deepEqual(partitions.ownedAt(1_100), [at(1)]);
-  assert.equal(partitions.nextReleaseMs, Number.POSITIVE_INFINITY);
+  for (const number of numbers) partitions.begin(at(number, 0), 'id');
+  return partitions;
+}
+
+test('a revoked partition stays with the member until it has committed what it was sent, or its time is over', () => {
+  // The member was sent 100 records of the revoked partition, which is revoked at 1,000 ms.
+  const cases = [
+    ['has committed everything', {}, [[500, 100]], 2_000],
+    [
+      'commits everything later',
+      {},
+      [
+        [500, 10],
+        [7_000, 100],
+      ],
+      2_000,
+    ],
+    ['has committed a part', {}, [[500, 10]], 60_000],
+    ['has never committed', {}, [], 11_000],
+    ['is a live feed', { expectsCommits: false }, [], 2_000],
+    ['has its own delay, and never commits', { releaseDelayMs: 3_000 }, [], 4_000],
+    ['has its own delay, and is still committing', { releaseDelayMs: 3_000 }, [[3_500, 10]], 6_500],
+    ['is still committing at the deadline', { releaseDelayMs: 3_000 }, [[59_000, 10]], 60_000],
+  ];
+  for (const [name, rules, commits, releaseMs] of cases) {
+    const partitions = reading([0, 1], rules);
+    partitions.noteSent(at(0, 100), 0);
+    assert.deepEqual(partitions.assign([at(1)], 1_000, 60_000), { gone: [at(0)], added: [] });
+    for (const [nowMs, offset] of commits) partitions.noteCommitted([at(0, offset)], nowMs);
+    assert.deepEqual(partitions.reading, [at(1)]);
+    assert.equal(partitions.nextReleaseMs, releaseMs, name);
+    assert.deepEqual(partitions.ownedAt(releaseMs - 1), [at(1), at(0)]);
+    assert.deepEqual(partitions.ownedAt(releaseMs), [at(1)]);
+    assert.deepEqual([partitions.nextReleaseMs, partitions.uncommitted], [Number.POSITIVE_INFINITY, []]);
+  }
 });
 
-test('a partition that is assigned again before it was released is restarted and kept', () => {
-  const partitions = new MemberPartitions(1_000);
-  partitions.assign([at(0)], 0);
-  partitions.begin([at(0)]);
-  partitions.assign([], 0);
-  assert.deepEqual(partitions.assign([at(0)], 500), { gone: [], added: [at(0)] });
-  partitions.begin([at(0)]);
-  assert.deepEqual(partitions.ownedAt(5_000), [at(0)]);
+test('a partition that is assigned again before it was released continues after what was sent, and is kept', () => {
+  const partitions = reading([0]);
+  partitions.noteSent(at(0, 100), 0);
+  partitions.assign([], 0, 60_000);
+  assert.deepEqual(partitions.assign([at(0)], 500, 60_000), { gone: [], added: [at(0)] });
+  assert.equal(partitions.begin(at(0, 40), 'id'), 100);
+  assert.deepEqual(partitions.ownedAt(90_000), [at(0)]);
+});
+
+test('what was sent of a deleted topic neither holds up a rebalance nor is skipped in its successor', () => {
+  const partitions = reading([0, 1]);
+  for (const number of [0, 1]) partitions.noteSent(at(number, 100), 0);
+  partitions.assign([], 0, 60_000);
+  assert.equal(partitions.begin(at(0, 0), 'new ID'), 0);
+  partitions.releaseDeleted(() => 'new ID');
+  assert.deepEqual([partitions.ownedAt(0), partitions.uncommitted], [[at(0)], []]);
+});
+
+/** Plays a member with an endless backlog and unlimited buffers for two minutes. It commits when `commits` returns true. */
+function play(recordsPerSecond, commits, rules) {
+  const partitions = reading([0], rules);
+  const member = { handled: 0, committed: 0, committedAtMs: 0 };
+  let sent = 0;
+  let aheadMax = 0;
+  for (let nowMs = 0; nowMs < 120_000; nowMs += 100) {
+    for (let more = 1; more > 0 && sent - member.handled < 1e8; ) {
+      more = Math.min(1e7, partitions.allowance(1e9, nowMs));
+      sent += more;
+      if (more > 0) partitions.noteSent(at(0, sent), nowMs);
+    }
+    aheadMax = Math.max(aheadMax, sent - member.handled);
+    member.handled = Math.min(sent, member.handled + recordsPerSecond / 10);
+    if (!commits(member, nowMs)) continue;
+    Object.assign(member, { committed: member.handled, committedAtMs: nowMs });
+    partitions.noteCommitted([at(0, member.handled)], nowMs);
+  }
+  return { share: member.handled / (120 * recordsPerSecond), aheadMax };
+}
+
+test('a member that commits is sent only some seconds of work ahead, and none is starved for the way it commits', () => {
+  const always = () => true;
+  const every = (records) => (member) => member.handled - member.committed >= records;
+  const onTimer = (member, nowMs) => nowMs - member.committedAtMs >= 5_000;
+  for (const [rate, aheadMax] of [
+    [50, 1_300],
+    [1_000, 5_000],
+    [100_000, 500_000],
+  ])
+    assert.ok(play(rate, always).aheadMax <= aheadMax, `${rate} a second`);
+  for (const rate of [50, 1_000, 100_000]) {
+    for (const [name, commits] of Object.entries({ always, counted: every(20_000), onTimer, never: () => false }))
+      assert.ok(play(rate, commits).share > 0.95, `${name}, at ${rate} a second`);
+  }
+  assert.equal(play(100_000, () => false, { expectsCommits: false }).share, 1);
+});
+
+test('an idle time does not widen the window', () => {
+  const partitions = reading([0]);
+  assert.equal(partitions.allowance(5_000, 600_000), 10);
+  partitions.noteSent(at(0, 1_000), 600_000);
+  assert.equal(partitions.allowance(5_000, 600_000), 0);
 });

@@ -37,9 +37,9 @@ describe('a subscription', () => {
   test("forwards responses from the owning upstream without the broker's cursor, and tracks the position", () => {
     const owner = {};
     const state = new SubscriptionState([reader(0, owner), reader(1, owner)], tableChecksum);
-    const { fields, lost } = state.accept(readSubscribeResponse(answer(1, 12)).results, owner);
+    const { forwarded: results, lost } = state.accept(readSubscribeResponse(answer(1, 12)).results, owner);
     assert.deepEqual(lost, []);
-    const forwarded = fromBinary(FetchResponseSchema, Buffer.concat(fields));
+    const forwarded = fromBinary(FetchResponseSchema, Buffer.concat(results.map(({ field }) => field)));
     assert.equal(forwarded.partitions[0]?.nextOffset, 12n);
     assert.equal(forwarded.cursor.length, 0);
     assert.deepEqual(decodeCursor(state.cursor(), tableChecksum), [{ topicId, partition: 1, nextOffset: 12 }]);
@@ -52,8 +52,8 @@ describe('a subscription', () => {
       [answer(0, 12), old],
       [answer(7, 12), owner],
     ] as const) {
-      const { fields, lost } = state.accept(readSubscribeResponse(bytes).results, upstream);
-      assert.deepEqual([fields, lost], [[], []]);
+      const { forwarded: results, lost } = state.accept(readSubscribeResponse(bytes).results, upstream);
+      assert.deepEqual([results, lost], [[], []]);
     }
     assert.deepEqual(decodeCursor(state.cursor(), tableChecksum), []);
   });
@@ -62,8 +62,8 @@ describe('a subscription', () => {
     test(`looks for another leader after ${errorName(code)}, without reporting it to the consumer`, () => {
       const owner = {};
       const state = new SubscriptionState([reader(0, owner)], tableChecksum);
-      const { fields, lost } = state.accept(readSubscribeResponse(answer(0, 0, code)).results, owner);
-      assert.deepEqual(fields, []);
+      const { forwarded: results, lost } = state.accept(readSubscribeResponse(answer(0, 0, code)).results, owner);
+      assert.deepEqual(results, []);
       assert.deepEqual(
         lost.map(({ partition }) => partition),
         [0],
@@ -94,11 +94,11 @@ describe('a subscription', () => {
     const owner = {};
     const state = new SubscriptionState([reader(0, owner)], tableChecksum);
     assert.equal(
-      state.accept(readSubscribeResponse(answer(0, 0, ErrorCode.OFFSET_OUT_OF_RANGE)).results, owner).fields.length,
+      state.accept(readSubscribeResponse(answer(0, 0, ErrorCode.OFFSET_OUT_OF_RANGE)).results, owner).forwarded.length,
       1,
     );
     assert.equal(
-      state.accept(readSubscribeResponse(answer(0, 0, ErrorCode.OFFSET_OUT_OF_RANGE)).results, owner).fields.length,
+      state.accept(readSubscribeResponse(answer(0, 0, ErrorCode.OFFSET_OUT_OF_RANGE)).results, owner).forwarded.length,
       0,
     );
     assert.equal(state.isOver, true);

@@ -48,8 +48,8 @@ export function readerAt(
 }
 
 export interface Accepted {
-  /** The fields of the response to forward to the caller, including their tags and lengths. */
-  readonly fields: readonly Uint8Array[];
+  /** The results to forward to the caller. */
+  readonly forwarded: readonly PartitionResult[];
   /** The partitions that the upstream has stopped serving, which need a new upstream. */
   readonly lost: readonly Reader[];
 }
@@ -144,20 +144,20 @@ export class SubscriptionState {
 
   /** Applies the partition results of one response from an upstream. */
   accept(results: readonly PartitionResult[], upstream: UpstreamId): Accepted {
-    const fields: Uint8Array[] = [];
+    const forwarded: PartitionResult[] = [];
     const lost: Reader[] = [];
     for (const result of results) {
       const verdict = this.#acceptEntry(result, upstream);
-      if (verdict === 'forward') fields.push(result.field);
+      if (verdict === 'forward') forwarded.push(result);
       if (typeof verdict === 'string') continue;
       lost.push(verdict);
       // Only the leader's message names the cause, so it replaces the notice that the partition has no leader.
       if (isStoreOutage(result) && verdict.tellAtMs !== Number.POSITIVE_INFINITY) {
         verdict.tellAtMs = Number.POSITIVE_INFINITY;
-        fields.push(result.field);
+        forwarded.push(result);
       }
     }
-    return { fields, lost };
+    return { forwarded, lost };
   }
 
   /** Records that the upstream is reading the partitions that it still owns. */

@@ -1,8 +1,19 @@
 /** Splits a broker's Subscribe response into its partition results without copying the batches. */
 
-import { readBytes, visitFields, WireReader } from '@fleetmq/shared';
+import { FetchPartitionResponseSchema } from '@fleetmq/gen/client/consumer';
+import {
+  concatBytes,
+  fieldTag,
+  readBytes,
+  readMessage,
+  visitFields,
+  WireReader,
+  WireWriter,
+  wireVarint,
+} from '@fleetmq/shared';
 import { fetchResponses, type PartitionSummary, viewAt } from '@fleetmq/shared/internal';
 import type { PartitionResult } from '../domain/subscription.ts';
+import { fetchLayout, fieldHeader } from './entries.ts';
 
 export interface SubscribeResponse {
   readonly results: readonly (PartitionResult & Pick<PartitionSummary, 'lastStableOffset'>)[];
@@ -35,4 +46,33 @@ export function batchesOf(response: Uint8Array, { batchesAt, span }: PartitionSu
     if (field === 6) batches.push(readBytes(reader, 'batches'));
   });
   return batches;
+}
+
+const { batches: batchesField, nextOffset: nextOffsetField } = FetchPartitionResponseSchema.field;
+
+/** Separates the batches of a `PartitionResult.field` from its other fields, which keep their tags. */
+export function splitResult(field: Uint8Array): { readonly head: Uint8Array; readonly batches: Uint8Array[] } {
+  const head: Uint8Array[] = [];
+  const batches: Uint8Array[] = [];
+  const entry = new WireReader(field);
+  entry.next();
+  for (const reader = readMessage(entry, 'partitions'); !reader.done; ) {
+    const start = reader.position;
+    if (reader.next() === batchesField.number) {
+      batches.push(readBytes(reader, 'batches'));
+      continue;
+    }
+    reader.skip(reader.wireType);
+    head.push(field.subarray(start, reader.position));
+  }
+  return { head: concatBytes(head), batches };
+}
+
+/** Reverses `splitResult`, for some of the batches. `nextOffset` replaces that of the whole result. */
+export function joinResult(head: Uint8Array, batches: readonly Uint8Array[], nextOffset?: number): Uint8Array[] {
+  const content = [head, ...batches.flatMap((batch) => [fieldHeader(batchesField.number, batch.length), batch])];
+  if (nextOffset !== undefined)
+    content.push(new WireWriter(16).varint(fieldTag(nextOffsetField.number, wireVarint)).varint(nextOffset).finish());
+  const length = content.reduce((sum, piece) => sum + piece.length, 0);
+  return [fieldHeader(fetchLayout.results, length), ...content];
 }

@@ -44,15 +44,16 @@ const { method } = ConsumerService;
 
 /**
  * Returns the committed offsets in order. The previous owner may still have an open transaction, whose input must not be read
- * again at any isolation level, so this waits for stable offsets.
+ * again at any isolation level, so by default this waits for stable offsets.
  */
 export async function fetchCommitted(
   member: MemberCalls,
   targets: readonly TopicPartitionName[],
+  { requireStable }: { readonly requireStable: boolean } = { requireStable: true },
 ): Promise<OffsetResult[]> {
   const results: OffsetResult[] = [];
   for (const partitions of chunksOf(targets, partitionsMax)) {
-    const request = { ...member.caller, partitions: [...partitions], requireStable: true };
+    const request = { ...member.caller, partitions: [...partitions], requireStable };
     results.push(...(await askCoordinator(member, method.fetchOffsets, request, member.context())).offsets);
   }
   // A denied lookup does not mean that there is no offset.

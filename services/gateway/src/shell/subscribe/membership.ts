@@ -9,19 +9,23 @@ import { durationFromProto } from '@fleetmq/metadata/wire';
 import type { RawContext } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError, isDomainError, type Random, type TopicPartitionName } from '@fleetmq/shared';
-import { MemberPartitions } from '../../domain/member-partitions.ts';
+import type { MemberPartitions } from '../../domain/member-partitions.ts';
 import { stepAfter } from '../../domain/retry.ts';
 import { type Reader, readerAt } from '../../domain/subscription.ts';
 import type { CallContext } from '../routing/broker-calls.ts';
 import { askCoordinator } from '../routing/coordinator-calls.ts';
-import { findStarts } from '../routing/group-offsets.ts';
+import { findStarts, type MemberCalls } from '../routing/group-offsets.ts';
 import { atOffset, findOffsets } from '../routing/offset-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
+import { CommitWatch } from './commit-watch.ts';
+import type { MemberDelivery } from './member-delivery.ts';
 import type { Subscription } from './subscription.ts';
 
 export interface MembershipOptions {
   readonly upstreams: Upstreams;
   readonly subscription: Subscription;
+  readonly partitions: MemberPartitions;
+  readonly delivery: MemberDelivery;
   /** The request must name a group and a member. */
   readonly request: SubscribeRequest;
   readonly context: Pick<RawContext, 'draining' | 'header' | 'values'>;
@@ -29,32 +33,41 @@ export interface MembershipOptions {
   readonly commitsStart: boolean;
 }
 
-const releaseDelay = { defaultMs: 1_000, maxMs: 30_000 };
 /** The timeout of each call. A call that fails is retried with the next heartbeat. */
 const callMs = 5_000;
 const retryMs = 200;
+/** A release needs this long to reach the coordinator before the member's rebalance_timeout. */
+const releaseMarginMs = 2_000;
 const { method } = ConsumerService;
 
 export class Membership {
   readonly #options: MembershipOptions;
   readonly #partitions: MemberPartitions;
+  readonly #commits: CommitWatch;
   readonly #ending = new AbortController();
   #memberEpoch: number;
-  #isAnnounced = false;
+  /** The epoch and the partitions of the last announcement. */
+  #announced: string | undefined;
+  /** When the last successful heartbeat was sent. A revocation that the next one reports is not older. */
+  #beatAtMs: number;
   #isFenced = false;
-  #running: Promise<void> = Promise.resolve();
+  #running: Promise<unknown> = Promise.resolve();
 
   constructor(options: MembershipOptions) {
-    const { request } = options;
-    const wantedMs = durationFromProto(request.releaseDelay, 'release_delay') ?? releaseDelay.defaultMs;
     this.#options = options;
-    this.#partitions = new MemberPartitions(Math.min(wantedMs, releaseDelay.maxMs));
-    this.#memberEpoch = request.memberEpoch;
+    this.#partitions = options.partitions;
+    this.#memberEpoch = options.request.memberEpoch;
+    this.#beatAtMs = options.upstreams.clock.monotonicMs();
+    this.#commits = new CommitWatch({
+      ...options,
+      member: () => this.#calls(this.#ending.signal),
+      isActive: () => this.#isActive,
+    });
   }
 
   /** Starts the heartbeats. Call it once. */
   start(): void {
-    this.#running = this.#run();
+    this.#running = Promise.all([this.#run(), this.#commits.run(this.#ending.signal)]);
   }
 
   /**
@@ -83,10 +96,16 @@ export class Membership {
     return { groupId, memberId, clientId, memberEpoch: this.#memberEpoch };
   }
 
-  async #run(): Promise<void> {
+  get #isActive(): boolean {
     const { upstreams, subscription, context } = this.#options;
+    if (this.#ending.signal.aborted || context.draining.aborted || this.#isFenced) return false;
+    return upstreams.clock.monotonicMs() < subscription.endAtMs;
+  }
+
+  async #run(): Promise<void> {
+    const { upstreams, subscription } = this.#options;
     const { signal } = this.#ending;
-    while (!signal.aborted && !context.draining.aborted && upstreams.clock.monotonicMs() < subscription.endAtMs) {
+    while (this.#isActive) {
       let nextMs = retryMs;
       try {
         nextMs = await this.#beat(signal);
@@ -110,12 +129,17 @@ export class Membership {
 
   /** Sends one heartbeat, and returns the delay until the next. */
   async #beat(signal: AbortSignal): Promise<number> {
-    const { upstreams, subscription } = this.#options;
+    const { upstreams, subscription, delivery } = this.#options;
     const partitions = this.#partitions;
     // These partitions ended because their offsets are out of range or the topic was recreated. The caller has been
     // notified, and they restart from the group's position once they are assigned again.
     partitions.end(subscription.takeEnded());
-    const owned = partitions.ownedAt(upstreams.clock.monotonicMs());
+    partitions.releaseDeleted((topic) => upstreams.image.topicByName(topic)?.topicId);
+    delivery.dropUnread();
+    const sentAtMs = upstreams.clock.monotonicMs();
+    const owned = partitions.ownedAt(sentAtMs);
+    // A released partition no longer counts toward the window.
+    if (delivery.isBlocked) subscription.resume();
     const answer = await askCoordinator(
       this.#options,
       method.groupHeartbeat,
@@ -124,37 +148,45 @@ export class Membership {
     );
     this.#memberEpoch = answer.memberEpoch;
     const nextMs = durationFromProto(answer.heartbeatInterval, 'heartbeat_interval') ?? retryMs;
-    if (answer.assignment === undefined && this.#isAnnounced) return nextMs;
+    // A coordinator before 0.8.0 reports no timeout, and the member then has only its release delay.
+    const timeoutMs = durationFromProto(answer.rebalanceTimeout, 'rebalance_timeout') ?? 0;
+    const deadlineMs = this.#beatAtMs + timeoutMs - releaseMarginMs;
+    this.#beatAtMs = sentAtMs;
+    if (answer.assignment === undefined && this.#announced !== undefined) return nextMs;
 
     const assignment = answer.assignment?.partitions ?? [];
-    const { gone, added } = partitions.assign(assignment, upstreams.clock.monotonicMs());
+    const { gone, added } = partitions.assign(assignment, upstreams.clock.monotonicMs(), deadlineMs);
     if (gone.length > 0) {
       subscription.remove(gone);
+      delivery.dropUnread();
+      this.#commits.hurry();
       this.#announce();
     }
     const readers = await this.#open(added, signal);
     subscription.add(readers);
-    partitions.begin(readers);
     this.#announce();
     return readers.length === added.length ? nextMs : retryMs;
   }
 
+  /** The coordinator repeats the assignment for as long as the member holds a revoked partition. */
   #announce(): void {
-    this.#isAnnounced = true;
-    this.#options.subscription.announce(this.#partitions.reading, this.#memberEpoch);
+    const { reading } = this.#partitions;
+    const announcement = JSON.stringify([this.#memberEpoch, reading]);
+    if (announcement === this.#announced) return;
+    this.#announced = announcement;
+    this.#options.subscription.announce(reading, this.#memberEpoch);
   }
 
   /**
-   * Returns readers for the partitions whose start offset can be resolved now. Each starts at the group's committed
-   * offset, or else at the request's start position.
+   * Begins the partitions whose start offset can be resolved now, and returns their readers. Each starts at the group's
+   * committed offset, or else at the request's start position.
    */
   async #open(targets: readonly TopicPartitionName[], signal: AbortSignal): Promise<Reader[]> {
     if (targets.length === 0) return [];
-    const { upstreams, random, request, context, commitsStart } = this.#options;
+    const { upstreams, request, context, commitsStart } = this.#options;
     for (const { topic } of targets) rightsOf(context).require('READ', 'topic', topic);
-    const member = { upstreams, random, caller: this.#caller, context: () => this.#callContext(signal) };
     const { start, isolationLevel } = request;
-    const starts = await findStarts(member, targets, { start, isolationLevel, commitsStart });
+    const starts = await findStarts(this.#calls(signal), targets, { start, isolationLevel, commitsStart });
     const questions = targets.flatMap(({ topic, partition }, index) => {
       const offset = starts[index];
       return typeof offset === 'number' ? { topic, partition, start: atOffset(offset) } : [];
@@ -164,8 +196,14 @@ export class Membership {
     return questions.flatMap(({ start: _, ...target }, index) => {
       const topicId = upstreams.image.topicByName(target.topic)?.topicId;
       const offset = found[index];
-      return topicId !== undefined && typeof offset === 'number' ? [readerAt(target, topicId, offset)] : [];
+      if (topicId === undefined || typeof offset !== 'number') return [];
+      return readerAt(target, topicId, this.#partitions.begin({ ...target, offset }, topicId));
     });
+  }
+
+  #calls(signal: AbortSignal): MemberCalls {
+    const { upstreams, random } = this.#options;
+    return { upstreams, random, caller: this.#caller, context: () => this.#callContext(signal) };
   }
 
   #callContext(signal: AbortSignal): CallContext {

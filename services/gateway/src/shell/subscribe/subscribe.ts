@@ -18,12 +18,16 @@ import type { AnswerSource } from '../answers.ts';
 import { patienceMs } from '../fetch/fetch-calls.ts';
 import { findOffsets } from '../routing/offset-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
+import { MemberPartitions } from '../../domain/member-partitions.ts';
+import { durationFromProto } from '@fleetmq/metadata/wire';
+import { MemberDelivery } from './member-delivery.ts';
 import { Membership } from './membership.ts';
 import { isMoving, StartPositions } from './start-positions.ts';
 import { type ReaderWithStart, type SubscribeOptions, Subscription } from './subscription.ts';
 
 /** The deadline for resolving the partitions' start offsets. */
 const startsWithinMs = 10_000;
+const releaseDelayMaxMs = 30_000;
 
 /**
  * Throws INVALID_REQUEST for an invalid request, and UNKNOWN_MEMBER or STALE_EPOCH if the caller is no longer a member
@@ -47,11 +51,17 @@ function subscribeAsMember(
   context: RawContext,
   options: SubscribeOptions,
 ): AnswerSource {
-  const subscription = new Subscription(upstreams, request, [], [], context, options);
   const commitsStart = request.commitStart ?? options.commitsStart;
+  const wantedMs = durationFromProto(request.releaseDelay, 'release_delay');
+  const releaseDelayMs = wantedMs === undefined ? undefined : Math.min(wantedMs, releaseDelayMaxMs);
+  const partitions = new MemberPartitions({ releaseDelayMs, expectsCommits: commitsStart });
+  const delivery = new MemberDelivery(partitions, upstreams.clock);
+  const subscription = new Subscription(upstreams, request, [], [], context, options, delivery);
   const membership = new Membership({
     upstreams,
     subscription,
+    partitions,
+    delivery,
     request,
     context,
     random: options.random,

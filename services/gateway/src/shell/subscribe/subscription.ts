@@ -34,10 +34,11 @@ import {
 } from '@fleetmq/shared';
 import { BusySet } from '@fleetmq/shared/internal';
 import type { Leader } from '../../domain/locate.ts';
-import { isPassing, type Reader, SubscriptionState } from '../../domain/subscription.ts';
+import { isPassing, type PartitionResult, type Reader, SubscriptionState } from '../../domain/subscription.ts';
 import { errorResult, fetchLayout, fieldHeader } from '../../wire/entries.ts';
 import { nextHeartbeatAtMs, type Pacer } from '../pacer.ts';
 import { forwardedHeaders, leaderEntriesMax, type Upstreams } from '../routing/upstreams.ts';
+import type { MemberDelivery, News } from './member-delivery.ts';
 import type { SharedUpstreams } from './shared-upstream.ts';
 import { isMoving, StartPositions } from './start-positions.ts';
 import { type SourceMessage, SubscriptionSource } from './subscription-source.ts';
@@ -66,13 +67,11 @@ const retryBackoff = { baseMs: 20, maxMs: 300 };
  * forth.
  */
 const unsharedMs = 10_000;
+/** The first response waits this long for the leaders, so that it has their records if there are any. */
+const firstResponseMs = 500;
+/** A member that takes longer over one response of a leader closes its upstreams, which the leaders would otherwise reset as stalled. */
+const heldMaxMs = 10_000;
 const cursorField = 4;
-
-/** Views into an upstream's message, and the lease on its buffer. */
-interface News {
-  readonly fields: readonly Uint8Array[];
-  readonly lease: Lease | undefined;
-}
 
 export class Subscription implements Disposable {
   readonly #upstreams: Upstreams;
@@ -83,6 +82,8 @@ export class Subscription implements Disposable {
   readonly #starts = new WeakMap<Reader, StartPosition | undefined>();
   /** Whether this is a group member's subscription, whose partitions change with its assignment. */
   readonly #isMember: boolean;
+  /** Present for a member. */
+  readonly #delivery: MemberDelivery | undefined;
   readonly #sources = new BusySet<SubscriptionSource>();
   /** Upstreams whose first message has not been taken yet. */
   readonly #unconfirmed = new WeakSet<SubscriptionSource>();
@@ -109,6 +110,7 @@ export class Subscription implements Disposable {
     refused: readonly Uint8Array[],
     context: RawContext,
     options: SubscribeOptions,
+    delivery?: MemberDelivery,
   ) {
     this.#upstreams = upstreams;
     this.#request = request;
@@ -117,6 +119,7 @@ export class Subscription implements Disposable {
     this.#state = new SubscriptionState(readers, options.checksum);
     for (const reader of readers) this.#starts.set(reader, reader.start);
     this.#isMember = request.groupId !== '';
+    this.#delivery = delivery;
     this.#refused = refused;
     const wantedMs = durationFromProto(request.heartbeatInterval, 'heartbeat_interval') ?? heartbeat.defaultMs;
     this.#heartbeatMs = Math.min(heartbeat.maxMs, Math.max(heartbeat.minMs, wantedMs));
@@ -125,6 +128,7 @@ export class Subscription implements Disposable {
     const boundMs = isSilent ? options.http1MemberMs : maxAgeMs;
     this.endAtMs = this.#nowMs() + Math.min(boundMs, ageMs === 0 ? boundMs : ageMs);
     this.#heartbeatAtMs = nextHeartbeatAtMs(this.#nowMs(), this.#heartbeatMs);
+    if (!this.#isMember) this.#heartbeatAtMs = Math.min(this.#heartbeatAtMs, this.#nowMs() + firstResponseMs);
     const stopListening = upstreams.onChange(() => {
       this.#hasMoved = true;
       this.#wake();
@@ -153,18 +157,27 @@ export class Subscription implements Disposable {
       if (this.#isDraining || nowMs >= this.endAtMs) return undefined;
       if (isThrottled(this.#context)) return this.#answer(nowMs, []);
       this.#followLeaders();
-      if (this.#state.ownsAny(undefined)) {
+      if (this.#state.ownsAny(undefined) && !this.#delivery?.isHolding) {
         this.#tellOfUnread();
         this.#openMissing();
       }
       const refused = this.#takeRefused();
       if (refused !== undefined) return this.#answer(nowMs, refused);
-      const news = this.#takeNews();
+      const news = this.#delivery === undefined ? this.#takeNews() : this.#deliver(this.#delivery);
+      if (news instanceof Promise) {
+        await news;
+        continue;
+      }
       if (news !== undefined) return this.#answer(nowMs, news.fields, news.lease);
       if (this.#state.isOver && !this.#isMember) return undefined;
-      if (nowMs >= this.#heartbeatAtMs) return this.#answer(nowMs, []);
+      if (nowMs >= this.#heartbeatAtMs || this.#owesFirstCursor()) return this.#answer(nowMs, []);
       await this.#wait();
     }
+  }
+
+  /** Makes `next` check again whether a member may be sent more. */
+  resume(): void {
+    this.#wake();
   }
 
   /** Starts reading these partitions. */
@@ -177,7 +190,7 @@ export class Subscription implements Disposable {
   remove(targets: readonly TopicPartitionName[]): void {
     // Their upstreams may also read other partitions, which continue on new upstreams.
     for (const upstream of this.#state.remove(targets)) {
-      for (const reader of this.#state.ownedBy(upstream)) this.#state.release(reader, this.#nowMs());
+      for (const reader of this.#state.ownedBy(upstream)) this.#state.assign(reader, undefined);
     }
     this.#closeUnused();
     this.#wake();
@@ -324,8 +337,29 @@ export class Subscription implements Disposable {
     return fields;
   }
 
-  /** Returns the next results from any upstream. The upstream that is served moves to the back of the queue. */
+  /** Whether every leader has confirmed the subscription, and the caller does not know that yet. */
+  #owesFirstCursor(): boolean {
+    if (this.#hasAnswered || this.#isMember || this.#state.ownsAny(undefined)) return false;
+    return [...this.#sources].every((source) => !this.#unconfirmed.has(source));
+  }
+
   #takeNews(): News | undefined {
+    const taken = this.#takeResults();
+    return taken && { fields: taken.results.map(({ field }) => field), lease: taken.lease };
+  }
+
+  #deliver(delivery: MemberDelivery): News | Promise<void> | undefined {
+    const taken = delivery.isHolding ? undefined : this.#takeResults();
+    if (taken !== undefined) delivery.hold(taken.results, taken.lease);
+    if (delivery.heldMs > heldMaxMs && this.#sources.size > 0) {
+      for (const reader of [...this.#state.active()]) this.#state.assign(reader, undefined);
+      this.#closeUnused();
+    }
+    return delivery.take();
+  }
+
+  /** Returns the next results from any upstream. The upstream that is served moves to the back of the queue. */
+  #takeResults(): { readonly results: readonly PartitionResult[]; readonly lease: Lease | undefined } | undefined {
     for (const source of [...this.#sources]) {
       if (source.silentMs() > silentHeartbeatsMax * this.#heartbeatMs) {
         this.#leave(source, new DomainError('TIMEOUT', 'the broker stopped responding'));
@@ -337,27 +371,27 @@ export class Subscription implements Disposable {
           this.#leave(source, event.error);
           break;
         }
-        const fields = this.#accept(source, event);
-        if (fields.length === 0) continue;
+        const results = this.#accept(source, event);
+        if (results.length === 0) continue;
         this.#sources.delete(source);
         if (this.#state.ownsAny(source)) this.#sources.add(source);
         else source.close();
-        return { fields, lease: event.lease };
+        return { results, lease: event.lease };
       }
     }
     return undefined;
   }
 
-  #accept(source: SubscriptionSource, { results, cursor }: SourceMessage): readonly Uint8Array[] {
+  #accept(source: SubscriptionSource, { results, cursor }: SourceMessage): readonly PartitionResult[] {
     try {
-      const { fields, lost } = this.#state.accept(results, source);
+      const { forwarded, lost } = this.#state.accept(results, source);
       for (const reader of lost) this.#state.release(reader, this.#retryAtMs(reader));
       if (this.#unconfirmed.delete(source)) {
         this.#state.noteRead(source);
         this.#keepPlaces(source, cursor);
       }
       if (lost.length > 0) this.#closeUnused();
-      return fields;
+      return forwarded;
     } catch (error) {
       if (!isDomainError(error)) throw error;
       this.#leave(source, error);
@@ -401,7 +435,8 @@ export class Subscription implements Disposable {
    */
   #wait(): Promise<void> {
     let dueAtMs = Math.min(this.#heartbeatAtMs, this.endAtMs);
-    for (const reader of this.#state.ownedBy(undefined)) dueAtMs = Math.min(dueAtMs, reader.retryAtMs);
+    const unread = this.#delivery?.isHolding ? [] : this.#state.ownedBy(undefined);
+    for (const reader of unread) dueAtMs = Math.min(dueAtMs, reader.retryAtMs);
     // An earlier alarm stays, so that a record costs no new timer.
     if (this.#alarm === undefined || dueAtMs < this.#alarm.atMs) this.#setAlarm(dueAtMs);
     return new Promise((resolve) => {
