@@ -6,6 +6,7 @@
 import type { ServerResponse } from 'node:http';
 import type { Writable } from 'node:stream';
 import type { UniversalServerResponse } from '@connectrpc/connect/protocol';
+import { errorOfTrailers, pushbackOf } from '../lane/status.ts';
 import type { NodeHandler } from '../server/rpc-server-limits.ts';
 
 type Response = Parameters<NodeHandler>[1];
@@ -18,12 +19,16 @@ export async function sendResponse(answer: UniversalServerResponse, response: Re
   try {
     // A handler can set headers until it produces its first chunk.
     let chunk = await chunks?.next();
+    if (chunk?.done === true && isGrpcError(answer.trailer)) {
+      sendOnlyTrailers(answer, response);
+      return;
+    }
     (response as ServerResponse).writeHead(answer.status, Object.fromEntries(answer.header ?? []));
     while (chunk !== undefined && chunk.done !== true) {
       await write(response, chunk.value);
       chunk = await chunks?.next();
     }
-    if (answer.trailer !== undefined) response.addTrailers(Object.fromEntries(answer.trailer));
+    if (answer.trailer !== undefined) response.addTrailers(trailersOf(answer));
     response.end();
   } catch (error) {
     chunks?.throw?.(error).catch(() => undefined);
@@ -31,6 +36,25 @@ export async function sendResponse(answer: UniversalServerResponse, response: Re
   } finally {
     chunks?.return?.().catch(() => undefined);
   }
+}
+
+/** Connect and gRPC-Web have their status in the body. */
+function isGrpcError(trailer: Headers | undefined): boolean {
+  return (trailer?.get('grpc-status') ?? '0') !== '0';
+}
+
+/** A gRPC client never retries a call whose headers have arrived, so this sends them and the status in one frame ("Trailers-Only"). */
+function sendOnlyTrailers(answer: UniversalServerResponse, response: Response): void {
+  const headers = { ...Object.fromEntries(answer.header ?? []), ...trailersOf(answer) };
+  for (const [name, value] of Object.entries(headers)) response.setHeader(name, value);
+  response.end();
+}
+
+/** The pushback is derived from the status, because the library also raises errors of its own. */
+function trailersOf({ trailer }: UniversalServerResponse): Record<string, string> {
+  const trailers = Object.fromEntries(trailer ?? []);
+  const error = isGrpcError(trailer) ? errorOfTrailers(trailers) : undefined;
+  return error === undefined ? trailers : { ...trailers, ...pushbackOf(error) };
 }
 
 /** Resolves when the response can take another chunk. */

@@ -13,8 +13,10 @@ import { type ErrorResponse, ErrorResponseSchema } from '@fleetmq/gen/common/err
 import {
   boundText,
   DomainError,
+  errorCatalogue,
   errorNameOfStatus,
   fromErrorResponse,
+  type StatusName,
   statusOf,
   WireReader,
   WireWriter,
@@ -56,7 +58,23 @@ export function errorTrailers(error: DomainError): Record<string, string> {
     'grpc-status': String(status),
     'grpc-message': encodeStatusMessage(message),
     'grpc-status-details-bin': Buffer.from(details.finish()).toString('base64').replace(/=+$/, ''),
+    ...pushbackOf(error),
   };
+}
+
+/** The statuses that a retry policy is likely to list, although some of their errors are permanent. */
+const retriedStatuses: ReadonlySet<StatusName> = new Set(['resource_exhausted', 'unavailable']);
+
+/**
+ * Returns the trailer that tells a client's retry policy how long to wait. A negative value forbids the retry.
+ * Source: https://github.com/grpc/proposal/blob/master/A6-client-retries.md ("Pushback").
+ */
+export function pushbackOf({ code, retriable, retryAfterMs }: DomainError): Record<string, string> {
+  const name = 'grpc-retry-pushback-ms';
+  if (!retriable && retriedStatuses.has(errorCatalogue[code].status)) return { [name]: '-1' };
+  if (retryAfterMs === undefined) return {};
+  // Clients parse a 32-bit integer.
+  return { [name]: String(Math.min(2 ** 31 - 1, Math.max(0, Math.ceil(retryAfterMs)))) };
 }
 
 /** Returns the error, or undefined for status 0. `headers` must contain `grpc-status`. */

@@ -106,14 +106,12 @@ const statuses: readonly WireCase[] = [
   },
   ...kinds.map((kind): WireCase => {
     const expect = fails(9, 'STALE_EPOCH', 'x');
-    const why = 'Connect sends headers and trailers apart, which gRPC allows as well';
     return {
       name: `an error before any message comes as trailers alone (${kind})`,
       kind,
       steps: sends(asking({ fail: { code: 'STALE_EPOCH', message: 'x' } })),
       // A bidirectional call may have sent its headers before the request arrives.
       expect: kind === 'bidi' ? expect : { ...expect, trailersOnly: true },
-      connect: { expect: { ...expect, trailersOnly: false }, why },
     };
   }),
   {
