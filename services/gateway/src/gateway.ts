@@ -9,7 +9,6 @@ import { hostname } from 'node:os';
 import { addMetadataMetrics } from '@fleetmq/metadata/link';
 import { ProcessEvaluator } from '@fleetmq/query/process';
 import {
-  createHealthState,
   createLocalTransport,
   type LaneTransport,
   observeAnswers,
@@ -47,6 +46,7 @@ import { addBudgetMetric, observeProcess } from '@fleetmq/shared/runtime/interna
 import { openTelemetry } from '@fleetmq/telemetry';
 import type { GatewayConfig } from './config.ts';
 import { clientListenerOf, openListeners } from './listeners.ts';
+import { createGatewayHealth } from './rpc/health.ts';
 import { gatewayRoutes } from './rpc/routes.ts';
 import { createAnnouncer } from './shell/kafka/announcer.ts';
 import type { KeyFeeds } from './shell/keys/key-feeds.ts';
@@ -113,7 +113,6 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
   stack.use(addProcessMetrics(metrics, { service: 'gateway', version: releaseVersion }));
   addBudgetMetric(metrics, ports.memoryBudget);
   const readiness = new Readiness([metadataKnown]);
-  const health = createHealthState();
 
   const buffers = openBuffers(config, ports, stack);
   const conditions = new Conditions('gateway starting', ports);
@@ -150,6 +149,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
     await openTelemetry({ role: 'gateway', version: releaseVersion, config, metrics, logger, conditions }),
   );
   const services = telemetry.traced('client', gatewayRoutes(node));
+  const health = createGatewayHealth(node.reachability);
   const announcer = createAnnouncer(node);
   const listeners = await openListeners(
     { config, security, services, health, readiness, metrics, logger, node, buffers, announcer },

@@ -8,8 +8,9 @@
 
 import { Code, ConnectError } from '@connectrpc/connect';
 import { Health, HealthCheckResponse_ServingStatus } from '@fleetmq/gen/grpc/health/v1/health';
-import { DomainError } from '@fleetmq/shared';
+import { DomainError, pause } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
+import { nodeTimers } from '@fleetmq/shared/node';
 import { type ServiceRoutes, typedRoutes } from '../call/routes.ts';
 
 export type ServingStatus = 'serving' | 'not_serving';
@@ -24,6 +25,11 @@ export interface HealthState {
   entries(): ReadonlyMap<string, ServingStatus>;
   /** Calls `listener` after each status change, until the result is disposed of. */
   subscribe(listener: () => void): Disposable;
+  /**
+   * Finds out whether the other nodes that a service needs respond now. If not, it is reported as `not_serving`. Anyone can cause
+   * any number of calls, so they must share their work, and resolve within seconds.
+   */
+  readonly probe?: (service: string) => Promise<boolean>;
 }
 
 export interface HealthOptions {
@@ -60,6 +66,14 @@ export function createHealthState(): HealthState {
   };
 }
 
+/** How often a watch repeats its probe. */
+const probeIntervalMs = 1_000;
+
+async function statusOf(state: HealthState, service: string): Promise<ServingStatus | undefined> {
+  const isCutOff = state.get(service) === 'serving' && (await state.probe?.(service)) === false;
+  return isCutOff ? 'not_serving' : state.get(service);
+}
+
 function wireStatus(status: ServingStatus | undefined): HealthCheckResponse_ServingStatus {
   if (status === undefined) return HealthCheckResponse_ServingStatus.SERVICE_UNKNOWN;
   const { SERVING, NOT_SERVING } = HealthCheckResponse_ServingStatus;
@@ -71,13 +85,14 @@ export function healthRoutes(state: HealthState, draining: AbortSignal, options:
   const watchersMax = options.watchersMax ?? 1_000;
   let watchers = 0;
   return typedRoutes(Health, {
-    check({ service }) {
-      const status = state.get(service);
+    async check({ service }) {
+      const status = await statusOf(state, service);
       if (status === undefined) throw new ConnectError(`no service named "${service}" here`, Code.NotFound);
       return { status: wireStatus(status) };
     },
-    list() {
-      const statuses = [...state.entries()].map(([service, status]) => [service, { status: wireStatus(status) }]);
+    async list() {
+      const entryOf = async (service: string) => [service, { status: wireStatus(await statusOf(state, service)) }];
+      const statuses = await Promise.all([...state.entries().keys()].map(entryOf));
       return { statuses: Object.fromEntries(statuses) };
     },
     async *watch({ service }, context) {
@@ -101,24 +116,18 @@ async function* changes(
   service: string,
   signal: AbortSignal,
 ): AsyncGenerator<ServingStatus | undefined, void> {
-  let wake = (): void => undefined;
-  const onEvent = (): void => wake();
-  using _ = state.subscribe(onEvent);
-  signal.addEventListener('abort', onEvent, { once: true });
-  try {
-    let told: ServingStatus | undefined | 'nothing' = 'nothing';
-    while (!signal.aborted) {
-      const status = state.get(service);
-      if (status !== told) {
-        told = status;
-        yield status;
-        continue;
-      }
-      await new Promise<void>((resolve) => {
-        wake = resolve;
-      });
+  const onChange = (wake: () => void): (() => void) => {
+    const subscription = state.subscribe(wake);
+    return () => subscription[Symbol.dispose]();
+  };
+  let told: ServingStatus | undefined | 'nothing' = 'nothing';
+  while (!signal.aborted) {
+    const status = await statusOf(state, service);
+    if (status === told) {
+      await pause(nodeTimers, probeIntervalMs, signal, onChange);
+      continue;
     }
-  } finally {
-    signal.removeEventListener('abort', onEvent);
+    told = status;
+    yield status;
   }
 }

@@ -1,13 +1,13 @@
 /**
  * Finds out which brokers in service this gateway cannot reach, and whether it reaches the controllers' leader, so that a
- * client can choose among its gateways. It sends nothing until it is asked. Callers share one check, whose result is reused
- * briefly, so their number does not add to the load on other nodes.
+ * client or a load balancer can choose among gateways. It sends nothing until it is asked. Callers share one check, whose result
+ * is reused briefly, so their number does not add to the load on other nodes.
  */
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { apiVersion } from '@fleetmq/metadata';
 import type { ControllerCalls } from '@fleetmq/metadata/link';
-import { isDomainError } from '@fleetmq/shared';
+import { type Clock, isDomainError } from '@fleetmq/shared';
 import { leaderOf } from '../../domain/locate.ts';
 import type { Upstreams } from './upstreams.ts';
 
@@ -23,24 +23,26 @@ const reuseMs = 500;
 export class Reachability {
   readonly #upstreams: Upstreams;
   readonly #controllers: Pick<ControllerCalls, 'unary'>;
-  #result: Promise<Unreachable> | undefined;
-  #expiresAtMs = 0;
+  /** Resolves within about two seconds. */
+  readonly check: () => Promise<Unreachable>;
+  /** Resolves with true as soon as one broker in service responds, and otherwise within about two seconds. */
+  readonly reachesAnyBroker: () => Promise<boolean>;
 
   constructor(upstreams: Upstreams, controllers: Pick<ControllerCalls, 'unary'>) {
     this.#upstreams = upstreams;
     this.#controllers = controllers;
+    this.check = shared(upstreams.clock, () => this.#probeAll());
+    this.reachesAnyBroker = shared(upstreams.clock, () => this.#probeBrokers());
   }
 
-  /** Resolves within about two seconds. */
-  check(): Promise<Unreachable> {
-    const { clock } = this.#upstreams;
-    if (this.#result === undefined || clock.monotonicMs() >= this.#expiresAtMs) {
-      this.#expiresAtMs = Number.POSITIVE_INFINITY;
-      this.#result = this.#probeAll().finally(() => {
-        this.#expiresAtMs = clock.monotonicMs() + reuseMs;
-      });
-    }
-    return this.#result;
+  #probeBrokers(): Promise<boolean> {
+    const { promise, resolve, reject } = Promise.withResolvers<boolean>();
+    const probes = this.#brokersInService().map(async (brokerId) => {
+      const isSilent = await isUnanswered(() => this.#ping(brokerId));
+      if (!isSilent) resolve(true);
+    });
+    Promise.all(probes).then(() => resolve(false), reject);
+    return promise;
   }
 
   async #probeAll(): Promise<Unreachable> {
@@ -71,6 +73,21 @@ export class Reachability {
   #brokersInService(): number[] {
     return this.#upstreams.image.brokers().flatMap(({ brokerId, state }) => (state === 'fenced' ? [] : brokerId));
   }
+}
+
+/** Runs one probe at a time, and reuses its result for `reuseMs`. */
+function shared<Result>(clock: Clock, probe: () => Promise<Result>): () => Promise<Result> {
+  let result: Promise<Result> | undefined;
+  let expiresAtMs = 0;
+  return () => {
+    if (result === undefined || clock.monotonicMs() >= expiresAtMs) {
+      expiresAtMs = Number.POSITIVE_INFINITY;
+      result = probe().finally(() => {
+        expiresAtMs = clock.monotonicMs() + reuseMs;
+      });
+    }
+    return result;
+  };
 }
 
 /** A refusal is a response too. */
