@@ -154,6 +154,13 @@ export const gatewaySchema = z.strictObject({
     /** Concurrent calls per connection. */
     'streams-per-connection': count({ default: 128, min: 1, max: 10_000 }),
     ...listenerSettings,
+    /** Asks the client of an older connection to reconnect, so that a new gateway gets traffic. 0 turns this off. */
+    'connection-age-ms': duration({ default: 0, min: 0, max: '7d' }).refine(
+      (ms) => ms === 0 || ms >= 1_000,
+      'must be at least 1s, or 0 for no limit',
+    ),
+    /** How long such a connection still accepts new calls. */
+    'connection-grace-ms': duration({ default: '10s', min: '1s', max: '1h' }),
     /** How long shutdown waits for open calls. */
     'drain-ms': duration({ default: '10s', min: 0, max: '10min' }),
   }),

@@ -114,7 +114,9 @@ export function connectionsMaxOf({ limits, security }: GatewayConfig): number {
 
 function serverLimitsOf(config: GatewayConfig): Partial<RpcServerLimits> {
   const { limits } = config;
+  const { 'connection-age-ms': maxMs, 'connection-grace-ms': graceMs } = limits;
   return {
+    connectionAge: maxMs === 0 ? undefined : { maxMs, graceMs },
     readMaxBytes: limits['message-bytes'],
     writeMaxBytes: limits['message-bytes'],
     connectionsMax: connectionsMaxOf(config),

@@ -11,6 +11,7 @@ import { type ContextValues, createContextValues } from '@connectrpc/connect';
 import { DomainError, type Timer } from '@fleetmq/shared';
 import { messageLength, type RawMessage } from '../lane/frames.ts';
 import type { PeerConnection } from '../server/connection.ts';
+import { drainingOf } from '../server/connection-age.ts';
 import type { CallEnvironment } from './environment.ts';
 import { toDomainError } from './errors.ts';
 import { methodPath, type RawContext } from './routes.ts';
@@ -64,7 +65,7 @@ export class Call implements RawContext {
   constructor(method: DescMethod, source: CallSource, environment: CallEnvironment) {
     this.method = method;
     this.connection = source.connection;
-    this.draining = environment.draining;
+    this.draining = drainingOf(method, source.connection, environment.draining);
     this.values = source.values ?? createContextValues();
     this.header = source.header;
     this.onClose = source.onClose;

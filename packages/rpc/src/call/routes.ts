@@ -19,7 +19,10 @@ export interface RawContext {
   readonly method: DescMethod;
   /** Aborts when the caller cancels, the deadline passes, the connection dies or the server gives up; the reason is a DomainError. */
   readonly signal: AbortSignal;
-  /** Aborts when the server begins to close: a long stream then ends cleanly, a long poll answers what it has. */
+  /**
+   * Aborts when the server begins to close: a long stream then ends cleanly, a long poll answers what it has. For a subscription, it
+   * also aborts when its connection reaches the maximum age.
+   */
   readonly draining: AbortSignal;
   /** Milliseconds that are left now, 0 or more; undefined for a call without deadline. Measured on the monotonic clock. */
   readonly deadlineMs: number | undefined;

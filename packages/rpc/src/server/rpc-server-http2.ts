@@ -16,7 +16,15 @@ import { headerBytes } from '../lane/client-headers.ts';
 import { letGoOfStream } from '../lane/closed-stream.ts';
 import type { Lane } from '../lane/server.ts';
 import type { Arrivals } from './arrivals.ts';
-import { connectionOfSession, describeConnection, type PeerConnection, rememberSession } from './connection.ts';
+import {
+  connectionOfSession,
+  describeConnection,
+  type PeerConnection,
+  rememberSession,
+  whenClosed,
+} from './connection.ts';
+import { isAged, limitAge } from './connection-age.ts';
+import { relayOf, sendGoAwayNotice } from './goaway-notice.ts';
 import type { ListenerLimits, NodeHandler } from './rpc-server-limits.ts';
 import { markAbandoned } from './server-ends.ts';
 
@@ -89,7 +97,7 @@ export class Http2Half {
   /** Takes over a socket whose peer speaks HTTP/2. */
   accept(socket: Socket): void {
     this.#accepting = socket;
-    this.#server.emit('connection', socket);
+    this.#server.emit('connection', this.#limits.connectionAge === undefined ? socket : relayOf(socket));
     this.#accepting = undefined;
   }
 
@@ -122,6 +130,7 @@ export class Http2Half {
     };
     this.#records.set(session, record);
     rememberSession(session, describeConnection(socket, 'http2', watchForDrop(session, socket)));
+    this.#limitAge(session, socket);
     if (!session.destroyed) session.setLocalWindowSize(this.#limits.connectionWindowBytes);
     const cancelDeadline = peerDeadline(this.#limits.firstBytesMs, () => session.destroy());
     session.once('remoteSettings', cancelDeadline);
@@ -130,6 +139,18 @@ export class Http2Half {
     session.once('close', () => {
       cancelDeadline();
       this.#records.delete(session);
+    });
+  }
+
+  #limitAge(session: http2.ServerHttp2Session, socket: Socket): void {
+    const { connectionAge } = this.#limits;
+    if (connectionAge === undefined) return;
+    const connection = connectionOfSession(session);
+    limitAge(connection, connectionAge.maxMs, () => {
+      if (session.closed || session.destroyed) return;
+      sendGoAwayNotice(socket);
+      const cancelGrace = peerDeadline(connectionAge.graceMs, () => session.close());
+      whenClosed(connection, cancelGrace);
     });
   }
 
@@ -228,6 +249,9 @@ export class Http2Half {
       record.socket.destroy(); // It has had time to flush, and Node would wait for the peer forever.
       return;
     }
+    // Node sends no PING after GOAWAY, so each side would take a quiet call for a dead peer. SETTINGS are acknowledged too.
+    const hasAgedCalls = record.openStreams > 0 && isAged(connectionOfSession(session));
+    if (hasAgedCalls && !session.pendingSettingsAck) session.settings({});
     const { bytesRead } = record.socket;
     if (bytesRead !== record.bytesSeen) {
       record.bytesSeen = bytesRead;
@@ -270,8 +294,9 @@ function isInOrder({ rstCode, headersSent }: http2.ServerHttp2Stream, hasWaited:
 function watchForDrop(session: http2.ServerHttp2Session, socket: Socket): PeerConnection['onDropped'] {
   const listeners = new Set<() => void>();
   const onEnd = (): void => {
-    // A GOAWAY in either direction has already closed the session.
-    if (!session.closed && !session.destroyed) for (const listener of listeners) listener();
+    // A GOAWAY in either direction has already closed the session, unless it was the notice of the maximum age.
+    const isExpected = session.closed || session.destroyed || isAged(connectionOfSession(session));
+    if (!isExpected) for (const listener of listeners) listener();
     listeners.clear();
   };
   // These must run before Node's own listeners, which destroy the session.

@@ -1,6 +1,6 @@
 /**
- * The limits of a listener. Each has a default, and none can be disabled. The lane's own limits (message sizes, deadlines and
- * buffers) are in lane/limits.ts.
+ * The limits of a listener. Each but `connectionAge` has a default and cannot be disabled. The lane's own limits (message sizes,
+ * deadlines and buffers) are in lane/limits.ts.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
@@ -60,6 +60,11 @@ export interface ListenerLimits {
   readonly pingsPerSecond: number;
   /** How long `close()` waits for open calls. Default 10 s. */
   readonly drainMs: number;
+  /**
+   * After about `maxMs`, the client of an HTTP connection is asked to reconnect. Over HTTP/2, its calls are still accepted for
+   * `graceMs`. Default: no limit.
+   */
+  readonly connectionAge?: { readonly maxMs: number; readonly graceMs: number } | undefined;
 }
 
 export const defaultListenerLimits: ListenerLimits = {

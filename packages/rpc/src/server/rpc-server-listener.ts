@@ -19,6 +19,7 @@ import { nodeClock } from '@fleetmq/shared/node';
 import type { Lane } from '../lane/server.ts';
 import { Arrivals } from './arrivals.ts';
 import { connectionOf, describeConnection, isRetired } from './connection.ts';
+import { isAged, limitAge } from './connection-age.ts';
 import { type KafkaHandler, kafkaSocketOf } from './kafka-socket.ts';
 import { Http2Half } from './rpc-server-http2.ts';
 import { defaultListenerLimits, type ListenerLimits, type NodeHandler } from './rpc-server-limits.ts';
@@ -237,7 +238,9 @@ class Listener {
     if (protocol === 'http2') this.#http2.accept(socket);
     else if (protocol === 'kafka') void this.#serveKafka(socket);
     else {
-      describeConnection(socket, protocol);
+      const connection = describeConnection(socket, protocol);
+      const { connectionAge } = this.#limits;
+      if (connectionAge !== undefined) limitAge(connection, connectionAge.maxMs);
       this.#http1.emit('connection', socket);
     }
   }
@@ -276,7 +279,7 @@ class Listener {
       socket.destroy();
     });
     const isGrpc = isPlainGrpc(request.headers['content-type']);
-    if (this.#isDraining || isGrpc) response.setHeader('connection', 'close');
+    if (this.#isDraining || isGrpc || isAged(connectionOf(request))) response.setHeader('connection', 'close');
     if (isGrpc) refuse(response, 505, 'gRPC needs HTTP/2: over HTTP/1.1 use Connect or gRPC-Web');
     else this.#serve(request, response);
   }
