@@ -9,7 +9,7 @@ case ${1-} in
   # A program or shell built-in of the same name, such as /usr/bin/whoami, must not hide a command.
   '' | -* | __complete | acl | backup | bench | broker | certs | cluster | completion | consume | context | controller) ;;
   dev | events | group | help | load | login | logout | partition | produce | query | queue | quota | server | token) ;;
-  erase | import | schema | topic | txn | user | whoami) ;;
+  erase | import | proto | schema | topic | txn | user | whoami) ;;
   *) if command -v "$1" >/dev/null; then exec "$@"; fi ;;
 esac
 exec fleetmq "$@"

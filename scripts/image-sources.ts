@@ -7,7 +7,7 @@
 import { cpSync, existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { stripTypeScriptTypes } from 'node:module';
 import { basename, dirname, join } from 'node:path';
-import { assetFiles, type Contents, reachableFiles, withExtension } from './reachable.ts';
+import { assetFiles, type Contents, contractFiles, reachableFiles, withExtension } from './reachable.ts';
 
 const [source, target] = process.argv.slice(2);
 if (source === undefined || target === undefined) throw new Error('usage: node scripts/image-sources.ts SOURCE TARGET');
@@ -21,6 +21,7 @@ for (const path of globSync(['*/package.json', '{packages,services,apps}/*/packa
     writeFileSync(join(target, path), withExtension(JSON.stringify(manifest, undefined, 2), 'js'));
   } else rmSync(to, { recursive: true });
 }
+for (const file of globSync(contractFiles, { cwd: source })) cpSync(join(source, file), join(target, file));
 
 function compile(from: string, to: string): void {
   const code = withExtension(readFileSync(from, 'utf8'), 'js');

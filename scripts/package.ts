@@ -9,6 +9,7 @@ import { writeArchive } from './package-archive.ts';
 import { completeCli } from './package-cli.ts';
 import { selfContainedManifest } from './package-manifest.ts';
 import { buildPackages, integrations, shippedPackages } from './packages.ts';
+import { contractFiles } from './reachable.ts';
 import { print, root } from './tools.ts';
 
 const target = resolve(process.argv[2] ?? join(root, 'dist', 'packages'));
@@ -35,7 +36,7 @@ function writeSelfContained(): void {
   for (const { manifest } of shippedPackages)
     cpSync(join(modules, manifest.name), join(cli, 'node_modules', manifest.name), { recursive: true });
   completeCli(cli);
-  const files = globSync(['{LICENSE,README.md}', 'scripts/fleetmq.mjs', 'deploy/systemd/*', 'proto/**/*.proto'], {
+  const files = globSync(['{LICENSE,README.md}', 'scripts/fleetmq.mjs', 'deploy/systemd/*', ...contractFiles], {
     cwd: root,
   });
   for (const file of files) cpSync(join(root, file), join(selfContained, file));

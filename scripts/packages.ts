@@ -7,7 +7,7 @@ import { buildConsole } from './build-console.ts';
 import { buildManual } from './build-manual.ts';
 import { ClientContents, clientName } from './package-client.ts';
 import { publishedManifest, readManifest, readModule, testkitName, type WorkspacePackage } from './package-manifest.ts';
-import { assetFiles, reachableFiles, withExtension } from './reachable.ts';
+import { assetFiles, contractFiles, reachableFiles, withExtension } from './reachable.ts';
 import { shimCommand } from './shim-command.ts';
 import { root } from './tools.ts';
 
@@ -123,7 +123,7 @@ async function writePackage(entry: WorkspacePackage, target: string, client: Cli
     write('src/index.d.cts', "export * from './index.js';\n");
   }
   for (const file of assetFiles(directory, manifest)) cpSync(join(directory, file), join(target, file));
-  const contract = manifest.name === '@fleetmq/gen' ? globSync('proto/**/*.proto', { cwd: root }) : [];
+  const contract = manifest.name === '@fleetmq/gen' ? globSync(contractFiles, { cwd: root }) : [];
   for (const file of ['LICENSE', ...contract]) cpSync(join(root, file), join(target, file));
   const published = publishedManifest(entry, needs, isDual);
   write('package.json', `${JSON.stringify(published, null, 2)}\n`);

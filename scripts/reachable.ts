@@ -17,6 +17,9 @@ export interface Contents {
   readonly files?: readonly string[];
 }
 
+/** The files of the contract, relative to the workspace root. The archives and the image ship them for `fleetmq proto export`. */
+export const contractFiles: readonly string[] = ['proto/**/*.proto', 'proto/grpc-service-config.json'];
+
 /** A quoted relative path to a source file. The groups are the quote, the path without its extension, and the extension. */
 export const relativeSource = /(["'])(\.{1,2}\/[^"'\n]+)(?<!\.d)\.(ts|mjs)\1/g;
 

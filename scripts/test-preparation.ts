@@ -17,7 +17,8 @@ export const preparations: readonly Preparation[] = [
   },
   {
     name: 'clients in other languages',
-    neededBy: /^test\/(foreign\/|docs\/guides\/other-languages\.|examples\/(backlog|languages|workers)\.)/,
+    neededBy:
+      /^test\/(foreign\/|stubs\/languages\.|docs\/guides\/other-languages\.|examples\/(backlog|languages|workers)\.)/,
     program: 'test/foreign/prepare.ts',
   },
   {

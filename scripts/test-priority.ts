@@ -26,7 +26,8 @@ export const subjects: Readonly<Record<string, RegExp>> = {
   installs: /install(?!.*(nestjs|nextjs|outbox))|^scripts\/(package|prepare)|^apps\/cli\/bin\//,
   kafka: /kafka|\/import\//,
   nestjs: /nestjs/,
-  'other languages': /languages|foreign|\/messages\/|examples\/(backlog|curl|go|java|python|workers)/,
+  'other languages':
+    /languages|foreign|stubs\/|cli\/src\/.*proto\b|\/messages\/|examples\/(backlog|curl|go|java|python|workers)/,
   outbox: /\/outbox/,
   pages: /browser|end-users|nextjs|client\/src\/(history|live|rpc|web)|\/(feeds|keys|rooms)\/|examples\/chat/,
   'queries and loads': /query|\/load|streaming|guides\/data/,

@@ -26,6 +26,7 @@ import { addLogin } from './grammar/login.ts';
 import { refuseRepeatedOptions } from './grammar/options.ts';
 import { addPartition } from './grammar/partition.ts';
 import { addProduce } from './grammar/produce.ts';
+import { addProto } from './grammar/proto.ts';
 import { addEvents, addQuery } from './grammar/query.ts';
 import { addQueue } from './grammar/queue.ts';
 import { addQuota } from './grammar/quota.ts';
@@ -41,6 +42,7 @@ import { isPipeError, type Terminal, write } from './terminal.ts';
 const groups = [
   addTopic,
   addSchema,
+  addProto,
   addProduce,
   addLoad,
   addConsume,

@@ -102,6 +102,9 @@ export async function assertReadmeWorks(project: Project, fleetmq: string): Prom
 
 /** Writes a record to `server` and reads it from `dev` in the same data directory, with an installed command. */
 export async function assertCommandWorks(project: Project, fleetmq: string): Promise<void> {
+  await project.run(
+    `${fleetmq} proto export stubs && ls stubs/fleetmq/client/producer.proto stubs/grpc-service-config.json`,
+  );
   const server = await serve(project, `${fleetmq} server --data.folder data --listen.client.port 0 --log.level error`);
   try {
     const produce = `${fleetmq} produce greetings --create --compression zstd --url ${server.ready.url}`;

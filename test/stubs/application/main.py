@@ -1,0 +1,55 @@
+"""Uses exported stubs beside common.py. Usage: main.py SCENARIO ADDRESS TOPIC. It prints the outcome."""
+
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import grpc
+
+import common
+from fleetmq.client import consumer_pb2, consumer_pb2_grpc, producer_pb2, producer_pb2_grpc
+from fleetmq.common import types_pb2
+
+scenario, address, topic = sys.argv[1:]
+partition = types_pb2.TopicPartition(topic=topic)
+OWN_CONNECTION = ("grpc.use_local_subchannel_pool", 1)
+
+
+def open_channel(*options):
+    with open("grpc-service-config.json") as config:
+        return grpc.insecure_channel(address, [("grpc.service_config", config.read()), ("grpc.enable_http_proxy", 0), *options])
+
+
+def write(channel, value=common.ITEM, timeout=60):
+    request = producer_pb2.ProduceRequest(topic_partition=partition, records=[{"value": value}], acks="ACK_ALL")
+    try:
+        return producer_pb2_grpc.ProducerServiceStub(channel).Produce(request, timeout=timeout).error_message or "OK"
+    except grpc.RpcError as error:
+        return error.code().name
+
+
+def channels():
+    """Writes on other channels while a subscription holds the only stream of its connection."""
+    request = consumer_pb2.SubscribeRequest(partitions=[{"topic_partition": partition}], heartbeat_interval={"nanos": 1})
+    reading = open_channel()
+    subscription = consumer_pb2_grpc.ConsumerServiceStub(reading).Subscribe(request)
+    next(subscription)
+    print(write(open_channel(), timeout=1), write(open_channel(OWN_CONNECTION)))
+    subscription.cancel()
+
+
+def load():
+    """Writes requests that are too large for gRPC to resend, for several lifetimes of a connection."""
+    channel = open_channel()
+    end = time.monotonic() + 4
+
+    def outcomes(_):
+        seen = set()
+        while time.monotonic() < end:
+            seen.add(write(channel, bytes(300_000)))
+        return seen
+
+    print(*set().union(*ThreadPoolExecutor(4).map(outcomes, range(4))))
+
+
+{"channels": channels, "load": load}[scenario]()
