@@ -18,7 +18,7 @@ export const preparations: readonly Preparation[] = [
   {
     name: 'clients in other languages',
     neededBy:
-      /^test\/(foreign\/|stubs\/languages\.|docs\/guides\/other-languages\.|examples\/(backlog|languages|workers)\.)/,
+      /^test\/(foreign\/|stubs\/(examples|languages)\.|docs\/guides\/other-languages\.|examples\/(backlog|languages|workers)\.)/,
     program: 'test/foreign/prepare.ts',
   },
   {

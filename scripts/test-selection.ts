@@ -140,7 +140,7 @@ export const preReleaseTests: readonly string[] = [
   'test/security/sha512-upgrade',
   'test/security/{client,nodes,quota,streams}',
   'test/storage/corrupt-batch',
-  'test/stubs/languages',
+  'test/stubs/{examples,languages}',
   'test/topics/{partition-limits,recreated-topic}',
   'test/tracing/servers',
 ];
