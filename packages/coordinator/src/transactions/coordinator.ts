@@ -121,7 +121,7 @@ export class TransactionCoordinator {
     const { producerId, producerEpoch } = known;
     if (request.producerId !== 0n) {
       const isSame = request.producerId === producerId;
-      if (isSame && isRenewed(known, request.producerEpoch)) return confirmed(known);
+      if (isSame && isRenewed(known, request.producerEpoch)) return confirmed(known, callerHash);
       if (isAhead(known, request)) return { answer: undefined, records: [] };
       const isLatest = request.producerEpoch === producerEpoch || request.producerEpoch === known.kept?.producerEpoch;
       if (!isSame || !isLatest) throw fenced(known, request);
@@ -351,10 +351,15 @@ function interrupted(producer: TransactionalProducer): TransactionalProducer {
   };
 }
 
-/** Repeats the next identity to a producer that asks about its previous epoch. It now knows how that has ended. */
-function confirmed(known: TransactionalProducer): TransactionDecision<NextIdentity> {
-  const { producerId, producerEpoch, isInterrupted } = known;
-  return { answer: { producerId, producerEpoch }, records: isInterrupted ? [recordOf(uninterrupted(known))] : [] };
+/**
+ * Repeats the next identity to a producer that asks about its previous epoch. It now knows how that has ended. An init passes
+ * its `callerHash`, because it may come with a new client ID.
+ */
+function confirmed(known: TransactionalProducer, callerHash?: number): TransactionDecision<NextIdentity> {
+  const { producerId, producerEpoch, isInterrupted, initializers } = known;
+  const isNewCaller = callerHash !== undefined && callerHash !== initializers?.[0];
+  const records = isInterrupted || isNewCaller ? [recordOf(initializedBy(uninterrupted(known), callerHash))] : [];
+  return { answer: { producerId, producerEpoch }, records };
 }
 
 function withoutKeptEpoch({ kept: _, ...producer }: TransactionalProducer): TransactionalProducer {
