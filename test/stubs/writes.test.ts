@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { zstdCompressSync } from 'node:zlib';
-import { toBinary, create } from '@bufbuild/protobuf';
+import { create, toBinary } from '@bufbuild/protobuf';
 import { RecordBatchSchema } from '@fleetmq/gen/common/types';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
@@ -124,7 +124,7 @@ describe("a transaction's writes without base_sequence", () => {
       Object.assign(ids, { producerEpoch: (await rpc.CommitTransaction(ids)).producerEpoch });
       return await committedValues(rpc, topicPartition);
     };
-    return { ids, requestOf, write, commit };
+    return { topicPartition, ids, requestOf, write, commit };
   }
 
   test('are all stored, except a copy of the first, whose response says so', async () => {
@@ -143,6 +143,14 @@ describe("a transaction's writes without base_sequence", () => {
     await write('a');
     await write('b');
     assert.equal((await commit()).join(''), 'abbcdeab');
+  });
+
+  test('are refused, and not dropped as a retry, once the first has been deleted', async () => {
+    const { topicPartition, write } = await begin();
+    assert.equal(await write('a'), 'stored at 0');
+    await fleet.client.admin.deleteRecords([{ ...topicPartition, beforeOffset: 1 }]);
+    assert.equal(await write('b'), 'OUT_OF_ORDER_SEQUENCE');
+    assert.equal(await write('b', { baseSequence: 1 }), 'stored at 1');
   });
 
   test('keep their order on a stream', async () => {

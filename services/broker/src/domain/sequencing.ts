@@ -63,3 +63,11 @@ export function reusedSequence(
     : `so nothing was written. Set base_sequence to ${nextSequenceOf(state, batch)}, the number of records that it has written there`;
   return new DomainError('OUT_OF_ORDER_SEQUENCE', `${used}, ${advice}`);
 }
+
+/** An `optional` batch cannot be compared with the transaction's first. Either guess could lose or duplicate its records. */
+export function undecidableSequence(batch: ValidatedBatch, state: ProducerState | undefined): DomainError {
+  const gone =
+    "the transaction's first records in this partition can no longer be read, so this write may or may not be a retry of them";
+  const advice = `Abort the transaction or, for new records, set base_sequence to ${nextSequenceOf(state, batch)}`;
+  return new DomainError('OUT_OF_ORDER_SEQUENCE', `${gone}; nothing was written. ${advice}`);
+}

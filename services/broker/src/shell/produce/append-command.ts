@@ -50,5 +50,6 @@ export type TellOutcome = (outcome: ProduceOutcome) => void;
 export interface Comparison {
   readonly offset: number | undefined;
   readonly leaderEpoch: number;
-  readonly isSame: boolean;
+  /** Undefined if no difference was found, but some of the stored records are deleted or corrupt. */
+  readonly isSame: boolean | undefined;
 }

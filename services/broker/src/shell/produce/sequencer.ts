@@ -24,7 +24,13 @@ import {
   toOffset,
 } from '@fleetmq/shared';
 import { inSlices } from '@fleetmq/shared/internal';
-import { firstOffsetOf, nextSequenceOf, reusedSequence, sequenceRuleOf } from '../../domain/sequencing.ts';
+import {
+  firstOffsetOf,
+  nextSequenceOf,
+  reusedSequence,
+  sequenceRuleOf,
+  undecidableSequence,
+} from '../../domain/sequencing.ts';
 import type { AppendCommand, Comparison } from './append-command.ts';
 import { WaitingBatches } from './waiting-batches.ts';
 
@@ -61,7 +67,10 @@ export class Sequencer {
     this.#options = options;
   }
 
-  /** Returns the batch with the sequence number that applies, which must be appended at once, or undefined if it has to wait. */
+  /**
+   * Returns the batch with the sequence number that applies, which must be appended at once, or undefined if it has to wait.
+   * Throws OUT_OF_ORDER_SEQUENCE if it could be either new or a retry.
+   */
   number(write: SequencedWrite): ValidatedBatch | undefined {
     const { log, ask, batch } = write;
     const rule = sequenceRuleOf(ask, batch);
@@ -73,6 +82,7 @@ export class Sequencer {
       this.#wait(write, offset);
       return undefined;
     }
+    if (comparison !== undefined && comparison.isSame === undefined) throw undecidableSequence(batch, state);
     const sequence = comparison?.isSame ? 0 : nextSequenceOf(state, batch);
     return sequence === batch.baseSequence ? batch : withBaseSequence(batch, sequence);
   }
@@ -87,6 +97,7 @@ export class Sequencer {
     // The log compares the records of a batch that it recognizes by its idempotency key.
     if (batch.producerId === 0n || rule === 'trusted' || rule === 'assigned') return true;
     const comparison = comparisonWith(offset, write);
+    // If the stored records are gone, only the sequence number is left, and that says that it is a retry.
     if (comparison?.isSame === false) throw reusedSequence(ask, batch, log.producerState(batch.producerId));
     if (comparison === undefined) this.#wait(write, offset);
     return comparison !== undefined;
@@ -95,7 +106,7 @@ export class Sequencer {
   /** Without an offset, the batch only waits for its turn. */
   #wait(write: SequencedWrite, offset: number | undefined): void {
     const { log, leaderEpoch, batch, lease, proceed } = write;
-    this.#waiting.add<boolean | DomainError>({
+    this.#waiting.add<Comparison['isSame'] | DomainError>({
       key: keyOf(write),
       bytes: batch.bytes.length,
       lease,
@@ -105,26 +116,27 @@ export class Sequencer {
     });
   }
 
-  async #compare(log: PartitionLog, offset: number, batch: ValidatedBatch): Promise<boolean> {
+  async #compare(log: PartitionLog, offset: number, batch: ValidatedBatch): Promise<Comparison['isSame']> {
     const { codecs, checksum, timers } = this.#options;
     const options = { codecs, limits: storedInflationLimits };
     const frame = await log.read({ from: toOffset(offset), upTo: log.endOffset, maxBytes: 1 });
     try {
       const stored = await openBatchInBackground(batchOfFrame(frame.bytes, checksum), options);
       // Compaction replaces batches that have lost all their records with a gap.
-      if (stored.recordCount === 0) return true;
+      if (stored.recordCount === 0) return undefined;
       const produced = await openBatchInBackground(batch.bytes, options);
-      return await inSlices(timers, hasSameRecords(stored, produced));
+      const isSame = await inSlices(timers, hasSameRecords(stored, produced));
+      return isSame && stored.recordCount < produced.recordCount ? undefined : isSame;
     } finally {
       frame.lease?.release();
     }
   }
 }
 
-/** If the stored batch has been deleted or is corrupt, only the sequence number is left, and that says that it is a retry. */
-function judgeFailure(error: unknown): boolean | DomainError {
+/** Returns undefined if the stored batch has been deleted or is corrupt. */
+function judgeFailure(error: unknown): DomainError | undefined {
   if (!isDomainError(error)) throw error;
-  if (['OFFSET_OUT_OF_RANGE', 'CORRUPT_LOG', 'CORRUPT_BATCH'].includes(error.code)) return true;
+  if (['OFFSET_OUT_OF_RANGE', 'CORRUPT_LOG', 'CORRUPT_BATCH'].includes(error.code)) return undefined;
   const text = `the leader cannot read the records that this write may be a retry of: ${error.message}`;
   return new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 100, cause: error });
 }
