@@ -1,0 +1,140 @@
+/** A group member whose heartbeats the gateway sends. It handles one response at a time, and never skips or filters a record. */
+import { type FetchResponse, IsolationLevel } from '@fleetmq/gen/client/consumer';
+import { ErrorCode } from '@fleetmq/gen/common/errors';
+import type { StubRecord } from './history.ts';
+import { asStubError, checked, type Stubs } from './stubs.ts';
+
+export interface MemberOptions {
+  readonly groupId: string;
+  readonly topic: string;
+  /** The `max_age` of each stream. */
+  readonly maxAgeSeconds?: number | undefined;
+  /** The member leaves once this is true and it has committed what it has handled. */
+  readonly isLeaving?: () => boolean;
+}
+
+export interface Member {
+  readonly groupId: string;
+  readonly memberId: string;
+  /** The last epoch that the stream delivered before the records that are being handled. */
+  memberEpoch: number;
+}
+
+export interface TransactionIdentity {
+  readonly transactionalId: string;
+  readonly producerId: bigint;
+  readonly producerEpoch: number;
+}
+
+/** Returns false to cancel the stream and join again. */
+type Handler = (records: readonly StubRecord[], member: Member) => Promise<boolean>;
+
+const utf8 = new TextDecoder();
+
+/** Calls `handle` with up to `commitEvery` records at a time, and commits after each call. */
+export function consume(
+  stubs: Stubs,
+  options: MemberOptions & { readonly commitEvery: number },
+  handle: (records: readonly StubRecord[]) => Promise<void> | void,
+): Promise<void> {
+  return runMember(stubs, options, async (records, member) => {
+    for (let start = 0; start < records.length && !options.isLeaving?.(); start += options.commitEvery) {
+      const some = records.slice(start, start + options.commitEvery);
+      await handle(some);
+      try {
+        await commit(stubs, member, some);
+      } catch (error) {
+        if (isRemoved(error)) return false;
+        throw error;
+      }
+    }
+    return true;
+  });
+}
+
+/** Commits the offset after the last record of each partition. Throws a StubError if any is refused. */
+export async function commit(
+  stubs: Stubs,
+  member: Member,
+  records: readonly StubRecord[],
+  transaction?: TransactionIdentity,
+): Promise<void> {
+  const lastRecords = new Map(records.map((record) => [record.partition, record]));
+  const offsets = Array.from(lastRecords.values(), ({ topic, partition, offset }) => ({
+    topicPartition: { topic, partition },
+    offset: BigInt(offset + 1),
+  }));
+  const request = { ...member, ...transaction, offsets };
+  const response = await stubs.call((options) => stubs.consumer.commitOffsets(request, options));
+  for (const result of response.offsets) checked(result);
+}
+
+/** Resolves when the member has left. */
+export async function runMember(stubs: Stubs, options: MemberOptions, handle: Handler): Promise<void> {
+  const { groupId, topic, isLeaving } = options;
+  while (!isLeaving?.()) {
+    const request = { groupId, topics: [topic] };
+    const { memberId, memberEpoch } = await stubs.call((call) => stubs.consumer.joinGroup(request, call));
+    const member = { groupId, memberId, memberEpoch };
+    while (await readStream(stubs, options, member, handle)) await stubs.backOff();
+    await stubs.backOff();
+  }
+}
+
+/** Returns whether to subscribe again as the same member. */
+async function readStream(stubs: Stubs, options: MemberOptions, member: Member, handle: Handler): Promise<boolean> {
+  const { topic, maxAgeSeconds, isLeaving } = options;
+  const request = {
+    ...member,
+    isolationLevel: IsolationLevel.READ_COMMITTED,
+    ...(maxAgeSeconds !== undefined && { maxAge: { seconds: BigInt(maxAgeSeconds) } }),
+  };
+  const cancellation = new AbortController();
+  let wasAccepted = false;
+  try {
+    for await (const response of stubs.consumer.subscribe(request, { signal: cancellation.signal })) {
+      wasAccepted = true;
+      if (response.assignment !== undefined) {
+        member.memberEpoch = response.memberEpoch;
+        stubs.history.subscribes(member, topic);
+      }
+      const records = recordsOf(checked(response));
+      stubs.history.polls(member, records);
+      if (records.length > 0 && !(await handle(records, member))) return false;
+      if (isLeaving?.()) return false;
+      if (response.partitions.some(endsPartition)) return true;
+    }
+    return true;
+  } catch (thrown) {
+    if (isRemoved(thrown)) return false;
+    const error = asStubError(thrown);
+    // A stream ends with its login session, and the next one logs in again.
+    if (error.isTransient || (wasAccepted && error.code === ErrorCode.UNAUTHENTICATED)) return true;
+    throw error;
+  } finally {
+    cancellation.abort();
+  }
+}
+
+function isRemoved(thrown: unknown): boolean {
+  const { code } = asStubError(thrown);
+  return code === ErrorCode.UNKNOWN_MEMBER || code === ErrorCode.STALE_EPOCH;
+}
+
+function endsPartition({ errorCode, errorMessage }: FetchResponse['partitions'][number]): boolean {
+  return errorMessage !== '' && errorCode !== ErrorCode.NOT_AVAILABLE;
+}
+
+function recordsOf({ partitions }: FetchResponse): StubRecord[] {
+  return partitions.flatMap(({ topicPartition, batches }) => {
+    const { topic = '', partition = 0 } = topicPartition ?? {};
+    return batches.flatMap(({ baseOffset, records }) =>
+      records.map(({ offsetDelta, value }, index) => ({
+        topic,
+        partition,
+        offset: Number(baseOffset) + (offsetDelta ?? index),
+        value: utf8.decode(value),
+      })),
+    );
+  });
+}
