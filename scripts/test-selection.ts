@@ -110,7 +110,7 @@ export const preReleaseTests: readonly string[] = [
   'test/transactions/{group-transactions,transactions-kill}',
   'test/{liveness,queues}/faults',
   // These run whole seeds to test the simulator itself, and CI runs seeds of every scenario anyway.
-  'packages/simulator/src/fleet/{backends,backup,health,illness,kafka,queues,rooms,tables,tiering}',
+  'packages/simulator/src/fleet/{backends,backup,health,illness,kafka,queues,rooms,stubs,tables,tiering}',
   'packages/simulator/src/{main,controllers/controllers,fleet/{cases/load,changed,coordinated,fleet,habits,operated}}',
   // Exhaustive tests that start many programs or visit every screen.
   'apps/cli/src/{dev-secure,commands/{load,queue,schema},rebalance/plan}',

@@ -45,6 +45,7 @@ export const stages: readonly Stage[] = [
   simulation('queues', 2),
   simulation('tables', 1),
   simulation('backends', 1),
+  simulation('stubs', 1),
   simulation('health', 1),
   simulation('rooms', 2),
   simulation('servers', 1),

@@ -14,4 +14,5 @@ export type { FoundRecord } from './keys/record-reader.ts';
 export { KeyIndexResources } from './keys/resources.ts';
 export { hasKeyIndex } from './keys/run-files.ts';
 export type { IndexSource } from './keys/source.ts';
+export { IdempotencyWindow } from './producers/idempotency.ts';
 export { type Damage, DamagedRangeError, type OffsetRange } from './repair/damage.ts';

@@ -1,5 +1,5 @@
 /**
- * `npm run sim -- [--scenario controllers|fleet|secured|kafka|backup|queues|tables|backends|tiering|health|rooms|servers|all] [--seeds N] [--from S | --fresh]` runs seeds S to S+N-1 of a scenario and
+ * `npm run sim -- [--scenario controllers|fleet|secured|kafka|backup|queues|tables|backends|stubs|tiering|health|rooms|servers|all] [--seeds N] [--from S | --fresh]` runs seeds S to S+N-1 of a scenario and
  * prints what they covered. `all` runs every scenario in one process, which loads and compiles the code only once.
  *
  * - `--fresh` takes the first seed from the clock.

@@ -11,6 +11,7 @@ import { rooms } from './fleet/rooms/seed.ts';
 import { runFleet } from './fleet/run.ts';
 import { backup, kafka, secured } from './fleet/seed.ts';
 import { runServers } from './fleet/servers/run.ts';
+import { stubs } from './fleet/stubs/seed.ts';
 import { tables } from './fleet/tables/seed.ts';
 import { tiering } from './fleet/tiering/seed.ts';
 import { accessMutants } from './mutants/access.ts';
@@ -29,6 +30,7 @@ import { queueMutants } from './mutants/queues.ts';
 import { repairMutants } from './mutants/repair.ts';
 import { roomMutants } from './mutants/rooms.ts';
 import { catchServerMutant, serverMutants } from './mutants/servers.ts';
+import { stubMutants } from './mutants/stubs.ts';
 import { tableMutants } from './mutants/tables.ts';
 import { tieringMutants } from './mutants/tiering.ts';
 import { mutants } from './mutants.ts';
@@ -116,6 +118,13 @@ export const scenarios: readonly Scenario[] = [
     mutants: backendMutants,
     sample: ['pull-commits-on-delivery', 'pull-releases-during-handling', 'work-retry-completes-next-jobs'],
     catchMutant: (name, options) => catchFleetMutant(named(backendMutants, name), options),
+  },
+  {
+    name: 'stubs',
+    run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...stubs(seed), ...lasting(faultsMs) }, print }),
+    mutants: stubMutants,
+    sample: ['sequence-alone-is-retry', 'window-unlimited'],
+    catchMutant: (name, options) => catchFleetMutant(named(stubMutants, name), options),
   },
   {
     name: 'tiering',

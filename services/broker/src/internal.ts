@@ -1,3 +1,6 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
 export { OffsetRuns } from './domain/backup/offset-runs.ts';
 export { RewritePass } from './domain/backup/rewrite.ts';
+export { Acknowledgments } from './shell/produce/acknowledgments.ts';
+export { NamedTransactions } from './shell/produce/named-transactions.ts';
+export { Sequencer } from './shell/produce/sequencer.ts';

@@ -58,6 +58,8 @@ import { RoomWorkload } from './rooms/workload.ts';
 import { fleetSeed } from './seed.ts';
 import { type FleetScript, Stage } from './stage.ts';
 import { startAtLevel } from './start-level.ts';
+import type { StubsSeedPart } from './stubs/seed.ts';
+import { StubWorkload } from './stubs/workload.ts';
 import type { TablesSeedPart } from './tables/seed.ts';
 import { TableWorkload } from './tables/workload.ts';
 import { ThrottledMoves } from './throttled-moves.ts';
@@ -81,6 +83,7 @@ export interface FleetRunOptions {
           IllnessSeedPart &
           TieringSeedPart &
           BackendsSeedPart &
+          StubsSeedPart &
           HealthSeedPart &
           RoomsSeedPart & {
             /** For a script that has its own queue instead of the workload's. */
@@ -152,6 +155,7 @@ class FleetRun {
   readonly #queue: QueueWorkload | undefined;
   readonly #table: TableWorkload | undefined;
   readonly #backend: BackendWorkload | undefined;
+  readonly #stubs: StubWorkload | undefined;
   readonly #health: HealthWorkload | undefined;
   readonly #rooms: RoomWorkload | undefined;
   readonly #store: SimStore | undefined;
@@ -229,6 +233,7 @@ class FleetRun {
     this.#queue = seed.queue && new QueueWorkload(world, seed.queue, { ...targets, ...checks, deletions });
     this.#table = seed.table && new TableWorkload(world, seed.table, { ...targets, ...checks });
     this.#backend = seed.backend && new BackendWorkload(world, seed.backend, this.#invariants, reference);
+    this.#stubs = seed.stubs && new StubWorkload(world, seed.stubs, this.#invariants, reference);
     this.#health = seed.health && new HealthWorkload(world, seed.health);
     this.#rooms = seed.rooms && new RoomWorkload(world, seed.rooms, { ...targets, ...checks, reference });
   }
@@ -264,6 +269,7 @@ class FleetRun {
       this.#table,
       this.#tiering,
       this.#backend,
+      this.#stubs,
       this.#health,
       this.#rooms,
     ];
@@ -299,8 +305,9 @@ class FleetRun {
     }
     Object.assign(seed.network, { lossRate, straggleRate });
     if (this.#script === undefined) {
-      const { backend, health, rooms } = options.fixed ?? {};
-      const isFaultless = backend?.isOrderly || health?.hasFaults === false || rooms?.hasRandomFaults === false;
+      const { backend, stubs, health, rooms } = options.fixed ?? {};
+      const isFaultless =
+        backend?.isOrderly || [stubs?.hasCrashes, health?.hasFaults, rooms?.hasRandomFaults].includes(false);
       if (!isFaultless) for (const each of [this.#faults, ...this.#operators]) each.start();
       await this.#until(scheduler.time.nowMs + seed.faultsMs, () => false);
     } else {
@@ -339,6 +346,7 @@ class FleetRun {
     await this.#queue?.prepare();
     await this.#table?.prepare();
     await this.#backend?.prepare(this.#deletions);
+    await this.#stubs?.prepare();
     await this.#health?.prepare(this.#deletions);
     if (this.#hasGroup) await this.#operator.createGroup();
     for (const each of this.#load) each.start();
@@ -424,6 +432,7 @@ class FleetRun {
     if (this.#queue !== undefined) yield* this.#queue.phases(healedMs);
     if (this.#table !== undefined) yield this.#table.settlePhase(elapsedMs);
     if (this.#backend !== undefined) yield this.#backend.settlePhase(elapsedMs);
+    if (this.#stubs !== undefined) yield this.#stubs.settlePhase(elapsedMs);
     if (this.#health !== undefined) yield this.#health.clearedPhase(elapsedMs, convergence.lost);
     if (this.#rooms !== undefined) yield* this.#rooms.phases(healedMs);
   }
@@ -449,6 +458,7 @@ class FleetRun {
     if (this.#queue !== undefined) needed.push('jobs: confirmed');
     if (this.#table !== undefined) needed.push('updates: confirmed');
     if (this.#backend !== undefined) needed.push('messages: handled', 'work: finished');
+    if (this.#stubs !== undefined) needed.push('stubs: inputs handled');
     if (this.#health !== undefined) needed.push('conditions: readings');
     if (this.#rooms !== undefined) needed.push('rooms: records read');
     return resultOf(this.world, needed);

@@ -14,7 +14,7 @@ export interface FleetWorld extends World {
 export const clientListener = 100;
 export const internalListener = 120;
 export const gatewayAddress = 150;
-/** Only Kafka clients, backends, pages and trials use it. */
+/** Only Kafka clients, backends, stub callers, pages and trials use it. */
 export const secondGatewayAddress = 151;
 export const clientAddress = 200;
 
@@ -114,6 +114,8 @@ const others = [
   'room backend',
   'room moderator',
   'pages',
+  'stub callers',
+  'stub checker',
 ] as const;
 const firstOther = 60;
 

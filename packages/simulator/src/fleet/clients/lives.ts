@@ -16,6 +16,8 @@ export interface LivesOptions {
   readonly start: () => void;
   /** Whether a paused incarnation may be replaced before it resumes. */
   readonly hasDoubles: boolean;
+  /** No incarnation is killed or paused. Default false. */
+  readonly onlyLeaves?: boolean;
 }
 
 /** The handle through which faults act on one incarnation. */
@@ -60,13 +62,13 @@ export class Lives {
   /** Call this when an incarnation starts. */
   befall(life: Life): void {
     const { scheduler, counts, network, seed } = this.#world;
-    const { random, kind, hasDoubles } = this.#options;
+    const { random, kind, hasDoubles, onlyLeaves } = this.#options;
     const { process } = life;
     this.#current = life;
     scheduler.time.after(exponential(random, lastsMs), () => {
       if (this.#isCalm) return;
       const fate = random.next();
-      if (fate < 0.3) {
+      if (onlyLeaves || fate < 0.3) {
         counts.add(`${kind} that leave`);
         life.leave();
       } else if (fate < 0.6) {

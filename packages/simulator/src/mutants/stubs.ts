@@ -1,0 +1,161 @@
+/**
+ * Mutants of the rules that keep a caller with generated stubs safe. Each runs on a small cluster that does not fail, with only the
+ * one fault of the workload's own that exposes it, so nearly every seed catches it.
+ */
+import { Acknowledgments, NamedTransactions, Sequencer } from '@fleetmq/broker/internal';
+import { Producer, Replica } from '@fleetmq/broker/sim';
+import { TransactionCoordinator } from '@fleetmq/coordinator';
+import { DeliveryWindow, HeldResult, MemberPartitions } from '@fleetmq/gateway/internal';
+import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
+import { IdempotencyWindow } from '@fleetmq/log/internal';
+import type { WriteStyle } from '@fleetmq/testkit/internal';
+import { smallFleet } from '../fleet/seed.ts';
+import { historyRule, orderlyRule, outputTopic } from '../fleet/stubs/ledger.ts';
+import { type CallFaults, type StubSeed, type StubsSeedPart, stubs } from '../fleet/stubs/seed.ts';
+import type { FleetMutant } from './fleet-mutant.ts';
+import { method, patch, together } from './mutant.ts';
+
+const orderly = stubs(2);
+
+function calm(overrides: Partial<StubSeed>, faultsMs = 8_000): StubsSeedPart {
+  const seed = { ...orderly.stubs, partitions: 2, ...overrides };
+  return { ...orderly, ...smallFleet, sendEveryMs: 2_000, faultsMs, stubs: seed };
+}
+
+/** Transformers with one style and one kind of fault. Each of their writes has one record. */
+function writing(style: Omit<WriteStyle, 'isStreamed'>, faults: Partial<CallFaults>, faultsMs?: number): StubsSeedPart {
+  const callFaults = { discard: 0, abort: 0, stall: 0, reset: 0, ...faults };
+  const styles = [{ ...style, isStreamed: false }];
+  return calm({ backlog: 0, writesMax: 1_000, styles, callFaults, isOrderly: false }, faultsMs);
+}
+
+/** No method decides the acknowledgment level, so this skips the wait of every write to the output but a marker. */
+function acknowledgeOutputsAtOnce(): () => void {
+  let isMarker = false;
+  let topic = '';
+  return together(
+    patch(Producer.prototype, 'endTransaction', (real) => {
+      return function (this: Producer, ...args) {
+        isMarker = true;
+        Reflect.apply(real, this, args);
+        isMarker = false;
+      };
+    }),
+    method(Replica.prototype, 'onAppended').withAnswer((answer, replica) => {
+      topic = replica.topic;
+      return answer;
+    }),
+    patch(Acknowledgments.prototype, 'wait', (real) => {
+      return function (this: Acknowledgments, rule, waiter) {
+        if (topic === outputTopic && !isMarker) waiter.done(undefined);
+        else Reflect.apply(real, this, [rule, waiter]);
+      };
+    }),
+  );
+}
+
+function withoutTransaction(key: string): string {
+  return key.replace(/ \(in transaction .*\)$/, '');
+}
+
+export const stubMutants: readonly FleetMutant[] = [
+  {
+    name: 'sequence-alone-is-retry',
+    about: 'a write with a used sequence number is a retry, whatever its records (P15)',
+    caughtBy: historyRule,
+    fixed: writing({ identity: 'nothing', joinsBy: 'request' }, { abort: 0.1 }),
+    apply: () =>
+      together(
+        patch(Sequencer.prototype, 'number', () => (write) => write.batch),
+        patch(Sequencer.prototype, 'confirmRetry', () => () => true),
+      ),
+  },
+  {
+    name: 'gateway-retry-unmarked',
+    about: "a gateway's retry reaches the leader without is_retry, and is numbered again (P15)",
+    caughtBy: historyRule,
+    fixed: writing({ identity: 'nothing', joinsBy: 'request' }, { reset: 0.2 }),
+    apply: () =>
+      method(Producer.prototype, 'appendRecords').withArguments(([ask, ...rest]) => [
+        { ...ask, isRetry: false },
+        ...rest,
+      ]),
+  },
+  {
+    name: 'key-outlives-abort',
+    about: 'the idempotency key of an aborted write makes the next transaction skip that write',
+    caughtBy: historyRule,
+    fixed: writing({ identity: 'key', joinsBy: 'request' }, { abort: 0.5 }),
+    apply: () =>
+      together(
+        method(IdempotencyWindow.prototype, 'check').withArguments(([key, ...rest]) => [
+          withoutTransaction(key),
+          ...rest,
+        ]),
+        method(IdempotencyWindow.prototype, 'record').withArguments(([key, ...rest]) => [
+          withoutTransaction(key),
+          ...rest,
+        ]),
+      ),
+  },
+  {
+    name: 'named-transaction-ignored',
+    about: 'Record.transactional_id is only a label, so aborted records stay visible',
+    caughtBy: historyRule,
+    fixed: writing({ identity: 'nothing', joinsBy: 'client-id' }, { abort: 0.5 }),
+    apply: () =>
+      together(
+        patch(NamedTransactions.prototype, 'concerns', () => () => false),
+        // The writes leave `acks` unset, and the check of acknowledgments would otherwise fail first.
+        method(Producer.prototype, 'appendRecords').withArguments(([ask, ...rest]) => [
+          { ...ask, acks: AcknowledgmentLevel.ACK_ALL },
+          ...rest,
+        ]),
+      ),
+  },
+  {
+    name: 'interruption-unnoticed',
+    about: 'after a transaction has timed out, its remaining writes without an epoch join the next one',
+    caughtBy: historyRule,
+    fixed: writing({ identity: 'nothing', joinsBy: 'client-id' }, { stall: 0.2 }),
+    apply: () =>
+      method(TransactionCoordinator.prototype, 'find').withAnswer((known) => {
+        if (known === undefined) return undefined;
+        const { isInterrupted: _, ...producer } = known;
+        return producer;
+      }),
+  },
+  {
+    name: 'transaction-writes-unreplicated',
+    about: "a transaction's writes without acks are acknowledged as ACK_NONE, so a failover can lose them (P17)",
+    caughtBy: 'what is acknowledged is committed',
+    fixed: writing({ identity: 'key', joinsBy: 'request' }, { abort: 0.1 }),
+    apply: acknowledgeOutputsAtOnce,
+  },
+  {
+    name: 'first-batch-untrimmed',
+    about: "a member's stream starts with the whole batch that has the committed offset",
+    caughtBy: orderlyRule,
+    fixed: calm({}),
+    apply: () =>
+      together(
+        method(HeldResult.prototype, 'prepare').withArguments(([, allowance]) => [0, allowance]),
+        method(HeldResult.prototype, 'take').withArguments(([, allowance]) => [0, allowance]),
+      ),
+  },
+  {
+    name: 'released-before-commit',
+    about: 'a revoked partition moves after the release delay, while its records wait in the buffers of the member',
+    caughtBy: orderlyRule,
+    fixed: calm({}),
+    apply: () =>
+      method(MemberPartitions.prototype, 'assign').withArguments(([assignment, nowMs]) => [assignment, nowMs, nowMs]),
+  },
+  {
+    name: 'window-unlimited',
+    about: "a member's stream runs any distance ahead of its commits",
+    caughtBy: 'a stream stays close to its commits',
+    fixed: calm({}),
+    apply: () => patch(DeliveryWindow.prototype, 'allowance', () => () => Number.MAX_SAFE_INTEGER),
+  },
+];
