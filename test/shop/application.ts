@@ -1,7 +1,9 @@
 /** Sets up and runs the shop's backend, keeps the ledgers of its features, and checks them against the cluster. */
+import assert from 'node:assert/strict';
 import { join, resolve } from 'node:path';
 import type { Client } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
+import { checkRecords, type RecordEvent } from '@fleetmq/testkit/records';
 import { features, firstPartitions } from './app/features.ts';
 import { projectOf } from './installs.ts';
 import { Ledger, type Step } from './ledger.ts';
@@ -24,6 +26,7 @@ export async function setUpShop(site: Site): Promise<void> {
   }
   replaceFile(passwordFile, await site.fleetmq('user create shop --generate-password'));
   await site.fleetmq('acl grant shop --operation all --topic * --group * --transactional-id * --resource token:shop');
+  await site.fleetmq('acl grant shop --operation describe --cluster');
 }
 
 /** Runs a program of app/ on the installed client. Its argument has the site's addresses and `own`. */
@@ -46,6 +49,7 @@ export class Application {
   readonly #ledgers = new Map(features.map((feature) => [feature.name, new Ledger(feature)]));
   readonly #unitsPerSecond: number;
   #backend: Daemon | undefined;
+  #history: RecordEvent[] = [];
 
   constructor(unitsPerSecond: number) {
     this.#unitsPerSecond = unitsPerSecond;
@@ -54,8 +58,10 @@ export class Application {
   start(): void {
     const firstUnit = Math.max(...this.#ledgers.values().map(({ nextUnit }) => nextUnit));
     this.#backend = startProgram('backend', { firstUnit, unitsPerSecond: this.#unitsPerSecond });
-    this.#backend.child.on('message', ({ feature, step, unit }) => {
-      this.#ledgers.get(feature).record(step, unit, Date.now());
+    this.#history = [];
+    this.#backend.child.on('message', ({ event, feature, step, unit }) => {
+      if (event !== undefined) this.#history.push(event);
+      else this.#ledgers.get(feature).record(step, unit, Date.now());
     });
   }
 
@@ -86,6 +92,14 @@ export class Application {
     };
     await Promise.all(this.#ledgers.entries().map(catchUp));
     return slowest;
+  }
+
+  /** The newest records are always `unseen`, because the load never stops. `catchUp` waits for them instead. */
+  checkHistory(): void {
+    const { findings, counts } = checkRecords(this.#history);
+    const anomalies = findings.filter(({ name }) => name !== 'unseen');
+    assert.deepEqual(anomalies, []);
+    assert.ok(counts.acknowledged > 0 && counts.polled > 0, 'the history has writes and reads');
   }
 
   /** Reads everything again. A unit can take a moment to have its effect, as when its job is still running. */

@@ -65,6 +65,7 @@ async function check(outcome: { event: string }): Promise<void> {
   const catchUpMs = performance.now() - endedMs;
   await using client = await site.connect();
   await application.checkStored(client);
+  application.checkHistory();
   await waitUntilHealthy(client);
   rows.push({ ...outcome, catchUpMs, slowest, ...measure() });
   writeFileSync('report.json', JSON.stringify(rows, null, 2));

@@ -7,6 +7,8 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { connect } from '@fleetmq/client/node';
+import { StubHistory } from '@fleetmq/testkit/internal';
+import { RecordRecorder } from '@fleetmq/testkit/records';
 import { build } from 'esbuild';
 import { launchChromium } from '../../browser/testing/chromium.ts';
 import { features } from './features.ts';
@@ -21,6 +23,9 @@ const { url, kafka, passwordFile, firstUnit, unitsPerSecond } = JSON.parse(proce
 const ca = readFileSync(process.env['NODE_EXTRA_CA_CERTS'], 'utf8');
 const auth = { username: 'shop', password: () => readFileSync(passwordFile, 'utf8').trimEnd() };
 const client = await connect({ url, tls: { ca }, auth, strict: true });
+const recorder = new RecordRecorder({ nowMs: () => performance.now(), write: (event) => process.send({ event }) });
+// A restore may lose records and reuse their offsets, so each backend has its own history.
+const history = new StubHistory(recorder, (unit) => Number(unit) >= firstUnit);
 const scopes = new Map();
 const [origin, browser] = await Promise.all([servePages(), launchChromium()]);
 // Tabs start much faster than separate contexts.
@@ -36,7 +41,7 @@ for (const { submit, report } of opened) playCustomers(submit, report);
 async function openFeature({ name, open }) {
   const report = (step, unit) => void process.send({ feature: name, step, unit });
   const deliver = (unit) => report('delivered', unit);
-  const submit = await open({ client, login: { url, kafka, ca, ...auth }, visit, deliver });
+  const submit = await open({ client, login: { url, kafka, ca, ...auth }, history, visit, deliver });
   return { submit, report };
 }
 

@@ -6,13 +6,17 @@
  */
 import assert from 'node:assert/strict';
 import { type Client, codec, partitionOfKey } from '@fleetmq/client/node';
+import type { StubHistory } from '@fleetmq/testkit/internal';
 import { Kafka, logLevel } from 'kafkajs';
 import type { Page } from 'playwright-core';
+import { runStubCaller } from './stub-caller.ts';
 import { type Login, runWorkCaller } from './work-caller.ts';
 
 export interface Shop {
   readonly client: Client;
   readonly login: Login;
+  /** The history checker examines this after each event. */
+  readonly history: StubHistory;
   /** Opens a user's page in Chromium, where page.ts defines `shop`. */
   visit(user: string, scope: readonly object[], callbacks?: Record<string, (...values) => unknown>): Promise<Page>;
   /** Reports that a unit has reached the end of its path. */
@@ -83,6 +87,17 @@ export const features: readonly Feature[] = [
       return (unit) => page.evaluate((unit) => shop.orderLabel(unit), unit);
     },
     readStored: (client) => readResults(client, 'labels'),
+  },
+  {
+    // A program with only generated stubs produces each parcel, turns it into a shipment in a transaction, and reads that in a group.
+    name: 'parcels',
+    topics: { parcels: {}, shipments: {} },
+    mayRepeat: true,
+    async open(context) {
+      const produce = runStubCaller(context, 'parcels', 'shipments');
+      return (unit) => produce(unit, unit % firstPartitions);
+    },
+    readStored: (client) => readValues(client, 'shipments'),
   },
   {
     // The backend updates a table of carts, which a page shows.
