@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { startFleet } from '@fleetmq/testkit';
+import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { recordsOf, recordsWith, stubsOf } from './testing/stubs.ts';
 
-let fleet;
-let rpc;
+let fleet: Fleet;
+let rpc: ReturnType<typeof stubsOf>;
 
 before(async () => {
   const broker = { 'groups.partitions': 1, 'groups.heartbeat-ms': 100, 'transactions.partitions': 1 };

@@ -5,11 +5,11 @@ import { zstdCompressSync } from 'node:zlib';
 import { create, toBinary } from '@bufbuild/protobuf';
 import { RecordBatchSchema } from '@fleetmq/gen/common/types';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { startFleet } from '@fleetmq/testkit';
+import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { committedValues, recordsWith, stubsOf } from './testing/stubs.ts';
 
-let fleet;
-let rpc;
+let fleet: Fleet;
+let rpc: ReturnType<typeof stubsOf>;
 let names = 0;
 
 before(async () => {

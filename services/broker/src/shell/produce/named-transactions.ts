@@ -75,7 +75,7 @@ export class NamedTransactions {
     const needsLookup = this.#needsLookup(batch);
     if (!needsLookup && !this.#waiting.has(key)) return true;
     const work = (): Promise<TransactionCaller | DomainError | undefined> | undefined =>
-      needsLookup ? this.#find(write, callerHash).catch(asRefusal) : undefined;
+      needsLookup ? this.#find(batch, callerHash).catch(asRefusal) : undefined;
     this.#waiting.add({ key, bytes: batch.bytes.length, lease, work, proceed });
     return false;
   }
@@ -84,12 +84,12 @@ export class NamedTransactions {
     return batch.namesTransaction === true && batch.attributes === 0 && this.isEnabled;
   }
 
-  async #find({ batch, rights }: NamingWrite, callerHash: number): Promise<TransactionCaller | undefined> {
+  async #find(batch: ValidatedBatch, callerHash: number): Promise<TransactionCaller | undefined> {
     const { peers, timers } = this.#options;
     const topic = await this.#coordinatorsTopic();
     if (topic === undefined) return undefined;
     const ids = await inSlices(timers, transactionalIdsOf(batch));
-    const idsByBroker = await inSlices(timers, this.#groupByCoordinator(ids, topic, rights));
+    const idsByBroker = await inSlices(timers, this.#groupByCoordinator(ids, topic));
     const caller = { callerHash, producerId: batch.producerId };
     const lookups = [...idsByBroker].map(([brokerId, names]) => peers.findNamed(brokerId, names, caller));
     const found = (await Promise.all(lookups)).find((transaction) => transaction !== undefined);
@@ -98,17 +98,13 @@ export class NamedTransactions {
     throw new DomainError('INVALID_REQUEST', `${text}; nothing was written. Send the others in a separate request`);
   }
 
-  /** Leaves out the names that the caller cannot have initialized. */
-  *#groupByCoordinator(
-    ids: Set<string>,
-    topic: TopicImage,
-    rights: Rights | undefined,
-  ): Steps<Map<BrokerId, string[]>> {
+  /** ACLs are checked only afterward, because a caller that has lost its permission must be refused, and not have its name taken for a label. */
+  *#groupByCoordinator(ids: Set<string>, topic: TopicImage): Steps<Map<BrokerId, string[]>> {
     const meter = new StepMeter();
     const idsByBroker = new Map<BrokerId, string[]>();
     for (const id of ids) {
       if (meter.add()) yield;
-      if (!isValidId(id) || rights?.allows('WRITE', 'transactional_id', id) === false) continue;
+      if (!isValidId(id)) continue;
       const brokerId = this.#options.brokers.leaderOf(topic.topicId, partitionOfId(id, topic.partitionCount));
       const names = idsByBroker.get(brokerId) ?? [];
       names.push(id);
