@@ -4,7 +4,11 @@
  * The listener's request timeout limits how long that can take.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Writable } from 'node:stream';
+import type { Readable, Writable } from 'node:stream';
+import { ConnectError } from '@connectrpc/connect';
+import { isDomainError } from '@fleetmq/shared';
+import { cancelledByClient } from '../call/call.ts';
+import { toConnectError } from '../call/errors.ts';
 import type { NodeHandler } from './rpc-server-limits.ts';
 
 /** Returns the chunks of a request. Whatever the handler has not read when the response ends is discarded. */
@@ -16,8 +20,17 @@ export function requestBody(...[request, response]: Parameters<NodeHandler>): As
     request.removeAllListeners('readable');
     request.resume();
   });
-  // The default iterator destroys the request when the handler stops reading, which leaves the socket paused.
-  return { [Symbol.asyncIterator]: () => request.iterator({ destroyOnReturn: false }) };
+  return { [Symbol.asyncIterator]: () => chunksOf(request) };
+}
+
+async function* chunksOf(request: Readable): AsyncGenerator<Uint8Array> {
+  try {
+    // The default iterator destroys the request when the handler stops reading, which leaves the socket paused.
+    yield* request.iterator({ destroyOnReturn: false });
+  } catch (error) {
+    // Node's own errors mean that the client has gone, and would be logged as unexpected.
+    throw error instanceof ConnectError || isDomainError(error) ? error : toConnectError(cancelledByClient);
+  }
 }
 
 /**
