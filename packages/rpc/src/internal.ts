@@ -1,5 +1,6 @@
 /** For FleetMQ's own packages. These names may change in any release. */
 
+export { DeadlinePassed } from './call/call.ts';
 export { piecesOf } from './lane/frames.ts';
 export { retireConnection, whenClosed } from './server/connection.ts';
 export { gatewayDirectoryRoutes } from './server/gateway-directory.ts';

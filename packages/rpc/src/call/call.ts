@@ -28,6 +28,13 @@ export interface CallSource extends Pick<RawContext, 'connection' | 'header' | '
 /** All such calls share one error, because creating one costs more than the rest of a call that is reset at once. */
 export const cancelledByClient = new DomainError('CANCELLED', 'the client cancelled the call or lost its connection');
 
+/** The deadline that the caller chose has passed. Unlike other timeouts, that does not show that the server is at fault. */
+export class DeadlinePassed extends DomainError {
+  constructor(message: string) {
+    super('TIMEOUT', message);
+  }
+}
+
 const done: IteratorResult<never> = { done: true, value: undefined };
 const unchanged = (value: unknown): never => value as never;
 
@@ -248,12 +255,14 @@ export class Call implements RawContext {
     return this.#source.errorFor?.(error) ?? error;
   }
 
-  #startDeadline(requestedMs: number, name: string): void {
+  #startDeadline(requestedMs: number, name: 'deadline' | 'default deadline'): void {
     const { clock, timers, limits } = this.#environment;
     const timeoutMs = this.method.methodKind === 'unary' ? Math.min(requestedMs, limits.maxTimeoutMs) : requestedMs;
     this.#deadlineAtMs = clock.monotonicMs() + timeoutMs;
     this.#timer = timers.after(timeoutMs, () => {
-      this.fail(new DomainError('TIMEOUT', `the ${name} of ${Math.round(timeoutMs)} ms has passed`));
+      const text = `the ${name} of ${Math.round(timeoutMs)} ms has passed`;
+      const isCallers = name === 'deadline' && timeoutMs === requestedMs;
+      this.fail(isCallers ? new DeadlinePassed(text) : new DomainError('TIMEOUT', text));
     });
   }
 

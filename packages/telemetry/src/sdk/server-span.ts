@@ -4,6 +4,7 @@
  */
 
 import type { GateCall } from '@fleetmq/rpc';
+import { DeadlinePassed } from '@fleetmq/rpc/internal';
 import { type DomainError, errorCatalogue, type TraceHeaders, traceHeadersOf } from '@fleetmq/shared';
 import { type Span, SpanStatusCode } from '@opentelemetry/api';
 import type { RequestSpan } from '../call-trace.ts';
@@ -53,7 +54,7 @@ export class ServerSpan implements RequestSpan {
     if (failure !== undefined) {
       const { code, message } = failure;
       span.setAttributes({ 'fleetmq.error.code': code, 'fleetmq.error.message': message });
-      if (serverFaults.includes(errorCatalogue[code].status)) {
+      if (serverFaults.includes(errorCatalogue[code].status) && !(failure instanceof DeadlinePassed)) {
         span.setAttribute('error.type', code).setStatus({ code: SpanStatusCode.ERROR, message });
       }
     }
