@@ -6,7 +6,7 @@
 import type { ServerResponse } from 'node:http';
 import type { Writable } from 'node:stream';
 import type { UniversalServerResponse } from '@connectrpc/connect/protocol';
-import { errorOfTrailers, pushbackOf } from '../lane/status.ts';
+import { decodeStatusMessage, encodeStatusMessage, errorOfTrailers, pushbackOf } from '../lane/status.ts';
 import type { NodeHandler } from '../server/rpc-server-limits.ts';
 
 type Response = Parameters<NodeHandler>[1];
@@ -53,6 +53,9 @@ function sendOnlyTrailers(answer: UniversalServerResponse, response: Response): 
 /** The pushback is derived from the status, because the library also raises errors of its own. */
 function trailersOf({ trailer }: UniversalServerResponse): Record<string, string> {
   const trailers = Object.fromEntries(trailer ?? []);
+  const message = trailers['grpc-message'];
+  // The library also escapes punctuation such as commas and colons, which grpc-js would show undecoded.
+  if (message !== undefined) trailers['grpc-message'] = encodeStatusMessage(decodeStatusMessage(message));
   const error = isGrpcError(trailer) ? errorOfTrailers(trailers) : undefined;
   return error === undefined ? trailers : { ...trailers, ...pushbackOf(error) };
 }
