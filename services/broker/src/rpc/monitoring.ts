@@ -34,6 +34,9 @@ export function monitoringRoutes({
         throw new DomainError('INVALID_REQUEST', `the window is ${windowMs} ms, but only ${historyMs} ms are kept`);
       }
       const untilMs = endTime === undefined ? clock.wallMs() : timestampMs(endTime);
+      if (Math.abs(untilMs) > Number.MAX_SAFE_INTEGER) {
+        throw new DomainError('INVALID_REQUEST', `end_time of ${endTime?.seconds} s is out of range`);
+      }
       const samples = traffic.history
         .samples(untilMs, Math.ceil(windowMs / intervalMs))
         .map(({ endMs, perSecond }) => ({ time: timestampFromMs(endMs), rates: ratesToProto(perSecond) }));

@@ -107,7 +107,8 @@ export function readFindLast(bytes: Uint8Array): LastRequest {
     partitions: partitions.map((partition) => ({ partition })),
     hasSelection: selection !== undefined,
     count,
-    endOffsets: endOffsets.map(Number),
+    // `Number` would round the largest offsets up to 2^64, which no request to a broker can hold.
+    endOffsets: endOffsets.map((offset) => Math.min(Number(offset), Number.MAX_SAFE_INTEGER)),
     timeMs: timeMs === undefined ? undefined : Number(timeMs),
   };
 }
