@@ -203,7 +203,8 @@ describe('three brokers', () => {
     await produce(fleet, 1, 'trimmed', ['c']);
     const { consumer } = fleet.clients(1);
     const topicPartition = { topic: 'trimmed', partition: 0 };
-    const answer = await consumer.deleteRecords({ partitions: [{ topicPartition, beforeOffset: 2n }] });
+    // A timeout of 0 means the default.
+    const answer = await consumer.deleteRecords({ partitions: [{ topicPartition, beforeOffset: 2n }], timeout: {} });
     assert.equal(answer.partitions[0]?.logStartOffset, 2n, answer.partitions[0]?.errorMessage);
     await waitFor('followers follow', () =>
       [2, 3].every((id) => replicaOf(fleet, id, 'trimmed')?.log?.startOffset === 2),

@@ -126,7 +126,7 @@ function offsetCalls(context: RpcContext, assertCount: (count: number) => void):
     },
     async deleteRecords(request, call) {
       const { signal } = call;
-      const askedMs = durationFromProto(request.timeout, 'timeout') ?? deleteTimeoutMs;
+      const askedMs = durationFromProto(request.timeout, 'timeout') || deleteTimeoutMs;
       const timeoutMs = Math.min(Math.max(1, askedMs), deleteTimeoutMs);
       assertCount(request.partitions.length);
       const partitions = await Promise.all(
