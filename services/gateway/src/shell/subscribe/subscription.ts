@@ -121,7 +121,7 @@ export class Subscription implements Disposable {
     this.#isMember = request.groupId !== '';
     this.#delivery = delivery;
     this.#refused = refused;
-    const wantedMs = durationFromProto(request.heartbeatInterval, 'heartbeat_interval') ?? heartbeat.defaultMs;
+    const wantedMs = durationFromProto(request.heartbeatInterval, 'heartbeat_interval') || heartbeat.defaultMs;
     this.#heartbeatMs = Math.min(heartbeat.maxMs, Math.max(heartbeat.minMs, wantedMs));
     const ageMs = durationFromProto(request.maxAge, 'max_age') ?? maxAgeMs;
     const isSilent = this.#isMember && context.connection.protocol === 'http1';
