@@ -185,8 +185,9 @@ export type CreateTokenRequest = Message<"rustmq.client.CreateTokenRequest"> & {
   scope: Grant[];
 
   /**
-   * How long the token is valid. The default is 15 minutes, and the maximum is security.token-max-ms. The token never
-   * outlives the password, certificate or OIDC token with which the caller authenticated.
+   * How long the token is valid. The default is 15 minutes, and the maximum is security.token-max-ms; more fails with
+   * INVALID_REQUEST. The token never outlives the password, certificate or OIDC token with which the caller
+   * authenticated.
    *
    * @generated from field: google.protobuf.Duration lifetime = 4;
    */

@@ -56,14 +56,15 @@ export type FetchRequest = Message<"rustmq.client.FetchRequest"> & {
   maxWait?: Duration | undefined;
 
   /**
-   * The number of bytes to wait for. Default: 1.
+   * The number of bytes to wait for. Default: 1. More than max_bytes counts as max_bytes.
    *
    * @generated from field: uint32 min_bytes = 5;
    */
   minBytes: number;
 
   /**
-   * The size limit of the whole response. Default: 1 MiB. Maximum: 3 MiB, or 16 MiB between nodes.
+   * The size limit of the whole response. Default: 1 MiB. Values above 3 MiB are reduced to 3 MiB, or to 15 MiB between
+   * nodes. Responses are smaller at the start of a connection or stream, and while the server is short of memory.
    *
    * @generated from field: uint32 max_bytes = 6;
    */
@@ -382,7 +383,7 @@ export type StartPosition = Message<"rustmq.client.StartPosition"> & {
     case: "timestamp";
   } | {
     /**
-     * The start or the end of the log.
+     * The start or the end of the log. An unknown value means the start.
      *
      * @generated from field: rustmq.client.OffsetBoundary boundary = 3;
      */
@@ -419,7 +420,7 @@ export type FetchBatchRequest = Message<"rustmq.client.FetchBatchRequest"> & {
   clientId: string;
 
   /**
-   * 1 to 100 topic names.
+   * 1 to 100 topic names, with at most 1,000 partitions in total.
    *
    * @generated from field: repeated string topics = 3;
    */
@@ -583,7 +584,8 @@ export type SubscribeRequest = Message<"rustmq.client.SubscribeRequest"> & {
   maxBytes: number;
 
   /**
-   * How long the stream may be idle before the server sends an empty response. Default: 5 s. Range: 100 ms to 30 s.
+   * How long the stream may be idle before the server sends an empty response. Default: 5 s. It is adjusted to between
+   * 100 ms and 30 s.
    *
    * @generated from field: google.protobuf.Duration heartbeat_interval = 8;
    */
@@ -591,7 +593,7 @@ export type SubscribeRequest = Message<"rustmq.client.SubscribeRequest"> & {
 
   /**
    * How long until the stream ends with status OK; resume it with the last cursor. Default and maximum: 30 min, or 45 s
-   * for group members on HTTP/1.1, where the server cannot detect a stalled consumer.
+   * for group members on HTTP/1.1, where the server cannot detect a stalled consumer. Larger values are reduced.
    *
    * @generated from field: google.protobuf.Duration max_age = 9;
    */
@@ -754,8 +756,9 @@ export type JoinGroupRequest = Message<"rustmq.client.JoinGroupRequest"> & {
   topics: string[];
 
   /**
-   * An RE2 expression of at most 249 characters. Subscribes to every topic whose whole name matches, including those
-   * created later, in addition to topics. Internal topics never match.
+   * An RE2 expression of at most 249 characters, which must compile to at most 250 instructions (about one per
+   * character). Subscribes to every topic whose whole name matches, including those created later, in addition to
+   * topics. Internal topics never match.
    *
    * @generated from field: string topic_pattern = 7;
    */
@@ -769,7 +772,8 @@ export type JoinGroupRequest = Message<"rustmq.client.JoinGroupRequest"> & {
   assignor: string;
 
   /**
-   * How long the member may take to release a revoked partition. Default: 60 s.
+   * How long the member may take to release a revoked partition. Default: 60 s. It is adjusted to between 1 s and 10
+   * min.
    *
    * @generated from field: google.protobuf.Duration rebalance_timeout = 9;
    */
@@ -1036,7 +1040,7 @@ export type CommitOffsetsRequest = Message<"rustmq.client.CommitOffsetsRequest">
   memberEpoch: number;
 
   /**
-   * At most 10,000 offsets.
+   * At most 10,000 offsets, each for a different partition.
    *
    * @generated from field: repeated rustmq.client.OffsetCommit offsets = 6;
    */
@@ -1440,7 +1444,7 @@ export type ListGroupsRequest = Message<"rustmq.client.ListGroupsRequest"> & {
   prefix: string;
 
   /**
-   * The maximum number of results. Default: 100. Maximum: 1,000.
+   * The maximum number of results. Default: 100. Values above 1,000 are reduced to 1,000.
    *
    * @generated from field: uint32 page_size = 4;
    */
@@ -2405,7 +2409,7 @@ export type DeleteRecordsRequest = Message<"rustmq.client.DeleteRecordsRequest">
   partitions: DeleteRecordsPartition[];
 
   /**
-   * How long to wait for the in-sync replicas. Default: 30 s.
+   * How long to wait for the in-sync replicas. Default and maximum: 29 s. Larger values are reduced.
    *
    * @generated from field: google.protobuf.Duration timeout = 4;
    */

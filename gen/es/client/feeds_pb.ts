@@ -39,9 +39,9 @@ export type OpenFeedsRequest = Message<"rustmq.client.OpenFeedsRequest"> & {
   calls: FeedCall[];
 
   /**
-   * Makes this a long poll, for a proxy that passes on only complete responses. It ends after this many milliseconds, or
-   * shortly after a call has sent more than a heartbeat. Without calls it always takes this long, which lets a client find out
-   * whether it is behind such a proxy. Maximum: 30 s. Default: no long poll.
+   * Makes this a long poll, for a proxy that passes on only complete responses. It ends after this many milliseconds,
+   * or shortly after a call has sent more than a heartbeat. Without calls it always takes this long, which lets a
+   * client find out whether it is behind such a proxy. Values above 30 s are reduced to 30 s. Default: no long poll.
    *
    * @generated from field: uint32 max_wait_ms = 3;
    */

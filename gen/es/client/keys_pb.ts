@@ -101,13 +101,14 @@ export type SubscribeKeysRequest = Message<"rustmq.client.SubscribeKeysRequest">
 
   /**
    * How long the stream may be idle before the server sends a response. Default and maximum: 30 s. Minimum: 100 ms.
+   * Other values are adjusted to these limits.
    *
    * @generated from field: google.protobuf.Duration heartbeat_interval = 7;
    */
   heartbeatInterval?: Duration | undefined;
 
   /**
-   * How long until the stream ends with status OK. Default and maximum: 30 min.
+   * How long until the stream ends with status OK. Default and maximum: 30 min. Larger values are reduced.
    *
    * @generated from field: google.protobuf.Duration max_age = 8;
    */

@@ -53,7 +53,7 @@ export type GetTopicMetadataRequest = Message<"rustmq.client.GetTopicMetadataReq
   topics: string[];
 
   /**
-   * Waits up to 5 s until the server has this metadata version. 0 does not wait.
+   * Waits up to 5 s until the server has this metadata version, and then fails with NOT_AVAILABLE. 0 does not wait.
    *
    * @generated from field: uint64 min_metadata_version = 4;
    */
@@ -215,7 +215,7 @@ export type ListTopicsRequest = Message<"rustmq.client.ListTopicsRequest"> & {
   includeInternal: boolean;
 
   /**
-   * The maximum number of results. Default: 1,000. Maximum: 10,000.
+   * The maximum number of results. Default: 1,000. Values above 10,000 are reduced to 10,000.
    *
    * @generated from field: uint32 page_size = 5;
    */

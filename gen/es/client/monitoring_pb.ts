@@ -202,7 +202,7 @@ export type ListTopicUsageRequest = Message<"rustmq.client.ListTopicUsageRequest
   prefix: string;
 
   /**
-   * The maximum number of results. Default: 1,000. Maximum: 10,000.
+   * The maximum number of results. Default: 1,000. Values above 10,000 are reduced to 10,000.
    *
    * @generated from field: uint32 page_size = 4;
    */

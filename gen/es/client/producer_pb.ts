@@ -48,8 +48,8 @@ export type ProduceRequest = Message<"rustmq.client.ProduceRequest"> & {
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * 1 to 100,000 records. Fails with RECORD_TOO_LARGE if together they exceed the topic's max.message.bytes (default: 1
-   * MiB).
+   * 1 to 100,000 records. Fails with RECORD_TOO_LARGE if there are more, or if together they exceed the topic's
+   * max.message.bytes (default: 1 MiB).
    *
    * @generated from field: repeated rustmq.common.Record records = 4;
    */
@@ -73,7 +73,8 @@ export type ProduceRequest = Message<"rustmq.client.ProduceRequest"> & {
   customAckCount: number;
 
   /**
-   * How long to wait for acknowledgments. Default: 30 s. Maximum: 10 min. After TIMEOUT, the outcome is unknown.
+   * How long to wait for acknowledgments. Default: 30 s. Values above 10 min are reduced to 10 min. The wait also ends
+   * with the call's deadline, which is 30 s for a unary call that has none. After TIMEOUT, the outcome is unknown.
    *
    * @generated from field: google.protobuf.Duration timeout = 7;
    */
@@ -213,7 +214,7 @@ export type ProduceBatchRequest = Message<"rustmq.client.ProduceBatchRequest"> &
   acks: AcknowledgmentLevel;
 
   /**
-   * How long to wait for acknowledgments. Default: 30 s. Maximum: 10 min.
+   * How long to wait for acknowledgments. Default: 30 s. It is limited like ProduceRequest.timeout.
    *
    * @generated from field: google.protobuf.Duration timeout = 5;
    */
@@ -873,7 +874,8 @@ export type ListTransactionsRequest = Message<"rustmq.client.ListTransactionsReq
   openOnly: boolean;
 
   /**
-   * The maximum number of results. Default: 100. Maximum: 10,000, or 1,000 before release 0.4.0.
+   * The maximum number of results. Default: 100. Maximum: 10,000, or 1,000 before release 0.4.0. More fails with
+   * INVALID_REQUEST.
    *
    * @generated from field: uint32 page_size = 5;
    */
@@ -1231,15 +1233,16 @@ export type AppendRequest = Message<"rustmq.client.AppendRequest"> & {
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * 1 to 100,000 records. Fails with RECORD_TOO_LARGE if together they exceed the topic's max.message.bytes.
+   * 1 to 100,000 records. Fails with RECORD_TOO_LARGE if there are more, or if together they exceed the topic's
+   * max.message.bytes.
    *
    * @generated from field: repeated rustmq.common.Record records = 4;
    */
   records: Record[];
 
   /**
-   * How long to wait until the records, or those that they conflict with, are committed. Default: 30 s. Maximum: 10
-   * min. After TIMEOUT, the outcome is unknown.
+   * How long to wait until the records, or those that they conflict with, are committed. Default: 30 s. It is limited
+   * like ProduceRequest.timeout. After TIMEOUT, the outcome is unknown.
    *
    * @generated from field: google.protobuf.Duration timeout = 7;
    */

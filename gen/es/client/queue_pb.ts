@@ -251,7 +251,8 @@ export type JobReport = Message<"rustmq.client.JobReport"> & {
   stack: string;
 
   /**
-   * For COMPLETED, if keeps_results is set: what the handler returned, up to 64 KiB. Empty if that was nothing.
+   * For COMPLETED, if keeps_results is set: what the handler returned, up to 64 KiB. With more, the job is completed
+   * without it. Empty if that was nothing.
    *
    * @generated from field: optional bytes result = 10;
    */
@@ -891,7 +892,8 @@ export type ListJobsRequest = Message<"rustmq.client.ListJobsRequest"> & {
   start?: JobPosition | undefined;
 
   /**
-   * The maximum number of jobs. Default: 100. Maximum: 1,000. A response stops growing at 1 MiB.
+   * The maximum number of jobs. Default: 100. Maximum: 1,000; more fails with INVALID_REQUEST. A response stops growing
+   * at 1 MiB.
    *
    * @generated from field: uint32 limit = 6;
    */
@@ -1599,7 +1601,7 @@ export type AwaitJobsRequest = Message<"rustmq.client.AwaitJobsRequest"> & {
   queue: string;
 
   /**
-   * 1 to 1,000 jobs.
+   * Up to 1,000 jobs.
    *
    * @generated from field: repeated rustmq.client.JobPosition jobs = 4;
    */
@@ -1706,7 +1708,7 @@ export type JobSchedule = Message<"rustmq.client.JobSchedule"> & {
   every?: Duration | undefined;
 
   /**
-   * The jobs' key, value and headers, up to 64 KiB.
+   * The jobs' key, value and headers, up to 64 KiB. The value is required.
    *
    * @generated from field: rustmq.common.Record record = 5;
    */

@@ -221,7 +221,8 @@ export type CreateTopicRequest = Message<"rustmq.controller.CreateTopicRequest">
   name: string;
 
   /**
-   * The number of partitions. Default: 1. Maximum: the controllers' limits.partitions-per-topic (default: 10,000).
+   * The number of partitions. Default: 1. Maximum: the controllers' limits.partitions-per-topic (default: 10,000). The
+   * brokers must also have the capacity for them, or the call fails with LIMIT_EXCEEDED.
    *
    * @generated from field: uint32 partition_count = 4;
    */
@@ -2560,7 +2561,7 @@ export const EvaluateAclResponseSchema: GenMessage<EvaluateAclResponse> = /*@__P
  */
 export type Quota = Message<"rustmq.controller.Quota"> & {
   /**
-   * The user name without "User:". Empty for the default, which gives every user these limits.
+   * The user name without "User:". Empty for the default quota, which gives every user these limits.
    *
    * @generated from field: string user = 1;
    */

@@ -67,8 +67,8 @@ export type QuerySpec = Message<"rustmq.streaming.QuerySpec"> & {
   until?: StartPosition | undefined;
 
   /**
-   * Stops after this many results. Default: 1,000, or no limit with follow. Maximum: 1,000,000. Not allowed in an
-   * aggregate query.
+   * Stops after this many results. Default: 1,000, or no limit with follow. Maximum: 1,000,000; more fails with
+   * INVALID_REQUEST. Not allowed in an aggregate query.
    *
    * @generated from field: uint32 limit = 5;
    */
@@ -76,17 +76,17 @@ export type QuerySpec = Message<"rustmq.streaming.QuerySpec"> & {
 
   /**
    * Stops after reading about this many bytes, as stored, but not before each partition has been read once. Default and
-   * maximum: the gateway's query.scan-bytes. With follow, it applies only to the history. If this field is not set, an
-   * aggregate query that reaches the maximum fails with LIMIT_EXCEEDED instead of returning partial rows. With an
-   * until time, reads that find no record in the time range do not count.
+   * maximum: the gateway's query.scan-bytes; more fails with INVALID_REQUEST. With follow, it applies only to the
+   * history. If this field is not set, an aggregate query that reaches the maximum fails with LIMIT_EXCEEDED instead of
+   * returning partial rows. With an until time, reads that find no record in the time range do not count.
    *
    * @generated from field: uint64 scan_bytes_max = 6;
    */
   scanBytesMax: bigint;
 
   /**
-   * Stops after running for this long, not counting pauses. Default and maximum: 10 min, or no limit with follow. If
-   * this field is not set, an aggregate query that reaches the maximum also fails.
+   * Stops after running for this long, not counting pauses. Default and maximum: 10 min, or no limit with follow; more
+   * fails with INVALID_REQUEST. If this field is not set, an aggregate query that reaches the maximum also fails.
    *
    * @generated from field: google.protobuf.Duration time_max = 7;
    */
@@ -120,7 +120,7 @@ export type QuerySpec = Message<"rustmq.streaming.QuerySpec"> & {
 
   /**
    * Also groups by tumbling windows of this length, by record timestamp and aligned to 1970-01-01 UTC. It must be a
-   * whole number of milliseconds.
+   * whole number of milliseconds, from 1 ms to 10 years.
    *
    * @generated from field: google.protobuf.Duration window = 11;
    */

@@ -267,7 +267,8 @@ export type PullRequest = Message$1<"fleetmq.v1.PullRequest"> & {
   start: Start;
 
   /**
-   * The most messages to return. Default: 100. Maximum: 10,000. A response ends earlier at about 1 MiB.
+   * The most messages to return. Default: 100. Maximum: 10,000; more fails with INVALID_ARGUMENT. A response ends
+   * earlier at about 1 MiB.
    *
    * @generated from field: uint32 max_messages = 5;
    */
@@ -484,7 +485,8 @@ export type WorkRequest = Message$1<"fleetmq.v1.WorkRequest"> & {
   cursor: string;
 
   /**
-   * The most jobs to lease. Default: 1. Maximum: 1,000. A response ends earlier at about 1 MiB.
+   * The most jobs to lease. Default: 1. Maximum: 1,000; more fails with INVALID_ARGUMENT. A response ends earlier at
+   * about 1 MiB.
    *
    * @generated from field: uint32 max_jobs = 3;
    */
@@ -951,8 +953,8 @@ export type CreateTokenRequest = Message$1<"fleetmq.v1.CreateTokenRequest"> & {
   grants: KeyGrant[];
 
   /**
-   * How long the token is valid. Default: 15 minutes. Maximum: security.token-max-ms. The token also ends with the
-   * password, certificate or OIDC token of its creator.
+   * How long the token is valid. Default: 15 minutes. Maximum: security.token-max-ms; more fails with INVALID_ARGUMENT.
+   * The token also ends with the password, certificate or OIDC token of its creator.
    *
    * @generated from field: google.protobuf.Duration lifetime = 3;
    */
