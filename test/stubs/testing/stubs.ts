@@ -1,25 +1,47 @@
 /** Stock @grpc/grpc-js stubs that are built from proto/, and contain none of the product's code. */
+import { globSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Channel, credentials, loadPackageDefinition } from '@grpc/grpc-js';
 import { loadSync } from '@grpc/proto-loader';
 
-const files = ['client/producer.proto', 'client/consumer.proto', 'controller/admin.proto'];
-const includeDirs = [fileURLToPath(new URL('../../../proto', import.meta.url))];
-const { rustmq } = loadPackageDefinition(
-  loadSync(files, { includeDirs, longs: Number, enums: String, defaults: true }),
-);
-const services = [rustmq.client.ProducerService, rustmq.client.ConsumerService, rustmq.controller.AdminService];
+export const protoDirectory = fileURLToPath(new URL('../../../proto', import.meta.url));
 
-/** Returns every RPC by its name, on a connection of its own. Unary calls return promises. */
-export function stubsOf(url, channelOptions = {}) {
+/** The files that clients generate stubs from, relative to `protoDirectory`. */
+export const clientFiles = [
+  ...globSync('{client,common}/*.proto', { cwd: protoDirectory }).sort(),
+  'streaming/stream.proto',
+  'controller/admin.proto',
+  'fleetmq/v1/fleetmq.proto',
+];
+
+const { rustmq, fleetmq } = loadPackageDefinition(
+  loadSync(clientFiles, { includeDirs: [protoDirectory], longs: Number, enums: String, defaults: true }),
+);
+const services = [
+  ...Object.values(rustmq.client).filter((each) => each.service !== undefined),
+  rustmq.streaming.StreamingService,
+  rustmq.controller.AdminService,
+  fleetmq.v1.MessageService,
+];
+
+/** Every RPC under `Service.Method`, and under `Method` if no earlier service has that name. */
+export const definitions = {};
+for (const Service of services) {
+  for (const [name, definition] of Object.entries(Service.service)) {
+    definitions[`${Service.serviceName}.${name}`] = { ...definition, Service, name };
+    definitions[name] ??= { ...definition, Service, name };
+  }
+}
+
+/** Returns every RPC of `definitions`, on a connection of its own. Unary calls return promises. */
+export function stubsOf(url, channelOptions = {}, channelCredentials = credentials.createInsecure()) {
   const options = { 'grpc.use_local_subchannel_pool': 1, 'grpc.enable_http_proxy': 0, ...channelOptions };
-  const channel = new Channel(new URL(url).host, credentials.createInsecure(), options);
+  const channel = new Channel(new URL(url).host, channelCredentials, options);
   const calls = { [Symbol.dispose]: () => channel.close() };
-  for (const Service of services) {
-    const client = new Service('', credentials.createInsecure(), { channelOverride: channel });
-    for (const [name, { responseStream }] of Object.entries(Service.service))
-      calls[name] = (responseStream ? client[name] : promisify(client[name])).bind(client);
+  for (const [key, { Service, name, requestStream, responseStream }] of Object.entries(definitions)) {
+    const client = new Service('', channelCredentials, { channelOverride: channel });
+    calls[key] = (requestStream || responseStream ? client[name] : promisify(client[name])).bind(client);
   }
   return calls;
 }
