@@ -63,7 +63,7 @@ export function recordsOf({ batches }) {
 /** Returns the values that a READ_COMMITTED consumer sees in a partition. */
 export async function committedValues(rpc, topicPartition) {
   const values = [];
-  for (let fetchOffset; ; ) {
+  for (let fetchOffset = 0; ; ) {
     const request = { partitions: [{ topicPartition, fetchOffset }], isolationLevel: 'READ_COMMITTED' };
     const [partition] = (await rpc.Fetch(request)).partitions;
     if (partition.errorMessage !== '') throw new Error(partition.errorMessage);

@@ -20,7 +20,7 @@ import {
 const dayMs = 86_400_000;
 const partitionsOf = (count) => times(count, (partition) => ({ topicPartition: { topic: 'absent', partition } }));
 const planTopic = (rpc, fields) => rpc.CreateTopic({ name: unique(), validateOnly: true, ...fields });
-const valueOf = ({ config }, name) => config.find((entry) => entry.name === name).value;
+const settingOf = ({ config }, name) => config.find((entry) => entry.name === name).value;
 const keys = { salt: bytes(16), storedKey: bytes(32), serverKey: bytes(32) };
 const upsertUser = (rpc, fields) =>
   rpc.UpsertScramUser({ name: 'ann', mechanism: 'SCRAM-SHA-256', ...keys, ...fields });
@@ -167,7 +167,7 @@ export const rows = [
   atGateway('AlterClusterConfigRequest.remove', 'reset to their defaults', async (rpc) => {
     const before = await rpc.DescribeClusterConfig({});
     const { name } = before.config.find((entry) => entry.name.endsWith('retention.ms'));
-    assert.equal(valueOf(await rpc.AlterClusterConfig({ set: { [name]: '123456789' } }), name), '123456789');
+    assert.equal(settingOf(await rpc.AlterClusterConfig({ set: { [name]: '123456789' } }), name), '123456789');
     assert.deepEqual((await rpc.AlterClusterConfig({ remove: [name] })).config, before.config);
   }),
   atGateway(

@@ -5,7 +5,6 @@ import {
   atGateway,
   bytes,
   claim,
-  codeOf,
   duration,
   gives,
   kib,

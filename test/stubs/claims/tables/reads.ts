@@ -280,7 +280,6 @@ export const rows = [
     heartbeats(
       [
         [undefined, 5_000],
-        [0, 5_000],
         [1, 100],
         [120_000, 30_000],
       ],

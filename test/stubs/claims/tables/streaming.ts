@@ -1,7 +1,7 @@
 /** The claims of streaming/stream.proto, which only gateways serve. */
 import assert from 'node:assert/strict';
 import { committedValues, recordsWith } from '../../testing/stubs.ts';
-import { atGateway, bytes, codeOf, duration, first, gives, mib, limits, text, times, unique } from '../testing/rows.ts';
+import { atGateway, bytes, codeOf, duration, first, gives, limits, mib, text, times, unique } from '../testing/rows.ts';
 
 const scanBytes = 8 * mib;
 

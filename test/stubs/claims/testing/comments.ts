@@ -10,7 +10,7 @@ export const comments = new Map();
 
 for (const file of clientFiles) {
   const prefix = file.startsWith('fleetmq/') ? 'v1.' : '';
-  let message;
+  let message = '';
   let lines = [];
   for (const line of readFileSync(`${protoDirectory}/${file}`, 'utf8').split('\n')) {
     const comment = /^\s*\/\/ ?(.*)/.exec(line)?.[1];

@@ -63,7 +63,7 @@ async function administratorOf({ security, client }) {
  */
 async function assertLasts(clock, roundTrips, ms, wait, hasBegun = () => true) {
   const startMs = clock.monotonicMs();
-  let end;
+  let end: { afterMs: number; outcome: unknown } | undefined;
   const note = (outcome) => {
     end = { afterMs: clock.monotonicMs() - startMs, outcome };
   };

@@ -6,11 +6,13 @@
 
 import { type StartPosition, type SubscribeRequest, SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';
 import type { TopicImage } from '@fleetmq/metadata';
+import { durationFromProto } from '@fleetmq/metadata/wire';
 import type { RawContext } from '@fleetmq/rpc';
 import { isEndedByServer } from '@fleetmq/rpc/internal';
 import { rightsOf } from '@fleetmq/security/gate';
 import { type Checksum, DomainError, toSafeInteger } from '@fleetmq/shared';
 import { deniedLocation } from '../../domain/locate.ts';
+import { MemberPartitions } from '../../domain/member-partitions.ts';
 import { isPassing, readerAt } from '../../domain/subscription.ts';
 import { decodeRequest } from '../../wire/decode-request.ts';
 import { errorResult, fetchLayout } from '../../wire/entries.ts';
@@ -18,8 +20,6 @@ import type { AnswerSource } from '../answers.ts';
 import { patienceMs } from '../fetch/fetch-calls.ts';
 import { findOffsets } from '../routing/offset-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
-import { MemberPartitions } from '../../domain/member-partitions.ts';
-import { durationFromProto } from '@fleetmq/metadata/wire';
 import { MemberDelivery } from './member-delivery.ts';
 import { Membership } from './membership.ts';
 import { isMoving, StartPositions } from './start-positions.ts';

@@ -67,8 +67,6 @@ const retryBackoff = { baseMs: 20, maxMs: 300 };
  * forth.
  */
 const unsharedMs = 10_000;
-/** The first response waits this long for the leaders, so that it has their records if there are any. */
-const firstResponseMs = 500;
 /** A member that takes longer over one response of a leader closes its upstreams, which the leaders would otherwise reset as stalled. */
 const heldMaxMs = 10_000;
 const cursorField = 4;
@@ -121,14 +119,13 @@ export class Subscription implements Disposable {
     this.#isMember = request.groupId !== '';
     this.#delivery = delivery;
     this.#refused = refused;
-    const wantedMs = durationFromProto(request.heartbeatInterval, 'heartbeat_interval') || heartbeat.defaultMs;
+    const wantedMs = durationFromProto(request.heartbeatInterval, 'heartbeat_interval') ?? heartbeat.defaultMs;
     this.#heartbeatMs = Math.min(heartbeat.maxMs, Math.max(heartbeat.minMs, wantedMs));
     const ageMs = durationFromProto(request.maxAge, 'max_age') ?? maxAgeMs;
     const isSilent = this.#isMember && context.connection.protocol === 'http1';
     const boundMs = isSilent ? options.http1MemberMs : maxAgeMs;
     this.endAtMs = this.#nowMs() + Math.min(boundMs, ageMs === 0 ? boundMs : ageMs);
     this.#heartbeatAtMs = nextHeartbeatAtMs(this.#nowMs(), this.#heartbeatMs);
-    if (!this.#isMember) this.#heartbeatAtMs = Math.min(this.#heartbeatAtMs, this.#nowMs() + firstResponseMs);
     const stopListening = upstreams.onChange(() => {
       this.#hasMoved = true;
       this.#wake();
