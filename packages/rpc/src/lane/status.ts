@@ -34,7 +34,8 @@ export function encodeStatusMessage(text: string): string {
     const plain = byte >= 0x20 && byte <= 0x7e && byte !== 0x25;
     encoded += plain ? String.fromCharCode(byte) : `%${byte.toString(16).toUpperCase().padStart(2, '0')}`;
   }
-  return encoded;
+  // HTTP/2 forbids a value that begins or ends with a space, and receivers drop it.
+  return encoded.replace(/^ | $/g, '%20');
 }
 
 /** Reverses `encodeStatusMessage`. Text with invalid escapes is returned unchanged. */
