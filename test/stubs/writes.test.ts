@@ -89,6 +89,27 @@ describe('a used sequence number', () => {
     });
   }
 
+  test('from before the last five batches is a retry by its key, and without one is reported as stored', async () => {
+    const topicPartition = await createPartition();
+    const { producerId } = await rpc.InitTransaction({});
+    const values = [...'abcdefgh'];
+    const write = (baseSequence, idempotencyKey = `key-${baseSequence}`) =>
+      rpc.Produce({
+        topicPartition,
+        producerId,
+        baseSequence,
+        idempotencyKey,
+        records: recordsWith([values[baseSequence]]),
+        acks,
+      });
+    for (let index = 0; index < 7; index++) assert.equal(outcomeOf(await write(index)), `stored at ${index}`);
+    for (let index = 0; index < 7; index++) assert.equal(outcomeOf(await write(index)), `duplicate of ${index}`);
+    for (const key of ['', 'unused'])
+      assert.match((await write(1, key)).errorMessage, /expected 7 .* before that number are already stored/);
+    assert.equal(outcomeOf(await write(7)), 'stored at 7');
+    assert.deepEqual(await committedValues(rpc, topicPartition), values);
+  });
+
   test('is compared after a restart, and trusted once its batch is deleted or if the caller says so', async () => {
     const topicPartition = await createPartition();
     const { producerId } = await rpc.InitTransaction({});

@@ -10,7 +10,7 @@
  * - The transactions, if there are any (transactions.ts).
  */
 import { attribute, type BatchHeader, readBatchHeader, recordsChecksum, type Trailer } from '@fleetmq/record';
-import { type Checksum, DomainError, type Offset, toOffset } from '@fleetmq/shared';
+import { type Checksum, DomainError, isDomainError, type Offset, toOffset } from '@fleetmq/shared';
 import type { LogConfig } from '../config.ts';
 import { newEnvelope, openEnvelope, sealEnvelope } from '../files.ts';
 import { UninterruptedTime } from './aging.ts';
@@ -60,9 +60,21 @@ export class ProducerMemory {
    * table, the idempotency window and the transaction index.
    */
   check(batch: IdentifiedBatch, now: SequenceCheck): EarlierAppend | undefined {
-    const earlier = this.table.check(batch, now) ?? this.keys.check(keyOf(batch), batch, now);
+    const earlier = this.#checkSequence(batch, now) ?? this.keys.check(keyOf(batch), batch, now);
     if (earlier === undefined) this.transactions.check(batch, this.#config.transactionsMax);
     return earlier;
+  }
+
+  /** The table has only a producer's last few batches. A stream has many more in flight, whose retries only their keys identify. */
+  #checkSequence(batch: IdentifiedBatch, now: SequenceCheck): EarlierAppend | undefined {
+    try {
+      return this.table.check(batch, now);
+    } catch (error) {
+      const isOutOfOrder = isDomainError(error) && error.code === 'OUT_OF_ORDER_SEQUENCE';
+      const keyed = isOutOfOrder ? this.keys.check(keyOf(batch), batch, now) : undefined;
+      if (keyed === undefined) throw error;
+      return keyed;
+    }
   }
 
   /** Throws LIMIT_EXCEEDED if the log cannot track this producer or another transaction. */

@@ -317,8 +317,7 @@ function findDuplicate(batch: ProducedBatch, state: ProducerState): StoredBatch 
   if (baseSequence === expected) return undefined;
   const first = state.batches.find((old) => old.baseSequence === baseSequence && old.recordCount === recordCount);
   if (first !== undefined) return first;
-  throw new DomainError(
-    'OUT_OF_ORDER_SEQUENCE',
-    `producer ${batch.producerId} sent sequence ${baseSequence} (${recordCount} records), expected ${expected} in base_sequence`,
-  );
+  const text = `producer ${batch.producerId} sent sequence ${baseSequence} (${recordCount} records), expected ${expected} in base_sequence`;
+  const hint = baseSequence < expected ? '. If this is a retry, the records before that number are already stored' : '';
+  throw new DomainError('OUT_OF_ORDER_SEQUENCE', text + hint);
 }
