@@ -6,16 +6,23 @@
  * a member to commit, so the window also grows for as long as none arrives. Everything is counted in offsets.
  */
 
-const windowMin = 1_000;
+/** The window of a member that has not committed yet. */
+const firstWindow = 100;
+/** The smallest window, unless the member has shown that it needs more than `slowWorkMs` for so many records. */
+const usualFloor = 1_000;
+const slowFloorMin = 10;
+/** This is well within the default rebalance timeout. */
+const slowWorkMs = 15_000;
 /** The window is what the member has committed in this time. */
 const workMs = 4_000;
 /** A member that has not committed yet may never do so, and must soon get records as fast as it reads them. */
-const growthBeforeCommit = { factor: 4, everyMs: 1_000 };
+const growthBeforeCommit = { factor: 10, everyMs: 1_000 };
 /** One that has is more likely to be held up. */
 const growthAfterCommit = { factor: 2, everyMs: 10_000 };
-/** This many records are never split for the sake of a quick commit. */
-const responseMin = 200;
-const firstResponse = 10;
+/** Before the first commit, a backlog of this size is not split for the sake of a quick commit. */
+const smallBacklog = 200;
+const firstResponse = 2;
+const responsesPerFloor = 5;
 const responsesPerWindow = 8;
 
 export class DeliveryWindow {
@@ -23,6 +30,7 @@ export class DeliveryWindow {
   /** The commits of the last `workMs`, and always the last one. */
   #commits: { readonly atMs: number; readonly offsets: number }[] = [];
   #waitingSinceMs = 0;
+  #floor = usualFloor;
 
   /** Without `expectsCommits`, there is no limit until the first commit. */
   constructor(expectsCommits: boolean) {
@@ -42,7 +50,11 @@ export class DeliveryWindow {
     this.#waitingSinceMs = nowMs;
   }
 
-  noteCommit(offsets: number, nowMs: number): void {
+  /** `uncommitted` is what is left after the commit. */
+  noteCommit(offsets: number, uncommitted: number, nowMs: number): void {
+    // Only a member with records left shows its own pace. One that commits a whole window at once has been waiting for more.
+    if (uncommitted > 0) this.#floor = floorAt(offsets / Math.max(1, nowMs - this.#waitingSinceMs));
+    else if (offsets >= this.#floor) this.#floor = usualFloor;
     this.#commits = [...this.#recentAt(nowMs), { atMs: nowMs, offsets }];
     this.#waitingSinceMs = nowMs;
   }
@@ -51,9 +63,10 @@ export class DeliveryWindow {
   allowance(uncommitted: number, backlog: number, nowMs: number): number {
     const size = this.#sizeAt(uncommitted === 0 ? this.#waitingSinceMs : nowMs, nowMs);
     if (uncommitted >= size) return 0;
-    if (this.hasCommitted || !this.#expectsCommits) return Math.max(responseMin, Math.floor(size / responsesPerWindow));
+    if (this.hasCommitted || !this.#expectsCommits)
+      return Math.floor(Math.max(this.#floor / responsesPerFloor, size / responsesPerWindow));
     // A slow member's first commit must come before the window has grown.
-    return backlog <= responseMin ? responseMin : Math.max(firstResponse, Math.floor(uncommitted / 4));
+    return backlog <= smallBacklog ? smallBacklog : Math.max(firstResponse, Math.floor(uncommitted / 4));
   }
 
   /** Returns the size after the member has kept its stream waiting until `waitedToMs`. */
@@ -62,7 +75,7 @@ export class DeliveryWindow {
     if (last === undefined && !this.#expectsCommits) return Number.POSITIVE_INFINITY;
     const recent = this.#recentAt(nowMs).reduce((sum, { offsets }) => sum + offsets, 0);
     // A member that commits rarely needs room for its next commit, and for a larger one.
-    const size = Math.max(windowMin, recent, 2 * (last?.offsets ?? 0));
+    const size = last === undefined ? firstWindow : Math.max(this.#floor, recent, 2 * last.offsets);
     const { factor, everyMs } = last === undefined ? growthBeforeCommit : growthAfterCommit;
     return size * factor ** Math.floor((waitedToMs - this.#waitingSinceMs) / everyMs);
   }
@@ -70,4 +83,8 @@ export class DeliveryWindow {
   #recentAt(nowMs: number): { readonly atMs: number; readonly offsets: number }[] {
     return this.#commits.filter(({ atMs }) => atMs > nowMs - workMs);
   }
+}
+
+function floorAt(offsetsPerMs: number): number {
+  return Math.min(usualFloor, Math.max(slowFloorMin, Math.floor(offsetsPerMs * slowWorkMs)));
 }

@@ -102,9 +102,45 @@ test('a member that commits is sent only some seconds of work ahead, and none is
   assert.equal(play(100_000, () => false, { expectsCommits: false }).share, 1);
 });
 
+test('a slow member that commits each response never has more waiting than fits in the default rebalance timeout', () => {
+  for (const recordsPerSecond of [2.5, 4, 20]) {
+    const partitions = reading([0]);
+    const responses = [];
+    let sent = 0;
+    let committed = 0;
+    for (let nowMs = 0, startedMs = 0; nowMs < 600_000; nowMs += 50) {
+      if (responses.length > 0 && ((nowMs - startedMs) * recordsPerSecond) / 1_000 >= responses[0]) {
+        committed += responses.shift();
+        partitions.noteCommitted([at(0, committed)], nowMs);
+        startedMs = nowMs;
+      }
+      for (let more = partitions.allowance(1e9, nowMs); more > 0; more = partitions.allowance(1e9, nowMs)) {
+        responses.push(more);
+        sent += more;
+        partitions.noteSent(at(0, sent), nowMs);
+      }
+      assert.ok(
+        (sent - committed) / recordsPerSecond < 60,
+        `${sent - committed} records at ${recordsPerSecond} a second`,
+      );
+    }
+    assert.ok(committed > 0.9 * 600 * recordsPerSecond);
+  }
+});
+
+test('a member that only seemed slow gets the usual window once it commits all of a small one', () => {
+  const partitions = reading([0]);
+  partitions.noteSent(at(0, 2), 0);
+  partitions.noteCommitted([at(0, 1)], 5_000);
+  assert.equal(partitions.allowance(5_000, 5_000), 2);
+  partitions.noteSent(at(0, 11), 5_000);
+  partitions.noteCommitted([at(0, 11)], 10_000);
+  assert.equal(partitions.allowance(5_000, 10_000), 200);
+});
+
 test('an idle time does not widen the window', () => {
   const partitions = reading([0]);
-  assert.equal(partitions.allowance(5_000, 600_000), 10);
+  assert.equal(partitions.allowance(5_000, 600_000), 2);
   partitions.noteSent(at(0, 1_000), 600_000);
   assert.equal(partitions.allowance(5_000, 600_000), 0);
 });

@@ -150,7 +150,7 @@ export class MemberPartitions {
       this.#uncommitted -= committed - held.committed;
       held.committed = committed;
     }
-    if (this.#uncommitted < before) this.#window.noteCommit(before - this.#uncommitted, nowMs);
+    if (this.#uncommitted < before) this.#window.noteCommit(before - this.#uncommitted, this.#uncommitted, nowMs);
   }
 
   get #held(): Held[] {
