@@ -285,6 +285,8 @@ describe('gateway configuration', () => {
       records: [record('a')],
     });
     assert.deepEqual([answer.errorCode, answer.retriable], [ErrorCode.NOT_AVAILABLE, true]);
+    for (const service of ['', ProducerService.typeName])
+      assert.equal((await createClient(Health, transport).check({ service })).status, 2, 'NOT_SERVING');
     await assert.rejects(gateway.whenReady(AbortSignal.timeout(20)), { name: 'TimeoutError' });
   });
 });

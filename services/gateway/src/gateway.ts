@@ -150,6 +150,9 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
   );
   const services = telemetry.traced('client', gatewayRoutes(node));
   const health = createGatewayHealth(node.reachability);
+  const healthNames = ['', ...services.map(({ service }) => service.typeName)];
+  // A probe that arrives during startup must not be told that the service does not exist.
+  for (const name of healthNames) health.set(name, 'not_serving');
   const announcer = createAnnouncer(node);
   const listeners = await openListeners(
     { config, security, services, health, readiness, metrics, logger, node, buffers, announcer },
@@ -171,9 +174,8 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
       node.reporter.start();
       await announcer?.start(listeners);
       readiness.pass(metadataKnown);
-      const names = ['', ...services.map(({ service }) => service.typeName)];
       const report = (): void => {
-        for (const name of names) health.set(name, readiness.ready ? 'serving' : 'not_serving');
+        for (const name of healthNames) health.set(name, readiness.ready ? 'serving' : 'not_serving');
       };
       readiness.onChange(report);
       report();
