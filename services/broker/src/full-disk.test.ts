@@ -74,9 +74,9 @@ test('P5, P22: a write that a full disk rolls back after replication has an unkn
 
   fleet.controller.elect(topicId, 2, [2, 3]);
   await waitFor('broker 2 leads', () => replicaOf(2)?.state.leader?.servable === true);
-  // A producer that took the first response for "not written" would reuse the sequence number and lose this record.
-  const reused = await send(2, 'another', 1);
-  assert.equal(reused.offset, 1n);
+  // A producer that took the first response for "not written" would reuse the sequence number, which is taken.
+  assert.equal((await send(2, 'another', 1)).errorCode, ErrorCode.OUT_OF_ORDER_SEQUENCE);
+  assert.equal((await send(2, 'b', 1)).offset, 1n);
   assert.equal((await send(2, 'd', 2)).offset, 2n);
   const { partitions } = await fleet.clients(2).consumer.fetch({ partitions: [{ topicPartition }] });
   assert.deepEqual(textsOf(partitions[0]?.batches ?? []), ['a', 'b', 'd']);
