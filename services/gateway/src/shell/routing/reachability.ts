@@ -23,16 +23,24 @@ const reuseMs = 500;
 export class Reachability {
   readonly #upstreams: Upstreams;
   readonly #controllers: Pick<ControllerCalls, 'unary'>;
-  /** Resolves within about two seconds. */
-  readonly check: () => Promise<Unreachable>;
-  /** Resolves with true as soon as one broker in service responds, and otherwise within about two seconds. */
-  readonly reachesAnyBroker: () => Promise<boolean>;
+  readonly #check: () => Promise<Unreachable>;
+  readonly #reachesAnyBroker: () => Promise<boolean>;
 
   constructor(upstreams: Upstreams, controllers: Pick<ControllerCalls, 'unary'>) {
     this.#upstreams = upstreams;
     this.#controllers = controllers;
-    this.check = shared(upstreams.clock, () => this.#probeAll());
-    this.reachesAnyBroker = shared(upstreams.clock, () => this.#probeBrokers());
+    this.#check = shared(upstreams.clock, () => this.#probeAll());
+    this.#reachesAnyBroker = shared(upstreams.clock, () => this.#probeBrokers());
+  }
+
+  /** Resolves within about two seconds. */
+  check(): Promise<Unreachable> {
+    return this.#check();
+  }
+
+  /** Resolves with true as soon as one broker in service responds, and otherwise within about two seconds. */
+  reachesAnyBroker(): Promise<boolean> {
+    return this.#reachesAnyBroker();
   }
 
   #probeBrokers(): Promise<boolean> {
