@@ -8,8 +8,8 @@
 import type { PartitionLog } from '@fleetmq/log';
 import { readTrailer } from '@fleetmq/record';
 import { assert, type Clock, type DomainError, isDomainError } from '@fleetmq/shared';
-import { formatChunk, formatStamp, type Stamp } from '../../domain/backup/names.ts';
 import { lastChecksumOf } from '../../domain/backup/last-frame.ts';
+import { formatChunk, formatStamp, type Stamp } from '../../domain/backup/names.ts';
 import {
   afterBaseChunk,
   afterChunk,

@@ -10,8 +10,8 @@
 import type { PartitionLog } from '@fleetmq/log';
 import { type Clock, DomainError, type Offset, type Random } from '@fleetmq/shared';
 import { mapConcurrently } from '@fleetmq/shared/internal';
-import type { Stamp } from '../../domain/backup/names.ts';
 import { lastChecksumOf, mayBeSameFrame } from '../../domain/backup/last-frame.ts';
+import type { Stamp } from '../../domain/backup/names.ts';
 import {
   type ChunkLimits,
   chunkLimitsOf,
