@@ -96,7 +96,7 @@ test('a backlog begins with small responses, even within one batch, and follows 
   await using member = await join('paced');
   await waitFor('the backlog', async () => (await member.commit()) && member.count === 50_000);
   assert.deepEqual(member.received.get(0), range(0, 50_000));
-  assert.deepEqual(member.sizes.slice(0, 3), [10, 10, 10]);
+  assert.deepEqual(member.sizes.slice(0, 3), [2, 2, 2]);
 });
 
 test('a member that never commits gets the whole backlog', async () => {

@@ -2,6 +2,7 @@
 import { globSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { Channel, credentials, loadPackageDefinition } from '@grpc/grpc-js';
 import { loadSync } from '@grpc/proto-loader';
 
@@ -65,7 +66,11 @@ export async function committedValues(rpc, topicPartition) {
   const values = [];
   for (let fetchOffset = 0; ; ) {
     const request = { partitions: [{ topicPartition, fetchOffset }], isolationLevel: 'READ_COMMITTED' };
-    const [partition] = (await rpc.Fetch(request)).partitions;
+    // The first read of a compressed batch starts a thread, which on a busy machine can take longer than a fetch may.
+    const partition = await waitFor('a final result', async () => {
+      const [result] = (await rpc.Fetch(request)).partitions;
+      return !['NOT_AVAILABLE', 'TIMEOUT'].includes(result.errorCode) && result;
+    });
     if (partition.errorMessage !== '') throw new Error(partition.errorMessage);
     values.push(...recordsOf(partition).map(({ value }) => value));
     if (partition.nextOffset >= partition.lastStableOffset) return values;
