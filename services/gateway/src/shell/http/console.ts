@@ -24,9 +24,15 @@ interface StaticFile {
   readonly encoded: Partial<Record<Encoding, Promise<Buffer>>>;
 }
 
-/** In order of preference. Brotli's default quality would delay the first page by seconds. */
+/** Quality 10 saves about 6% and takes ten times as long, which for a large file would delay the first page by seconds. */
+function brotliQualityOf(plain: Buffer): number {
+  return plain.length <= 64 * 1024 ? 10 : 6;
+}
+
+/** In order of preference. */
 const encoders = {
-  br: (plain: Buffer) => promisify(brotliCompress)(plain, { params: { [constants.BROTLI_PARAM_QUALITY]: 6 } }),
+  br: (plain: Buffer) =>
+    promisify(brotliCompress)(plain, { params: { [constants.BROTLI_PARAM_QUALITY]: brotliQualityOf(plain) } }),
   gzip: (plain: Buffer) => promisify(gzip)(plain),
 };
 type Encoding = keyof typeof encoders;
