@@ -9,9 +9,7 @@
  * The last line is `N passed, N failed`, in which an excused failure counts as neither. The exit code is 1 if anything failed or
  * an excuse is stale, and 2 for invalid arguments.
  */
-import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
-import { constants, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { constants } from 'node:os';
 import { parseArgs } from 'node:util';
 import { buildOverlay } from './release-overlay.ts';
 import { applyExcuses, type ExcusedResult, excuses, lastRelease, sample, staleExcuse } from './release-tests.ts';
@@ -20,6 +18,7 @@ import { type Failure, formatFailure, runTestFile, stopRunningTests } from './te
 import { formatResumed, TestJournal } from './test-journal.ts';
 import { preparations, prepare } from './test-preparation.ts';
 import { runScheduled, timeoutMsOf } from './test-schedule.ts';
+import { scratchDirectory } from './test-scratch.ts';
 import { applyFilters } from './test-selection.ts';
 import { formatSkip } from './test-skips.ts';
 import { formatSeconds, print, refuse } from './tools.ts';
@@ -33,8 +32,8 @@ process.once('exit', stopRunningTests);
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   process.on(signal, () => process.exit(128 + constants.signals[signal]));
 }
-const overlay = scratchDirectory('fleetmq-release-');
-const bundles = scratchDirectory('fleetmq-test-run-');
+const overlay = directoryUntilExit('fleetmq-release-');
+const bundles = directoryUntilExit('fleetmq-test-run-');
 
 const files = await buildOverlay(commit, overlay).catch((error: Error) =>
   refuse(program, `cannot extract ${commit} (a shallow clone needs \`git fetch --unshallow\`): ${error.message}`),
@@ -79,10 +78,10 @@ function readArguments() {
   }
 }
 
-function scratchDirectory(prefix: string): string {
-  const path = mkdtempSync(join(realpathSync(tmpdir()), prefix));
-  process.once('exit', () => rmSync(path, { recursive: true, force: true }));
-  return path;
+function directoryUntilExit(prefix: string): string {
+  const scratch = scratchDirectory(prefix);
+  process.once('exit', () => scratch[Symbol.dispose]());
+  return scratch.path;
 }
 
 async function runFile(file: string, worker: number): Promise<void> {

@@ -12,9 +12,7 @@
  *
  * The last line is `N passed, N failed`. The exit code is 1 if anything failed, and 2 for invalid arguments.
  */
-import { mkdtempDisposableSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { parseArgs } from 'node:util';
 import { bundlePrograms, loaderEnvironment } from './test-bundles.ts';
 import { formatSlowest, recordDurations } from './test-durations.ts';
@@ -23,6 +21,7 @@ import { formatResumed, TestJournal } from './test-journal.ts';
 import { type Preparation, preparations, preparationTimeoutMs, prepare } from './test-preparation.ts';
 import { prioritize, readRecentChanges } from './test-priority.ts';
 import { runInOrder, runScheduled, timeoutMsOf } from './test-schedule.ts';
+import { scratchDirectory } from './test-scratch.ts';
 import { applyFilters, findTestFiles, isUnitTest, tierOf } from './test-selection.ts';
 import { formatSkip, isExpectedSkip } from './test-skips.ts';
 import { formatSeconds, print, refuse, root } from './tools.ts';
@@ -121,7 +120,7 @@ async function runPreparation(preparation: Preparation): Promise<void> {
 }
 
 async function runAll(files: readonly string[]): Promise<FileResult[]> {
-  using scratch = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-test-run-'));
+  using scratch = scratchDirectory('fleetmq-test-run-');
   if (filters.length === 0 && !flags.unit) await bundlePrograms(scratch.path);
   const cached = loaderEnvironment(scratch.path);
   const groups = Map.groupBy(files, groupOf);
