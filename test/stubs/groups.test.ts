@@ -107,6 +107,16 @@ test('a member that never commits gets the whole backlog', async () => {
   }
 });
 
+test('max_uncommitted limits what a member is sent, even without commit_start', async () => {
+  await fill('limited', { size: 500 });
+  await using member = await join('limited', { maxUncommitted: 7, commitStart: false });
+  for (const committed of [0, 3, 10, 17]) {
+    await member.commit([[0, committed]]);
+    await waitFor('the next records', () => member.count >= committed + 7);
+    assert.deepEqual(member.received.get(0), range(0, committed + 7));
+  }
+});
+
 test('a partition moves only once its member has committed what it was sent, so nothing is handled twice', async () => {
   await fill('moving', { partitionCount: 2, batches: 2, size: 300 });
   await using first = await join('moving');

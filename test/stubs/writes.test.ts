@@ -6,6 +6,7 @@ import { create, toBinary } from '@bufbuild/protobuf';
 import { RecordBatchSchema } from '@fleetmq/gen/common/types';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
+import { Metadata, status } from '@grpc/grpc-js';
 import { committedValues, recordsWith, stubsOf } from './testing/stubs.ts';
 
 let fleet: Fleet;
@@ -344,4 +345,39 @@ test('a write without acks waits for the replicas in a transaction, and everywhe
     });
     assert.equal(refused.errorCode, 'NOT_ENOUGH_REPLICAS');
   }
+});
+
+describe('the header fleetmq-strict', () => {
+  const headerOf = (value) => Metadata.fromHttp2Headers({ 'fleetmq-strict': value });
+  const strict = headerOf('true');
+
+  test('makes a refused write fail its call, and leaves the transaction usable', async () => {
+    const topicPartition = await createPartition({ 'max.message.bytes': '1024' });
+    const transaction = await initialize();
+    const write = (value, ...headers) =>
+      rpc.Produce({ ...transaction, transactional: true, topicPartition, records: recordsWith([value]) }, ...headers);
+    const large = 'x'.repeat(2_000);
+    assert.equal(outcomeOf(await write(large)), 'RECORD_TOO_LARGE');
+    assert.equal(outcomeOf(await write(large, headerOf('false'))), 'RECORD_TOO_LARGE');
+    await assert.rejects(write(large, strict), { details: /max\.message\.bytes/ });
+    await assert.rejects(write('unwritten', headerOf('yes')), { code: status.INVALID_ARGUMENT });
+    assert.equal(outcomeOf(await write('small', strict)), 'stored at 0');
+    await rpc.CommitTransaction(transaction);
+    assert.deepEqual(await committedValues(rpc, topicPartition), ['small']);
+  });
+
+  test('makes a commit fail if an offset is refused, or if it would be outside its transaction', async () => {
+    const topicPartition = await createPartition();
+    const groupId = topicPartition.topic;
+    const transaction = await initialize();
+    const offsets = [{ topicPartition, offset: 1 }];
+    const missing = { topicPartition: { ...topicPartition, partition: 9 }, offset: 1 };
+    const partlyRefused = { ...transaction, groupId, offsets: [...offsets, missing] };
+    await assert.rejects(rpc.CommitOffsets(partlyRefused, strict), { code: status.NOT_FOUND });
+    const unnamed = { ...transaction, transactionalId: '', groupId, offsets };
+    await assert.rejects(rpc.CommitOffsets(unnamed, strict), { details: /no transactional_id/ });
+    await rpc.AbortTransaction(transaction);
+    assert.deepEqual((await rpc.FetchOffsets({ groupId })).offsets, []);
+    assert.equal((await rpc.CommitOffsets({ groupId, offsets }, strict)).offsets[0].offset, 1);
+  });
 });

@@ -1457,7 +1457,8 @@ export const AppendResponseSchema: GenMessage<AppendResponse> = /*@__PURE__*/
  */
 export const ProducerService: GenService<{
   /**
-   * Builds one batch from the given records and appends it to one partition.
+   * Builds one batch from the given records and appends it to one partition. At a gateway, the header
+   * "fleetmq-strict: true" makes the call fail with a status instead of returning an error_code.
    *
    * @generated from rpc rustmq.client.ProducerService.Produce
    */

@@ -8,7 +8,7 @@
 
 /** The window of a member that has not committed yet. */
 const firstWindow = 100;
-/** The smallest window, unless the member has shown that it needs more than `slowWorkMs` for so many records. */
+/** The smallest window of a member that has shown that it handles so many records within `slowWorkMs`. */
 const usualFloor = 1_000;
 const slowFloorMin = 10;
 /** This is well within the default rebalance timeout. */
@@ -30,7 +30,7 @@ export class DeliveryWindow {
   /** The commits of the last `workMs`, and always the last one. */
   #commits: { readonly atMs: number; readonly offsets: number }[] = [];
   #waitingSinceMs = 0;
-  #floor = usualFloor;
+  #floor = slowFloorMin;
 
   /** Without `expectsCommits`, there is no limit until the first commit. */
   constructor(expectsCommits: boolean) {
@@ -52,9 +52,12 @@ export class DeliveryWindow {
 
   /** `uncommitted` is what is left after the commit. */
   noteCommit(offsets: number, uncommitted: number, nowMs: number): void {
+    const shown = floorAt(offsets / Math.max(1, nowMs - this.#waitingSinceMs));
     // Only a member with records left shows its own pace. One that commits a whole window at once has been waiting for more.
-    if (uncommitted > 0) this.#floor = floorAt(offsets / Math.max(1, nowMs - this.#waitingSinceMs));
-    else if (offsets >= this.#floor) this.#floor = usualFloor;
+    // Any other is at least as fast as it has shown, which may be all that is known before a burst.
+    if (uncommitted > 0) this.#floor = shown;
+    else if (this.hasCommitted && offsets >= this.#floor) this.#floor = usualFloor;
+    else this.#floor = Math.max(this.#floor, shown);
     this.#commits = [...this.#recentAt(nowMs), { atMs: nowMs, offsets }];
     this.#waitingSinceMs = nowMs;
   }

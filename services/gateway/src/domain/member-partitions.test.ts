@@ -28,6 +28,7 @@ test('a revoked partition stays with the member until it has committed what it w
     ],
     ['has committed a part', {}, [[500, 10]], 60_000],
     ['has never committed', {}, [], 11_000],
+    ['has never committed, but has set its limit', { uncommittedMax: 100 }, [], 60_000],
     ['is a live feed', { expectsCommits: false }, [], 2_000],
     ['has its own delay, and never commits', { releaseDelayMs: 3_000 }, [], 4_000],
     ['has its own delay, and is still committing', { releaseDelayMs: 3_000 }, [[3_500, 10]], 6_500],
@@ -137,6 +138,36 @@ test('a member that only seemed slow gets the usual window once it commits all o
   partitions.noteCommitted([at(0, 11)], 10_000);
   assert.equal(partitions.allowance(5_000, 10_000), 200);
 });
+
+test('a burst after a quiet time is sent at the pace that the member has shown', () => {
+  const sentOfBurst = (firstCommit, commitMs) => {
+    const partitions = reading([0]);
+    partitions.noteSent(at(0, firstCommit), 0);
+    partitions.noteCommitted([at(0, firstCommit)], commitMs);
+    return sendAll(partitions, firstCommit, 600_000) - firstCommit;
+  };
+  assert.equal(sentOfBurst(1, 1_000), 15);
+  assert.equal(sentOfBurst(20, 20_000), 40);
+  assert.equal(sentOfBurst(100, 1_000), 1_000);
+});
+
+test('max_uncommitted holds however long the member takes', () => {
+  const partitions = reading([0], { uncommittedMax: 5 });
+  assert.equal(sendAll(partitions, 0, 0), 5);
+  assert.equal(sendAll(partitions, 5, 600_000), 5);
+  partitions.noteCommitted([at(0, 2)], 600_000);
+  assert.equal(sendAll(partitions, 5, 600_000), 7);
+});
+
+/** Sends what the window allows of an endless backlog, and returns the offset after it. */
+function sendAll(partitions, from, nowMs) {
+  let sent = from;
+  for (let more = partitions.allowance(1e9, nowMs); more > 0; more = partitions.allowance(1e9, nowMs)) {
+    sent += more;
+    partitions.noteSent(at(0, sent), nowMs);
+  }
+  return sent;
+}
 
 test('an idle time does not widen the window', () => {
   const partitions = reading([0]);

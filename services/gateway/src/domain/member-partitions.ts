@@ -13,6 +13,8 @@ export interface MemberRules {
   readonly releaseDelayMs: number | undefined;
   /** False for a live feed, which usually commits nothing. */
   readonly expectsCommits: boolean;
+  /** The request's `max_uncommitted`, if it has one. Such a member is certain to commit. */
+  readonly uncommittedMax?: number | undefined;
 }
 
 export interface AssignmentChange {
@@ -129,7 +131,9 @@ export class MemberPartitions {
 
   /** See `DeliveryWindow.allowance`. */
   allowance(backlog: number, nowMs: number): number {
-    return this.#window.allowance(this.#uncommitted, backlog, nowMs);
+    const { uncommittedMax = Number.POSITIVE_INFINITY } = this.#rules;
+    const left = Math.max(0, uncommittedMax - this.#uncommitted);
+    return Math.min(left, this.#window.allowance(this.#uncommitted, backlog, nowMs));
   }
 
   /** `offset` is the one after the last record that was sent. */
@@ -180,7 +184,7 @@ export class MemberPartitions {
   /** How long the member may commit nothing before it loses a revoked partition. */
   get #silenceMaxMs(): number {
     if (this.#rules.releaseDelayMs !== undefined) return this.#rules.releaseDelayMs;
-    if (this.#window.hasCommitted) return Number.POSITIVE_INFINITY;
+    if (this.#window.hasCommitted || this.#rules.uncommittedMax !== undefined) return Number.POSITIVE_INFINITY;
     return this.#rules.expectsCommits ? firstCommitMs : releaseDelayMs;
   }
 }

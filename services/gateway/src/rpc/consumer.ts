@@ -16,6 +16,7 @@ import type { SharedUpstreams } from '../shell/subscribe/shared-upstream.ts';
 import { subscribe } from '../shell/subscribe/subscribe.ts';
 import { decodeRequest } from '../wire/decode-request.ts';
 import type { FetchBounds } from '../wire/fetch.ts';
+import { assertWholeTransaction, isStrict, requireCommitted } from '../wire/strict.ts';
 
 export interface ConsumerDeps {
   readonly upstreams: Upstreams;
@@ -82,7 +83,12 @@ export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
       joinGroup: (request: Uint8Array, context: RawContext) =>
         fromMember(method.joinGroup)(withClientHost(request, deps.logins.hostOf(context)), context),
       leaveGroup: toCoordinator(method.leaveGroup),
-      commitOffsets: toCoordinator(method.commitOffsets),
+      async commitOffsets(request: Uint8Array, context: RawContext) {
+        const mustSucceed = isStrict(context);
+        if (mustSucceed) assertWholeTransaction(request);
+        const response = await callCoordinator(upstreams, method.commitOffsets, request, context, random);
+        return mustSucceed ? requireCommitted(response) : response;
+      },
       groupHeartbeat: fromMember(method.groupHeartbeat),
       fetchOffsets: toCoordinator(method.fetchOffsets),
       deleteGroup: toCoordinator(method.deleteGroup),

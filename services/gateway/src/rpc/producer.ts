@@ -18,6 +18,7 @@ import { callCoordinator } from '../shell/routing/coordinator-calls.ts';
 import { listTransactions } from '../shell/routing/transaction-list.ts';
 import type { Upstreams } from '../shell/routing/upstreams.ts';
 import { readAppend, readProduce } from '../wire/produce.ts';
+import { isStrict, requireProduced } from '../wire/strict.ts';
 
 export interface ProducerDeps {
   readonly upstreams: Upstreams;
@@ -37,8 +38,11 @@ export function producerRoutes(deps: ProducerDeps): ServiceRoutes {
   return serviceRoutes(
     ProducerService,
     {
-      produce: async (request: Uint8Array, context: RawContext) =>
-        produceOne(upstreams, multiplexer, readProduce(request), context),
+      async produce(request: Uint8Array, context: RawContext) {
+        const mustSucceed = isStrict(context);
+        const response = await produceOne(upstreams, multiplexer, readProduce(request), context);
+        return mustSucceed ? requireProduced(response) : response;
+      },
       produceBatch: (request: Uint8Array, context: RawContext) =>
         produceBatch(upstreams, request, context, partitionsMax),
       produceStream: (requests: AsyncIterable<Uint8Array>, context: RawContext) =>

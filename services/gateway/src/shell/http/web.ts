@@ -11,6 +11,7 @@ import fastifyCors from '@fastify/cors';
 import { type ConnectParts, connectHandler, type NodeHandler } from '@fleetmq/rpc';
 import { assert, type Logger } from '@fleetmq/shared';
 import { type FastifyInstance, fastify } from 'fastify';
+import { strictHeader } from '../../wire/strict.ts';
 import { addConsole, type ConsoleOptions } from './console.ts';
 
 export interface WebOptions {
@@ -25,7 +26,7 @@ export interface WebOptions {
 
 /** How long a browser may cache a preflight response. */
 const preflightMaxAgeS = 7_200;
-const ownHeaders = ['authorization', 'traceparent', 'tracestate', 'baggage'];
+const ownHeaders = ['authorization', 'traceparent', 'tracestate', 'baggage', strictHeader];
 
 export interface Web extends AsyncDisposable {
   readonly handler: NodeHandler;

@@ -54,7 +54,8 @@ function subscribeAsMember(
   const commitsStart = request.commitStart ?? options.commitsStart;
   const wantedMs = durationFromProto(request.releaseDelay, 'release_delay');
   const releaseDelayMs = wantedMs === undefined ? undefined : Math.min(wantedMs, releaseDelayMaxMs);
-  const partitions = new MemberPartitions({ releaseDelayMs, expectsCommits: commitsStart });
+  const uncommittedMax = request.maxUncommitted === 0 ? undefined : request.maxUncommitted;
+  const partitions = new MemberPartitions({ releaseDelayMs, expectsCommits: commitsStart, uncommittedMax });
   const delivery = new MemberDelivery(partitions, upstreams.clock);
   const subscription = new Subscription(upstreams, request, [], [], context, options, delivery);
   const membership = new Membership({
