@@ -25,7 +25,7 @@ export function requireProduced(response: Uint8Array): Uint8Array {
   const { errorCode, errorMessage, retriable, retryAfter } = fromBinary(ProduceResponseSchema, response);
   if (errorCode === 0) return response;
   const retryAfterMs = durationFromProto(retryAfter, 'retry_after');
-  throw new DomainError(errorName(errorCode), errorMessage, { retriable, retryAfterMs });
+  throw new DomainError(errorName(errorCode), errorMessage, { retriable, ...(retryAfterMs && { retryAfterMs }) });
 }
 
 /** Throws INVALID_REQUEST if an encoded CommitOffsetsRequest names only a part of its transaction, and would commit outside it. */
