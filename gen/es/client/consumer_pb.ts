@@ -993,8 +993,8 @@ export type OffsetCommit = Message<"rustmq.client.OffsetCommit"> & {
   metadata: string;
 
   /**
-   * See SubscribePartition.topic_id. Without it, a member's commit fails with STALE_EPOCH if it continues from one that
-   * the member made in the same assignment, before the topic was recreated.
+   * See SubscribePartition.topic_id. Without it, a commit that arrives just after the topic was recreated applies to
+   * the new topic, and skips its first records.
    *
    * @generated from field: string topic_id = 5;
    */

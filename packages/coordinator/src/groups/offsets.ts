@@ -47,7 +47,6 @@ export function decideCommit(
     try {
       const held = member && heldBy(member, key, memberEpoch);
       const { topicId } = existingTopic(topics, wanted);
-      if (held !== undefined && !wanted.topicId) assertNotLate(group.offsets.get(key), { ...wanted, topicId }, held);
       if (wanted.metadata.length > metadataMax) throw longMetadata(wanted);
       const value = { ...wanted, topicId, memberEpoch: ownEpoch, committedAtMs: wallMs };
       const staged = transaction && { ...value, ...transaction };
@@ -202,17 +201,6 @@ function answerOf({ topic, partition, offset, kafkaOffset, metadata, topicId }: 
 /** Whether the same owner has already committed a higher offset, which means that this commit was delayed. */
 function isAhead(known: CommittedOffset, wanted: OffsetToCommit, held: HeldPartition | undefined): boolean {
   return held !== undefined && known.memberEpoch >= held.sinceEpoch && known.offset > wanted.offset;
-}
-
-/**
- * A commit that continues from the same assignment's offset in a deleted topic is about that topic too, and would skip the first
- * records of its successor. A member that has started again in the successor commits a lower offset, or has been assigned it again.
- */
-function assertNotLate(known: CommittedOffset | undefined, wanted: OffsetToCommit, held: HeldPartition): void {
-  if (known === undefined || known.topicId === wanted.topicId) return;
-  if (known.memberEpoch < held.sinceEpoch || wanted.offset < known.offset) return;
-  const text = `topic ${wanted.topic} was deleted and recreated since this partition was assigned: join the group again`;
-  throw new DomainError('STALE_EPOCH', text, { retriable: false });
 }
 
 function heldBy({ held, memberId }: Member, key: string, memberEpoch: number): HeldPartition {

@@ -26,7 +26,7 @@ export interface WebOptions {
 
 /** How long a browser may cache a preflight response. */
 const preflightMaxAgeS = 7_200;
-const ownHeaders = ['authorization', 'traceparent', 'tracestate', 'baggage', strictHeader];
+const ownHeaders = ['authorization', strictHeader, 'traceparent', 'tracestate', 'baggage'];
 
 export interface Web extends AsyncDisposable {
   readonly handler: NodeHandler;
