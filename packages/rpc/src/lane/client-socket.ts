@@ -6,13 +6,16 @@ import * as net from 'node:net';
 import * as tls from 'node:tls';
 import { type ConnectionFault, DomainError } from '@fleetmq/shared';
 import { asTrustAnchors, hostsOf } from '@fleetmq/shared/runtime/identity';
+import { SharedLookups } from './shared-lookups.ts';
 
 /** A client's TLS options, in Node's own format. Certificates and keys are PEM. */
 export type ClientTls = Pick<tls.ConnectionOptions, 'ca' | 'cert' | 'key' | 'servername' | 'checkServerIdentity'>;
 
+const { lookup } = new SharedLookups();
+
 export function openSocket(url: URL, options: ClientTls = {}): net.Socket {
   const host = url.hostname.replace(/^\[|\]$/g, '');
-  if (url.protocol === 'http:') return net.connect({ host, port: Number(url.port || 80) });
+  if (url.protocol === 'http:') return net.connect({ host, port: Number(url.port || 80), lookup });
   if (url.protocol !== 'https:') throw new DomainError('INVALID_CONFIG', `${url.href} is neither http:// nor https://`);
   const servername = options.servername ?? (net.isIP(host) === 0 ? host : undefined);
   // A private CA also signs clients, who choose their common names, so only SANs may identify its servers.
@@ -23,6 +26,7 @@ export function openSocket(url: URL, options: ClientTls = {}): net.Socket {
       ...(options.ca !== undefined && { ca: [options.ca].flat().map((pem) => asTrustAnchors(String(pem))) }),
       host,
       port: Number(url.port || 443),
+      lookup,
       minVersion: 'TLSv1.2',
       ALPNProtocols: ['h2'],
       ...(servername !== undefined && { servername }),
