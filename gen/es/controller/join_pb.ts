@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file controller/join.proto.
  */
 export const file_controller_join: GenFile = /*@__PURE__*/
-  fileDesc("ChVjb250cm9sbGVyL2pvaW4ucHJvdG8SEXJ1c3RtcS5jb250cm9sbGVyIuABChJKb2luQ2x1c3RlclJlcXVlc3QSEgoKY2x1c3Rlcl9pZBgBIAEoCRIOCgZzZWNyZXQYAiABKAwSEgoKbWFjaGluZV9pZBgDIAEoCRIMCgRob3N0GAQgASgJEgwKBHBvcnQYBSABKA0SRQoIZmVhdHVyZXMYBiADKAsyMy5ydXN0bXEuY29udHJvbGxlci5Kb2luQ2x1c3RlclJlcXVlc3QuRmVhdHVyZXNFbnRyeRovCg1GZWF0dXJlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDToCOAEiWAoTSm9pbkNsdXN0ZXJSZXNwb25zZRIRCglzZXJ2ZXJfaWQYASABKA0SDQoFcGVlcnMYAiADKAkSDwoHY2FfY2VydBgDIAEoCRIOCgZjYV9rZXkYBCABKAkyawoLSm9pblNlcnZpY2USXAoLSm9pbkNsdXN0ZXISJS5ydXN0bXEuY29udHJvbGxlci5Kb2luQ2x1c3RlclJlcXVlc3QaJi5ydXN0bXEuY29udHJvbGxlci5Kb2luQ2x1c3RlclJlc3BvbnNlYgZwcm90bzM");
+  fileDesc("ChVjb250cm9sbGVyL2pvaW4ucHJvdG8SEXJ1c3RtcS5jb250cm9sbGVyIuABChJKb2luQ2x1c3RlclJlcXVlc3QSEgoKY2x1c3Rlcl9pZBgBIAEoCRIOCgZzZWNyZXQYAiABKAwSEgoKbWFjaGluZV9pZBgDIAEoCRIMCgRob3N0GAQgASgJEgwKBHBvcnQYBSABKA0SRQoIZmVhdHVyZXMYBiADKAsyMy5ydXN0bXEuY29udHJvbGxlci5Kb2luQ2x1c3RlclJlcXVlc3QuRmVhdHVyZXNFbnRyeRovCg1GZWF0dXJlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDToCOAEi0QEKE0pvaW5DbHVzdGVyUmVzcG9uc2USEQoJc2VydmVyX2lkGAEgASgNEg0KBXBlZXJzGAIgAygJEg8KB2NhX2NlcnQYAyABKAkSDgoGY2Ffa2V5GAQgASgJEkYKCHNldHRpbmdzGAUgAygLMjQucnVzdG1xLmNvbnRyb2xsZXIuSm9pbkNsdXN0ZXJSZXNwb25zZS5TZXR0aW5nc0VudHJ5Gi8KDVNldHRpbmdzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASIQCg5HZXRUaW1lUmVxdWVzdCIiCg9HZXRUaW1lUmVzcG9uc2USDwoHdGltZV9tcxgBIAEoBDLCAQoLSm9pblNlcnZpY2USXAoLSm9pbkNsdXN0ZXISJS5ydXN0bXEuY29udHJvbGxlci5Kb2luQ2x1c3RlclJlcXVlc3QaJi5ydXN0bXEuY29udHJvbGxlci5Kb2luQ2x1c3RlclJlc3BvbnNlElUKB0dldFRpbWUSIS5ydXN0bXEuY29udHJvbGxlci5HZXRUaW1lUmVxdWVzdBoiLnJ1c3RtcS5jb250cm9sbGVyLkdldFRpbWVSZXNwb25zZSIDkAIBYgZwcm90bzM");
 
 /**
  * The request of JoinCluster.
@@ -103,6 +103,13 @@ export type JoinClusterResponse = Message<"rustmq.controller.JoinClusterResponse
    * @generated from field: string ca_key = 4;
    */
   caKey: string;
+
+  /**
+   * The leader's values of the settings that must be equal on all servers, by name. They have no credentials.
+   *
+   * @generated from field: map<string, string> settings = 5;
+   */
+  settings: { [key: string]: string };
 };
 
 /**
@@ -111,6 +118,42 @@ export type JoinClusterResponse = Message<"rustmq.controller.JoinClusterResponse
  */
 export const JoinClusterResponseSchema: GenMessage<JoinClusterResponse> = /*@__PURE__*/
   messageDesc(file_controller_join, 1);
+
+/**
+ * The request of GetTime.
+ *
+ * @generated from message rustmq.controller.GetTimeRequest
+ */
+export type GetTimeRequest = Message<"rustmq.controller.GetTimeRequest"> & {
+};
+
+/**
+ * Describes the message rustmq.controller.GetTimeRequest.
+ * Use `create(GetTimeRequestSchema)` to create a new message.
+ */
+export const GetTimeRequestSchema: GenMessage<GetTimeRequest> = /*@__PURE__*/
+  messageDesc(file_controller_join, 2);
+
+/**
+ * The response of GetTime.
+ *
+ * @generated from message rustmq.controller.GetTimeResponse
+ */
+export type GetTimeResponse = Message<"rustmq.controller.GetTimeResponse"> & {
+  /**
+   * The time, in milliseconds since the Unix epoch.
+   *
+   * @generated from field: uint64 time_ms = 1;
+   */
+  timeMs: bigint;
+};
+
+/**
+ * Describes the message rustmq.controller.GetTimeResponse.
+ * Use `create(GetTimeResponseSchema)` to create a new message.
+ */
+export const GetTimeResponseSchema: GenMessage<GetTimeResponse> = /*@__PURE__*/
+  messageDesc(file_controller_join, 3);
 
 /**
  * Each `fleetmq server` with cluster.address serves this on a listener of its own, because the caller has no certificate yet. It must
@@ -129,6 +172,16 @@ export const JoinService: GenService<{
     methodKind: "unary";
     input: typeof JoinClusterRequestSchema;
     output: typeof JoinClusterResponseSchema;
+  },
+  /**
+   * Returns this server's time, from which another one learns why its certificates are refused.
+   *
+   * @generated from rpc rustmq.controller.JoinService.GetTime
+   */
+  getTime: {
+    methodKind: "unary";
+    input: typeof GetTimeRequestSchema;
+    output: typeof GetTimeResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_controller_join, 0);

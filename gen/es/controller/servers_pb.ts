@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file controller/servers.proto.
  */
 export const file_controller_servers: GenFile = /*@__PURE__*/
-  fileDesc("Chhjb250cm9sbGVyL3NlcnZlcnMucHJvdG8SEXJ1c3RtcS5jb250cm9sbGVyImsKCkludml0YXRpb24SEgoKY2x1c3Rlcl9pZBgBIAEoCRIOCgZzZWNyZXQYAiABKAwSCgoCY2EYAyABKAkSFgoOam9pbl9hZGRyZXNzZXMYBCADKAkSFQoNZXhwaXJlc19hdF9tcxgFIAEoBCK1AQoTU2VydmVyUmVnaXN0cnlTdGF0ZRIQCghyZXZpc2lvbhgBIAEoDRIvCgdzZXJ2ZXJzGAIgAygLMh4ucnVzdG1xLmNvbnRyb2xsZXIuU2VydmVyU3RhdGUSDwoHbmV4dF9pZBgDIAEoDRI3CgtpbnZpdGF0aW9ucxgEIAMoCzIiLnJ1c3RtcS5jb250cm9sbGVyLkludml0YXRpb25TdGF0ZRIRCgloYXNfZ3Jvd24YBSABKAgiYQoLU2VydmVyU3RhdGUSEQoJc2VydmVyX2lkGAEgASgNEgwKBGhvc3QYAiABKAkSDAoEcG9ydBgDIAEoDRIUCgxtYWNoaW5lX2hhc2gYBCABKAkSDQoFc3RhdGUYBSABKAkiUAoPSW52aXRhdGlvblN0YXRlEhMKC3NlY3JldF9oYXNoGAEgASgJEhUKDWV4cGlyZXNfYXRfbXMYAiABKAQSEQoJc2VydmVyX2lkGAMgASgNImkKE0ludml0ZVNlcnZlclJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEwoLbGlmZXRpbWVfbXMYAyABKAQinQEKFEludml0ZVNlcnZlclJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhIKCmludml0YXRpb24YAyABKAkSFQoNaW52aXRhdGlvbl9pZBgEIAEoCRIVCg1leHBpcmVzX2F0X21zGAUgASgEIlMKEkxpc3RTZXJ2ZXJzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCSLxAgoTTGlzdFNlcnZlcnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIwCgdzZXJ2ZXJzGAMgAygLMh8ucnVzdG1xLmNvbnRyb2xsZXIuU2VydmVyU3RhdHVzEhAKCGFjdGl2aXR5GAQgASgJEhIKCmlzX3dhaXRpbmcYBSABKAgSFwoPZG9uZV9wYXJ0aXRpb25zGAYgASgNEhgKEHRvdGFsX3BhcnRpdGlvbnMYByABKA0SFAoMY29waWVkX2J5dGVzGAggASgEEhMKC3RvdGFsX2J5dGVzGAkgASgEEjUKCmxlZnRfYWxvbmUYCiADKAsyIS5ydXN0bXEuY29udHJvbGxlci5Ub3BpY0xlZnRBbG9uZRIXCg9jYW5fbG9zZV9zZXJ2ZXIYCyABKAgSDwoHc3VtbWFyeRgMIAEoCSJ9CgxTZXJ2ZXJTdGF0dXMSCgoCaWQYASABKA0SDAoEaG9zdBgCIAEoCRIMCgRwb3J0GAMgASgNEg0KBXN0YXRlGAQgASgJEg0KBWlzX3VwGAUgASgIEhAKCGlzX3ZvdGVyGAYgASgIEhUKDXJlcGxpY2FfY291bnQYByABKA0iLwoOVG9waWNMZWZ0QWxvbmUSDQoFdG9waWMYASABKAkSDgoGcmVhc29uGAIgASgJIn4KE1JlbW92ZVNlcnZlclJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEQoJc2VydmVyX2lkGAMgASgNEhUKDXZhbGlkYXRlX29ubHkYBCABKAgiWwoUUmVtb3ZlU2VydmVyUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAliBnByb3RvMw", [file_common_errors, file_common_types]);
+  fileDesc("Chhjb250cm9sbGVyL3NlcnZlcnMucHJvdG8SEXJ1c3RtcS5jb250cm9sbGVyIoABCgpJbnZpdGF0aW9uEhIKCmNsdXN0ZXJfaWQYASABKAkSDgoGc2VjcmV0GAIgASgMEgoKAmNhGAMgASgJEhYKDmpvaW5fYWRkcmVzc2VzGAQgAygJEhUKDWV4cGlyZXNfYXRfbXMYBSABKAQSEwoLaXNfbG9vcGJhY2sYBiABKAgitQEKE1NlcnZlclJlZ2lzdHJ5U3RhdGUSEAoIcmV2aXNpb24YASABKA0SLwoHc2VydmVycxgCIAMoCzIeLnJ1c3RtcS5jb250cm9sbGVyLlNlcnZlclN0YXRlEg8KB25leHRfaWQYAyABKA0SNwoLaW52aXRhdGlvbnMYBCADKAsyIi5ydXN0bXEuY29udHJvbGxlci5JbnZpdGF0aW9uU3RhdGUSEQoJaGFzX2dyb3duGAUgASgIImEKC1NlcnZlclN0YXRlEhEKCXNlcnZlcl9pZBgBIAEoDRIMCgRob3N0GAIgASgJEgwKBHBvcnQYAyABKA0SFAoMbWFjaGluZV9oYXNoGAQgASgJEg0KBXN0YXRlGAUgASgJIoUBCg9JbnZpdGF0aW9uU3RhdGUSEwoLc2VjcmV0X2hhc2gYASABKAkSFQoNZXhwaXJlc19hdF9tcxgCIAEoBBIRCglzZXJ2ZXJfaWQYAyABKA0SMwoGb3JpZ2luGAQgASgLMiMucnVzdG1xLmNvbnRyb2xsZXIuSW52aXRhdGlvbk9yaWdpbiJUChBJbnZpdGF0aW9uT3JpZ2luEg8KB2NyZWF0b3IYASABKAkSFwoPY3JlYXRvcl92ZXJzaW9uGAIgASgEEhYKDmF1dGhvcml0eV9oYXNoGAMgASgJImkKE0ludml0ZVNlcnZlclJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEwoLbGlmZXRpbWVfbXMYAyABKAQinQEKFEludml0ZVNlcnZlclJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhIKCmludml0YXRpb24YAyABKAkSFQoNaW52aXRhdGlvbl9pZBgEIAEoCRIVCg1leHBpcmVzX2F0X21zGAUgASgEIlMKEkxpc3RTZXJ2ZXJzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCSKrAwoTTGlzdFNlcnZlcnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIwCgdzZXJ2ZXJzGAMgAygLMh8ucnVzdG1xLmNvbnRyb2xsZXIuU2VydmVyU3RhdHVzEhAKCGFjdGl2aXR5GAQgASgJEhIKCmlzX3dhaXRpbmcYBSABKAgSFwoPZG9uZV9wYXJ0aXRpb25zGAYgASgNEhgKEHRvdGFsX3BhcnRpdGlvbnMYByABKA0SFAoMY29waWVkX2J5dGVzGAggASgEEhMKC3RvdGFsX2J5dGVzGAkgASgEEjUKCmxlZnRfYWxvbmUYCiADKAsyIS5ydXN0bXEuY29udHJvbGxlci5Ub3BpY0xlZnRBbG9uZRIXCg9jYW5fbG9zZV9zZXJ2ZXIYCyABKAgSDwoHc3VtbWFyeRgMIAEoCRI4CgtpbnZpdGF0aW9ucxgNIAMoCzIjLnJ1c3RtcS5jb250cm9sbGVyLkludml0YXRpb25TdGF0dXMieAoQSW52aXRhdGlvblN0YXR1cxIVCg1pbnZpdGF0aW9uX2lkGAEgASgJEhUKDWV4cGlyZXNfYXRfbXMYAiABKAQSDwoHY3JlYXRvchgDIAEoCRIRCglzZXJ2ZXJfaWQYBCABKA0SEgoKZW5kX3JlYXNvbhgFIAEoCSJ9CgxTZXJ2ZXJTdGF0dXMSCgoCaWQYASABKA0SDAoEaG9zdBgCIAEoCRIMCgRwb3J0GAMgASgNEg0KBXN0YXRlGAQgASgJEg0KBWlzX3VwGAUgASgIEhAKCGlzX3ZvdGVyGAYgASgIEhUKDXJlcGxpY2FfY291bnQYByABKA0iLwoOVG9waWNMZWZ0QWxvbmUSDQoFdG9waWMYASABKAkSDgoGcmVhc29uGAIgASgJIn4KE1JlbW92ZVNlcnZlclJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEQoJc2VydmVyX2lkGAMgASgNEhUKDXZhbGlkYXRlX29ubHkYBCABKAgiWwoUUmVtb3ZlU2VydmVyUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkibwoXUmV2b2tlSW52aXRhdGlvblJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSFQoNaW52aXRhdGlvbl9pZBgDIAEoCSJwChhSZXZva2VJbnZpdGF0aW9uUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDwoHcmV2b2tlZBgDIAEoCGIGcHJvdG8z", [file_common_errors, file_common_types]);
 
 /**
  * Lets one machine join. Its text form is "fleetmq-invitation-" followed by this message in base64url.
@@ -58,6 +58,13 @@ export type Invitation = Message<"rustmq.controller.Invitation"> & {
    * @generated from field: uint64 expires_at_ms = 5;
    */
   expiresAtMs: bigint;
+
+  /**
+   * Whether the inviting server's cluster.address is a loopback address there, so that no other machine can reach it.
+   *
+   * @generated from field: bool is_loopback = 6;
+   */
+  isLoopback: boolean;
 };
 
 /**
@@ -191,6 +198,13 @@ export type InvitationState = Message<"rustmq.controller.InvitationState"> & {
    * @generated from field: uint32 server_id = 3;
    */
   serverId: number;
+
+  /**
+   * Requires metadata.version 23.
+   *
+   * @generated from field: rustmq.controller.InvitationOrigin origin = 4;
+   */
+  origin?: InvitationOrigin | undefined;
 };
 
 /**
@@ -199,6 +213,42 @@ export type InvitationState = Message<"rustmq.controller.InvitationState"> & {
  */
 export const InvitationStateSchema: GenMessage<InvitationState> = /*@__PURE__*/
   messageDesc(file_controller_servers, 3);
+
+/**
+ * What an invitation depends on. It ends when one of these changes.
+ *
+ * @generated from message rustmq.controller.InvitationOrigin
+ */
+export type InvitationOrigin = Message<"rustmq.controller.InvitationOrigin"> & {
+  /**
+   * The creator's principal, groups and address, as gateways forward them. It must keep ALTER on the cluster. Empty in
+   * open mode.
+   *
+   * @generated from field: string creator = 1;
+   */
+  creator: string;
+
+  /**
+   * The version of the creator's password, or 0 if it has none.
+   *
+   * @generated from field: uint64 creator_version = 2;
+   */
+  creatorVersion: bigint;
+
+  /**
+   * The SHA-256 hash of the CA's public key, in hexadecimal. Empty in open mode.
+   *
+   * @generated from field: string authority_hash = 3;
+   */
+  authorityHash: string;
+};
+
+/**
+ * Describes the message rustmq.controller.InvitationOrigin.
+ * Use `create(InvitationOriginSchema)` to create a new message.
+ */
+export const InvitationOriginSchema: GenMessage<InvitationOrigin> = /*@__PURE__*/
+  messageDesc(file_controller_servers, 4);
 
 /**
  * The request of InviteServer.
@@ -233,7 +283,7 @@ export type InviteServerRequest = Message<"rustmq.controller.InviteServerRequest
  * Use `create(InviteServerRequestSchema)` to create a new message.
  */
 export const InviteServerRequestSchema: GenMessage<InviteServerRequest> = /*@__PURE__*/
-  messageDesc(file_controller_servers, 4);
+  messageDesc(file_controller_servers, 5);
 
 /**
  * The response of InviteServer.
@@ -282,7 +332,7 @@ export type InviteServerResponse = Message<"rustmq.controller.InviteServerRespon
  * Use `create(InviteServerResponseSchema)` to create a new message.
  */
 export const InviteServerResponseSchema: GenMessage<InviteServerResponse> = /*@__PURE__*/
-  messageDesc(file_controller_servers, 5);
+  messageDesc(file_controller_servers, 6);
 
 /**
  * The request of ListServers.
@@ -310,7 +360,7 @@ export type ListServersRequest = Message<"rustmq.controller.ListServersRequest">
  * Use `create(ListServersRequestSchema)` to create a new message.
  */
 export const ListServersRequestSchema: GenMessage<ListServersRequest> = /*@__PURE__*/
-  messageDesc(file_controller_servers, 6);
+  messageDesc(file_controller_servers, 7);
 
 /**
  * The response of ListServers.
@@ -389,19 +439,27 @@ export type ListServersResponse = Message<"rustmq.controller.ListServersResponse
   leftAlone: TopicLeftAlone[];
 
   /**
-   * Whether reads, writes and the quorum would continue if any one server failed now. Topics that have accepted a single
-   * replica, by setting min.insync.replicas, do not count.
+   * Whether reads, writes and the quorum would continue if any one server failed now, or with separate services any one
+   * controller or broker. It rests on the nodes' reports of the last few seconds, and is false while one is missing.
+   * Topics that have accepted a single replica, by setting min.insync.replicas, do not count.
    *
    * @generated from field: bool can_lose_server = 11;
    */
   canLoseServer: boolean;
 
   /**
-   * Says the same for people, with the reason and the progress. Empty without servers.
+   * Says the same for people, with the reason and the progress. Empty with a single broker and no servers.
    *
    * @generated from field: string summary = 12;
    */
   summary: string;
+
+  /**
+   * The invitations that have not expired or been revoked, oldest first.
+   *
+   * @generated from field: repeated rustmq.controller.InvitationStatus invitations = 13;
+   */
+  invitations: InvitationStatus[];
 };
 
 /**
@@ -409,7 +467,56 @@ export type ListServersResponse = Message<"rustmq.controller.ListServersResponse
  * Use `create(ListServersResponseSchema)` to create a new message.
  */
 export const ListServersResponseSchema: GenMessage<ListServersResponse> = /*@__PURE__*/
-  messageDesc(file_controller_servers, 7);
+  messageDesc(file_controller_servers, 8);
+
+/**
+ * An invitation, without its secret.
+ *
+ * @generated from message rustmq.controller.InvitationStatus
+ */
+export type InvitationStatus = Message<"rustmq.controller.InvitationStatus"> & {
+  /**
+   * The ID that InviteServer has returned.
+   *
+   * @generated from field: string invitation_id = 1;
+   */
+  invitationId: string;
+
+  /**
+   * The expiry, in milliseconds since the Unix epoch.
+   *
+   * @generated from field: uint64 expires_at_ms = 2;
+   */
+  expiresAtMs: bigint;
+
+  /**
+   * The principal that has created it. Empty in open mode, and if it was created below metadata.version 23.
+   *
+   * @generated from field: string creator = 3;
+   */
+  creator: string;
+
+  /**
+   * The server that has used it, or 0.
+   *
+   * @generated from field: uint32 server_id = 4;
+   */
+  serverId: number;
+
+  /**
+   * Why no machine can use it any more, if its creator or the CA has changed. Otherwise empty.
+   *
+   * @generated from field: string end_reason = 5;
+   */
+  endReason: string;
+};
+
+/**
+ * Describes the message rustmq.controller.InvitationStatus.
+ * Use `create(InvitationStatusSchema)` to create a new message.
+ */
+export const InvitationStatusSchema: GenMessage<InvitationStatus> = /*@__PURE__*/
+  messageDesc(file_controller_servers, 9);
 
 /**
  * A server's current state.
@@ -472,7 +579,7 @@ export type ServerStatus = Message<"rustmq.controller.ServerStatus"> & {
  * Use `create(ServerStatusSchema)` to create a new message.
  */
 export const ServerStatusSchema: GenMessage<ServerStatus> = /*@__PURE__*/
-  messageDesc(file_controller_servers, 8);
+  messageDesc(file_controller_servers, 10);
 
 /**
  * A topic that keeps fewer than three replicas.
@@ -500,7 +607,7 @@ export type TopicLeftAlone = Message<"rustmq.controller.TopicLeftAlone"> & {
  * Use `create(TopicLeftAloneSchema)` to create a new message.
  */
 export const TopicLeftAloneSchema: GenMessage<TopicLeftAlone> = /*@__PURE__*/
-  messageDesc(file_controller_servers, 9);
+  messageDesc(file_controller_servers, 11);
 
 /**
  * The request of RemoveServer.
@@ -543,7 +650,7 @@ export type RemoveServerRequest = Message<"rustmq.controller.RemoveServerRequest
  * Use `create(RemoveServerRequestSchema)` to create a new message.
  */
 export const RemoveServerRequestSchema: GenMessage<RemoveServerRequest> = /*@__PURE__*/
-  messageDesc(file_controller_servers, 10);
+  messageDesc(file_controller_servers, 12);
 
 /**
  * The response of RemoveServer.
@@ -571,5 +678,75 @@ export type RemoveServerResponse = Message<"rustmq.controller.RemoveServerRespon
  * Use `create(RemoveServerResponseSchema)` to create a new message.
  */
 export const RemoveServerResponseSchema: GenMessage<RemoveServerResponse> = /*@__PURE__*/
-  messageDesc(file_controller_servers, 11);
+  messageDesc(file_controller_servers, 13);
+
+/**
+ * The request of RevokeInvitation.
+ *
+ * @generated from message rustmq.controller.RevokeInvitationRequest
+ */
+export type RevokeInvitationRequest = Message<"rustmq.controller.RevokeInvitationRequest"> & {
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * Identifies the calling application.
+   *
+   * @generated from field: string client_id = 2;
+   */
+  clientId: string;
+
+  /**
+   * The ID from InviteServer or ListServers.
+   *
+   * @generated from field: string invitation_id = 3;
+   */
+  invitationId: string;
+};
+
+/**
+ * Describes the message rustmq.controller.RevokeInvitationRequest.
+ * Use `create(RevokeInvitationRequestSchema)` to create a new message.
+ */
+export const RevokeInvitationRequestSchema: GenMessage<RevokeInvitationRequest> = /*@__PURE__*/
+  messageDesc(file_controller_servers, 14);
+
+/**
+ * The response of RevokeInvitation.
+ *
+ * @generated from message rustmq.controller.RevokeInvitationResponse
+ */
+export type RevokeInvitationResponse = Message<"rustmq.controller.RevokeInvitationResponse"> & {
+  /**
+   * OK, or the cause of the failure.
+   *
+   * @generated from field: rustmq.common.ErrorCode error_code = 1;
+   */
+  errorCode: ErrorCode;
+
+  /**
+   * Describes the failure. Empty if and only if error_code is OK.
+   *
+   * @generated from field: string error_message = 2;
+   */
+  errorMessage: string;
+
+  /**
+   * Whether the cluster had this invitation.
+   *
+   * @generated from field: bool revoked = 3;
+   */
+  revoked: boolean;
+};
+
+/**
+ * Describes the message rustmq.controller.RevokeInvitationResponse.
+ * Use `create(RevokeInvitationResponseSchema)` to create a new message.
+ */
+export const RevokeInvitationResponseSchema: GenMessage<RevokeInvitationResponse> = /*@__PURE__*/
+  messageDesc(file_controller_servers, 15);
 

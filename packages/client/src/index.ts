@@ -87,7 +87,7 @@ export type {
   SetSchemaResult,
   TopicSchema,
 } from './admin/schemas.ts';
-export type { ServerInvitation, ServerListing, ServerStatus, Servers } from './admin/servers.ts';
+export type { InvitationStatus, ServerInvitation, ServerListing, ServerStatus, Servers } from './admin/servers.ts';
 export type { ListTransactionsOptions, Transactions } from './admin/transactions.ts';
 export type {
   AddControllerOptions,

@@ -11,6 +11,7 @@ import { nodeChecksum } from '@fleetmq/shared/runtime/checksum';
 import { Client, whenReached } from './client.ts';
 import { type ClientOptions, checkConnectOptions, modeOf } from './client-options.ts';
 import { allParts } from './node/all-parts.ts';
+import { ClusterGuard } from './node/cluster-guard.ts';
 import { DiscoveredGateways } from './node/discovered-gateways.ts';
 import { DownGateways } from './node/down-gateways.ts';
 import { laneChannel } from './node/lane-channel.ts';
@@ -18,7 +19,7 @@ import { TlsFailures } from './node/tls-failures.ts';
 import { checkTls, type TlsOptions, tlsRule } from './node/tls-options.ts';
 import { is } from './options/check-options.ts';
 import { type Addresses, parseAddresses } from './rpc/addresses.ts';
-import { createChannelPool } from './rpc/channel.ts';
+import { type Channel, createChannelPool } from './rpc/channel.ts';
 import { intercept } from './rpc/interceptor.ts';
 
 /** Give exactly one of `url` and `brokers`. */
@@ -109,16 +110,18 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
   const limits = { receiveBufferBytes, callsMax: subscriptionsMax };
   const subscriptions = createRpcPool({ ...connecting, limits, spreadCalls: true });
   const tlsFailures = new TlsFailures(entrance.urls);
+  const channelTo = (baseUrl: string): Channel =>
+    laneChannel(
+      baseUrl,
+      () => calls.get(baseUrl),
+      () => subscriptions.get(baseUrl),
+    );
+  const connectionTo = (baseUrl: string): object | undefined => calls.get(baseUrl).connectionId;
+  const guard = hasOthers
+    ? new ClusterGuard({ gateways: discovered ?? entrance, channelTo, connectionTo, connectTimeoutMs })
+    : undefined;
   const pool = createChannelPool(
-    (baseUrl) =>
-      intercept(
-        laneChannel(
-          baseUrl,
-          () => calls.get(baseUrl),
-          () => subscriptions.get(baseUrl),
-        ),
-        tlsFailures.watch(baseUrl),
-      ),
+    (baseUrl) => intercept(channelTo(baseUrl), tlsFailures.watch(baseUrl), guard?.watch(baseUrl)),
     async () => {
       discovered?.stop();
       await Promise.all([calls.close(), subscriptions.close()]);

@@ -41,7 +41,7 @@ export const features = {
       'Pull in groups, tokens for end users, ACLs for certificate subjects and more operations, the setting retention.granularity, millions of producers per partition, restores that open tiered topics early, and jobs with priorities and other options',
       'tokens whose keys come from a table, revoking the tokens of a subject, erasing records, queues that keep parked jobs on disk and let workers update jobs, keeping a previous password, extend in Pull, imports from Kafka, and cheaper idle groups',
       'the setting queue.order, intended_time in Publish, SCRAM-SHA-512, servers that join by invitation, late records and compaction in imports, and queues that store only what has changed and keep results on disk',
-      'records that name their transaction in transactional_id, and idempotency keys in transactions',
+      'records that name their transaction in transactional_id, idempotency keys in transactions, and invitations that end with their creator or the CA',
     ],
   },
 } as const satisfies Record<string, Feature>;

@@ -8,16 +8,27 @@ export function registryToProto(registry: ServerRegistry): ServerRegistryState {
   return create(ServerRegistryStateSchema, {
     ...registry,
     servers: [...registry.servers],
-    invitations: registry.invitations.map((each) => ({ ...each, expiresAtMs: BigInt(each.expiresAtMs) })),
+    invitations: registry.invitations.map(({ origin, ...each }) => ({
+      ...each,
+      expiresAtMs: BigInt(each.expiresAtMs),
+      ...(origin && { origin: { ...origin, creatorVersion: BigInt(origin.creatorVersion) } }),
+    })),
   });
 }
 
 export function registryFromProto(message: ServerRegistryState): ServerRegistry {
   const { revision, nextId, hasGrown } = message;
-  const invitations = message.invitations.map(({ secretHash, expiresAtMs, serverId }) => ({
+  const invitations = message.invitations.map(({ secretHash, expiresAtMs, serverId, origin }) => ({
     secretHash,
     expiresAtMs: toSafeInteger<number>(expiresAtMs, 'expiry of an invitation'),
     serverId,
+    ...(origin && {
+      origin: {
+        creator: origin.creator,
+        creatorVersion: toSafeInteger<number>(origin.creatorVersion, 'version of a user'),
+        authorityHash: origin.authorityHash,
+      },
+    }),
   }));
   return { revision, servers: message.servers.map(serverFromProto), nextId, invitations, hasGrown };
 }

@@ -365,6 +365,7 @@ const adminRules = rulesOf(AdminService, {
   electLeaders: alterCluster,
   listServers: describeCluster,
   removeServer: alterCluster,
+  revokeInvitation: alterCluster,
   inviteServer: {
     ...alterCluster,
     // A server receives the CA's key, which would outlast the token and exceed its scope.

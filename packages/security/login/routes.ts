@@ -29,7 +29,7 @@ export function authRoutes(
   hosts: ClientHosts,
 ): ServiceRoutes {
   const { settings, connectionOf } = deps;
-  if (settings.mode === 'open') return openRoutes();
+  if (settings.mode === 'open') return openRoutes(deps);
   const callerOf = (context: HandlerContext): Caller => {
     const caller = deps.callerOf(context);
     if (caller === undefined) throw unauthenticated();
@@ -78,14 +78,15 @@ export function authRoutes(
     listLoginMethods(_request, context) {
       const methods = [scramMechanism, 'PLAIN', ...(connectionOf(context).encrypted ? ['certificate'] : [])];
       const { issuer, audience = '', 'client-id': clientId = '', scopes } = settings.oidc;
-      if (issuer === undefined) return { securityMode: 'secured', methods };
+      const response = { ...identityOf(deps), securityMode: 'secured', methods };
+      if (issuer === undefined) return response;
       const oidc = { issuer, audience, clientId, scopes: [...scopes] };
-      return { securityMode: 'secured', methods: [...methods, 'oidc'], oidc };
+      return { ...response, methods: [...methods, 'oidc'], oidc };
     },
   });
 }
 
-function openRoutes(): ServiceRoutes {
+function openRoutes(deps: LoginDeps): ServiceRoutes {
   const refuse = (): never => {
     throw new DomainError('INVALID_REQUEST', 'this cluster has no logins or tokens, because security.mode is "open"');
   };
@@ -99,8 +100,14 @@ function openRoutes(): ServiceRoutes {
       method: 'none',
       allowed: accessesOf(checks).map(() => true),
     }),
-    listLoginMethods: () => ({ securityMode: 'open' }),
+    listLoginMethods: () => ({ ...identityOf(deps), securityMode: 'open' }),
   });
+}
+
+/** A client needs this before it logs in, because another cluster has other credentials. */
+function identityOf({ watch: { image } }: LoginDeps): { readonly clusterId: string; readonly serverCount: number } {
+  const { clusterId, servers } = image.cluster;
+  return { clusterId, serverCount: servers?.servers.length ?? (image.brokers().length > 1 ? 0 : 1) };
 }
 
 /** Any name may be checked, including one that no ACL could name. */

@@ -58,6 +58,8 @@ export interface ControllerPorts {
   readonly logger: Logger;
   /** Called once, when the node cannot continue. It has stopped participating and should be disposed of. */
   readonly onFatal: (error: unknown) => void;
+  /** See `NodePorts`. */
+  readonly onStaleDirectory?: (error: DomainError) => void;
   /** Replaces the files of the data directory, for in-memory clusters. By default, real files are used. */
   readonly disk?: Disk;
   /** See `ServiceContext`. */

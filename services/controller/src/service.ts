@@ -12,7 +12,7 @@ export const controllerService: ServiceDefinition<typeof controllerSchema, Contr
   logLevel: (config) => config.log.level,
   async start(config, { logger, fail, dataLoss, isBrokerRunning, server }) {
     if (config.quorum.recover) {
-      await recoverQuorum(config, logger);
+      await recoverQuorum(config, logger, { isServer: server !== undefined });
       return undefined;
     }
     return await createController(config, {
@@ -20,6 +20,7 @@ export const controllerService: ServiceDefinition<typeof controllerSchema, Contr
       dataLoss,
       isBrokerRunning,
       server,
+      onStaleDirectory: (error) => fail(error.message, error),
       onFatal: (error) => fail('the Raft log or the state machine failed', error),
     });
   },

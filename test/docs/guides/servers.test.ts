@@ -170,13 +170,27 @@ describe('a cluster of servers', needsLinux, () => {
     await saveInvitation();
     assert.equal((await readyLineOf(start(1, joinWith))).server.id, 4);
     await guide.run(wait);
-    guide.end();
   });
 
-  test('a live server leaves through its own gateway and stays out, and no record was lost', async () => {
+  test('a live server leaves through its own gateway and stays out', async () => {
     await guide.run('fleetmq cluster remove-server 4 --yes');
     await isRefused(servers[1], /server 4 has been removed/);
     await isRefused(start(1, joinWith), /server 4 has been removed/);
+    await write();
+  });
+
+  test('the last survivor is recovered, and no record was lost', async () => {
+    await Promise.all([kill(2), kill(3)]);
+    const recovery = start(
+      3,
+      guide
+        .take('--quorum.recover')
+        .replace(/--config \S+/, '')
+        .trim(),
+    );
+    guide.end();
+    assert.deepEqual(await recovery.closed, [0, null], recovery.stderr);
+    await readyLineOf(start(3, 'fleetmq server'));
     await write();
     const records = client.consumer({ topic: 'orders', from: 'earliest', until: 'end', value: codec.string });
     assert.deepEqual((await Array.fromAsync(records, ({ value }) => value)).sort(), acknowledged.sort());

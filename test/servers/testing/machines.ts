@@ -37,23 +37,28 @@ export class Machines implements AsyncDisposable {
   }
 
   /** The machine's earlier server must have ended. Resolves with the ready line. If the server exits first, the error has its exit code and its log. */
-  start(machine: number, flags: readonly string[] = []) {
+  start(machine: number, flags: readonly string[] = [], ownEnv = {}) {
     const { flags: shared = [], env, checkout } = this.#options;
     const args = ['server', `--data.folder=${this.folderOf(machine)}`, ...shared, ...flags];
-    const server = fleetmq(args, env, undefined, checkout);
+    const server = fleetmq(args, { ...env, ...ownEnv }, undefined, checkout);
     this.#servers.set(machine, server);
     return server.ready();
   }
 
   /** Starts a cluster's first server. */
-  found(machine: number, flags: readonly string[] = []) {
-    return this.start(machine, [`--cluster.address=${this.addressOf(machine)}`, ...flags]);
+  found(machine: number, flags: readonly string[] = [], env = {}) {
+    return this.start(machine, [`--cluster.address=${this.addressOf(machine)}`, ...flags], env);
   }
 
-  join(machine: number, { invitation }, flags: readonly string[] = []) {
+  join(machine: number, { invitation }, flags: readonly string[] = [], env = {}) {
     const file = join(this.directory, `invitation-${machine}`);
     writeFileSync(file, invitation, { mode: 0o600 });
-    return this.start(machine, [`--cluster.address=${this.addressOf(machine)}`, `--join-file=${file}`, ...flags]);
+    return this.found(machine, [`--join-file=${file}`, ...flags], env);
+  }
+
+  /** Resolves with the exit code and the log of the machine's last server. */
+  ended(machine: number) {
+    return this.#servers.get(machine).ended;
   }
 
   async stop(machine: number, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {

@@ -107,7 +107,11 @@ async function check(
 async function withServers(report: HealthReport, options: HealthOptions, { admin }: Client): Promise<HealthReport> {
   if (report.leaderId === 0) return report;
   const servers = await ifAvailable(options, (bounds) => admin.servers.list(bounds));
-  return servers?.servers.length ? { ...report, servers } : report;
+  if (servers === undefined) return report;
+  // Separate services that were never meant to survive a loss need no reminder.
+  const isMeantToSurvive = report.brokers >= 3 && report.controllers.filter(({ voter }) => voter).length >= 3;
+  const isShown = servers.servers.length > 0 || (isMeantToSurvive && servers.summary !== '' && !servers.canLoseServer);
+  return isShown ? { ...report, servers } : report;
 }
 
 async function mayDescribeAll(client: Client, bounds: CallBounds): Promise<boolean> {

@@ -1,6 +1,7 @@
-/** `fleetmq cluster invite`, `servers` and `remove-server`. The cluster does the work, so interrupting a wait stops nothing. */
-import type { Client, ServerListing, ServerStatus } from '@fleetmq/client';
+/** `fleetmq cluster invite`, `invitations`, `revoke-invitation`, `servers` and `remove-server`. The cluster does the work, so interrupting a wait stops nothing. */
+import type { Client, InvitationStatus, ServerListing, ServerStatus } from '@fleetmq/client';
 import { authorityOf } from '@fleetmq/metadata/link';
+import { DomainError } from '@fleetmq/shared';
 import { confirm, type DestructiveOptions, requireConfirmable } from '../confirm.ts';
 import { Cancelled, Unhealthy } from '../failure.ts';
 import { say } from '../output/notices.ts';
@@ -22,6 +23,18 @@ const columns: Column<ServerStatus>[] = [
   { title: 'REPLICAS', value: ({ replicaCount }) => replicaCount, align: 'right' },
 ];
 
+const invitationColumns: Column<InvitationStatus>[] = [
+  { title: 'ID', value: ({ invitationId }) => invitationId },
+  { title: 'CREATOR', value: ({ creator }) => creator },
+  { title: 'EXPIRES', value: ({ expiresAtMs }) => new Date(expiresAtMs).toISOString() },
+  { title: 'STATE', value: stateOf },
+];
+
+function stateOf({ serverId, endReason }: InvitationStatus): string {
+  if (serverId !== 0) return `used by server ${serverId}`;
+  return endReason === '' ? 'valid' : `ended, because ${endReason}`;
+}
+
 export async function invite(
   terminal: Terminal,
   options: CommonOptions & { readonly lifetime: number },
@@ -39,6 +52,21 @@ export async function invite(
   await say(terminal, options, 'on that machine, run: fleetmq server --cluster.address ADDRESS --join-file FILE');
 }
 
+export async function listInvitations(terminal: Terminal, options: CommonOptions): Promise<void> {
+  const { invitations } = await withClient(terminal, options, ({ admin }) => admin.servers.list());
+  await printOne(terminal, options.output, { invitations }, () => [
+    invitations.length === 0 ? 'the cluster has no invitations' : table(invitations, invitationColumns),
+  ]);
+}
+
+export async function revokeInvitation(terminal: Terminal, id: string, options: CommonOptions): Promise<void> {
+  const isRevoked = await withClient(terminal, options, ({ admin }) => admin.servers.revokeInvitation(id));
+  // The argument may be the invitation itself, which is a secret.
+  if (!isRevoked)
+    throw new DomainError('INVALID_REQUEST', 'no invitation has this ID: "fleetmq cluster invitations" lists them');
+  await sayDone(terminal, options, `invitation ${id} is revoked`, { invitationId: id, revoked: true });
+}
+
 export async function listServers(
   terminal: Terminal,
   options: CommonOptions & { readonly wait?: boolean },
@@ -49,7 +77,7 @@ export async function listServers(
   const none = 'this cluster has not invited a server';
   await printOne(terminal, options.output, listing, () =>
     servers.length === 0
-      ? [none]
+      ? [none, ...(summary === '' ? [] : [summary])]
       : [
           table(servers, columns),
           '',

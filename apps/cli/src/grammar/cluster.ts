@@ -78,6 +78,13 @@ function addServerCommands(cluster: Command, terminal: Terminal): void {
     .addOption(durationOption('--lifetime', 'how long it is valid, up to 7d', '1h'))
     .addHelpText('after', examples('fleetmq cluster invite --lifetime 10m'))
     .action(action((m) => m.invite));
+  clusterCommand(cluster, 'invitations', 'list the invitations that have not expired')
+    .addHelpText('after', examples('fleetmq cluster invitations'))
+    .action(action((m) => m.listInvitations));
+  clusterCommand(cluster, 'revoke-invitation', 'end an invitation before it expires')
+    .argument('<id>', 'the ID that cluster invitations shows')
+    .addHelpText('after', examples('fleetmq cluster revoke-invitation 3f2a9c1e7b04d865'))
+    .action(action((m) => m.revokeInvitation));
   clusterCommand(cluster, 'servers', 'show the servers, and whether the cluster can lose one')
     .option('--wait', 'first wait until the cluster has finished copying and balancing')
     .addHelpText('after', examples('fleetmq cluster servers --wait'))

@@ -24,6 +24,8 @@ const ownSchema = z.strictObject({
   cluster: z.strictObject({ address: clusterAddress.optional() }).prefault({}),
   /** The output of `fleetmq cluster invite`. It is not needed once the server has joined. */
   'join-file': z.string().min(1).optional(),
+  /** Makes this the cluster's only server and exits. For use when most of the others are permanently lost. */
+  quorum: z.strictObject({ recover: z.boolean().default(false) }).prefault({}),
   data: z.strictObject({
     /** Holds `controller-ID`, `broker-ID`, in secured mode `security`, and in a cluster `cluster.json`. */
     folder: z.string().min(1).default('./data/server'),
@@ -49,7 +51,7 @@ const ownSchema = z.strictObject({
   log: gatewayService.schema.shape.log,
 });
 
-const assigned = /^(node|controllers|quorum|advertise|listen\.internal)$/;
+const assigned = /^(node|controllers|quorum\.(peers|join)|advertise|listen\.internal)$/;
 
 // The broker comes first so that its `limits.partitions` is the default: the cluster cannot hold more than its only broker.
 export const serverSchema = merge([

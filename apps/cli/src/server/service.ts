@@ -54,9 +54,10 @@ export const serverService: ServiceDefinition<typeof serverSchema, Server> = {
 };
 
 /** The services start again whenever a successor gives up, so that a failed deployment does not end in an outage. */
-async function startServer(config: ServerConfig, context: ServiceContext): Promise<Server> {
+async function startServer(config: ServerConfig, context: ServiceContext): Promise<Server | undefined> {
   checkBackupUrl(backupUrlOf(config), config.data.folder);
   const membership = await Membership.open(config, context);
+  if (membership !== undefined && config.quorum.recover) return await recover(config, context, membership);
   if (membership !== undefined) return await startServices(membership.configure(config, context), context, membership);
   const first = await startServices(config, context);
   // The links that lead to the data may be removed before a restart.
@@ -81,6 +82,16 @@ async function startServer(config: ServerConfig, context: ServiceContext): Promi
   return { ...watch(first), [Symbol.asyncDispose]: async () => (await running)?.[Symbol.asyncDispose]() };
 }
 
+/** The controller rewrites its metadata instead of starting, so it needs no certificates. */
+async function recover(config: ServerConfig, context: ServiceContext, membership: Membership): Promise<undefined> {
+  const own = configFor(controllerService.schema, config, [
+    ...membership.flagsOf('controller'),
+    '--security.mode=open',
+  ]);
+  await controllerService.start(own, { ...context, server: membership.factsAt(config.listen.client.port) });
+  return undefined;
+}
+
 async function startServices(config: ServerConfig, context: ServiceContext, membership?: Membership): Promise<Server> {
   const { data, listen } = config;
   if (!membership?.hasPeers) checkDirectory(data.folder);
@@ -89,12 +100,8 @@ async function startServices(config: ServerConfig, context: ServiceContext, memb
   await using opened = new AsyncDisposableStack();
   const ports = await portsOf(config, membership?.address);
   const security = await securityOf(config, context.logger, opened, membership);
-  const plan = new FleetPlan({
-    ports,
-    dataFolder: data.folder,
-    security,
-    hostOf: membership && (() => membership.address),
-  });
+  const hostOf = membership && (() => membership.address);
+  const plan = new FleetPlan({ ports, dataFolder: data.folder, security, hostOf });
   const id = membership?.serverId ?? 1;
   const described: Partial<Record<FleetRole, unknown>> = {};
   let broker: Broker | undefined;
@@ -105,7 +112,7 @@ async function startServices(config: ServerConfig, context: ServiceContext, memb
     dataLoss: new AbortController(),
     assertWritable: () => broker?.backup.assertWritable(),
     isBrokerRunning: (brokerId) => brokerId === id && broker !== undefined,
-    server: membership && { host: membership.address, port: listen.client.port, ca: () => membership.readCa() },
+    server: membership?.factsAt(listen.client.port),
   };
   const flagsOf = (role: FleetRole): string[] => [
     ...plan.flagsOf(role, 1),
@@ -133,11 +140,16 @@ async function startServices(config: ServerConfig, context: ServiceContext, memb
     const { security: settings } = configFor(controllerService.schema, config, flagsOf('controller'));
     await openJoinListener({ controller, membership, settings, logger: context.logger }, opened);
   }
-  broker = await start(brokerService, ...(membership ? [] : singleReplicaFlags)).catch((error: unknown) => {
+  const startBroker = (): Promise<Broker> => start(brokerService, ...(membership ? [] : singleReplicaFlags));
+  try {
+    broker = await startBroker();
+  } catch (error) {
     if (!isDomainError(error)) throw error;
-    const isLost = error.code === 'DUPLICATE_REQUEST' && !membership?.hasPeers;
-    throw isLost ? lostBrokerDirectory(data.folder, error) : error;
-  });
+    if (error.code === 'DUPLICATE_REQUEST' && !membership?.hasPeers) throw lostBrokerDirectory(data.folder, error);
+    if (error.code !== 'WRONG_CLUSTER' || !membership?.hasPeers) throw error;
+    await waitForLeader(controller, context);
+    broker = await startBroker();
+  }
   const isOpenByDefault = config.security.mode === undefined;
   const lease = restoresItself ? await broker.backup.restoreOnStart(isOpenByDefault, context.stopping) : undefined;
   if (config.security.mode === 'secured') await waitForLogins(controller, context.stopping);
@@ -150,10 +162,8 @@ async function startServices(config: ServerConfig, context: ServiceContext, memb
   });
   lease?.replaced.throwIfAborted();
 
-  const about = {
-    ...describeServer(config, security, listeners),
-    server: membership && { id, address: membership.address },
-  };
+  const server = membership && { id, address: membership.address };
+  const about = { ...describeServer(config, security, listeners), server };
   context.logger.info({ url: about.url }, 'the server is ready');
   const services = opened.move();
   return {
@@ -189,6 +199,15 @@ async function elect({ node: { driver, controllerId } }: Controller): Promise<vo
   for (let tries = 0; tries < 100 && driver.unappliedConfChanges().length > 0; tries++) await delay(5);
   const isOnlyVoter = driver.confState.voters.join() === String(controllerId);
   if (isOnlyVoter && driver.summary().role === 'StateFollower') driver.campaign();
+}
+
+/** While the quorum has no leader, a broker tries every address, and may reach a wiped server that has founded a cluster of its own. */
+async function waitForLeader(
+  { node: { leadership } }: Controller,
+  { logger, stopping }: ServiceContext,
+): Promise<void> {
+  logger.warn({}, "a server's address belongs to another cluster; waiting until this cluster has a leader");
+  while (leadership.leaderId === 0) await delay(100, undefined, { signal: stopping });
 }
 
 /** A new cluster refuses logins until it has its administrator and then its token keys. The controller logs a failure. */

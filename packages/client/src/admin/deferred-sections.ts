@@ -70,7 +70,7 @@ const methods: { readonly [Name in keyof Sections]: { [Key in keyof Sections[Nam
   users: { set: 'call', revokePreviousPassword: 'call', delete: 'call', list: 'call' },
   acls: { create: 'call', delete: 'call', list: 'call', check: 'call' },
   quotas: { set: 'call', delete: 'call', list: 'call' },
-  servers: { invite: 'call', remove: 'call', list: 'call' },
+  servers: { invite: 'call', revokeInvitation: 'call', remove: 'call', list: 'call' },
   metrics: { throughput: 'call', topics: 'call' },
   backup: {
     status: 'call',

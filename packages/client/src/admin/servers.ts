@@ -16,6 +16,16 @@ export interface ServerInvitation {
   readonly expiresAtMs: number;
 }
 
+/** An invitation that has not expired or been revoked. */
+export interface InvitationStatus extends Omit<ServerInvitation, 'invitation'> {
+  /** The principal that has created it. Empty in open mode, and if it was created below `metadata.version` 23. */
+  readonly creator: string;
+  /** The server that has used it, or 0. */
+  readonly serverId: number;
+  /** Why no machine can use it any more, if its creator or the CA has changed. Otherwise empty. */
+  readonly endReason: string;
+}
+
 /** A server's current state. */
 export interface ServerStatus {
   /** Also the ID of its controller and its broker. */
@@ -38,7 +48,7 @@ export interface ServerStatus {
 export interface ServerListing {
   /** Ordered by ID. Empty until the first invitation has been created. */
   readonly servers: readonly ServerStatus[];
-  /** Whether reads, writes and the quorum would continue if any one server failed now. */
+  /** Whether reads, writes and the quorum would continue if any one server, or with separate services any one node, failed now. */
   readonly canLoseServer: boolean;
   /** Says the same for people, with the reason and the progress. */
   readonly summary: string;
@@ -56,6 +66,8 @@ export interface ServerListing {
   readonly totalBytes: number;
   /** The first 1,000 topics that are not being raised to three replicas. */
   readonly leftAlone: readonly { readonly topic: string; readonly reason: string }[];
+  /** Oldest first. Servers before 0.8.0 list none. */
+  readonly invitations: readonly InvitationStatus[];
 }
 
 export class Servers {
@@ -104,7 +116,21 @@ export class Servers {
       copiedBytes: Number(response.copiedBytes),
       totalBytes: Number(response.totalBytes),
       leftAlone: response.leftAlone.map(({ topic, reason }) => ({ topic, reason })),
+      invitations: response.invitations.map(({ invitationId, expiresAtMs, creator, serverId, endReason }) => {
+        return { invitationId, expiresAtMs: Number(expiresAtMs), creator, serverId, endReason };
+      }),
     };
+  }
+
+  /** Ends an invitation before it expires, and returns whether the cluster had it. A server that has joined with it stays. */
+  async revokeInvitation(invitationId: string, options: CallBounds = {}): Promise<boolean> {
+    checkArgument('the invitation ID', invitationId, is.string);
+    const bounds = checkCall(this.#calls, 'servers.revokeInvitation()', options, {});
+    const request = { clientId: this.#calls.clientId, invitationId };
+    const { revoked } = await this.#calls.idempotent(bounds, async (channel, call) =>
+      checkBody(await channel.unary(AdminService.method.revokeInvitation, request, call), 'revoke an invitation'),
+    );
+    return revoked;
   }
 
   /**

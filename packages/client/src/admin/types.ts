@@ -10,7 +10,7 @@ import type { PartitionRef } from '../rpc/offsets.ts';
 export interface CreateTopicOptions extends CallBounds {
   /** Default 1. The controllers' `limits.partitions-per-topic` caps it, by default at 10,000. */
   readonly partitions?: number;
-  /** Default: the smaller of 3 and the number of live brokers. */
+  /** Default: the smaller of 3 and the number of brokers, including any that is down if the topic can take writes without it. */
   readonly replicationFactor?: number;
   /** Topic settings, such as `{ 'retention.ms': '86400000' }`. */
   readonly config?: Readonly<Record<string, string>>;

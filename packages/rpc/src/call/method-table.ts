@@ -187,6 +187,7 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     unregisterBroker: unsafe,
     inviteServer: unsafe,
     removeServer: unsafe,
+    revokeInvitation: unsafe,
     listServers: safe,
   } satisfies ServiceTraits<typeof AdminService>,
 };

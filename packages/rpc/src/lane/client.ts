@@ -107,6 +107,8 @@ export interface LaneTransport extends Transport, AsyncDisposable {
   readonly openCalls: number;
   /** False once open calls take half of the peer's stream limit: another long call might starve the short ones. */
   readonly hasRoomForStream?: boolean;
+  /** Changes with each new connection, which may lead to another process. Undefined while none is open. */
+  readonly connectionId?: object | undefined;
   /** Makes a unary call. The response is a view of the receive buffers, so copy anything that you keep for long. */
   rawUnary(method: DescMethod, message: RawMessage, options?: RawCallOptions): Promise<Uint8Array>;
   /** Makes a server-streaming call, which starts immediately, not on iteration. Leaving the loop cancels it. */
@@ -188,6 +190,10 @@ class LaneClient implements LaneTransport {
 
   get openCalls(): number {
     return this.#calls.size;
+  }
+
+  get connectionId(): object | undefined {
+    return this.#session.connectionId;
   }
 
   get hasRoomForStream(): boolean {

@@ -104,6 +104,12 @@ export class LaneSession {
     return this.#available()?.streamsMax ?? assumedStreamsMax;
   }
 
+  /** Identifies the connection that the next call would use. Undefined unless that is open. */
+  get connectionId(): object | undefined {
+    const connection = this.#available();
+    return connection?.isOpen ? connection.opened : undefined;
+  }
+
   /** Opens a stream immediately. Returns undefined if no session is usable, and the caller must then await `ready`. */
   request(headers: readonly string[]): http2.ClientHttp2Stream | undefined {
     const connection = this.#available();

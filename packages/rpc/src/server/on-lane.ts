@@ -3,7 +3,7 @@
  * with one decode and one encode and bypasses Connect. Connect and gRPC-Web clients go through the bridge. Streaming
  * calls are unaffected.
  *
- * The only call context that these handlers receive is the abort signal.
+ * The only call context that these handlers receive is the abort signal, and the values that hold the caller's rights.
  */
 import {
   create,
@@ -18,7 +18,7 @@ import type { HandlerContext } from '@connectrpc/connect';
 import { DomainError } from '@fleetmq/shared';
 import { type RawRoute, rawUnary, type ServiceRoutes } from '../call/routes.ts';
 
-type Handler = (request: Message, context: Pick<HandlerContext, 'signal'>) => Message | Promise<Message>;
+type Handler = (request: Message, context: Pick<HandlerContext, 'signal' | 'values'>) => Message | Promise<Message>;
 
 export function onLane({ service, typed, raw }: ServiceRoutes): ServiceRoutes {
   const unary: RawRoute[] = [];
@@ -32,8 +32,8 @@ export function onLane({ service, typed, raw }: ServiceRoutes): ServiceRoutes {
 }
 
 function unaryRoute(method: DescMethodUnary, handler: Handler): RawRoute {
-  return rawUnary(method, async (bytes, { signal }) => {
-    const answer = await handler(decodeRequest(method, bytes), { signal });
+  return rawUnary(method, async (bytes, { signal, values }) => {
+    const answer = await handler(decodeRequest(method, bytes), { signal, values });
     return toBinary(method.output, create(method.output, answer));
   });
 }

@@ -31,7 +31,7 @@ export interface ServiceContext {
   readonly logger: LeveledLogger;
   /** Aborts as soon as the process is asked to stop, even during startup. */
   readonly stopping: AbortSignal;
-  /** Reports a fatal error, which shuts the service down with exit code 1. */
+  /** Reports a fatal error, which shuts the service down with exit code 1, or with 2 if it is INVALID_CONFIG. */
   readonly fail: (reason: string, error?: unknown) => void;
   /** Returns the ID of the controller in the same process while it has current metadata, and otherwise 0. */
   readonly localControllerId?: (() => number) | undefined;
@@ -45,8 +45,20 @@ export interface ServiceContext {
   readonly isBrokerRunning?: ((brokerId: number) => boolean) | undefined;
   /** Shared by the services of one process. Without it, each use of memory has only its own limit. */
   readonly memoryBudget?: MemoryBudget | undefined;
-  /** Set in a `fleetmq server` with `cluster.address`: its client port, and its CA's certificate as PEM, or '' in open mode. */
-  readonly server?: { readonly host: string; readonly port: number; ca(): string } | undefined;
+  /** Set in a `fleetmq server` with `cluster.address`. */
+  readonly server?: ServerFacts | undefined;
+}
+
+interface ServerFacts {
+  readonly host: string;
+  /** The port of its client listener. */
+  readonly port: number;
+  /** Whether `host` is a loopback address on this machine. */
+  readonly isLoopback?: boolean;
+  /** Returns the trusted CAs as PEM, or '' in open mode. */
+  ca(): string;
+  /** Returns a hash of the public key of the CA whose private key it has, or '' in open mode. */
+  authorityHash?(): string;
 }
 
 export interface ServiceDefinition<Schema extends ConfigSchema, Service extends AsyncDisposable = AsyncDisposable> {
@@ -262,7 +274,7 @@ function listenForEnding(logger: LeveledLogger, deadlineMs: number): Ending {
     stopping: controller.signal,
     asked: asked.promise,
     fail: (reason, error) => {
-      process.exitCode = EXIT.failed;
+      process.exitCode = isDomainError(error) && error.code === 'INVALID_CONFIG' ? EXIT.config : EXIT.failed;
       logger.error({ error, reason }, 'fatal error; shutting down');
       stop();
     },

@@ -23,6 +23,7 @@ import {
   importIdOf,
   importLevel,
   importPositionsLevel,
+  invitationOriginLevel,
   kafkaAclsLevel,
   kafkaOperations,
   serversLevel,
@@ -30,7 +31,7 @@ import {
   subjectRevocationLevel,
 } from '@fleetmq/metadata/internal';
 import { queuesTopic, unreachable } from '@fleetmq/shared';
-import type { MetadataCommand } from './commands.ts';
+import type { AdjustReassignment, AlterServers, MetadataCommand } from './commands.ts';
 
 interface Requirement {
   readonly level: number;
@@ -84,7 +85,7 @@ function requirementsOf(command: MetadataCommand): readonly Requirement[] {
       ];
     case 'alter-servers':
     case 'adjust-reassignment':
-      return [serversLevel];
+      return serverRequirements(command);
     case 'demote-broker':
       return [demotionLevel];
     case 'alter-schemas':
@@ -127,6 +128,12 @@ function requirementsOf(command: MetadataCommand): readonly Requirement[] {
     default:
       return unreachable(command);
   }
+}
+
+function serverRequirements(command: AlterServers | AdjustReassignment): Requirement[] {
+  const hasOrigins =
+    command.kind === 'alter-servers' && command.registry.invitations.some(({ origin }) => origin !== undefined);
+  return [serversLevel, ...when(hasOrigins, invitationOriginLevel.level, "recording an invitation's creator")];
 }
 
 function when(applies: boolean, level: number, what: string): readonly Requirement[] {

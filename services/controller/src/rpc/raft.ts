@@ -24,8 +24,10 @@ import { type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { DomainError } from '@fleetmq/shared';
 import type { GatewayWatches } from '../shell/metadata/gateway-watches.ts';
 import type { ClusterName } from '../shell/quorum/cluster-name.ts';
+import type { DirectoryCheck } from '../shell/quorum/directory-check.ts';
 import type { MemberChanges } from '../shell/quorum/member-changes.ts';
 import type { MemberStatus } from '../shell/quorum/member-status.ts';
+import type { PeerChecks } from '../shell/quorum/peer-checks.ts';
 import type { Quorum } from '../shell/quorum/quorum.ts';
 import type { LinearReads } from '../shell/raft/linear-reads.ts';
 import type { RaftDriver } from '../shell/raft/raft-driver.ts';
@@ -47,6 +49,8 @@ export interface RaftRoutesOptions {
   readonly members: MemberChanges;
   readonly memberStatus: MemberStatus;
   readonly gateways: GatewayWatches;
+  readonly peerChecks: PeerChecks;
+  readonly checkDirectory: DirectoryCheck;
   readonly clusterName: Pick<ClusterName, 'known'>;
 }
 
@@ -72,6 +76,7 @@ export function raftRoutes(options: RaftRoutesOptions): ServiceRoutes {
       async appendEntries(bytes: Uint8Array, { signal }: { signal: AbortSignal }) {
         const request = fromBinary(AppendEntriesRequestSchema, bytes);
         checkVersion(request.version);
+        options.checkDirectory(request);
         const ends = await endsOf(request.envelope, { kind: 'leader' });
         const answer = await inbox.ask(wire.appendFromProto(request, ends), { signal });
         return toBinary(AppendEntriesResponseSchema, wire.appendResponse(answer, identity.answerTo(request.envelope)));
@@ -130,12 +135,15 @@ function operatorCalls(options: RaftRoutesOptions): OperatorCalls {
     },
     async getConfiguration(request, { signal }) {
       if (request.linearizable) await reads.read(signal);
+      const { checkControllerIds: ids } = request;
+      const peerCheck = ids.length === 0 ? undefined : await options.peerChecks.check(ids, signal);
       const { known: clusterId } = clusterName;
       return quorumToProto(quorum.report(), {
         diskId: identity.diskOf(controllerId) ?? '',
         state: memberStatus.state,
         clusterId,
         watchers: options.gateways.list(),
+        peerCheck,
       });
     },
     async readIndex(request, { signal }) {

@@ -3,7 +3,7 @@
 import type { Transport } from '@connectrpc/connect';
 import type { RaftOptions } from '@fleetmq/raft';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
-import type { Checksum, Clock, Logger, Random, Timers } from '@fleetmq/shared';
+import type { Checksum, Clock, DomainError, Logger, Random, Timers } from '@fleetmq/shared';
 import type { Conditions, StorageGuard } from '@fleetmq/shared/internal';
 import type { DataFolder, ServiceContext } from '@fleetmq/shared/node';
 import type { ControllerConfig } from '../config.ts';
@@ -18,6 +18,8 @@ export interface NodePorts {
   readonly logger: Logger;
   /** Called once, when the node cannot continue. It has stopped participating. */
   readonly onFatal: (error: unknown) => void;
+  /** Called once, with advice, if a leader's message shows that the data directory was wiped or is an old copy. */
+  readonly onStaleDirectory?: ((error: DomainError) => void) | undefined;
   /** See `ServiceContext`. */
   readonly dataLoss?: AbortController | undefined;
   /** See `ServiceContext`. */

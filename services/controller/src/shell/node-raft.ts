@@ -3,7 +3,7 @@
  * each other, so none is called until all have been constructed.
  */
 import { MetadataImage } from '@fleetmq/metadata';
-import { emptyConfState, noIndex, noTerm, type RaftLogger } from '@fleetmq/raft';
+import { emptyConfState, memberIds, noIndex, noTerm, type RaftLogger } from '@fleetmq/raft';
 import { DomainError, type Logger, type LogIndex, type Term, whenAborted } from '@fleetmq/shared';
 import type { Membership } from '../domain/membership.ts';
 import type { PeerAddress } from '../domain/peers.ts';
@@ -15,6 +15,7 @@ import { createAsk, createMembership } from './node-members.ts';
 import type { NodePorts, Start } from './node-ports.ts';
 import { AddressBook } from './quorum/address-book.ts';
 import { ClusterName } from './quorum/cluster-name.ts';
+import { PeerChecks } from './quorum/peer-checks.ts';
 import { Quorum } from './quorum/quorum.ts';
 import { watchForDiskStall } from './raft/disk-stall-watch.ts';
 import { LeaderProbe, type LeaderProbeOptions } from './raft/leader-probe.ts';
@@ -134,8 +135,26 @@ export async function createRaft(start: Start, storage: DiskRaftStorage, stateMa
     forgetLeader,
     ask,
   });
-  const consensus = { driver, leadership, inbox, snapshots, proposals, reserve, reads };
+  const peerChecks = createPeerChecks(start, { driver, clusterName, reserve, transportTo });
+  const consensus = { driver, leadership, inbox, snapshots, proposals, reserve, reads, peerChecks, transportTo };
   return { ...consensus, ...quorumMembers, identity, quorum, addresses, ask, loaded, clusterName };
+}
+
+function createPeerChecks(
+  { config }: Start,
+  parts: { readonly driver: RaftDriver; readonly clusterName: ClusterName; readonly reserve: DiskReserve } & Pick<
+    RaftPeersOptions,
+    'transportTo'
+  >,
+): PeerChecks {
+  const { driver, clusterName, reserve, transportTo } = parts;
+  return new PeerChecks({
+    controllerId: config.node.id,
+    clusterId: () => clusterName.known,
+    memberIds: () => memberIds(driver.confState),
+    transportTo,
+    isOutOfSpace: () => reserve.isExhausted,
+  });
 }
 
 /**

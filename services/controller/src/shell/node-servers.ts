@@ -2,12 +2,14 @@
 import type { Start } from './node-ports.ts';
 import type { RaftParts } from './node-raft.ts';
 import type { ServiceParts } from './node-services.ts';
+import { LossJudge } from './servers/loss-judge.ts';
 import { ServerAdmin } from './servers/server-admin.ts';
 import { ServerPlanner } from './servers/server-planner.ts';
 
 export interface ServerParts {
   readonly servers: ServerAdmin;
   readonly planner: ServerPlanner;
+  readonly judge: LossJudge;
 }
 
 export function createServers(
@@ -19,5 +21,6 @@ export function createServers(
   const planner = opened.use(
     new ServerPlanner({ ...parts, conditions, bytesPerSecond: config.balance['bytes-per-second'] }),
   );
-  return { planner, servers: new ServerAdmin({ ...parts, planner, controllerId: config.node.id }) };
+  const judge = opened.use(new LossJudge(parts));
+  return { planner, judge, servers: new ServerAdmin({ ...parts, planner, judge, controllerId: config.node.id }) };
 }

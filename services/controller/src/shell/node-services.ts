@@ -1,6 +1,8 @@
 /** Wires up the services that a node offers to brokers, gateways and operators on top of its consensus layer. */
 
-import type { MetadataImage } from '@fleetmq/metadata';
+import { createClient } from '@connectrpc/connect';
+import { ControllerRaftService } from '@fleetmq/gen/controller/raft';
+import { apiVersion, type MetadataImage } from '@fleetmq/metadata';
 import { readPasswordFile } from '@fleetmq/security/login';
 import { DomainError, type LogIndex } from '@fleetmq/shared';
 import { defaultPlanLimits } from '../domain/planning/plan.ts';
@@ -153,6 +155,11 @@ function maintainSecurity(
     throw new DomainError('INVALID_CONFIG', 'security.bootstrap.reset needs security.bootstrap.password-file');
   }
   if (mode === 'open' && file === undefined) return;
+  const takeOver = (leaderId: number): Promise<unknown> =>
+    createClient(ControllerRaftService, raft.transportTo(leaderId)).transferControllerLeadership(
+      { version: apiVersion, targetId: config.node.id },
+      { timeoutMs: 3 * config.raft['election-timeout-ms'] },
+    );
   const maintenance = new SecurityMaintenance({
     ...ports,
     conditions,
@@ -161,6 +168,7 @@ function maintainSecurity(
     proposals: raft.proposals,
     isSecured: mode === 'secured',
     resetsAdministrator: bootstrap.reset,
+    takeOver: ports.server && takeOver,
     administrator: file === undefined ? undefined : { name: bootstrap.user, password: () => readPasswordFile(file) },
   });
   opened.use(maintenance);

@@ -19,6 +19,7 @@ import { createRaft, openStorage, type RaftParts } from './node-raft.ts';
 import { createServers, type ServerParts } from './node-servers.ts';
 import { createServices, type ServiceParts } from './node-services.ts';
 import { AddressBook } from './quorum/address-book.ts';
+import { type DirectoryCheck, directoryCheck } from './quorum/directory-check.ts';
 import { guardFolder } from './storage/guarded-folder.ts';
 import type { DiskRaftStorage } from './storage/raft-storage.ts';
 
@@ -33,6 +34,7 @@ export interface ControllerNode extends AsyncDisposable, RaftParts, ServiceParts
   readonly clock: Clock;
   readonly conditions: Conditions;
   readonly guard: StorageGuard;
+  readonly checkDirectory: DirectoryCheck;
   /** Starts participating in Raft. Call this once, after the listeners are open. */
   start(): void;
 }
@@ -53,13 +55,14 @@ export async function createNode(
   requireKnown(storage, new AddressBook(endpoints, stateMachine.membership));
   const raft = await createRaft(start, storage, stateMachine);
   const services = createServices(start, stateMachine, raft);
-  const { servers, planner } = createServers(start, raft, services);
+  const { servers, planner, judge } = createServers(start, raft, services);
   const { leadership, clusterName } = raft;
   stateMachine.addListener({
     onEvents: (events, version, timestampMs) => {
       services.feed.add(events, version, timestampMs);
       services.reassignments.onEvents(events);
       planner.onChange();
+      judge.onChange();
       clusterName.check();
     },
     onRestore: () => {
@@ -85,7 +88,7 @@ export async function createNode(
   raft.memberStatus.check();
   const image = (): MetadataImage => raft.loaded.image;
   const gate = opened.use(new AccessGate({ ...ports, mode: config.security.mode, metadata: image }));
-  watchController(conditions, { ...raft, ...services, config, clock: ports.clock, image });
+  watchController(conditions, { ...raft, ...services, judge, config, clock: ports.clock, image });
   opened.use(conditions.sample(ports.timers));
   const parts = opened.move();
   return {
@@ -100,6 +103,8 @@ export async function createNode(
     ...services,
     servers,
     planner,
+    judge,
+    checkDirectory: directoryCheck(raft, ports),
     start: () => raft.driver.start(),
     [Symbol.asyncDispose]: () => parts.disposeAsync(),
   };

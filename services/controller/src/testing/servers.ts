@@ -67,7 +67,10 @@ export class ServerModel {
       features: image.cluster.features,
     };
     this.invite(applicant.secretHash);
-    this.machine.do({ kind: 'alter-servers', registry: planAdmission(image, applicant, 0) });
+    this.machine.do({
+      kind: 'alter-servers',
+      registry: planAdmission(image, applicant, { nowMs: 0, whyEnded: () => undefined }),
+    });
   }
 
   start(server: number, host = `host-${server}`): void {

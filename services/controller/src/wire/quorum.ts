@@ -11,6 +11,7 @@ import { type FeatureLevels, supportedFeatures } from '@fleetmq/metadata';
 import { durationToProto } from '@fleetmq/metadata/wire';
 import type { ProgressState } from '@fleetmq/raft';
 import type { MemberProgress, QuorumReport } from '../domain/quorum-report.ts';
+import type { PeerCheck } from '../domain/servers/loss-risk.ts';
 import { memberToProto } from './membership.ts';
 import { configurationToProto } from './raft-entries.ts';
 
@@ -26,9 +27,10 @@ export interface OwnState {
   readonly state: string;
   readonly clusterId: string;
   readonly watchers: readonly { readonly watcher: string; readonly features: FeatureLevels }[];
+  readonly peerCheck?: PeerCheck | undefined;
 }
 
-export function quorumToProto(report: QuorumReport, own: OwnState): GetConfigurationResponse {
+export function quorumToProto(report: QuorumReport, { peerCheck: check, ...own }: OwnState): GetConfigurationResponse {
   return create(GetConfigurationResponseSchema, {
     configuration: reportedConfiguration(report),
     leaderId: report.leaderId,
@@ -41,6 +43,7 @@ export function quorumToProto(report: QuorumReport, own: OwnState): GetConfigura
     controllerId: report.controllerId,
     features: Object.fromEntries(supportedFeatures),
     ...own,
+    ...(check && { peerCheck: { ...check, reachedIds: [...check.reachedIds], missedIds: [...check.missedIds] } }),
     watchers: own.watchers.map(({ watcher, features }) => ({ watcher, features: Object.fromEntries(features) })),
   });
 }

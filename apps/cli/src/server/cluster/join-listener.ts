@@ -3,7 +3,7 @@ import { loadAuthority, localSecurityDirectory } from '@fleetmq/certificates';
 import type { Controller } from '@fleetmq/controller/service';
 import { type JoinClusterRequest, type JoinClusterResponse, JoinService } from '@fleetmq/gen/controller/join';
 import { authorityOf } from '@fleetmq/metadata/link';
-import { openTransportSecurity, typedRoutes } from '@fleetmq/rpc';
+import { connectionKey, openTransportSecurity, typedRoutes } from '@fleetmq/rpc';
 import { DomainError, isDomainError, type Logger } from '@fleetmq/shared';
 import { joinPortOf } from '../ports.ts';
 import type { Membership } from './membership.ts';
@@ -34,15 +34,19 @@ export async function openJoinListener(options: JoinListenerOptions, opened: Asy
   let refusals = 0;
   let logAtMs = 0;
   const routes = typedRoutes(JoinService, {
-    joinCluster: (request, { signal }) =>
-      admit(request, options, signal).catch((error: unknown) => {
+    getTime: () => ({ timeMs: BigInt(Date.now()) }),
+    joinCluster(request, { signal, values }) {
+      // The request's host is only what the caller claims.
+      const audit = logger.child({ source: values.get(connectionKey).address });
+      return admit(request, { ...options, logger: audit }, signal).catch((error: unknown) => {
         if (!isDomainError(error) || error.retriable) throw error;
         refusals++;
         if (performance.now() < logAtMs) throw error;
         logAtMs = performance.now() + refusalLogMs;
-        logger.warn({ audit: true, host: request.host.slice(0, 253), reason: error.message, refusals }, 'join refused');
+        audit.warn({ audit: true, host: request.host.slice(0, 253), reason: error.message, refusals }, 'join refused');
         throw error;
-      }),
+      });
+    },
   });
   const security = opened.use(
     await openTransportSecurity({ settings, node: { role: 'controller', id: serverId, host }, logger }),
@@ -77,5 +81,11 @@ async function admit(
   const peers = others.map((peer) => `${peer.controllerId}@${authorityOf(peer)}`);
   const authority =
     membership.mode === 'secured' ? await loadAuthority(localSecurityDirectory(membership.folder)) : undefined;
-  return { serverId, peers, caCert: membership.readCa(), caKey: authority?.key ?? '' };
+  return {
+    serverId,
+    peers,
+    caCert: membership.readCa(),
+    caKey: authority?.key ?? '',
+    settings: membership.sharedSettings,
+  };
 }

@@ -11,7 +11,7 @@ import { type JoinClusterRequest, type JoinClusterResponse, JoinService } from '
 import type { Invitation } from '@fleetmq/gen/controller/servers';
 import { supportedFeatures } from '@fleetmq/metadata';
 import { createLaneTransport, fromConnectError } from '@fleetmq/rpc';
-import { DomainError, type ErrorName } from '@fleetmq/shared';
+import { connectionFaultOf, DomainError, type ErrorName } from '@fleetmq/shared';
 import { openNodeDisk, type ServiceContext } from '@fleetmq/shared/node';
 import { type Member, writeMember } from './member-file.ts';
 
@@ -19,6 +19,7 @@ export interface Joiner {
   readonly folder: string;
   readonly address: string;
   readonly port: number;
+  readonly isLoopback: boolean;
   /** What an earlier attempt has stored. */
   readonly earlier: Member | undefined;
 }
@@ -30,6 +31,8 @@ const callMs = 10_000;
 const retryMs = 2_000;
 /** The process then exits, and its supervisor tries again. */
 const joinMs = 60_000;
+/** A mistake that waiting is unlikely to correct ends the join after this long. */
+const mistakeMs = 6_000;
 /** The leader's own decisions, which no retry changes. */
 const refusals: readonly ErrorName[] = ['UNAUTHENTICATED', 'INVALID_REQUEST', 'UNSUPPORTED_VERSION', 'LIMIT_EXCEEDED'];
 
@@ -52,33 +55,45 @@ export async function joinCluster(invitation: Invitation, joiner: Joiner, contex
     port,
     features: Object.fromEntries(supportedFeatures),
   };
-  const { serverId, peers, caCert, caKey } = await callLeader(invitation, request, context);
+  const mistake = loopbackMistake(invitation, joiner);
+  const { serverId, peers, caCert, caKey, settings } = await callLeader(invitation, request, mistake, context);
   if (identity.mode === 'secured') {
     const directory = localSecurityDirectory(folder);
     await saveCertificate(directoryFiles(directory, 'ca'), { cert: caCert, key: caKey });
     await (await openNodeDisk(directory)).syncFolder('');
   }
-  const member = { ...identity, state: 'admitted', serverId, peers } as const;
+  const member = { ...identity, state: 'admitted', serverId, peers, settings } as const;
   await writeMember(folder, member);
   context.logger.info({ clusterId, server: serverId }, 'joined the cluster');
   return member;
 }
 
+/** Servers on one machine may mix both kinds of address, so this matters only if the join fails. */
+function loopbackMistake(invitation: Invitation, { address, isLoopback }: Joiner): string | undefined {
+  const advice = 'use an IP address as its cluster.address, or correct /etc/hosts there';
+  if (isLoopback && !invitation.isLoopback) return `${address} is a loopback address on this machine: ${advice}`;
+  if (isLoopback || !invitation.isLoopback) return undefined;
+  return `the inviting server listens on a loopback address: ${advice}, restart it, and create another invitation`;
+}
+
 async function callLeader(
   invitation: Invitation,
   request: Request,
+  knownMistake: string | undefined,
   { logger, stopping }: Context,
 ): Promise<JoinClusterResponse> {
-  const deadlineMs = performance.now() + joinMs;
+  const startMs = performance.now();
+  let mistake = knownMistake;
   const addresses = new Set(invitation.joinAddresses);
   const reasons = new Map<string, string>();
-  while (performance.now() < deadlineMs) {
+  while (performance.now() < startMs + (mistake === undefined ? joinMs : mistakeMs)) {
     for (const address of addresses) {
       try {
         return await call(address, invitation, request, stopping);
       } catch (thrown) {
         stopping.throwIfAborted();
         const { code, message, retriable, leaderHint } = fromConnectError(ConnectError.from(thrown));
+        if (connectionFaultOf(thrown) === 'server-certificate-dates') mistake = "correct both machines' clocks";
         if (refusals.includes(code) && !retriable)
           throw new DomainError('INVALID_CONFIG', `cannot join the cluster at ${address}: ${message}`);
         // The leader may have joined after the invitation was created.
@@ -91,7 +106,9 @@ async function callLeader(
     await delay(retryMs, undefined, { signal: stopping });
   }
   const list = Array.from(reasons, ([address, reason]) => `${address}: ${reason}`).join('; ');
-  throw new DomainError('NOT_AVAILABLE', `no server of the invitation's cluster has admitted this one (${list})`);
+  const problem = `no server of the invitation's cluster has admitted this one (${list})`;
+  if (mistake === undefined) throw new DomainError('NOT_AVAILABLE', problem);
+  throw new DomainError('INVALID_CONFIG', `${problem}: ${mistake}`);
 }
 
 async function call(

@@ -23,6 +23,8 @@ const memberSchema = z.object({
   mode: z.enum(['open', 'secured']),
   /** As `id@host:port`. */
   peers: z.array(z.string()),
+  /** See `shared-settings.ts`. Release 0.7.0 ignores them. */
+  settings: z.record(z.string(), z.string()).optional(),
 });
 
 export type Member = z.output<typeof memberSchema>;

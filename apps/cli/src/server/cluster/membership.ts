@@ -1,4 +1,5 @@
 /** A server's place in a cluster: it joins if necessary, assigns its services' IDs and addresses, and stops the process once it is removed. */
+import { createPublicKey, hash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { directoryFiles, localSecurityDirectory } from '@fleetmq/certificates';
@@ -8,14 +9,19 @@ import { authorityOf } from '@fleetmq/metadata/link';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { type ServiceContext, valueAt } from '@fleetmq/shared/node';
 import type { FleetRole } from '@fleetmq/shared/runtime/fleet';
-import { exitCode } from '../../failure.ts';
 import type { ServerConfig } from '../config.ts';
 import { controllerPortOf } from '../ports.ts';
+import { clockError } from './clock-check.ts';
 import { readInvitation } from './invitation.ts';
 import { joinCluster, modeOfInvitation } from './join.ts';
 import { type Member, readMember, writeMember } from './member-file.ts';
-import { holdPorts } from './reachability.ts';
-import { planStart, removedText } from './start-plan.ts';
+import { holdPorts, isLoopback, requireUnclaimed } from './reachability.ts';
+import { applicable, type SharedSettings, settingsToShare, withSettings } from './shared-settings.ts';
+import { hasData, planStart, removedText } from './start-plan.ts';
+
+interface Place extends Pick<Member, 'address' | 'mode'> {
+  readonly isLoopback: boolean;
+}
 
 const removalCheckMs = 500;
 /** Writes then resume within 3 s after a machine has frozen, and a process may still stall for 2 s. */
@@ -25,6 +31,9 @@ export class Membership {
   readonly folder: string;
   readonly address: string;
   readonly mode: Member['mode'];
+  /** What a machine inherits if this server admits it. */
+  readonly sharedSettings: SharedSettings;
+  readonly #isLoopback: boolean;
   /** Undefined while this is the only server that the cluster has had. */
   #member: Member | undefined;
   readonly #ownController: string;
@@ -33,7 +42,8 @@ export class Membership {
 
   private constructor(
     config: ServerConfig,
-    { address, mode }: Pick<Member, 'address' | 'mode'>,
+    { isSet = () => false }: ServiceContext,
+    { address, mode, isLoopback }: Place,
     member: Member | undefined,
   ) {
     mkdirSync(config.data.folder, { recursive: true });
@@ -41,6 +51,8 @@ export class Membership {
     this.folder = realpathSync(config.data.folder);
     this.address = address;
     this.mode = mode;
+    this.sharedSettings = settingsToShare(config, member?.settings ?? {}, isSet);
+    this.#isLoopback = isLoopback;
     this.#member = member;
     this.#ownController = authorityOf({ host: address, port: controllerPortOf(config.listen.client.port) });
   }
@@ -50,21 +62,29 @@ export class Membership {
     const folder = resolve(config.data.folder);
     const member = readMember(folder);
     const invitation = invitationOf(config, member);
+    const entries = existsSync(folder) ? readdirSync(folder) : [];
     const plan = planStart({
       folder,
-      entries: existsSync(folder) ? readdirSync(folder) : [],
+      entries,
       member,
+      isRecovery: config.quorum.recover,
       address: config.cluster.address,
       mode: config.security.mode,
       invitation: invitation && { clusterId: invitation.clusterId, mode: modeOfInvitation(invitation) },
     });
     if (plan.kind === 'alone') return undefined;
     checkSettings(config);
-    if (plan.kind !== 'join') return new Membership(config, plan, member);
     const { port } = config.listen.client;
+    const place = { ...plan, isLoopback: await isLoopback(plan.address) };
+    if (place.isLoopback && !isLiteralLoopback(plan.address)) {
+      const text = 'cluster.address resolves to a loopback address here, so no other machine can reach this server';
+      context.logger.warn({ address: plan.address }, `${text}: use an IP address, or correct /etc/hosts`);
+    }
+    if (plan.kind === 'first' && !hasData(entries)) await requireUnclaimed(plan.address, port, context.stopping);
+    if (plan.kind !== 'join') return new Membership(config, context, place, member);
     await using _ports = await holdPorts(plan.address, port);
-    const joiner = { folder, address: plan.address, port, earlier: member };
-    return new Membership(config, plan, await joinCluster(invitation as Invitation, joiner, context));
+    const joiner = { ...place, folder, port, earlier: member };
+    return new Membership(config, context, place, await joinCluster(invitation as Invitation, joiner, context));
   }
 
   get serverId(): number {
@@ -87,19 +107,32 @@ export class Membership {
       : readFileSync(directoryFiles(localSecurityDirectory(this.folder), 'ca').certFile, 'utf8');
   }
 
+  /** What the controller must know about its server. */
+  factsAt(port: number): ServiceContext['server'] {
+    const authorityHash = (): string => {
+      if (this.mode === 'open') return '';
+      const key = createPublicKey(readFileSync(directoryFiles(localSecurityDirectory(this.folder), 'ca').keyFile));
+      return hash('sha256', key.export({ type: 'spki', format: 'der' }));
+    };
+    return { host: this.address, port, isLoopback: this.#isLoopback, ca: () => this.readCa(), authorityHash };
+  }
+
   /**
    * Unless the user has chosen the client listener's addresses, it gains the cluster's. Servers on loopback addresses share one
    * machine, so each keeps to its own.
    */
-  configure(config: ServerConfig, { isSet }: ServiceContext): ServerConfig {
+  configure(own: ServerConfig, { isSet = () => false, logger }: ServiceContext): ServerConfig {
+    const inherited = applicable(this.#member?.settings ?? {}, isSet);
+    if (Object.keys(inherited).length > 0) logger.info({ settings: inherited }, "using the cluster's settings");
+    const config = withAdvertisedHosts(withSettings(own, inherited), this.address);
     const client = { ...config.listen.client };
     const ops = { ...config.listen.ops };
-    const isLoopback = /^(127(\.\d+){3}|localhost)$/.test(this.address);
-    const isChosen = isSet?.('listen.client.host') || client['other-hosts'] !== undefined || client.plaintext;
+    const isLoopback = isLiteralLoopback(this.address);
+    const isChosen = isSet('listen.client.host') || client['other-hosts'] !== undefined || client.plaintext;
     if (!isChosen && !isLoopback) client['other-hosts'] = [client.host];
     if (!isChosen) client.host = this.address;
-    if (isLoopback && !isSet?.('listen.ops.host')) ops.host = this.address;
-    const isTuned = ['broker.session-timeout-ms', 'broker.heartbeat-ms'].some((key) => isSet?.(key));
+    if (isLoopback && !isSet('listen.ops.host')) ops.host = this.address;
+    const isTuned = ['broker.session-timeout-ms', 'broker.heartbeat-ms'].some((key) => isSet(key));
     const broker = { ...(valueAt(config, ['broker']) as object), 'session-timeout-ms': sessionTimeoutMs };
     const security = { ...config.security, mode: this.mode };
     return { ...config, ...(!isTuned && { broker }), listen: { ...config.listen, client, ops }, security };
@@ -131,6 +164,15 @@ export class Membership {
       void this.#leave(context);
     }, removalCheckMs);
     opened.adopt(timer, clearInterval);
+    const { signal } = opened.adopt(new AbortController(), (closing) => closing.abort());
+    if (this.mode === 'secured') void this.#checkClock(node, context, signal);
+  }
+
+  /** The only voter leads without any other server, and keeps running. */
+  async #checkClock(node: Controller['node'], { fail }: ServiceContext, signal: AbortSignal): Promise<void> {
+    const peers = node.addresses.addresses().filter(({ controllerId }) => controllerId !== this.serverId);
+    const error = await clockError(peers, this.readCa(), signal);
+    if (error !== undefined && !node.leadership.isLeader) fail(error.message, error);
   }
 
   /** From its first admission on, the first server can no longer run alone. */
@@ -142,9 +184,9 @@ export class Membership {
 
   async #leave({ logger, fail }: ServiceContext): Promise<void> {
     await this.#update('removed').catch((error: unknown) => logger.warn({ error }, 'cannot record the removal'));
-    fail(removedText(this.folder, this.serverId));
-    // A supervisor does not restart a process that exits with this code.
-    process.exitCode = exitCode.usage;
+    const text = removedText(this.folder, this.serverId);
+    // A supervisor does not restart a process that exits for this error.
+    fail(text, new DomainError('INVALID_CONFIG', text));
   }
 
   /** It writes nothing unless something has changed, so that a server can start on a full disk. */
@@ -159,6 +201,21 @@ export class Membership {
     await writeMember(this.folder, member);
     this.#member = member;
   }
+}
+
+function isLiteralLoopback(address: string): boolean {
+  return /^(127(\.\d+){3}|localhost)$/.test(address);
+}
+
+/** A gateway that listens on every address does not know which one to give to Kafka clients, but its server does. */
+function withAdvertisedHosts(config: ServerConfig, address: string): ServerConfig {
+  if (String(valueAt(config, ['kafka', 'advertise', 'all-gateways'])) !== 'true') return config;
+  const unknown = (['client', 'kafka'] as const).filter(
+    (name) =>
+      ['0.0.0.0', '::'].includes(config.listen[name].host) &&
+      valueAt(config, ['kafka', 'advertise', name, 'host']) === undefined,
+  );
+  return withSettings(config, Object.fromEntries(unknown.map((name) => [`kafka.advertise.${name}.host`, address])));
 }
 
 /** A member's settings may still name the file, after it has been deleted or emptied. */

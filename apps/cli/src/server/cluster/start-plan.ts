@@ -10,6 +10,8 @@ export interface StartFacts {
   /** The names in the data directory. */
   readonly entries: readonly string[];
   readonly member: Member | undefined;
+  /** See `quorum.recover`. */
+  readonly isRecovery?: boolean;
   readonly address: string | undefined;
   readonly mode: Member['mode'] | undefined;
   readonly invitation: Pick<Member, 'clusterId' | 'mode'> | undefined;
@@ -22,6 +24,7 @@ export type StartPlan =
 export function planStart(facts: StartFacts): StartPlan {
   const { folder, entries, member, invitation } = facts;
   if (member !== undefined && member.state !== 'joining') return planMember(facts, member);
+  if (facts.isRecovery) throw refusal(`quorum.recover: ${folder} is not the data directory of a cluster's server`);
   if (invitation !== undefined) return planJoin(facts, invitation);
   if (member !== undefined)
     throw refusal(`${folder} has begun to join a cluster: give join-file again, or empty that directory`);
@@ -33,15 +36,17 @@ export function planStart(facts: StartFacts): StartPlan {
   );
 }
 
+export function hasData(entries: readonly string[]): boolean {
+  return entries.some((name) => /^((controller|broker)-\d+|meta\.json)$/.test(name));
+}
+
 export function removedText(folder: string, serverId: number): string {
   return `server ${serverId} has been removed from its cluster: wipe ${folder}, which cannot be used again`;
 }
 
 function planJoin(facts: StartFacts, invitation: NonNullable<StartFacts['invitation']>): StartPlan {
   const { folder, entries, member, address = member?.address, mode = 'secured' } = facts;
-  const isData = (name: string): boolean =>
-    /^((controller|broker)-\d+|meta\.json)$/.test(name) || (name === 'security' && member === undefined);
-  if (entries.some(isData)) throw otherCluster(folder);
+  if (hasData(entries) || (entries.includes('security') && member === undefined)) throw otherCluster(folder);
   if (address === undefined)
     throw refusal('join-file needs cluster.address, at which the other machines reach this one');
   if (mode === invitation.mode) return { kind: 'join', address, mode };

@@ -9,6 +9,7 @@
 import {
   assertNoConflict,
   assertSafeForInternal,
+  effectiveTopicConfig,
   hasLevel,
   isInternalTopic,
   isQueue,
@@ -56,7 +57,7 @@ export interface CreateTopicPlan {
   readonly name: string;
   /** Defaults to the number of assignments, or to 1 if there are none. */
   readonly partitionCount: number | undefined;
-  /** Defaults to the smaller of 3 and the number of active brokers. */
+  /** Defaults to 3, or to what `defaultFactorOf` allows. */
   readonly replicationFactor: number | undefined;
   readonly config: ReadonlyMap<string, string>;
   /** If empty, replicas are spread across racks and brokers. */
@@ -218,12 +219,26 @@ function chooseAssignments(
   const brokers = brokerLoads(view, isInternalTopic(plan.name) ? undefined : limits.brokers);
   const activeCount = brokers.filter(({ isActive }) => isActive).length;
   if (activeCount === 0) throw new DomainError('NOT_AVAILABLE', 'no broker is active', { retryAfterMs: 500 });
-  const brokerCount = Math.max(activeCount, dependableCount(view));
-  const usual = plan.replicationFactor ?? Math.min(limits.replicationFactorDefault, brokerCount);
+  const usual = plan.replicationFactor ?? defaultFactorOf(view, plan, activeCount, limits);
   const staysOnOne = soleServerOf(view) !== undefined && choiceOf(view, plan, limits).chosenReplicas === undefined;
   // A topic's own min.insync.replicas is a request for that many replicas.
   const fewest = Number(normalizeTopicConfig(plan.config).get('min.insync.replicas') ?? 1);
   return place(view, { brokers, partitionCount, replicationFactor: staysOnOne ? Math.min(usual, fewest) : usual });
+}
+
+/**
+ * A broker that is down gets its replicas too, or the topic would keep too few after that broker has returned. With separate
+ * services, it may have been retired without being unregistered, so the topic must be able to take writes without it.
+ */
+function defaultFactorOf(view: MetadataView, plan: CreateTopicPlan, activeCount: number, limits: PlanLimits): number {
+  const whole = Math.min(limits.replicationFactorDefault, Math.max(activeCount, dependableCount(view)));
+  if (whole <= activeCount || view.cluster.servers !== undefined) return whole;
+  const { minInsyncReplicas } = effectiveTopicConfig(
+    { config: normalizeTopicConfig(plan.config) },
+    view.cluster,
+    whole,
+  );
+  return minInsyncReplicas <= activeCount ? whole : activeCount;
 }
 
 /** Until a cluster of servers has grown to three, the loss of a newcomer must not take a partition's only replica. */

@@ -15,7 +15,7 @@ import type { PeerAddress } from '../peers.ts';
 import { planLeaders } from './plan-leaders.ts';
 import { planReplicas, type ReplicaPlan } from './plan-replicas.ts';
 import { isLeaving, revised, withServer } from './registry.ts';
-import { controllerOf, describeDown, isBrokerUp, isUp, obstacleOf, type Situation, serversIn } from './situation.ts';
+import { controllerOf, describeAbsent, isBrokerUp, isUp, obstacleOf, type Situation, serversIn } from './situation.ts';
 
 export type Action =
   | AlterServers
@@ -109,7 +109,9 @@ function awaitThirdServer(situation: Situation): Step | undefined {
     return waiting(`the cluster has ${members.length} of 3 servers: add one with "fleetmq cluster invite"`);
   if (votersOf(situation).length >= 3) return undefined;
   const down = members.find((id) => !isUp(situation, id));
-  return down === undefined ? { description: 'copying the metadata to the new servers' } : waiting(describeDown(down));
+  return down === undefined
+    ? { description: 'copying the metadata to the new servers' }
+    : waiting(describeAbsent(situation, down));
 }
 
 function retire(situation: Situation, id: BrokerId): Step | undefined {

@@ -12,7 +12,7 @@ function invited() {
   return model;
 }
 
-function admission({ machine: { image } }, { nowMs = 0, ...change }) {
+function admission({ machine: { image } }, { nowMs = 0, ending, ...change }) {
   const applicant = {
     secretHash: 'fresh',
     machineHash: 'new',
@@ -20,7 +20,7 @@ function admission({ machine: { image } }, { nowMs = 0, ...change }) {
     port: 7600,
     features: image.cluster.features,
   };
-  return planAdmission(image, { ...applicant, ...change }, nowMs);
+  return planAdmission(image, { ...applicant, ...change }, { nowMs, whyEnded: () => ending });
 }
 
 for (const [name, change, expected] of [
@@ -29,6 +29,7 @@ for (const [name, change, expected] of [
   ['a known machine with a new invitation', { machineHash: 'machine-2' }, 2],
   ['an unknown secret', { secretHash: 'other', host: 'host-1' }, 'UNAUTHENTICATED'],
   ['an expired secret', { nowMs: 10 }, 'UNAUTHENTICATED'],
+  ['a secret that has ended', { ending: 'of its creator' }, 'UNAUTHENTICATED'],
   ["another machine's secret", { secretHash: 'secret-2' }, 'UNAUTHENTICATED'],
   ["another server's address", { host: 'host-1' }, 'INVALID_REQUEST'],
   ['a port without room for the other listeners', { port: 65_530 }, 'INVALID_REQUEST'],

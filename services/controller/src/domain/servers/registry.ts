@@ -22,6 +22,12 @@ export interface Applicant extends Pick<ServerImage, 'host' | 'port' | 'machineH
   readonly features: FeatureLevels;
 }
 
+export interface AdmissionMoment {
+  readonly nowMs: number;
+  /** Returns why an invitation has ended before its expiry, if it has. */
+  readonly whyEnded: (invitation: InvitationImage) => string | undefined;
+}
+
 export function serverOf(view: MetadataView, serverId: number): ServerImage | undefined {
   return view.cluster.servers?.servers.find((each) => each.serverId === serverId);
 }
@@ -42,10 +48,11 @@ export function soleServerOf(view: MetadataView): BrokerId | undefined {
   return members.find((id) => view.holding(id).replicaCount > 0) ?? members[0];
 }
 
-/** Counts the servers that a new topic's replication relies on, even while they are down. It is 0 until the cluster has grown. */
+/** Counts the brokers that a new topic's replication relies on, even while they are down. It is 0 until a cluster of servers has grown. */
 export function dependableCount(view: MetadataView): number {
   const registry = view.cluster.servers;
-  if (!registry?.hasGrown) return 0;
+  if (registry === undefined) return view.brokers().filter(({ drained }) => !drained).length;
+  if (!registry.hasGrown) return 0;
   return view.brokers().filter(({ brokerId, drained }) => !drained && serverOf(view, brokerId)?.state === 'member')
     .length;
 }
@@ -77,20 +84,22 @@ export function planInvitation(
   };
   const valid = registry.invitations.filter(({ expiresAtMs }) => expiresAtMs > nowMs);
   if (valid.length >= invitationsMax) {
-    const text = `the cluster already has ${invitationsMax} invitations: use one of them, or wait until one expires`;
+    const text = `the cluster already has ${invitationsMax} invitations: use or revoke one of them, or wait until one expires`;
     throw new LimitExceeded(text, { retriable: false });
   }
   return revised(registry, { invitations: [...valid, invitation] });
 }
 
 /** The invitation is checked first, so that a caller without one learns nothing about the cluster. */
-export function planAdmission(view: MetadataView, applicant: Applicant, nowMs: number): ServerRegistry {
+export function planAdmission(view: MetadataView, applicant: Applicant, moment: AdmissionMoment): ServerRegistry {
   const { host, port, machineHash } = applicant;
   const registry = view.cluster.servers;
   const invitation = registry?.invitations.find(({ secretHash }) => secretHash === applicant.secretHash);
-  if (registry === undefined || invitation === undefined || invitation.expiresAtMs <= nowMs) {
-    throw invalidInvitation('is unknown or has expired');
+  if (registry === undefined || invitation === undefined || invitation.expiresAtMs <= moment.nowMs) {
+    throw invalidInvitation('is unknown or has expired, or was revoked');
   }
+  const ending = moment.whyEnded(invitation);
+  if (ending !== undefined) throw invalidInvitation(`has ended, because ${ending}`);
   const known = registry.servers.find((each) => each.machineHash === machineHash);
   if (invitation.serverId !== 0 && invitation.serverId !== known?.serverId)
     throw invalidInvitation('has already been used');

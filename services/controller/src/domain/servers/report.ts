@@ -1,10 +1,10 @@
 /** Summarizes the servers and the planner's progress for an operator. `ListServersResponse` describes the fields. */
 import type { ServerImage } from '@fleetmq/metadata/internal';
 import type { CopiedBytes } from '../copy-progress.ts';
-import { type LossRisk, lossRiskOf } from './loss-risk.ts';
+import type { LossRisk } from './loss-risk.ts';
 import { topicsLeftAlone } from './plan-replicas.ts';
 import type { Plan, Step } from './planner.ts';
-import { controllerOf, describeDown, isUp, type Situation, serversIn } from './situation.ts';
+import { controllerOf, describeAbsent, isUp, obstacleOf, type Situation, serversIn } from './situation.ts';
 
 interface ServerStatus extends Pick<ServerImage, 'host' | 'port' | 'state'> {
   readonly id: number;
@@ -28,12 +28,13 @@ const leftAloneMax = 1_000;
 export function reportServers(
   situation: Situation,
   plan: Plan,
+  { isInDoubt, ...risk }: LossRisk & { readonly isInDoubt: boolean },
   bytes: CopiedBytes,
   problem: string | undefined,
 ): ServerReport {
   const { view, registry } = situation;
-  const risk = lossRiskOf(situation);
-  const step = plan.steps.find(({ action }) => action !== undefined) ?? plan.steps[0] ?? recoveryOf(situation, risk);
+  const recovery = risk.canLoseServer ? undefined : recoveryOf(situation, isInDoubt);
+  const step = plan.steps.find(({ action }) => action !== undefined) ?? plan.steps[0] ?? recovery;
   const hasFailed = step?.action !== undefined && problem !== undefined;
   return {
     servers: registry.servers.map(({ serverId: id, host, port, state }) => ({
@@ -56,11 +57,13 @@ export function reportServers(
 }
 
 /** After a failure, the planner has nothing to do, but the cluster is not safe again yet. */
-function recoveryOf(situation: Situation, { canLoseServer }: LossRisk): Step | undefined {
-  const { view } = situation;
-  if (canLoseServer) return undefined;
+function recoveryOf(situation: Situation, isInDoubt: boolean): Step | undefined {
+  const { view, fullDisks } = situation;
+  if (isInDoubt) return { description: 'checking that the servers reach each other' };
   const down = serversIn(situation, 'member').find((id) => !isUp(situation, id));
-  if (down !== undefined) return { description: describeDown(down), isWaiting: true };
+  if (down !== undefined) return { description: describeAbsent(situation, down), isWaiting: true };
+  const shortage = fullDisks[0] === undefined ? undefined : obstacleOf(situation, fullDisks[0]);
+  if (shortage !== undefined) return { description: shortage, isWaiting: true };
   const partitions = view.topics().flatMap(({ topicId }) => view.partitions(topicId));
   const isBehind = partitions.some(({ replicas, inSyncReplicas }) => inSyncReplicas.length < replicas.length);
   return isBehind ? { description: 'replicas are catching up' } : undefined;

@@ -22,7 +22,7 @@ export interface Situation {
   readonly stalled: readonly string[];
   /** See `balance.bytes-per-second`. */
   readonly bytesPerSecond: number;
-  /** False if the replica has failed, or is cut off from the others. */
+  /** False if the replica has failed, has a full disk, or is cut off from the others. */
   readonly mayLead: (brokerId: BrokerId, partition: PartitionImage) => boolean;
 }
 
@@ -49,6 +49,13 @@ export function obstacleOf({ view, fullDisks }: Situation, serverId: BrokerId): 
   if (broker?.state === 'draining')
     return `server ${serverId} is drained: run "fleetmq broker drain ${serverId} --cancel"`;
   return fullDisks.includes(serverId) ? `the disk of server ${serverId} is full: free some space` : undefined;
+}
+
+/** Advises on a server that is not up. One whose broker still sends heartbeats must not be taken for dead. */
+export function describeAbsent(situation: Situation, serverId: BrokerId): string {
+  const controller = controllerOf(situation, serverId);
+  if (controller === undefined || !isBrokerUp(situation.view, serverId)) return describeDown(serverId);
+  return `server ${serverId} is running, but its controller does not respond: open port ${controller.port} to the other servers`;
 }
 
 export function describeDown(serverId: number): string {

@@ -20,18 +20,20 @@ import {
 } from '@fleetmq/shared';
 import { mapConcurrently } from '@fleetmq/shared/internal';
 import { type DrainWork, drainWork, requireBroker, requireLife } from '../../domain/apply/apply-brokers.ts';
-import type { BrokerLife, MetadataCommand, RegisterBroker } from '../../domain/commands.ts';
+import type { BrokerLife, ElectLeader, MetadataCommand, RegisterBroker } from '../../domain/commands.ts';
 import { FailureReport } from '../../domain/failure-report.ts';
 import { planGivingUp } from '../../domain/give-up.ts';
 import type { FailedReplica, Heartbeat, HeartbeatAnswer } from '../../domain/heartbeat.ts';
 import { Liveness } from '../../domain/liveness.ts';
 import { lostSince } from '../../domain/lost-logs.ts';
 import { type LogEnd, ProvenLogs } from '../../domain/proven-logs.ts';
+import type { BrokerEvidence } from '../../domain/servers/loss-risk.ts';
 import { type MetadataView, metadataLevel } from '../../domain/view.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
 import { commandsPerTaskMax, type Proposals } from '../raft/propose.ts';
 import { BrokerVersions } from './broker-versions.ts';
 import { CutOffLeaders } from './cut-off-leaders.ts';
+import { FullDiskLeaders } from './full-disk-leaders.ts';
 import type { LeaderView } from './leader-view.ts';
 import { SlowBrokers } from './slow-brokers.ts';
 
@@ -73,7 +75,7 @@ export class BrokerSessions implements Disposable {
   readonly #liveness: Liveness;
   readonly #provenLogs = new ProvenLogs((partition, brokerId) => this.cutOff.couldCommit(partition, brokerId));
   readonly #failures = new Map<BrokerId, FailureReport>();
-  readonly #fullDisks = new Map<BrokerId, { readonly brokerEpoch: BrokerEpoch; readonly freeBytes: number }>();
+  readonly #full: FullDiskLeaders;
   /** The incarnations whose last heartbeat said that retention and compaction are paused. */
   readonly #deletionPaused = new Map<BrokerId, BrokerEpoch>();
   #isElecting = false;
@@ -92,7 +94,11 @@ export class BrokerSessions implements Disposable {
     this.versions = new BrokerVersions(options.view, options.timers);
     this.#liveness = new Liveness(options);
     this.slow = new SlowBrokers(options);
-    this.cutOff = new CutOffLeaders({ ...options, logs: this, tryPropose: (command) => this.#tryPropose(command) });
+    const tryPropose = (command: MetadataCommand): Promise<boolean> => this.#tryPropose(command);
+    this.cutOff = new CutOffLeaders({ ...options, logs: this, tryPropose });
+    // A broker that has not reported to this leader may be full too.
+    const mayLead = (election: ElectLeader): boolean => this.#isHeard(election.targetId) && this.mayLead(election);
+    this.#full = new FullDiskLeaders({ ...options, mayLead, tryPropose });
     this.#checkMs = Math.max(10, options.sessionTimeoutMs / 10);
     this.#checkedAtMs = options.clock.monotonicMs();
     this.#ticker = options.timers.every(this.#checkMs, () => this.#check());
@@ -125,6 +131,7 @@ export class BrokerSessions implements Disposable {
     this.#noteLostPeers(beat);
     void this.slow.onHeartbeat(before, beat);
     void this.cutOff.onHeartbeat(beat);
+    void this.#full.onHeartbeat(beat);
     // A dead disk fails every log at once. Handling them sequentially would exceed the heartbeat's deadline.
     await mapConcurrently(beat.failedPartitions, commandsPerTaskMax, (failed) => this.#giveUp(beat, failed, signal));
     const caughtUp = beat.metadataVersion >= before.brokerEpoch;
@@ -182,9 +189,35 @@ export class BrokerSessions implements Disposable {
   }
 
   /** The free bytes of the broker's disk, if its current incarnation last reported that the disk is full. */
-  freeBytesIfFull({ brokerId, brokerEpoch }: BrokerLife): number | undefined {
-    const reported = this.#fullDisks.get(brokerId);
-    return reported?.brokerEpoch === brokerEpoch ? reported.freeBytes : undefined;
+  freeBytesIfFull(life: BrokerLife): number | undefined {
+    return this.#full.disks.freeBytesIfFull(life);
+  }
+
+  /** Whether an election that nobody has asked for may choose this target. */
+  mayLead(election: ElectLeader): boolean {
+    const { targetId } = election;
+    return !this.hasFailed(targetId, election) && !this.#isFull(targetId) && this.cutOff.keepsIsr(election);
+  }
+
+  evidence(): BrokerEvidence {
+    return {
+      isHeard: (brokerId) => this.#isHeard(brokerId),
+      isFull: (brokerId) => this.#isFull(brokerId),
+      isCut: (ends) => this.cutOff.isCut(ends),
+      hasFailed: (brokerId, partition) => this.hasFailed(brokerId, partition),
+    };
+  }
+
+  /** Whether its last heartbeat is recent enough for `BrokerLinks` to have the lost peers in it. */
+  #isHeard(brokerId: BrokerId): boolean {
+    const { view, clock, sessionTimeoutMs } = this.#options;
+    const broker = view().broker(brokerId);
+    return broker !== undefined && this.#liveness.isHeard(broker, (2 * sessionTimeoutMs) / 3, clock.monotonicMs());
+  }
+
+  #isFull(brokerId: BrokerId): boolean {
+    const broker = this.#options.view().broker(brokerId);
+    return broker !== undefined && this.freeBytesIfFull(broker) !== undefined;
   }
 
   /** The brokers that last reported that retention and compaction are paused, sorted by ID. */
@@ -228,7 +261,7 @@ export class BrokerSessions implements Disposable {
     this.#liveness.restart(nowMs);
     this.#provenLogs.restart();
     this.#failures.clear();
-    this.#fullDisks.clear();
+    this.#full.disks.restart();
     this.#deletionPaused.clear();
     const last = this.#handingOver;
     if (last === undefined) return;
@@ -259,11 +292,9 @@ export class BrokerSessions implements Disposable {
   }
 
   #noteFailures(beat: Heartbeat): void {
-    const { brokerId, brokerEpoch, fullDiskFreeBytes, deletionPaused } = beat;
+    const { brokerId, brokerEpoch, deletionPaused } = beat;
     if (deletionPaused === true) this.#deletionPaused.set(brokerId, brokerEpoch);
     else this.#deletionPaused.delete(brokerId);
-    if (fullDiskFreeBytes === undefined) this.#fullDisks.delete(brokerId);
-    else this.#fullDisks.set(brokerId, { brokerEpoch, freeBytes: fullDiskFreeBytes });
     if (this.#failures.get(brokerId)?.brokerEpoch !== brokerEpoch)
       this.#failures.set(brokerId, new FailureReport(brokerEpoch));
     this.#failures.get(brokerId)?.add(beat);

@@ -8,13 +8,14 @@ import type { ControllerConfig } from '../../config.ts';
 import { MinInsync } from '../../domain/min-insync.ts';
 import { isBelowMinInsync } from '../../domain/partition-health.ts';
 import { usageOf } from '../../domain/planning/capacity.ts';
-import { lossRiskOf } from '../../domain/servers/loss-risk.ts';
 import { StalledReassignments } from '../../domain/stalled-reassignments.ts';
 import type { RaftParts } from '../node-raft.ts';
 import type { ServiceParts } from '../node-services.ts';
+import type { LossJudge } from '../servers/loss-judge.ts';
 import { clusterDescription } from './cluster-description.ts';
 
 interface ControllerParts extends RaftParts, ServiceParts {
+  readonly judge: LossJudge;
   readonly config: ControllerConfig;
   readonly clock: Clock;
   readonly image: () => MetadataImage;
@@ -46,11 +47,10 @@ function* leaderFindings(parts: ControllerParts): Generator<Finding> {
     yield* nearCapacity('cluster', { used: usage[what], max: config.limits[what], what, setting: `limits.${what}` });
 }
 
-function* serverLoss({ image, quorum }: ControllerParts): Generator<Finding> {
-  const view = image();
-  if ((view.cluster.servers?.servers.length ?? 0) < 2) return;
-  const { canLoseServer, summary } = lossRiskOf({ view, controllers: quorum.members(), isJoint: false });
-  if (!canLoseServer) yield { code: 'CANNOT_LOSE_SERVER', subject: 'cluster', message: summary };
+function* serverLoss({ image, judge }: ControllerParts): Generator<Finding> {
+  if ((image().cluster.servers?.servers.length ?? 0) < 2) return;
+  const { canLoseServer, isInDoubt, summary } = judge.verdict();
+  if (!canLoseServer && !isInDoubt) yield { code: 'CANNOT_LOSE_SERVER', subject: 'cluster', message: summary };
 }
 
 function* unavailableTopics(image: MetadataImage): Generator<Finding> {

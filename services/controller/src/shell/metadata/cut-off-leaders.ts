@@ -43,12 +43,15 @@ export class CutOffLeaders {
     return this.#links.couldCommit(view(), partition, brokerId, clock.monotonicMs());
   }
 
+  isCut(ends: readonly [BrokerId, BrokerId]): boolean {
+    const { view, clock } = this.#options;
+    return this.#links.isCut(view(), ends, clock.monotonicMs());
+  }
+
   /** Whether the election's target reaches every in-sync replica, so that none would have to leave the ISR. */
   keepsIsr({ topicId, partition, targetId }: ElectLeader): boolean {
-    const [view, nowMs] = [this.#options.view(), this.#options.clock.monotonicMs()];
-    return !view
-      .partition(topicId, partition)
-      ?.inSyncReplicas.some((id) => this.#links.isCut(view, [targetId, id], nowMs));
+    const now = this.#options.view().partition(topicId, partition);
+    return !now?.inSyncReplicas.some((id) => this.isCut([targetId, id]));
   }
 
   async onHeartbeat(beat: Heartbeat): Promise<void> {

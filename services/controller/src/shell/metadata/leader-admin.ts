@@ -21,7 +21,6 @@ import { requireTopicByName } from '../../domain/planning/plan.ts';
 import { planUnclean } from '../../domain/unclean.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
 import { commandsPerTaskMax, type Proposals } from '../raft/propose.ts';
-import type { CutOffLeaders } from './cut-off-leaders.ts';
 import type { LeaderView } from './leader-view.ts';
 
 /** The maximum number of partitions in one call. */
@@ -31,7 +30,7 @@ export interface LeaderAdminOptions {
   readonly leader: LeaderView;
   readonly leadership: LeadershipState;
   readonly proposals: Pick<Proposals, 'propose'>;
-  readonly sessions: FailedLogs & { readonly cutOff: Pick<CutOffLeaders, 'keepsIsr'> };
+  readonly sessions: FailedLogs & { mayLead(election: ElectLeader): boolean };
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -77,7 +76,7 @@ export class LeaderAdmin implements Disposable {
 
   #withFitTargets(elections: readonly ElectLeader[]): readonly ElectLeader[] {
     const { sessions } = this.#options;
-    return elections.filter((each) => !sessions.hasFailed(each.targetId, each) && sessions.cutOff.keepsIsr(each));
+    return elections.filter((each) => sessions.mayLead(each));
   }
 
   async #electOne(choice: LeaderChoice, signal: AbortSignal): Promise<ElectedLeader> {

@@ -29,7 +29,7 @@ interface Administrator {
 
 export interface SecurityMaintenanceOptions {
   readonly stateMachine: Pick<StateMachine, 'image' | 'addListener'>;
-  readonly leadership: Pick<LeadershipState, 'isReady' | 'addListener'>;
+  readonly leadership: Pick<LeadershipState, 'isReady' | 'isLeader' | 'leaderId' | 'addListener'>;
   readonly proposals: Pick<Proposals, 'propose'>;
   readonly isSecured: boolean;
   readonly administrator: Administrator | undefined;
@@ -40,6 +40,8 @@ export interface SecurityMaintenanceOptions {
   readonly random: Random;
   readonly logger: Logger;
   readonly conditions?: Conditions;
+  /** Asks the leader to transfer its role to this controller, so that a reset need not be configured on every one. */
+  readonly takeOver?: ((leaderId: number) => Promise<unknown>) | undefined;
 }
 
 const sweepEveryMs = 600_000;
@@ -75,6 +77,7 @@ export class SecurityMaintenance implements Disposable {
   async #round(): Promise<void> {
     const { stateMachine, leadership, isSecured, administrator } = this.#options;
     const { cluster, security } = stateMachine.image;
+    if (this.#isResetDue && !leadership.isLeader) await this.#takeOver();
     if (!leadership.isReady || cluster.clusterId === '') return;
     const level = levelOf(cluster.features, 'metadata.version');
     if (level < 6) {
@@ -95,6 +98,15 @@ export class SecurityMaintenance implements Disposable {
     if (isSecured) await this.#try('rotate the token keys', this.#rotateKeys());
     await this.#try('remove expired revocations', this.#sweep());
     await this.#try('end an expired password', this.#endKeptPasswords());
+  }
+
+  /** It is normal for this to fail while the controller catches up. */
+  async #takeOver(): Promise<void> {
+    const { leadership, takeOver } = this.#options;
+    if (leadership.leaderId === 0) return;
+    await takeOver?.(leadership.leaderId).catch((error: Error) =>
+      this.#report('warn', `cannot reset the administrator yet, which needs a voter that leads: ${error.message}`),
+    );
   }
 
   async #create(administrator: Administrator): Promise<void> {

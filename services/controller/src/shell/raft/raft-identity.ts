@@ -105,8 +105,16 @@ export class RaftIdentity {
 
   /** Whether this node has applied the sender's removal. Throws like `check`, except that it allows non-members. */
   isRetired(envelope: RaftEnvelope | undefined): boolean {
-    const { senderId, senderDiskId } = this.#addressed(envelope);
+    return this.wasRemoved(this.#addressed(envelope));
+  }
+
+  /** Like `isRetired`, for a message that may be meant for another node. */
+  wasRemoved({ senderId, senderDiskId }: RaftEnvelope): boolean {
     return isRetired(this.#options.membership(), senderId, senderDiskId);
+  }
+
+  get controllerId(): number {
+    return this.#options.controllerId;
   }
 
   #addressed(envelope: RaftEnvelope | undefined): RaftEnvelope {

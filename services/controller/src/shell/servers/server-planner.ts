@@ -114,9 +114,7 @@ export class ServerPlanner implements AsyncDisposable {
         .map(({ brokerId }) => brokerId),
       stalled: stalls.flatMap(({ key }) => key ?? []),
       bytesPerSecond,
-      mayLead: (targetId, partition) =>
-        !sessions.hasFailed(targetId, partition) &&
-        sessions.cutOff.keepsIsr({ kind: 'elect-leader', ...partition, targetId }),
+      mayLead: (targetId, partition) => sessions.mayLead({ kind: 'elect-leader', ...partition, targetId }),
     };
   }
 

@@ -57,11 +57,16 @@ export class DiskReserve implements Disposable {
     return this.#isLow ? this.#freeBytes : undefined;
   }
 
+  /** Whether every command is rejected, including a failover. */
+  get isExhausted(): boolean {
+    return this.#isLow && this.#freeBytes < raftReserveBytes;
+  }
+
   /** Why the command is rejected now, if it is. By default, it is one that may not use the reserve. */
   refusal(command?: MetadataCommand): DomainError | undefined {
     const { reserveBytes } = this.#options;
     if (!this.#isLow) return undefined;
-    if (command !== undefined && mayUseReserve(command) && this.#freeBytes >= raftReserveBytes) return undefined;
+    if (command !== undefined && mayUseReserve(command) && !this.isExhausted) return undefined;
     const reason =
       this.#freeBytes < raftReserveBytes
         ? `even deleting a topic needs ${raftReserveBytes}: stop whatever else is filling the disk, and delete some of its files`

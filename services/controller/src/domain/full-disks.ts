@@ -1,0 +1,78 @@
+/**
+ * Tracks the full disks that brokers report, and decides which leaderships move because of them. Times are the controller
+ * leader's monotonic ones.
+ *
+ * A partition moves only if enough other in-sync replicas have space to commit, so nothing moves if all disks are full. Brokers
+ * that share a disk notice it at different times, so one must have been full for longer than the others need to report it.
+ */
+import type { PartitionImage } from '@fleetmq/metadata';
+import type { BrokerEpoch, BrokerId } from '@fleetmq/shared';
+import type { BrokerLife, ElectLeader } from './commands.ts';
+import type { Heartbeat } from './heartbeat.ts';
+import { MinInsync } from './min-insync.ts';
+import { preferredElections } from './planning/balance.ts';
+import type { MetadataView } from './view.ts';
+
+interface DiskState {
+  readonly brokerEpoch: BrokerEpoch;
+  /** Undefined once the disk has space again. */
+  readonly freeBytes: number | undefined;
+  /** When it became full, or got space again. */
+  readonly sinceMs: number;
+}
+
+/** Whether the election's target could serve the partition. */
+type MayLead = (election: ElectLeader) => boolean;
+
+/** Brokers measure their disks every 2 s. */
+const handOverAfterMs = 3_000;
+const returnAfterMs = 10_000;
+
+export class FullDisks {
+  /** A broker stays here until it has its partitions back. */
+  readonly #disks = new Map<BrokerId, DiskState>();
+
+  /** Call this when the node becomes the leader. */
+  restart(): void {
+    this.#disks.clear();
+  }
+
+  note({ brokerId, brokerEpoch, fullDiskFreeBytes: freeBytes }: Heartbeat, nowMs: number): void {
+    const before = this.#disks.get(brokerId);
+    if (before === undefined && freeBytes === undefined) return;
+    const isUnchanged = before !== undefined && (before.freeBytes === undefined) === (freeBytes === undefined);
+    this.#disks.set(brokerId, { brokerEpoch, freeBytes, sinceMs: isUnchanged ? before.sinceMs : nowMs });
+  }
+
+  /** The free bytes, if this incarnation last reported that its disk is full. */
+  freeBytesIfFull({ brokerId, brokerEpoch }: BrokerLife): number | undefined {
+    const disk = this.#disks.get(brokerId);
+    return disk?.brokerEpoch === brokerEpoch ? disk.freeBytes : undefined;
+  }
+
+  /** Returns the elections that take partitions from this broker, or give them back. `mayLead` must refuse a full broker. */
+  elections(view: MetadataView, brokerId: BrokerId, mayLead: MayLead, nowMs: number): ElectLeader[] {
+    const disk = this.#disks.get(brokerId);
+    if (disk === undefined) return [];
+    const isFull = disk.freeBytes !== undefined;
+    if (nowMs - disk.sinceMs < (isFull ? handOverAfterMs : returnAfterMs)) return [];
+    const partitions = view.partitionsOfBroker(brokerId);
+    if (isFull) {
+      const minimum = new MinInsync(view);
+      const led = partitions.filter(({ leaderId }) => leaderId === brokerId);
+      return led.flatMap((each) => handOver(view, each, minimum.of(each), mayLead));
+    }
+    if (partitions.every(({ inSyncReplicas }) => inSyncReplicas.includes(brokerId))) this.#disks.delete(brokerId);
+    return preferredElections(view).filter((each) => each.targetId === brokerId && mayLead(each));
+  }
+}
+
+function handOver(view: MetadataView, now: PartitionImage, minInsync: number, mayLead: MayLead): ElectLeader[] {
+  const { topicId, partition, leaderEpoch, leaderId, inSyncReplicas } = now;
+  const fit = inSyncReplicas
+    .filter((id) => id !== leaderId)
+    .map((targetId): ElectLeader => ({ kind: 'elect-leader', topicId, partition, targetId, leaderEpoch }))
+    .filter(mayLead);
+  const election = fit.find(({ targetId }) => view.broker(targetId)?.state === 'active');
+  return election !== undefined && fit.length >= minInsync ? [election] : [];
+}
