@@ -40,6 +40,7 @@ export async function* growthEvents(site: Site, application: Application, outage
   for (const [name, begin] of Object.entries(faults)) {
     for (const index of site.machines.keys()) yield await suffer(site, { name, begin, index, outageMs: outageMs() });
   }
+  yield await suffer(site, { name: 'full-disk', begin: fillDisk, index: 2, outageMs: outageMs() });
   yield await suffer(site, { name: 'replace', begin: destroy, index: 0, outageMs: outageMs() });
 }
 
@@ -65,6 +66,13 @@ async function join(site: Site, { services: [server] }: Machine): Promise<void> 
   await site.start([server]);
   server.configure({ 'join-file': undefined });
   rmSync('invitation');
+}
+
+async function fillDisk(site: Site, { disk }: Machine) {
+  disk.fill();
+  await using client = await site.connect();
+  await waitFor('the verdict', async () => !(await client.admin.servers.list()).canLoseServer, { intervalMs: 500 });
+  return () => disk.remove('ballast');
 }
 
 async function destroy(site: Site, machine: Machine) {
@@ -110,7 +118,7 @@ async function waitForThree(site: Site): Promise<void> {
   let listing = {};
   const isComplete = async () => {
     listing = await client.admin.servers.list();
-    return listing.activity === '' && listing.servers.filter(({ isUp, isVoter }) => isUp && isVoter).length === 3;
+    return listing.activity === '' && listing.canLoseServer;
   };
   await waitFor(() => `three servers are complete: ${JSON.stringify(listing)}`, isComplete, { intervalMs: 500 });
   assert.deepEqual(listing.leftAlone, []);

@@ -201,6 +201,7 @@ export class SimBrokers {
       backupStore: this.#store?.portOf(process),
       restoreStore: this.#restoreStore?.portOf(process),
       metrics: new MetricsRegistry(),
+      ...(this.#world.seed.keepsHeadroom && { freeBytes: async () => seat.disk.freeBytes }),
       memoryBudget: this.#world.seed.hasSmallCaches ? smallBudget(process) : undefined,
       poisonBuffers: true,
       onFatal: (error) => this.#ended(seat, life, error),

@@ -86,6 +86,8 @@ export interface FleetSeed extends ControllersSeed {
   /** Mean time until a consumer restarts. */
   readonly consumerLastsMs: number;
   readonly lagTimeMaxMs: number;
+  /** Brokers measure their free space, and report a full disk before a write fails. */
+  readonly keepsHeadroom?: boolean;
   /** The maximum bytes in flight in one direction of a stream. */
   readonly streamBytes: number;
   /** Whether log writes are durable on completion, as on Linux. Otherwise a sync follows them. */

@@ -1,5 +1,12 @@
-/** Mutants of the planner that adds and removes servers. */
-import { type Action, ServerPlanner, type Situation } from '@fleetmq/controller/internal';
+/** Mutants of the planner that adds and removes servers, and of its verdict. */
+import {
+  type Action,
+  type Evidence,
+  FullDisks,
+  LossJudge,
+  ServerPlanner,
+  type Situation,
+} from '@fleetmq/controller/internal';
 import { runServers } from '../fleet/servers/run.ts';
 import type { Plot } from '../fleet/servers/story.ts';
 import { type CatchOptions, type CatchResult, searchSeeds } from './catch.ts';
@@ -54,12 +61,54 @@ export const serverMutants: readonly ServerMutant[] = [
         steps: plan.steps.filter(({ action }) => action === undefined || !('abandonedId' in action)),
       })),
   },
+  {
+    name: 'verdict-trusts-controller-links',
+    about: 'the verdict assumes that the followers reach each other',
+    caughtBy: 'the cluster survives a loss when it says so',
+    plot: { ailments: Array(8).fill('controller port') },
+    apply: () =>
+      withEvidence((evidence) => ({
+        checkOf: () => ({
+          reachedIds: evidence.controllers.map(({ controllerId }) => controllerId),
+          missedIds: [],
+          isOutOfSpace: false,
+        }),
+      })),
+  },
+  {
+    name: 'verdict-counts-full-disks',
+    about: 'a replica counts although its disk is full',
+    caughtBy: 'the cluster survives a loss when it says so',
+    plot: { ailments: Array(4).fill('nearly full disk') },
+    apply: () => withEvidence(({ brokers }) => ({ brokers: { ...brokers, isFull: () => false } })),
+  },
+  {
+    name: 'verdict-waits-for-removed-server',
+    about: 'the verdict wants a report from every broker that the cluster has ever had',
+    caughtBy: 'the verdict is yes once all faults have healed',
+    apply: () =>
+      withEvidence(({ view, brokers }) => {
+        const hasRemoved = (view.cluster.servers?.nextId ?? 0) - 1 > view.brokers().length;
+        return hasRemoved ? { brokers: { ...brokers, isHeard: () => false } } : {};
+      }),
+  },
+  {
+    name: 'full-leader-stays',
+    about: 'a broker whose disk is full keeps its partitions',
+    caughtBy: 'one full disk stops no writes',
+    plot: { ailments: ['nearly full disk'] },
+    apply: () => method(FullDisks.prototype, 'elections').withAnswer(() => []),
+  },
 ];
 
 /** The mutants need only the faults that the story itself has. */
 export function catchServerMutant(mutant: ServerMutant, options: CatchOptions): Promise<CatchResult> {
   const run = (seed: number): ReturnType<typeof runServers> => runServers({ seed, faultsMs: 0, plot: mutant.plot });
   return searchSeeds(mutant, options, run, run);
+}
+
+function withEvidence(change: (evidence: Evidence) => Partial<Evidence>): () => void {
+  return method(LossJudge.prototype, 'evidence').withAnswer((evidence) => ({ ...evidence, ...change(evidence) }));
 }
 
 function withFirstAction(choose: (situation: Situation) => Action | undefined): () => void {

@@ -11,7 +11,7 @@ import { MemberHistory } from '../../controllers/member-history.ts';
 import type { CrashKind } from '../../disk.ts';
 import { twist } from '../../mutants/mutant.ts';
 import { SimBrokers } from '../brokers.ts';
-import { addressesOfBroker, type FleetWorld, gatewayAddress, internalListener } from '../world.ts';
+import { addressesOfBroker, clientListener, type FleetWorld, gatewayAddress, internalListener } from '../world.ts';
 
 const ignore = (): void => undefined;
 
@@ -81,6 +81,19 @@ export class Machines {
         network.cut(other, own);
       }
     }
+  }
+
+  /** Keeps one machine from one port of another, as a firewall's rule does. */
+  cutPort(from: number, to: number, port: 'controller' | 'broker'): void {
+    const { network, counts } = this.#world;
+    counts.add('fault: cut port');
+    if (port === 'controller') network.cut(from, to);
+    network.cut(clientListener + from, port === 'controller' ? to : internalListener + to);
+  }
+
+  setFreeBytes(id: number, freeBytes: number): void {
+    if (Number.isFinite(freeBytes)) this.#world.counts.add('fault: full disk');
+    this.#brokers.seat(id).disk.freeBytes = freeBytes;
   }
 
   /** Called after every event. A server exits when its controller has been removed, or its broker would be refused. */

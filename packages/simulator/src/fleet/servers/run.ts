@@ -5,6 +5,7 @@ import { newWorld, resultOf, watchingRejections } from '../../run-world.ts';
 import { oneOf } from '../operations.ts';
 import { type FleetSeed, fleetSeed } from '../seed.ts';
 import type { FleetWorld } from '../world.ts';
+import { ailments } from './bluff.ts';
 import { Machines } from './machines.ts';
 import { type Plot, Story } from './story.ts';
 
@@ -17,12 +18,12 @@ export interface ServersRunOptions {
 }
 
 /** How long a run may take besides its fault phase. */
-const calmMs = 300_000;
+const calmMs = 420_000;
 
 export async function runServers({ seed, faultsMs = 50_000, print, plot }: ServersRunOptions): Promise<RunResult> {
   const drawn = fleetSeed(seed);
   const network = { ...drawn.network, lossRate: 0, straggleRate: 0 };
-  const values: FleetSeed = { ...drawn, network, faultsMs, controllers: 1, spares: 4, brokers: 5 };
+  const values: FleetSeed = { ...drawn, network, faultsMs, controllers: 1, spares: 4, brokers: 5, keepsHeadroom: true };
   const world: FleetWorld = newWorld(values, {
     print,
     keepaliveMs: drawn.keepaliveMs,
@@ -42,7 +43,7 @@ export async function runServers({ seed, faultsMs = 50_000, print, plot }: Serve
     };
     await world.scheduler.run(faultsMs + calmMs, look).catch(crashed);
     if (!isOver) world.fail('liveness', story.goal, `last seen: ${story.lastSeen}`);
-    return resultOf(world, ['servers removed', 'records read']);
+    return resultOf(world, ['servers removed', 'records read', 'verdicts tried']);
   });
 }
 
@@ -55,5 +56,6 @@ function drawPlot(world: FleetWorld): Plot {
     interruptsGrowth: toss(),
     joinsFirst: toss(),
     hasAbsentee: toss(),
+    ailments: Array.from({ length: 3 }, () => oneOf(random, ailments)),
   };
 }

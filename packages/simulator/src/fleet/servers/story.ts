@@ -8,6 +8,7 @@ import { openClient } from '../clients/open-client.ts';
 import { SimGateway } from '../gateway.ts';
 import { oneOf } from '../operations.ts';
 import type { FleetWorld } from '../world.ts';
+import { type Ailment, Bluff } from './bluff.ts';
 import type { Machines } from './machines.ts';
 import { Writers } from './writers.ts';
 
@@ -20,6 +21,8 @@ export interface Plot {
   readonly joinsFirst: boolean;
   /** One more machine is admitted, and never starts. */
   readonly hasAbsentee: boolean;
+  /** The faults under which the verdict is tried, one after the other. */
+  readonly ailments: readonly Ailment[];
 }
 
 const partitions = 2;
@@ -59,9 +62,12 @@ export class Story {
     await this.#replace(plot);
     await faults;
     await this.#converge();
-    this.goal = 'three servers survive the loss of any one';
-    this.#machines.switchOff(oneOf(this.#world.random('last loss'), [...this.#machines.inUse]));
-    await this.#writers.progress();
+    this.goal = 'a queue and a group can be used';
+    await this.#retry(() => this.#writers.addCoordinated('first'));
+    const operator = { list: () => this.#list(), createTopic: (name: string) => this.#createTopic(name) };
+    const bluff = new Bluff(this.#world, this.#machines, this.#writers, operator);
+    for (const ailment of plot.ailments) await bluff.call(ailment);
+    await bluff.call('none');
     await this.#retry(() => this.#writers.verify());
   }
 

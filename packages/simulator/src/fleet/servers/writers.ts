@@ -1,4 +1,4 @@
-/** Writes unique values to every partition of the "servers" scenario, and checks that the acknowledged ones can be read. */
+/** Writes unique values to every partition of the "servers" scenario, and checks that the acknowledged ones can be read. It also uses a group and a queue. */
 import { type Client, codec } from '@fleetmq/client';
 import { isDomainError } from '@fleetmq/shared';
 import type { FleetWorld } from '../world.ts';
@@ -14,6 +14,9 @@ export class Writers {
   readonly #world: FleetWorld;
   readonly #client: Client;
   readonly #writers: Writer[] = [];
+  /** How often the group and the queue have each stored something. */
+  readonly #coordinated: { count: number }[] = [];
+  #worker: AsyncDisposable | undefined;
   #isOver = false;
 
   constructor(world: FleetWorld, client: Client) {
@@ -27,14 +30,40 @@ export class Writers {
     void this.#write(writer);
   }
 
-  /** Resolves once every partition has acknowledged a record that was sent after this call. */
-  async progress(): Promise<void> {
-    const goals = this.#writers.map(({ acknowledged }) => ({ acknowledged, size: acknowledged.size + 2 }));
-    while (goals.some(({ acknowledged, size }) => acknowledged.size < size)) await this.#world.scheduler.time.pass(100);
+  /** Starts to commit a group's offset in this topic, and to run jobs. */
+  async addCoordinated(topic: string): Promise<void> {
+    const { admin } = this.#client;
+    await admin.queues.create('jobs', { ifNotExists: true });
+    const queue = this.#client.queue('jobs');
+    const partitions = [{ topic, partition: 0 }];
+    const group = { count: 0 };
+    const jobs = { count: 0 };
+    this.#coordinated.push(group, jobs);
+    this.#worker = queue.work(() => void jobs.count++, { onError: () => undefined });
+    void this.#repeat(() => queue.add('job'));
+    void this.#repeat(async () => {
+      const [result] = await admin.groups.reset('readers', 'latest', { partitions, timeoutMs: 5_000 });
+      if (result?.error === undefined) group.count++;
+    });
+  }
+
+  /** Resolves with true once every partition, group and queue has stored something that was sent after this call. */
+  async progress(withinMs = Number.POSITIVE_INFINITY): Promise<boolean> {
+    const { time } = this.#world.scheduler;
+    const endMs = time.nowMs + withinMs;
+    const counts = (): number[] => [
+      ...this.#coordinated.map(({ count }) => count),
+      ...this.#writers.map(({ acknowledged }) => acknowledged.size),
+    ];
+    const before = counts();
+    const isDone = (): boolean => counts().every((count, index) => count >= (before[index] ?? -2) + 2);
+    while (!isDone() && time.nowMs < endMs) await time.pass(100);
+    return isDone();
   }
 
   async verify(): Promise<void> {
     this.#isOver = true;
+    void this.#worker?.[Symbol.asyncDispose]();
     for (const [topic, writers] of Map.groupBy(this.#writers, (each) => each.topic)) {
       const missing = new Set(
         writers.flatMap(({ partition, acknowledged }) =>
@@ -48,6 +77,15 @@ export class Writers {
       }
       const [first] = missing;
       if (first !== undefined) this.#world.fail('safety', 'no acknowledged record is lost', `${topic}/${first}`);
+    }
+  }
+
+  async #repeat(call: () => Promise<unknown>): Promise<void> {
+    while (!this.#isOver) {
+      await call().catch((error: unknown) => {
+        if (!isDomainError(error)) throw error;
+      });
+      await this.#world.scheduler.time.pass(500);
     }
   }
 
