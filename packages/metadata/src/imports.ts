@@ -59,6 +59,12 @@ export function backupRestoreIdOf(topic: MarkedTopic): string | undefined {
   return importIdOf(topic) === undefined ? topic.restoreId : undefined;
 }
 
+/** Whether a restore from a backup is filling the topic, or has filled it. */
+export function isFromBackup({ restoreId, restoredBy }: MarkedTopic): boolean {
+  const mark = restoreId ?? restoredBy;
+  return mark !== undefined && parseImportMark(mark) === undefined;
+}
+
 /** Says why a closed topic cannot be used. */
 export function describeClosedTopic(name: string, isImport: boolean): string {
   if (!isImport) return `topic ${name} is being restored from a backup`;

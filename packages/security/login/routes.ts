@@ -2,8 +2,9 @@
 
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import type { HandlerContext } from '@connectrpc/connect';
-import { AuthService, type PermissionCheck } from '@fleetmq/gen/client/auth';
+import { AuthService, type ListLoginMethodsResponse, type PermissionCheck } from '@fleetmq/gen/client/auth';
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
+import { isFromBackup } from '@fleetmq/metadata/internal';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { type Access, type Caller, checkGrant } from '@fleetmq/security';
@@ -19,6 +20,8 @@ import { createScopedToken } from './scoped-tokens.ts';
 import { SubjectTokens } from './subject-tokens.ts';
 import type { TokenKeys } from './token-keys.ts';
 import { lastExpiryOf } from './tokens.ts';
+
+type Identity = Pick<ListLoginMethodsResponse, 'clusterId' | 'serverCount' | 'restored'>;
 
 const checksMax = 100;
 
@@ -105,9 +108,10 @@ function openRoutes(deps: LoginDeps): ServiceRoutes {
 }
 
 /** A client needs this before it logs in, because another cluster has other credentials. */
-function identityOf({ watch: { image } }: LoginDeps): { readonly clusterId: string; readonly serverCount: number } {
+function identityOf({ watch: { image } }: LoginDeps): Identity {
   const { clusterId, servers } = image.cluster;
-  return { clusterId, serverCount: servers?.servers.length ?? (image.brokers().length > 1 ? 0 : 1) };
+  const serverCount = servers?.servers.length ?? (image.brokers().length > 1 ? 0 : 1);
+  return { clusterId, serverCount, restored: serverCount === 1 && image.topics().some(isFromBackup) };
 }
 
 /** Any name may be checked, including one that no ACL could name. */

@@ -20,7 +20,7 @@ export const controllerService: ServiceDefinition<typeof controllerSchema, Contr
       dataLoss,
       isBrokerRunning,
       server,
-      onStaleDirectory: (error) => fail(error.message, error),
+      onStaleDirectory: (error) => fail(error.message, error, { needsOperator: true }),
       onFatal: (error) => fail('the Raft log or the state machine failed', error),
     });
   },

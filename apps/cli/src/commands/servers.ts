@@ -63,7 +63,10 @@ export async function revokeInvitation(terminal: Terminal, id: string, options: 
   const isRevoked = await withClient(terminal, options, ({ admin }) => admin.servers.revokeInvitation(id));
   // The argument may be the invitation itself, which is a secret.
   if (!isRevoked)
-    throw new DomainError('INVALID_REQUEST', 'no invitation has this ID: "fleetmq cluster invitations" lists them');
+    throw new DomainError(
+      'INVALID_REQUEST',
+      'no invitation has this ID, or it is revoked already: "fleetmq cluster invitations" lists them',
+    );
   await sayDone(terminal, options, `invitation ${id} is revoked`, { invitationId: id, revoked: true });
 }
 

@@ -44,6 +44,8 @@ for (const [name, before, now, expected] of [
   ['a wiped server whose cluster is unreachable', old, [lone, down, down], 'NOT_AVAILABLE'],
   ['a first server that has not grown yet', undefined, [lone, down, down], 'written'],
   ['a lone server with a lone standby', undefined, [lone, { clusterId: 'other', serverCount: 1 }, down], 'written'],
+  ['a restored server', old, [{ ...lone, restored: true }, down, down], 'written'],
+  ['a restored standby', undefined, [{ ...lone, restored: true }, old, old], 'written'],
   ['a recreated cluster', old, [{ clusterId: 'new', serverCount: 2 }, down, down], 'written'],
   ['a recovered survivor', old, [{ clusterId: 'old', serverCount: 1 }, down, down], 'written'],
   ['an earlier release', old, [{ clusterId: '' }, old, old], 'written'],

@@ -2,8 +2,8 @@
  * Keeps a client with several addresses from a server that has lost its disk and founded a cluster of its own. That server would
  * acknowledge writes which the real cluster never gets. Each new connection is therefore asked for its cluster before it carries a call.
  *
- * Only a lone server is ever refused, and only for a cluster of several. Any other change of cluster is followed, because an application
- * may list a standby, or keep running while its cluster is recreated.
+ * Only a lone server that was not restored from a backup is ever refused, and only for a cluster of several. Any other change of cluster
+ * is followed, because an application may list a standby, or keep running while its cluster is recreated.
  */
 import { AuthService, type ListLoginMethodsResponse } from '@fleetmq/gen/client/auth';
 import { DomainError } from '@fleetmq/shared';
@@ -23,12 +23,12 @@ export interface ClusterGuardOptions {
   readonly connectTimeoutMs: number;
 }
 
-type Identity = Pick<ListLoginMethodsResponse, 'clusterId' | 'serverCount'>;
+type Identity = Pick<ListLoginMethodsResponse, 'clusterId' | 'serverCount' | 'restored'>;
 
 /** How long the other addresses have to contradict a lone server. */
 const othersMs = 2_000;
 /** A release before 0.8.0, or a proxy that refuses the call, tells nothing. */
-const unknown: Identity = { clusterId: '' };
+const unknown: Identity = { clusterId: '', restored: false };
 
 export class ClusterGuard {
   readonly #options: ClusterGuardOptions;
@@ -83,7 +83,8 @@ export class ClusterGuard {
     const connection = connectionTo(url);
     if (own.serverCount === undefined) return connection;
     if (own.clusterId === '') return undefined;
-    const rival = own.serverCount === 1 && own.clusterId !== this.#current.clusterId && (await this.#rivalOf(url, own));
+    const isNewcomer = own.serverCount === 1 && !own.restored && own.clusterId !== this.#current.clusterId;
+    const rival = isNewcomer && (await this.#rivalOf(url, own));
     if (rival) throw this.#refusal(url, own, rival);
     this.#current = own;
     return connection;

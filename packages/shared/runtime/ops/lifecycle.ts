@@ -27,12 +27,14 @@ import { heapGrowthFlag, startProcessBudget } from '../host/process-budget.ts';
 import { createLogger, describeError, type LeveledLogger, type LogLevel } from './logger.ts';
 import { onStopSignals } from './stop-signals.ts';
 
+/** Reports a fatal error, which shuts the service down with exit code 1, or with 2 if a restart cannot help. */
+type Fail = (reason: string, error?: unknown, options?: { readonly needsOperator: boolean }) => void;
+
 export interface ServiceContext {
   readonly logger: LeveledLogger;
   /** Aborts as soon as the process is asked to stop, even during startup. */
   readonly stopping: AbortSignal;
-  /** Reports a fatal error, which shuts the service down with exit code 1, or with 2 if it is INVALID_CONFIG. */
-  readonly fail: (reason: string, error?: unknown) => void;
+  readonly fail: Fail;
   /** Returns the ID of the controller in the same process while it has current metadata, and otherwise 0. */
   readonly localControllerId?: (() => number) | undefined;
   /** Whether the user has given this setting a value. */
@@ -225,7 +227,7 @@ interface Ending {
   readonly stopping: AbortSignal;
   /** Resolves when the service is asked to stop. */
   readonly asked: Promise<void>;
-  readonly fail: (reason: string, error?: unknown) => void;
+  readonly fail: Fail;
   /** Asks the service to stop, as a signal does. */
   readonly stop: (reason: string) => void;
   /** To be called when everything has been closed. */
@@ -273,8 +275,8 @@ function listenForEnding(logger: LeveledLogger, deadlineMs: number): Ending {
   return {
     stopping: controller.signal,
     asked: asked.promise,
-    fail: (reason, error) => {
-      process.exitCode = isDomainError(error) && error.code === 'INVALID_CONFIG' ? EXIT.config : EXIT.failed;
+    fail: (reason, error, options) => {
+      process.exitCode = options?.needsOperator ? EXIT.config : EXIT.failed;
       logger.error({ error, reason }, 'fatal error; shutting down');
       stop();
     },

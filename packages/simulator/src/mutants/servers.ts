@@ -1,6 +1,7 @@
 /** Mutants of the planner that adds and removes servers, and of its verdict. */
 import {
   type Action,
+  BrokerLinks,
   type Evidence,
   FullDisks,
   LossJudge,
@@ -98,6 +99,13 @@ export const serverMutants: readonly ServerMutant[] = [
     caughtBy: 'one full disk stops no writes',
     plot: { ailments: ['nearly full disk'] },
     apply: () => method(FullDisks.prototype, 'elections').withAnswer(() => []),
+  },
+  {
+    name: 'blocked-leader-stays',
+    about: 'a broker that nobody reaches keeps its partitions',
+    caughtBy: 'one blocked port stops no writes',
+    plot: { ailments: ['blocked broker'] },
+    apply: () => method(BrokerLinks.prototype, 'handOvers').withAnswer(() => []),
   },
 ];
 

@@ -27,6 +27,7 @@ export class FollowerAccount {
   #markAtMs: number;
   #isSilent = false;
   #isFailed = false;
+  #isFull = false;
 
   /** `leaderEnd` is the leader's durable end. */
   constructor(leaderEnd: number, nowMs: number, sinceEpoch = 0) {
@@ -58,10 +59,16 @@ export class FollowerAccount {
     return this.#isFailed;
   }
 
+  /** Whether the follower has refused records for lack of space, and still lacks them. */
+  get isFull(): boolean {
+    return this.#isFull;
+  }
+
   /** Records the durable end that the follower reported. Ignores an older registration and returns false for it. */
   onDurable(end: number, brokerEpoch: number): boolean {
     if (brokerEpoch < this.#brokerEpoch) return false;
     this.onRestarted(brokerEpoch);
+    if (end > this.#durableEnd) this.#isFull = false;
     this.#durableEnd = Math.max(this.#durableEnd, end);
     this.#isFailed = false;
     return true;
@@ -84,6 +91,10 @@ export class FollowerAccount {
     this.#isFailed = true;
   }
 
+  onFull(): void {
+    this.#isFull = true;
+  }
+
   /** Records that the follower last responded at `heardAtMs`. It cannot count as caught up at any later time. */
   onSilent(heardAtMs: number, leaderEnd: number): void {
     if (this.#isSilent) return;
@@ -99,6 +110,7 @@ export class FollowerAccount {
   /** A follower that has everything is caught up now. One that has reached the last mark was caught up at the mark. */
   noteProgress(leaderEnd: number, nowMs: number): void {
     if (this.#isSilent) return;
+    if (this.#durableEnd >= leaderEnd) this.#isFull = false;
     if (this.#durableEnd >= leaderEnd) this.#caughtUpAtMs = nowMs;
     else if (this.#durableEnd >= this.#markEnd) this.#caughtUpAtMs = Math.max(this.#caughtUpAtMs, this.#markAtMs);
     else return;
@@ -118,7 +130,8 @@ export class FollowerAccount {
 
   /** Whether the follower is responsive under the registration `liveEpoch` and has everything up to `end`. */
   hasAll(end: number, liveEpoch: number | undefined): boolean {
-    if (this.#isSilent || this.#isFailed || this.#durableEnd === unconfirmed || this.#durableEnd < end) return false;
+    if (this.#isSilent || this.#isFailed || this.#isFull) return false;
+    if (this.#durableEnd === unconfirmed || this.#durableEnd < end) return false;
     return this.#brokerEpoch !== 0 && liveEpoch === this.#brokerEpoch;
   }
 }

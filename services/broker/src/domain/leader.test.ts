@@ -312,3 +312,17 @@ test("P14: if a follower's log fails while its join is pending, the join is with
   leader.onAssignment({ replicas: [1, 2, 3], inSyncReplicas: [1, 2], partitionEpoch: 9 }, 5);
   assert.equal(leader.mayRebuild(3), true);
 });
+
+test('a follower with a full disk leaves at once if the others can commit, and joins when it stores records again', () => {
+  const leader = leaderOf();
+  for (const id of [2, 3]) leader.onFollowerDurable(id, 100, 1, 0);
+  leader.onLocalDurable(110);
+  leader.onFollowerFull(3);
+  assert.deepEqual(leader.maintainIsr(1, lagMaxMs, live)?.members, [1, 2]);
+  leader.onAssignment({ replicas: [1, 2, 3], inSyncReplicas: [1, 2], partitionEpoch: 8 }, 1);
+  leader.onFollowerDurable(3, 100, 1, 2);
+  leader.onFollowerFull(2);
+  assert.equal(leader.maintainIsr(2, lagMaxMs, live), undefined);
+  for (const id of [2, 3]) leader.onFollowerDurable(id, 110, 1, 3);
+  assert.deepEqual(leader.maintainIsr(3, lagMaxMs, live)?.members, [1, 2, 3]);
+});

@@ -156,6 +156,11 @@ export class LeaderState {
     this.#followers.get(brokerId)?.onFailed();
   }
 
+  /** Records that the follower's disk is full. It leaves the ISR at once if the others can commit without it. */
+  onFollowerFull(brokerId: number): void {
+    this.#followers.get(brokerId)?.onFull();
+  }
+
   /**
    * Whether the follower may replace its failed log with an empty one. It must not be in the committed ISR or in any
    * proposed ISR that may still take effect (P14).
@@ -263,7 +268,9 @@ export class LeaderState {
       });
       return wrongJoiner ? this.isr.propose(committed) : undefined;
     }
-    const kept = committed.filter((id) => !isLagging(id));
+    const current = committed.filter((id) => !isLagging(id));
+    const withSpace = current.filter((id) => this.#followers.get(id)?.isFull !== true);
+    const kept = withSpace.length >= this.#minInsyncReplicas ? withSpace : current;
     if (kept.length < committed.length) return this.isr.propose(kept);
     const joiners = this.#replicas.filter((id) => !committed.includes(id) && this.#mayJoin(id, liveEpoch, logStart));
     if (joiners.length === 0) return undefined;

@@ -60,3 +60,24 @@ for (const { name, lost, after, isr = [1], minInsync = 2, ageMs = sessionTimeout
     assert.deepEqual([1, 2, 3].flatMap(due), []);
   });
 }
+
+for (const [name, lost, after, ageMs = sessionTimeoutMs] of [
+  ['nobody reaches the leader', { 1: [], 2: [1], 3: [1] }, '2: 1 2 3'],
+  ['nobody has reached the leader for a moment', { 1: [], 2: [1], 3: [1] }, '1: 1 2 3', sessionTimeoutMs - 1],
+  ['one broker reaches nobody', { 1: [], 2: [1, 3], 3: [] }, '1: 1 2 3'],
+  ['the only other report names the leader', { 1: [], 2: [1] }, '1: 1 2 3'],
+  ['the successors cannot reach each other either', { 1: [], 2: [1, 3], 3: [1] }, '1: 1 2 3'],
+]) {
+  test(`${name}: the handover leaves "${after}"`, () => {
+    const machine = Machine.at(20, 1, 2, 3);
+    const links = new BrokerLinks({ sessionTimeoutMs });
+    for (const [broker, peers] of Object.entries(lost)) {
+      const lostPeers = peers.map((peer) => ({ ...machine.life(peer), ageMs, closed: false }));
+      links.note({ ...machine.life(Number(broker)), lostPeers }, nowMs);
+    }
+    const due = (broker) => links.handOvers(machine.image, broker, () => true, nowMs);
+    for (const election of due(1)) machine.do(election);
+    assert.equal(shape(machine.partition), after);
+    assert.deepEqual([1, 2, 3].flatMap(due), []);
+  });
+}

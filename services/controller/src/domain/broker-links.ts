@@ -5,15 +5,17 @@
  * A leader is replaced only if it reaches too few replicas to commit, and an in-sync or eligible replica reaches enough.
  * That replica has every committed record (`eligible.ts`), so a wrong report costs a failover and nothing more. A link is
  * cut if either end says so. All replicas are judged by the same links, so leadership cannot pass back and forth.
+ *
+ * A broker whose own port is blocked still commits, because leaders push, but no gateway elsewhere reaches it. It hands over too.
  */
 import { mayJoinIsr, type PartitionImage } from '@fleetmq/metadata';
 import type { BrokerId } from '@fleetmq/shared';
 import { brokerStatesOf } from './apply/apply-brokers.ts';
-import type { BrokerLife, FailReplica } from './commands.ts';
+import type { BrokerLife, ElectLeader, FailReplica } from './commands.ts';
 import { withFailedLog } from './elect.ts';
 import type { Heartbeat } from './heartbeat.ts';
 import { MinInsync } from './min-insync.ts';
-import type { FailedLogs } from './planning/balance.ts';
+import { type FailedLogs, handOvers, type MayLead } from './planning/balance.ts';
 import { type MetadataView, metadataLevel } from './view.ts';
 
 interface Report extends Pick<Heartbeat, 'brokerEpoch' | 'lostPeers'> {
@@ -41,11 +43,21 @@ export class BrokerLinks {
 
   /** Whether either broker reports that it has not reached the other for at least `forMs`. */
   isCut(view: MetadataView, ends: readonly [BrokerId, BrokerId], nowMs: number, forMs = 0): boolean {
-    const hasLost = (from: BrokerId, to: BrokerId): boolean =>
-      this.#reportOf(view, from, nowMs)?.lostPeers?.some(
-        (peer) => peer.brokerId === to && peer.brokerEpoch === view.broker(to)?.brokerEpoch && peer.ageMs >= forMs,
-      ) === true;
-    return hasLost(ends[0], ends[1]) || hasLost(ends[1], ends[0]);
+    const [one, other] = ends;
+    return this.#hasLost(view, [one, other], nowMs, forMs) || this.#hasLost(view, [other, one], nowMs, forMs);
+  }
+
+  /** Returns the elections that take partitions from a broker that no other has reached for a session, although it reaches them all. */
+  handOvers(view: MetadataView, brokerId: BrokerId, mayLead: MayLead, nowMs: number): ElectLeader[] {
+    const others = [...this.#reports.keys()].filter((id) => id !== brokerId && this.#reportOf(view, id, nowMs));
+    const isBlockedFor = (id: BrokerId): boolean =>
+      this.#hasLost(view, [id, brokerId], nowMs, this.#sessionTimeoutMs) && !this.#hasLost(view, [brokerId, id], nowMs);
+    // A single witness may be the one with the fault.
+    if (others.length < 2 || !others.every(isBlockedFor)) return [];
+    return handOvers(view, brokerId, (election) => {
+      const now = view.partition(election.topicId, election.partition);
+      return now !== undefined && mayLead(election) && this.couldCommit(view, now, election.targetId, nowMs);
+    });
   }
 
   /** Whether the replica, as the leader, would reach enough running replicas to commit. */
@@ -81,16 +93,26 @@ export class BrokerLinks {
     });
   }
 
+  #hasLost(view: MetadataView, [from, to]: readonly [BrokerId, BrokerId], nowMs: number, forMs = 0): boolean {
+    const lostPeers = this.#reportOf(view, from, nowMs)?.lostPeers ?? [];
+    const brokerEpoch = view.broker(to)?.brokerEpoch;
+    return lostPeers.some((peer) => peer.brokerId === to && peer.brokerEpoch === brokerEpoch && peer.ageMs >= forMs);
+  }
+
   #reportOf(view: MetadataView, brokerId: BrokerId, nowMs: number): Report | undefined {
     const report = this.#reports.get(brokerId);
     const isCurrent = report !== undefined && report.brokerEpoch === view.broker(brokerId)?.brokerEpoch;
     return isCurrent && this.#isFresh(report, nowMs) ? report : undefined;
   }
 
-  /** A dead broker's last report must expire before its peers have missed it for a session. */
   #isFresh({ atMs }: Report, nowMs: number): boolean {
-    return nowMs - atMs < (2 * this.#sessionTimeoutMs) / 3;
+    return nowMs - atMs < reportLastsMs(this.#sessionTimeoutMs);
   }
+}
+
+/** A dead broker's last report must expire before its peers have missed it for a session. */
+export function reportLastsMs(sessionTimeoutMs: number): number {
+  return (2 * sessionTimeoutMs) / 3;
 }
 
 /** Returns the replicas that are in the ISR or may join it. */

@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import { Machine, shape } from '../testing/machine.ts';
 import { FullDisks } from './full-disks.ts';
 
-function cluster() {
+function cluster(returnsLeaders = true) {
   const machine = Machine.at(23, 1, 2, 3);
-  const disks = new FullDisks();
+  const disks = new FullDisks({ returnsLeaders });
   const mayLead = ({ targetId }) => disks.freeBytesIfFull(machine.life(targetId)) === undefined;
   /** Lets every broker send a heartbeat, and returns the partition afterward. */
   function beat(nowMs, ...full) {
@@ -31,6 +31,14 @@ test('a full leader hands over after a while, and leads again once it has had sp
   assert.equal(beat(15_000), '1: 1 2 3');
   machine.do({ kind: 'elect-leader', ...machine.partition, targetId: 3 });
   assert.equal(beat(16_000), '3: 1 2 3', "an operator's later choice stays");
+});
+
+test('leadership does not return while balancing is off', () => {
+  const { beat } = cluster(false);
+  beat(0, 1);
+  beat(3_000, 1);
+  beat(4_000);
+  assert.equal(beat(60_000), '2: 1 2 3');
 });
 
 for (const full of [

@@ -5,12 +5,10 @@
  * A partition moves only if enough other in-sync replicas have space to commit, so nothing moves if all disks are full. Brokers
  * that share a disk notice it at different times, so one must have been full for longer than the others need to report it.
  */
-import type { PartitionImage } from '@fleetmq/metadata';
 import type { BrokerEpoch, BrokerId } from '@fleetmq/shared';
 import type { BrokerLife, ElectLeader } from './commands.ts';
 import type { Heartbeat } from './heartbeat.ts';
-import { MinInsync } from './min-insync.ts';
-import { preferredElections } from './planning/balance.ts';
+import { handOvers, type MayLead, preferredElections } from './planning/balance.ts';
 import type { MetadataView } from './view.ts';
 
 interface DiskState {
@@ -21,9 +19,6 @@ interface DiskState {
   readonly sinceMs: number;
 }
 
-/** Whether the election's target could serve the partition. */
-type MayLead = (election: ElectLeader) => boolean;
-
 /** Brokers measure their disks every 2 s. */
 const handOverAfterMs = 3_000;
 const returnAfterMs = 10_000;
@@ -31,6 +26,12 @@ const returnAfterMs = 10_000;
 export class FullDisks {
   /** A broker stays here until it has its partitions back. */
   readonly #disks = new Map<BrokerId, DiskState>();
+  readonly #returnsLeaders: boolean;
+
+  /** An operator who has turned balancing off moves leadership back by hand. */
+  constructor(options: { readonly returnsLeaders: boolean }) {
+    this.#returnsLeaders = options.returnsLeaders;
+  }
 
   /** Call this when the node becomes the leader. */
   restart(): void {
@@ -56,23 +57,10 @@ export class FullDisks {
     if (disk === undefined) return [];
     const isFull = disk.freeBytes !== undefined;
     if (nowMs - disk.sinceMs < (isFull ? handOverAfterMs : returnAfterMs)) return [];
+    if (isFull) return handOvers(view, brokerId, mayLead);
     const partitions = view.partitionsOfBroker(brokerId);
-    if (isFull) {
-      const minimum = new MinInsync(view);
-      const led = partitions.filter(({ leaderId }) => leaderId === brokerId);
-      return led.flatMap((each) => handOver(view, each, minimum.of(each), mayLead));
-    }
     if (partitions.every(({ inSyncReplicas }) => inSyncReplicas.includes(brokerId))) this.#disks.delete(brokerId);
+    if (!this.#returnsLeaders) return [];
     return preferredElections(view).filter((each) => each.targetId === brokerId && mayLead(each));
   }
-}
-
-function handOver(view: MetadataView, now: PartitionImage, minInsync: number, mayLead: MayLead): ElectLeader[] {
-  const { topicId, partition, leaderEpoch, leaderId, inSyncReplicas } = now;
-  const fit = inSyncReplicas
-    .filter((id) => id !== leaderId)
-    .map((targetId): ElectLeader => ({ kind: 'elect-leader', topicId, partition, targetId, leaderEpoch }))
-    .filter(mayLead);
-  const election = fit.find(({ targetId }) => view.broker(targetId)?.state === 'active');
-  return election !== undefined && fit.length >= minInsync ? [election] : [];
 }

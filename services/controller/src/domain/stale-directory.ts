@@ -9,12 +9,15 @@ export interface LeaderClaim {
   readonly clusterId: string;
   readonly senderId: number;
   readonly targetId: number;
+  readonly targetDiskId: string;
   readonly term: number;
   /** In a heartbeat, an index that the receiver has acknowledged. Otherwise 0. */
   readonly acknowledgedIndex: number;
 }
 
 export interface OwnLog {
+  readonly controllerId: number;
+  readonly diskId: string;
   readonly clusterId: string;
   readonly term: number;
   readonly lastIndex: number;
@@ -36,7 +39,9 @@ export function staleDirectoryError(claim: LeaderClaim, own: OwnLog): DomainErro
     const text = `server ${senderId} leads cluster ${claim.clusterId}, which has server ${targetId} at this address, but this data directory ${what}`;
     return new DomainError('INVALID_CONFIG', `${text}: ${advice}`);
   }
-  if (!isSameCluster || claim.term < own.term || claim.acknowledgedIndex <= own.lastIndex) return undefined;
+  // What another controller or an earlier disk has acknowledged says nothing about this log.
+  const isAddressed = isSameCluster && targetId === own.controllerId && claim.targetDiskId === own.diskId;
+  if (!isAddressed || claim.term < own.term || claim.acknowledgedIndex <= own.lastIndex) return undefined;
   const text = `this data directory is an old copy: its log ends at ${own.lastIndex}, but the cluster's leader knows that it has stored ${claim.acknowledgedIndex}`;
   return new DomainError('INVALID_CONFIG', `${text}: ${advice}`);
 }

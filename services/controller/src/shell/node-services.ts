@@ -65,8 +65,7 @@ export function createServices(start: Start, stateMachine: StateMachine, raft: R
       logger,
       sessionTimeoutMs,
       heartbeatMs: config.broker['heartbeat-ms'],
-      // A configuration object that was written for an earlier release lacks this setting.
-      slowMs: config.broker['slow-ms'] ?? 0,
+      ...leaderPolicyOf(config),
       ...sharedProcesses(start, raft),
       onMoving: (beat) => reassignments.onMoving(beat, beat.moving),
       handOver: () => quorum.handOver(),
@@ -114,6 +113,11 @@ export function createServices(start: Start, stateMachine: StateMachine, raft: R
     removal,
     leaders,
   };
+}
+
+function leaderPolicyOf({ broker, balance }: Start['config']) {
+  // A configuration object that was written for an earlier release lacks `slow-ms`.
+  return { slowMs: broker['slow-ms'] ?? 0, returnsLeaders: balance['interval-ms'] > 0 };
 }
 
 /** What a controller knows about brokers because a server runs both, under one ID. */

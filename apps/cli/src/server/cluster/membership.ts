@@ -172,7 +172,7 @@ export class Membership {
   async #checkClock(node: Controller['node'], { fail }: ServiceContext, signal: AbortSignal): Promise<void> {
     const peers = node.addresses.addresses().filter(({ controllerId }) => controllerId !== this.serverId);
     const error = await clockError(peers, this.readCa(), signal);
-    if (error !== undefined && !node.leadership.isLeader) fail(error.message, error);
+    if (error !== undefined && !node.leadership.isLeader) fail(error.message, error, { needsOperator: true });
   }
 
   /** From its first admission on, the first server can no longer run alone. */
@@ -184,9 +184,7 @@ export class Membership {
 
   async #leave({ logger, fail }: ServiceContext): Promise<void> {
     await this.#update('removed').catch((error: unknown) => logger.warn({ error }, 'cannot record the removal'));
-    const text = removedText(this.folder, this.serverId);
-    // A supervisor does not restart a process that exits for this error.
-    fail(text, new DomainError('INVALID_CONFIG', text));
+    fail(removedText(this.folder, this.serverId), undefined, { needsOperator: true });
   }
 
   /** It writes nothing unless something has changed, so that a server can start on a full disk. */

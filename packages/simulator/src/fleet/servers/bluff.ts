@@ -15,6 +15,7 @@ export const ailments = [
   'nearly full disk',
   'controller port',
   'broker port',
+  'blocked broker',
   'topic in an outage',
 ] as const;
 export type Ailment = (typeof ailments)[number];
@@ -85,6 +86,11 @@ export class Bluff {
         machines.setFreeBytes(id, ailment === 'full disk' ? 0 : nearlyFullBytes);
         await this.#world.scheduler.time.pass(evidenceAgeMs);
         return await this.#requireWrites('one full disk stops no writes', `server ${id} has a ${ailment}`);
+      case 'blocked broker':
+        for (const from of others) machines.cutPort(from, id, 'broker');
+        machines.cutGatewayFrom(id);
+        await this.#world.scheduler.time.pass(evidenceAgeMs);
+        return await this.#requireWrites('one blocked port stops no writes', `nobody reaches broker ${id}`);
       default:
         machines.cutPort(id, otherId, ailment === 'controller port' ? 'controller' : 'broker');
         return await this.#world.scheduler.time.pass(evidenceAgeMs);

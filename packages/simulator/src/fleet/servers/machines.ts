@@ -91,6 +91,11 @@ export class Machines {
     network.cut(clientListener + from, port === 'controller' ? to : internalListener + to);
   }
 
+  /** The gateway stands for those of the other servers. */
+  cutGatewayFrom(id: number): void {
+    for (const address of addressesOfBroker(id)) this.#world.network.cut(gatewayAddress, address);
+  }
+
   setFreeBytes(id: number, freeBytes: number): void {
     if (Number.isFinite(freeBytes)) this.#world.counts.add('fault: full disk');
     this.#brokers.seat(id).disk.freeBytes = freeBytes;

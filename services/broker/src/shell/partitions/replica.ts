@@ -455,6 +455,11 @@ export class Replica {
     this.#options.listener.onProgress(this);
   }
 
+  onFollowerFull(brokerId: number): void {
+    this.state.leader?.onFollowerFull(brokerId);
+    this.#options.listener.onProgress(this);
+  }
+
   /** Records that a follower's broker is unresponsive, so the follower no longer counts as caught up. */
   onFollowerSilent(brokerId: number, heardAtMs: number): void {
     this.state.leader?.onFollowerSilent(brokerId, heardAtMs);

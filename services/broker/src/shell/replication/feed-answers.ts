@@ -42,6 +42,7 @@ export class FeedAnswers {
     if (answer.errorCode !== undefined && failures.has(answer.errorCode)) {
       this.#onFailed(feed, answer, context, retryAtMs);
     } else if (answer.errorCode !== undefined) {
+      if (answer.errorCode === 'DISK_FULL') replica.onFollowerFull(context.followerId);
       if (progress.onRefused(answer.correlationId, feed.likelyPlace, retryAtMs)) this.#report(feed, answer, context);
     } else if (answer.diverged) {
       const follower = { epoch: answer.divergingEpoch, endOffset: answer.divergingEndOffset };

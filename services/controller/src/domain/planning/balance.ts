@@ -11,6 +11,7 @@
 import { noBroker, type PartitionImage } from '@fleetmq/metadata';
 import { type BrokerId, DomainError, formatTopicPartition, type TopicPartition } from '@fleetmq/shared';
 import type { ElectLeader } from '../commands.ts';
+import { MinInsync } from '../min-insync.ts';
 import type { MetadataView } from '../view.ts';
 
 /** An operator's request for an election. */
@@ -84,6 +85,24 @@ export function balancingElections(view: MetadataView, percentMax: number): read
   const isUneven = (brokerId: BrokerId): boolean =>
     (missing.get(brokerId) ?? 0) * 100 > percentMax * view.holding(brokerId).preferredCount;
   return preferredElections(view).filter(({ targetId }) => isUneven(targetId));
+}
+
+/** Whether the election's target could serve the partition. */
+export type MayLead = (election: ElectLeader) => boolean;
+
+/** Returns the elections that take partitions from a broker, wherever enough other in-sync replicas are fit to commit without it. */
+export function handOvers(view: MetadataView, brokerId: BrokerId, mayLead: MayLead): ElectLeader[] {
+  const minimum = new MinInsync(view);
+  const led = view.partitionsOfBroker(brokerId).filter(({ leaderId }) => leaderId === brokerId);
+  return led.flatMap((now) => {
+    const { topicId, partition, leaderEpoch, inSyncReplicas } = now;
+    const fit = inSyncReplicas
+      .filter((id) => id !== brokerId)
+      .map((targetId): ElectLeader => ({ kind: 'elect-leader', topicId, partition, targetId, leaderEpoch }))
+      .filter(mayLead);
+    const election = fit.find(({ targetId }) => view.broker(targetId)?.state === 'active');
+    return election !== undefined && fit.length >= minimum.of(now) ? [election] : [];
+  });
 }
 
 function electionOf(view: MetadataView, partition: PartitionImage): ElectLeader[] {

@@ -20,6 +20,7 @@ import {
 } from '@fleetmq/shared';
 import { mapConcurrently } from '@fleetmq/shared/internal';
 import { type DrainWork, drainWork, requireBroker, requireLife } from '../../domain/apply/apply-brokers.ts';
+import { reportLastsMs } from '../../domain/broker-links.ts';
 import type { BrokerLife, ElectLeader, MetadataCommand, RegisterBroker } from '../../domain/commands.ts';
 import { FailureReport } from '../../domain/failure-report.ts';
 import { planGivingUp } from '../../domain/give-up.ts';
@@ -32,10 +33,9 @@ import { type MetadataView, metadataLevel } from '../../domain/view.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
 import { commandsPerTaskMax, type Proposals } from '../raft/propose.ts';
 import { BrokerVersions } from './broker-versions.ts';
-import { CutOffLeaders } from './cut-off-leaders.ts';
-import { FullDiskLeaders } from './full-disk-leaders.ts';
 import type { LeaderView } from './leader-view.ts';
 import { SlowBrokers } from './slow-brokers.ts';
+import { UnfitLeaders } from './unfit-leaders.ts';
 
 export interface BrokerSessionsOptions {
   readonly view: () => MetadataView;
@@ -51,6 +51,8 @@ export interface BrokerSessionsOptions {
   readonly heartbeatMs: number;
   /** See `broker.slow-ms`. */
   readonly slowMs: number;
+  /** Whether a broker gets its partitions back once its disk has space again. */
+  readonly returnsLeaders: boolean;
   /** The session of a broker that is known to be running does not expire. */
   readonly isRunning?: ((brokerId: BrokerId) => boolean) | undefined;
   /** See `LivenessOptions`. */
@@ -70,12 +72,11 @@ const roundSessions = 10;
 export class BrokerSessions implements Disposable {
   readonly versions: BrokerVersions;
   readonly slow: SlowBrokers;
-  readonly cutOff: CutOffLeaders;
   readonly #options: BrokerSessionsOptions;
   readonly #liveness: Liveness;
-  readonly #provenLogs = new ProvenLogs((partition, brokerId) => this.cutOff.couldCommit(partition, brokerId));
+  readonly #provenLogs = new ProvenLogs((partition, brokerId) => this.#unfit.couldCommit(partition, brokerId));
   readonly #failures = new Map<BrokerId, FailureReport>();
-  readonly #full: FullDiskLeaders;
+  readonly #unfit: UnfitLeaders;
   /** The incarnations whose last heartbeat said that retention and compaction are paused. */
   readonly #deletionPaused = new Map<BrokerId, BrokerEpoch>();
   #isElecting = false;
@@ -95,10 +96,9 @@ export class BrokerSessions implements Disposable {
     this.#liveness = new Liveness(options);
     this.slow = new SlowBrokers(options);
     const tryPropose = (command: MetadataCommand): Promise<boolean> => this.#tryPropose(command);
-    this.cutOff = new CutOffLeaders({ ...options, logs: this, tryPropose });
     // A broker that has not reported to this leader may be full too.
-    const mayLead = (election: ElectLeader): boolean => this.#isHeard(election.targetId) && this.mayLead(election);
-    this.#full = new FullDiskLeaders({ ...options, mayLead, tryPropose });
+    const canServe = (election: ElectLeader): boolean => this.#isHeard(election.targetId) && this.#isSound(election);
+    this.#unfit = new UnfitLeaders({ ...options, logs: this, canServe, tryPropose });
     this.#checkMs = Math.max(10, options.sessionTimeoutMs / 10);
     this.#checkedAtMs = options.clock.monotonicMs();
     this.#ticker = options.timers.every(this.#checkMs, () => this.#check());
@@ -130,8 +130,7 @@ export class BrokerSessions implements Disposable {
     this.#noteFailures(beat);
     this.#noteLostPeers(beat);
     void this.slow.onHeartbeat(before, beat);
-    void this.cutOff.onHeartbeat(beat);
-    void this.#full.onHeartbeat(beat);
+    void this.#unfit.onHeartbeat(beat);
     // A dead disk fails every log at once. Handling them sequentially would exceed the heartbeat's deadline.
     await mapConcurrently(beat.failedPartitions, commandsPerTaskMax, (failed) => this.#giveUp(beat, failed, signal));
     const caughtUp = beat.metadataVersion >= before.brokerEpoch;
@@ -190,20 +189,23 @@ export class BrokerSessions implements Disposable {
 
   /** The free bytes of the broker's disk, if its current incarnation last reported that the disk is full. */
   freeBytesIfFull(life: BrokerLife): number | undefined {
-    return this.#full.disks.freeBytesIfFull(life);
+    return this.#unfit.disks.freeBytesIfFull(life);
   }
 
   /** Whether an election that nobody has asked for may choose this target. */
   mayLead(election: ElectLeader): boolean {
-    const { targetId } = election;
-    return !this.hasFailed(targetId, election) && !this.#isFull(targetId) && this.cutOff.keepsIsr(election);
+    return this.#isSound(election) && this.#unfit.keepsIsr(election);
+  }
+
+  #isSound(election: ElectLeader): boolean {
+    return !this.hasFailed(election.targetId, election) && !this.#isFull(election.targetId);
   }
 
   evidence(): BrokerEvidence {
     return {
       isHeard: (brokerId) => this.#isHeard(brokerId),
       isFull: (brokerId) => this.#isFull(brokerId),
-      isCut: (ends) => this.cutOff.isCut(ends),
+      isCut: (ends) => this.#unfit.isCut(ends),
       hasFailed: (brokerId, partition) => this.hasFailed(brokerId, partition),
     };
   }
@@ -212,7 +214,7 @@ export class BrokerSessions implements Disposable {
   #isHeard(brokerId: BrokerId): boolean {
     const { view, clock, sessionTimeoutMs } = this.#options;
     const broker = view().broker(brokerId);
-    return broker !== undefined && this.#liveness.isHeard(broker, (2 * sessionTimeoutMs) / 3, clock.monotonicMs());
+    return broker !== undefined && this.#liveness.isHeard(broker, reportLastsMs(sessionTimeoutMs), clock.monotonicMs());
   }
 
   #isFull(brokerId: BrokerId): boolean {
@@ -261,7 +263,7 @@ export class BrokerSessions implements Disposable {
     this.#liveness.restart(nowMs);
     this.#provenLogs.restart();
     this.#failures.clear();
-    this.#full.disks.restart();
+    this.#unfit.disks.restart();
     this.#deletionPaused.clear();
     const last = this.#handingOver;
     if (last === undefined) return;

@@ -47,8 +47,8 @@ function* leaderFindings(parts: ControllerParts): Generator<Finding> {
     yield* nearCapacity('cluster', { used: usage[what], max: config.limits[what], what, setting: `limits.${what}` });
 }
 
-function* serverLoss({ image, judge }: ControllerParts): Generator<Finding> {
-  if ((image().cluster.servers?.servers.length ?? 0) < 2) return;
+function* serverLoss({ judge }: ControllerParts): Generator<Finding> {
+  if (!judge.isWatching) return;
   const { canLoseServer, isInDoubt, summary } = judge.verdict();
   if (!canLoseServer && !isInDoubt) yield { code: 'CANNOT_LOSE_SERVER', subject: 'cluster', message: summary };
 }

@@ -10,17 +10,20 @@ export type DirectoryCheck = (request: AppendEntriesRequest) => void;
 export function directoryCheck(raft: RaftParts, ports: NodePorts): DirectoryCheck {
   const { driver, clusterName, identity } = raft;
   const { onStaleDirectory, server } = ports;
+  const { controllerId } = identity;
   let hasReported = false;
   return ({ envelope, term, heartbeat, leaderCommit }) => {
     if (onStaleDirectory === undefined || envelope === undefined || identity.wasRemoved(envelope)) return;
     const { voters, votersOutgoing } = driver.confState;
-    const isOnlyVoter = voters.length === 1 && votersOutgoing.length === 0 && voters[0] === identity.controllerId;
+    const isOnlyVoter = voters.length === 1 && votersOutgoing.length === 0 && voters[0] === controllerId;
     const error = staleDirectoryError(
       { ...envelope, term: Number(term), acknowledgedIndex: heartbeat ? Number(leaderCommit) : 0 },
       {
+        controllerId,
+        diskId: identity.diskOf(controllerId) ?? '',
         clusterId: clusterName.known,
         term: driver.durableTerm,
-        lastIndex: driver.status().lastIndex,
+        lastIndex: driver.summary().lastIndex,
         isSoleVoter: isOnlyVoter && driver.unappliedConfChanges().length === 0,
         isServer: server !== undefined,
       },

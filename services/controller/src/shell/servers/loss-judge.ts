@@ -45,7 +45,7 @@ export class LossJudge implements AsyncDisposable {
     this.#task = new SupervisedTask({ name: "checking the controllers' links", clock, logger }, (signal) =>
       this.#askAll(signal),
     );
-    this.#task.start({ timers, delayMs: () => (this.#isWatching ? checkMs : Number.POSITIVE_INFINITY) });
+    this.#task.start({ timers, delayMs: () => (this.isWatching ? checkMs : Number.POSITIVE_INFINITY) });
     leadership.addListener(() => {
       this.#doubtSinceMs = undefined;
       this.onChange();
@@ -58,7 +58,7 @@ export class LossJudge implements AsyncDisposable {
 
   /** Call this when the metadata or the members have changed. */
   onChange(): void {
-    if (this.#isWatching) this.#task.wake(checkMs);
+    if (this.isWatching) this.#task.wake(checkMs);
   }
 
   /** Asks the controllers now, unless they are being asked already. */
@@ -90,7 +90,8 @@ export class LossJudge implements AsyncDisposable {
     };
   }
 
-  get #isWatching(): boolean {
+  /** Whether the evidence is kept current without a request. */
+  get isWatching(): boolean {
     const { leadership, leader } = this.#options;
     return leadership.isReady && (leader.image.cluster.servers?.servers.length ?? 0) > 1;
   }
