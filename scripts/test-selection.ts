@@ -66,7 +66,7 @@ export const extendedTests: readonly string[] = [
   'test/contract/lag-and-size',
   'test/data-path/message-cost',
   'test/end-users/{access,authors,denials,imported-rooms,jobs,limits,live,revocation,rooms,writes}',
-  'test/erasure/erase',
+  'test/erasure/{batches,erase,readers}',
   'test/groups/group-subscribe',
   'test/kafka/{append-time,closed-connections,fetch,import,protocol,security,topics,transactions}',
   'test/load/{load,load-grpc,load-security}',

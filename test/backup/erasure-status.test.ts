@@ -1,6 +1,6 @@
 /** The status of an erasure names a holder for every file and object that has the data, and keeps its first date. */
 import assert from 'node:assert/strict';
-import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
@@ -97,7 +97,7 @@ test('on three brokers and across a failover, the data has a holder while it exi
   }
 });
 
-test('what nothing removes has no date: an earlier backup, a kept log, a trimmed segment and a broken store', async () => {
+test('what nothing removes has no date: an earlier backup, a kept log, unknown files and a broken store', async () => {
   using store = storeDirectory();
   using data = storeDirectory();
   {
@@ -122,7 +122,7 @@ test('what nothing removes has no date: an earlier backup, a kept log, a trimmed
 
   const { topicId } = (await admin.describeTopic('messages')).topic;
   mkdirSync(join(data.path, 'broker-1', 'kept', `${topicId}-0.1`), { recursive: true });
-  await admin.deleteRecords([{ topic: 'messages', partition: 0, beforeOffset: 1 }]);
+  writeFileSync(join(data.path, 'broker-1', 'partitions', `${topicId}-0`, 'segment.bak'), '');
   for (const path of objectsOf(store.path, 'metadata')) rmSync(path);
-  assert.deepEqual(await undated(), ['disk', 'set-aside', 'backup']);
+  assert.deepEqual(await undated(), ['set-aside', 'unknown-file', 'backup']);
 });

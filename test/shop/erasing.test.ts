@@ -8,6 +8,7 @@ import { codec, connect, NonRetriableError } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { commandsFor } from '../../apps/cli/src/testing/terminal.ts';
 import { readAll, restore, startBackedUp, storeDirectory } from '../backup/cluster.ts';
+import { filesWithoutRow } from '../erasure/testing/file-kinds.ts';
 import { features, firstPartitions } from './app/features.ts';
 
 const users = ['ann', 'anna', 'bob'];
@@ -134,6 +135,7 @@ test("by the stated time, no file or object has the customer's text, and all oth
     const { client, clock, security } = fleet;
     await fill(fleet);
     for (const { path } of [disks, store]) assert.deepEqual(Object.keys(search(path, 'ann')).sort(), places.toSorted());
+    assert.deepEqual([...filesWithoutRow('server', disks.path), ...filesWithoutRow('store', store.path)], []);
     expected = (await readShop(client)).filter((line) => !/\bann\b/.test(line));
     assert.equal(expected.length, 14);
 

@@ -4,9 +4,12 @@
  */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { seededRandom } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { print } from '../../scripts/tools.ts';
+import { kindOf } from '../../services/broker/src/domain/erasure-status/file-kinds.ts';
+import { filesWithoutRow } from '../erasure/testing/file-kinds.ts';
 import { Application, setUpShop } from './application.ts';
 import { events } from './events.ts';
 import { growthEvents } from './growth.ts';
@@ -67,9 +70,19 @@ async function check(outcome: { event: string }): Promise<void> {
   await application.checkStored(client);
   application.checkHistory();
   await waitUntilHealthy(client);
+  checkFileKinds();
   rows.push({ ...outcome, catchUpMs, slowest, ...measure() });
   writeFileSync('report.json', JSON.stringify(rows, null, 2));
   print(formatRow(rows.at(-1)));
+}
+
+function checkFileKinds(): void {
+  const roles = ['server', 'controller', 'broker', 'gateway'] as const;
+  const files = site.machines.flatMap(({ disk }) =>
+    roles.flatMap((role) => filesWithoutRow(role, join(disk.path, 'data', role))),
+  );
+  const objects = [...site.store.writtenKeys].filter((key) => kindOf('store', key) === undefined);
+  assert.deepEqual([...files, ...objects], [], 'these have no row in file-kinds.ts');
 }
 
 async function waitUntilHealthy({ admin }): Promise<void> {

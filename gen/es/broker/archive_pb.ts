@@ -962,7 +962,7 @@ export type PlannedTopic = Message<"rustmq.broker.PlannedTopic"> & {
   borrowedPartitions: number[];
 
   /**
-   * Instead of queue_state, if that would be large. Requires metadata.version 21.
+   * Instead of queue_state, from metadata.version 21.
    *
    * @generated from field: rustmq.broker.StoredQueueState stored_queue_state = 5;
    */

@@ -19,6 +19,8 @@ export const epochsName = 'epochs';
 export const compactionName = 'compaction';
 /** This file records up to which offset the erasure markers have been applied. */
 export const erasureName = 'erasure';
+/** This file counts the markers that have been applied. */
+export const markersName = 'markers';
 /** This file records which segments a compacted segment replaces. */
 export const swapName = 'swap';
 /** This file holds the producer state that a log starts with after a reset. */

@@ -1,5 +1,6 @@
 /** What only our own packages share. Any release may change it. */
 export { openFrame } from './compaction/thinning.ts';
+export { MarkerSet } from './erasure/marker-set.ts';
 export { type FrameMeans, thinFrame } from './erasure/thin-frame.ts';
 export { KeyIndex } from './keys/key-index.ts';
 export { KeyRanges, selectedKeyBytesMax } from './keys/key-ranges.ts';

@@ -19,7 +19,7 @@ import { isErasureMarker } from '@fleetmq/record/internal';
 import { type BufferPool, DomainError, type LeaderEpoch, type Lease, type Offset, toOffset } from '@fleetmq/shared';
 import { type LogConfig, logConfig } from './config.ts';
 import type { EpochEnd, EpochEntry } from './epochs.ts';
-import type { ErasureReport, ErasureRequest } from './erasure/request.ts';
+import type { ErasureReport, ErasureRequest, ThinningReport, ThinningRequest } from './erasure/request.ts';
 import { takeFrames } from './follower.ts';
 import { type FramePart, type FramePartRequest, readFramePart } from './frame-part.ts';
 import type {
@@ -178,7 +178,7 @@ export class Log implements PartitionLog {
       isWanted: true,
     });
     parts.producers.note(batch, baseOffset, at);
-    if (isErasureMarker(batch)) parts.erasures.markersEnd = endOffset;
+    if (isErasureMarker(batch)) parts.erasures.onAppended(baseOffset);
     this.#upkeep.writer.kick();
     return { kind: 'appended', baseOffset, endOffset, appendTimeMs };
   }
@@ -194,7 +194,7 @@ export class Log implements PartitionLog {
       lease?.retain();
       state.queue(frame);
       if (batch !== undefined) producers.note(batch, frame.baseOffset, frame);
-      if (isErasure) state.parts.erasures.markersEnd = frame.endOffset;
+      if (isErasure) state.parts.erasures.onAppended(frame.baseOffset);
     }
     if (received.length > 0) this.#upkeep.writer.kick();
     return state.end;
@@ -344,6 +344,10 @@ export class Log implements PartitionLog {
 
   applyErasures(request: ErasureRequest): Promise<ErasureReport> {
     return this.#upkeep.applyErasures(request);
+  }
+
+  removeTrimmed(request: ThinningRequest): Promise<ThinningReport> {
+    return this.#upkeep.removeTrimmed(request);
   }
 
   replacementFrom(range: OffsetRange, copy: Uint8Array, isCommitted = false): Uint8Array | undefined {

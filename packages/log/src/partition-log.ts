@@ -7,7 +7,7 @@ import type { BufferPool, Checksum, Disk, DomainError, LeaderEpoch, Lease, Offse
 import type { LogConfig } from './config.ts';
 import type { EpochEnd, EpochEntry } from './epochs.ts';
 import type { ErasureProgress } from './erasure/progress.ts';
-import type { ErasureReport, ErasureRequest } from './erasure/request.ts';
+import type { ErasureReport, ErasureRequest, ThinningReport, ThinningRequest } from './erasure/request.ts';
 import type { FramePart, FramePartRequest } from './frame-part.ts';
 import type { OpenSegments } from './open-segments.ts';
 import type { ProducedBatch, ProducerState, SequenceCheck } from './producers/producers.ts';
@@ -113,7 +113,10 @@ export interface PartitionLog {
   readonly compactedOffset: Offset;
   /** How far the erasure markers have been applied (erasure/progress.ts). */
   readonly erasures?: Readonly<
-    Pick<ErasureProgress, 'appliedTo' | 'completeTo' | 'incomplete' | 'markersEnd' | 'pendingSinceMs'>
+    Pick<
+      ErasureProgress,
+      'appliedTo' | 'completeTo' | 'incomplete' | 'markersEnd' | 'pendingSinceMs' | 'pending' | 'counts' | 'generation'
+    >
   >;
   /** The leader epoch of the last frame, or 0 if the log is empty. */
   readonly lastEpoch: LeaderEpoch;
@@ -274,6 +277,8 @@ export interface PartitionLog {
    * NOT_AVAILABLE during another pass of either kind. It is optional for the implementations that were written for 0.5.0.
    */
   applyErasures?(request: ErasureRequest): Promise<ErasureReport>;
+  /** Removes the bytes of the records before `startOffset` from the segments that stay. It rejects like `applyErasures`. */
+  removeTrimmed?(request: ThinningRequest): Promise<ThinningReport>;
   /**
    * Returns the frames that can replace `range`, given another copy's frames from its start on, or from the log start.
    * Returns undefined if that copy is incomplete or corrupt, has diverged, or has records that were compacted away here.

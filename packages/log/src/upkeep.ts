@@ -10,7 +10,8 @@ import { Compaction } from './compaction/compaction.ts';
 import type { CompactionAccess } from './compaction/rewriter.ts';
 import { endOfRecordsBefore } from './deleted-end.ts';
 import { ErasurePass } from './erasure/erasure-pass.ts';
-import type { ErasureReport, ErasureRequest } from './erasure/request.ts';
+import type { ErasureReport, ErasureRequest, ThinningReport, ThinningRequest } from './erasure/request.ts';
+import { removeTrimmed } from './erasure/trimmed-records.ts';
 import { endOfExpiredFrames } from './expired-frames.ts';
 import { isOutOfRoom } from './files.ts';
 import { Serial } from './gate.ts';
@@ -46,7 +47,7 @@ export class Upkeep {
   #bytesSinceCheckpoint: number;
   #bytesSinceSnapshot: number;
   #compacting: Promise<CompactionReport> | undefined;
-  #erasing: Promise<ErasureReport> | undefined;
+  #erasing: Promise<unknown> | undefined;
   /** Set from the time of a write until its sync starts. */
   #syncTimer: Timer | undefined;
   #checkpointTimer: Timer | undefined;
@@ -162,13 +163,23 @@ export class Upkeep {
   }
 
   /** See `PartitionLog.applyErasures`. */
-  async applyErasures(request: ErasureRequest): Promise<ErasureReport> {
+  applyErasures(request: ErasureRequest): Promise<ErasureReport> {
+    return this.#erase(() => new ErasurePass(this.#access(), request).run());
+  }
+
+  /** See `PartitionLog.removeTrimmed`. */
+  removeTrimmed(request: ThinningRequest): Promise<ThinningReport> {
+    return this.#erase(() => removeTrimmed(this.#access(), request));
+  }
+
+  async #erase<Report>(pass: () => Promise<Report>): Promise<Report> {
     this.#state.checkAlive();
     if (this.#compacting !== undefined || this.#erasing !== undefined) throw passIsRunning();
-    this.#erasing = new ErasurePass(this.#access(), request).run().finally(() => {
+    const running = pass().finally(() => {
       this.#erasing = undefined;
     });
-    return this.#erasing;
+    this.#erasing = running;
+    return running;
   }
 
   /** See `PartitionLog.repair`. */

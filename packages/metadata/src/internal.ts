@@ -19,6 +19,7 @@ export {
   sessionTimeoutLevel,
   sha512Level,
   subjectRevocationLevel,
+  trimmedRecordsLevel,
   unchangedKeysLevel,
 } from './features.ts';
 export { formerPasswordsMax, keptPassword, withFormerPasswords, withoutKeptPassword } from './former-passwords.ts';

@@ -53,6 +53,11 @@ export function callerOf({ values }: CallValues): Caller | undefined {
   return values?.get(admissionKey)?.caller;
 }
 
+/** Who has made the call, as audit lines say it. */
+export function auditSourceOf({ values }: CallValues): AuditSource | undefined {
+  return values?.get(admissionKey)?.source;
+}
+
 /** The name by which quotas and `token` resources refer to a principal. */
 export function userOf({ principal }: { readonly principal: string }): string {
   return principal.slice('User:'.length);

@@ -18,6 +18,7 @@ import { accessMutants } from './mutants/access.ts';
 import { backendMutants } from './mutants/backends.ts';
 import { backupMutants } from './mutants/backup.ts';
 import type { CatchOptions, CatchResult } from './mutants/catch.ts';
+import { erasureMutants } from './mutants/erasure.ts';
 import { fleetMutants } from './mutants/fleet.ts';
 import { healthMutants } from './mutants/health.ts';
 import { kafkaMutants } from './mutants/kafka.ts';
@@ -35,6 +36,8 @@ import { tableMutants } from './mutants/tables.ts';
 import { tieringMutants } from './mutants/tiering.ts';
 import { mutants } from './mutants.ts';
 import type { RunResult } from './run-result.ts';
+
+const backupScenarioMutants = [...backupMutants, ...erasureMutants];
 
 export interface ScenarioRun {
   readonly seed: number;
@@ -94,9 +97,9 @@ export const scenarios: readonly Scenario[] = [
   {
     name: 'backup',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...backup(seed), ...lasting(faultsMs) }, print }),
-    mutants: backupMutants,
+    mutants: backupScenarioMutants,
     sample: ['plans-latest-history', 'restarts-lost-backup'],
-    catchMutant: (name, options) => catchFleetMutant(named(backupMutants, name), options),
+    catchMutant: (name, options) => catchFleetMutant(named(backupScenarioMutants, name), options),
   },
   {
     name: 'queues',

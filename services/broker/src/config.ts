@@ -98,6 +98,8 @@ export const brokerSchema = z.strictObject({
       'interval-ms': duration({ default: '10s', min: '100ms', max: '1h' }),
       /** How long deleted records and topics, and earlier points in time, can be restored. */
       'retention-ms': duration({ default: '7d', min: '1s' }),
+      /** Erased data may stay in the store for this long, so that its objects are rewritten less often. 0 rewrites them daily. */
+      'erasure-deadline-ms': duration({ default: 0, min: 0, max: '365d' }),
       /** A partition's records are gathered into objects of this size. */
       'chunk-bytes': size({ default: '16 MiB', shrinksTo: '2 MiB', min: '4 KiB', max: '64 MiB' }),
       /** They are also gathered once they are this old. */

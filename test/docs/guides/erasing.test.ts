@@ -28,6 +28,7 @@ test("the guide to deleting a user's data works as written", needsBash, async ()
   assert.deepEqual(countsIn(await guide.sh('--dry-run')), Array(10).fill(1));
   await guide.js('admin.erase');
   assert.deepEqual(guide.value('[count, notErased, goneByMs > erasedAtMs]'), [1, [], true]);
+  await guide.sh('--subjects-file');
   const status = await guide.sh('--status');
   assert.deepEqual(countsIn(status), Array(5).fill(0));
   assert.match(status, /will be gone everywhere by/);

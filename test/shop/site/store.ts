@@ -21,6 +21,8 @@ export class Store {
     AWS_SHARED_CREDENTIALS_FILE: resolve('s3.credentials'),
   };
   uploadedBytes = 0;
+  /** Relative to `backup.url`. */
+  readonly writtenKeys = new Set<string>();
   readonly #relay = createServer((request, response) => this.#forward(request, response));
   #endpoint = '';
   #key = '';
@@ -56,6 +58,7 @@ export class Store {
       return;
     }
     if (method === 'PUT') this.uploadedBytes += Number(headers['content-length']);
+    if (method === 'PUT') this.writtenKeys.add(url.replace(/^\/shop\/fleetmq\/|\?.*/g, ''));
     const upstream = forward(this.#endpoint + url, { method, headers }, (answer) => {
       answer.pipe(response.writeHead(answer.statusCode, answer.headers));
     });

@@ -9,6 +9,7 @@ import { Cancelled, CommandError, describeFailure, UsageError } from '../failure
 import { say, sayWhenIdle } from '../output/notices.ts';
 import { countOf, formatPosition } from '../output/words.ts';
 import { Decoding, type SchemaOption } from '../records/decoding.ts';
+import { startsOfLast } from '../records/last-records.ts';
 import { encoderOf, type PrintOptions, writeAll } from '../records/printing.ts';
 import { type ConnectionOptions, ifAvailable, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
@@ -111,15 +112,7 @@ async function openConsumer(
       from,
     });
   }
-  const [starts, ends] = await Promise.all([
-    client.admin.listOffsets(partitions ?? topic, 'earliest'),
-    client.admin.listOffsets(partitions ?? topic, 'latest'),
-  ]);
-  const assignment = ends.map(({ partition, offset }, index) => ({
-    topic,
-    partition,
-    from: Math.max(starts[index]?.offset ?? 0, offset - from.back),
-  }));
+  const assignment = await startsOfLast(client, partitions ?? topic, from.back);
   return client.consumer({ ...bounded, assignment });
 }
 

@@ -1,9 +1,10 @@
 /** `fleetmq erase`. A topic that fails holds up no other, and the command keeps no state that a repeated run would need. */
 import type { Client, EraseProgress, EraseResult, EraseSelector } from '@fleetmq/client';
-import { type DomainError, isDomainError } from '@fleetmq/shared';
+import { chunksOf, type DomainError, isDomainError } from '@fleetmq/shared';
 import { confirm, type DestructiveOptions } from '../confirm.ts';
 import { readReceipts, receiptsTopic, writeReceipts } from '../erasure/receipts.ts';
 import { describeReport, type Mode, reportOf, type TopicOutcome } from '../erasure/report.ts';
+import { readSubjects } from '../erasure/subjects-file.ts';
 import { Cancelled, CommandError, describeFailure, exitCode, type Failure, UsageError } from '../failure.ts';
 import { say } from '../output/notices.ts';
 import { printOne } from '../output/print.ts';
@@ -14,6 +15,7 @@ import type { Terminal } from '../terminal.ts';
 
 interface EraseOptions extends DestructiveOptions {
   readonly subject?: readonly string[];
+  readonly subjectsFile?: string;
   readonly key?: readonly string[];
   readonly keyPrefix?: readonly string[];
   readonly status?: boolean;
@@ -30,13 +32,16 @@ interface Run {
 
 /** Without a terminal, progress is one line in this time. */
 const progressLineMs = 10_000;
+const namedMax = 10;
+/** The limit of one search. */
+const selectorsMax = 1_000;
 const steps = { erase: eraseAndRemember, 'dry-run': search, status: searchWithStatus };
 
 export async function erase(terminal: Terminal, names: readonly string[], options: EraseOptions): Promise<void> {
   const topics = [...new Set(names)];
-  const anyOf = selectorsOf(options);
+  const anyOf = await selectorsOf(options);
   const mode = modeOf(options);
-  const action = `permanently erase all that ${anyOf.map(describeSelector).join(' or ')} in ${topics.join(', ')}`;
+  const action = `permanently erase all that ${describeSelectors(anyOf)} in ${topics.join(', ')}`;
   for (const prefix of options.keyPrefix?.filter((each) => /[\p{L}\p{N}]$/u.test(each)) ?? [])
     await say(
       terminal,
@@ -81,14 +86,23 @@ function modeOf({ status, dryRun }: EraseOptions): Mode {
   return dryRun === true ? 'dry-run' : 'erase';
 }
 
-function selectorsOf(options: EraseOptions): EraseSelector[] {
+async function selectorsOf(options: EraseOptions): Promise<EraseSelector[]> {
+  const { subjectsFile } = options;
+  const listed = subjectsFile === undefined ? [] : await readSubjects(subjectsFile);
   const selectors = [
-    ...(options.subject ?? []).map((subject) => ({ subject })),
+    ...[...(options.subject ?? []), ...listed].map((subject) => ({ subject })),
     ...(options.key ?? []).map((key) => ({ key })),
     ...(options.keyPrefix ?? []).map((keyPrefix) => ({ keyPrefix })),
   ];
-  if (selectors.length === 0) throw new UsageError('give --subject, --key or --key-prefix');
-  return selectors;
+  if (selectors.length > 0) return selectors;
+  throw new UsageError(
+    subjectsFile === undefined ? 'give --subject, --key or --key-prefix' : `${subjectsFile} has no IDs`,
+  );
+}
+
+function describeSelectors(selectors: readonly EraseSelector[]): string {
+  const named = selectors.slice(0, namedMax).map(describeSelector).join(' or ');
+  return selectors.length > namedMax ? `${named}, or matches one of ${selectors.length - namedMax} more,` : named;
 }
 
 function describeSelector(selector: EraseSelector): string {
@@ -97,7 +111,16 @@ function describeSelector(selector: EraseSelector): string {
   return `has the key prefix ${JSON.stringify(selector.keyPrefix)}`;
 }
 
-async function search({ terminal, options, client, mode, anyOf }: Run, topic: string): Promise<EraseResult> {
+/** The dates are those of the last search, which has finished last. */
+async function search(run: Run, topic: string): Promise<EraseResult> {
+  const results: EraseResult[] = [];
+  for (const anyOf of chunksOf(run.anyOf, selectorsMax)) results.push(await searchOnce({ ...run, anyOf }, topic));
+  const count = results.reduce((sum, each) => sum + each.count, 0);
+  const notErased = [...new Set(results.flatMap((each) => each.notErased))];
+  return { ...(results.at(-1) as EraseResult), count, notErased };
+}
+
+async function searchOnce({ terminal, options, client, mode, anyOf }: Run, topic: string): Promise<EraseResult> {
   const progress = await startProgress(terminal, options, 100);
   let lineAtMs = performance.now() + progressLineMs;
   const onProgress = ({ count, fraction }: EraseProgress): void => {

@@ -12,7 +12,7 @@ export interface LogExtent extends Pick<PartitionListing, 'remoteBytes' | 'tieri
   readonly startOffset: number;
   /** The high watermark. */
   readonly endOffset: number;
-  /** The number of offsets, which includes transaction markers and compacted records. */
+  /** The number of offsets without erasure markers. It includes transaction markers, and compacted and erased records. */
   readonly records: number;
   /** The size of the leader's copy. Undefined if the leader is too old to report it. */
   readonly sizeBytes: number | undefined;
@@ -36,12 +36,21 @@ export async function measureLogs(
       async (bounds) => {
         const refs = partitions.map(({ partition }) => ({ topic: topic.name, partition }));
         // The start is read first, so that it is never past the end.
-        const starts = await admin.listOffsets(refs, 'earliest', bounds);
+        const starts = await admin.listOffsets(refs, 'earliest', { ...bounds, sizes: true });
         const ends = await admin.listOffsets(refs, 'latest', { ...bounds, sizes: true });
-        return ends.map(({ topic: _, partition, offset: endOffset, sizeBytes, ...tiering }, index) => {
-          const startOffset = starts[index]?.offset ?? 0;
-          return { partition, startOffset, endOffset, records: endOffset - startOffset, sizeBytes, ...tiering };
-        });
+        return ends.map(
+          ({ topic: _, partition, offset: endOffset, sizeBytes, markerCount: _count, ...tiering }, index) => {
+            const { offset: startOffset = 0, markerCount = 0 } = starts[index] ?? {};
+            return {
+              partition,
+              startOffset,
+              endOffset,
+              records: endOffset - startOffset - markerCount,
+              sizeBytes,
+              ...tiering,
+            };
+          },
+        );
       },
       onFailure,
     ),

@@ -4,10 +4,11 @@
  */
 import { createHash } from 'node:crypto';
 import { type Client, codec, type EraseSelector } from '@fleetmq/client';
-import { isDomainError } from '@fleetmq/shared';
+import { chunksOf, isDomainError } from '@fleetmq/shared';
 
 export const receiptsTopic = 'fleetmq-erasures';
 
+const keysPerCall = 1_000;
 const codecs = { key: codec.string, value: codec.json<number>() };
 
 export async function writeReceipts(
@@ -26,7 +27,8 @@ export async function writeReceipts(
       });
   }
   await using producer = client.producer(codecs);
-  await producer.send(keysOf(topic, selectors).map((key) => ({ topic: receiptsTopic, key, value: erasedAtMs })));
+  for (const keys of chunksOf(keysOf(topic, selectors), keysPerCall))
+    await producer.send(keys.map((key) => ({ topic: receiptsTopic, key, value: erasedAtMs })));
 }
 
 /** Returns the latest time, or undefined if a selector has no receipt. */
@@ -35,10 +37,14 @@ export async function readReceipts(
   topic: string,
   selectors: readonly EraseSelector[],
 ): Promise<number | undefined> {
-  const onlyKeys = keysOf(topic, selectors);
-  await using receipts = await client.table(receiptsTopic, { ...codecs, onlyKeys });
-  const times = [...receipts.values()];
-  return times.length === onlyKeys.length ? Math.max(...times) : undefined;
+  let latestMs = 0;
+  for (const onlyKeys of chunksOf(keysOf(topic, selectors), keysPerCall)) {
+    await using receipts = await client.table(receiptsTopic, { ...codecs, onlyKeys });
+    const times = [...receipts.values()];
+    if (times.length < onlyKeys.length) return undefined;
+    latestMs = Math.max(latestMs, ...times);
+  }
+  return latestMs;
 }
 
 function keysOf(topic: string, selectors: readonly EraseSelector[]): string[] {

@@ -8,8 +8,9 @@ import { checked, clusterCommand, destructive, examples, lazyActions, onlyWith, 
 export function addErase(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/erase.ts'));
   const texts = repeatable(collectText);
-  destructive(clusterCommand(program, 'erase <topics...>', "erase one user's data from these topics and queues"))
+  destructive(clusterCommand(program, 'erase <topics...>', "erase users' data from these topics and queues"))
     .option('--subject <id>', 'all that this end user wrote (repeatable)', texts)
+    .option('--subjects-file <file>', 'the same for every ID in this file, one per line')
     .option('-k, --key <key>', 'all that has this key, whoever wrote it (repeatable)', texts)
     .option('--key-prefix <text>', 'all that has a key with this prefix, whoever wrote it (repeatable)', texts)
     .addOption(
@@ -27,6 +28,7 @@ export function addErase(program: Command, terminal: Terminal): void {
         'fleetmq erase messages todos reports --subject ann --key-prefix ann/ --dry-run',
         'fleetmq erase messages todos reports --subject ann --key-prefix ann/',
         'fleetmq erase messages todos reports --subject ann --key-prefix ann/ --status',
+        'fleetmq erase messages --subjects-file deleted-today.txt --yes',
       ),
     )
     .action(action((m) => m.erase));

@@ -15,7 +15,7 @@ export interface TopicStats {
     readonly sizeBytes: number | undefined;
     readonly remoteBytes: number | undefined;
   }[];
-  /** The span of offsets. It exceeds the number of records after compaction, and counts transaction markers. */
+  /** The span of offsets without erasure markers. It exceeds the number of records after compaction, and counts transaction markers. */
   readonly records: number;
   readonly sizeBytes: number | undefined;
   /** Undefined unless the topic is tiered. */
@@ -28,7 +28,7 @@ export async function readTopicStats({ admin }: Client, name: string, signal: Ab
   // A partition without a leader is retried until the timeout.
   const bounds = { signal, timeoutMs: 3_000 };
   // The starts are read first, so that none can be past its end.
-  const starts = await admin.listOffsets(name, 'earliest', bounds);
+  const starts = await admin.listOffsets(name, 'earliest', { ...bounds, sizes: true });
   const [ends, { topics }] = await Promise.all([
     admin.listOffsets(
       starts.map(({ topic, partition }) => ({ topic, partition })),
@@ -46,7 +46,8 @@ export async function readTopicStats({ admin }: Client, name: string, signal: Ab
   const usage = topics.find(({ topic }) => topic === name);
   return {
     partitions,
-    records: sum(partitions.map(({ start, end }) => end - start)),
+    records:
+      sum(partitions.map(({ start, end }) => end - start)) - sum(starts.map(({ markerCount = 0 }) => markerCount)),
     sizeBytes: usage?.sizeBytes,
     remoteBytes: usage?.remoteBytes,
     tieringProblems: describeTieringProblems(ends),

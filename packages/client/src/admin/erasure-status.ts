@@ -10,9 +10,19 @@ import type { AdminCalls } from './calls.ts';
 export interface ErasureHolder {
   /**
    * `set-aside` is a broker's `strays/` or `kept/` directory, `cache` is the gateways' memory, `old-versions` is what a
-   * versioned bucket keeps, and `other-backup` is a backup that this cluster was restored from. Later releases may add kinds.
+   * versioned bucket keeps, `other-backup` is a backup that this cluster was restored from, and `unknown-file` is something that
+   * FleetMQ has not written. Later releases may add kinds.
    */
-  readonly kind: 'disk' | 'set-aside' | 'cache' | 'backup' | 'old-versions' | 'other-backup' | 'tiered';
+  readonly kind:
+    | 'disk'
+    | 'set-aside'
+    | 'cache'
+    | 'backup'
+    | 'old-versions'
+    | 'other-backup'
+    | 'tiered'
+    | 'restore-plan'
+    | 'unknown-file';
   /** The broker whose disk has the data. */
   readonly brokerId?: number;
   /** When the data will have left, if the cluster stays healthy. Undefined if that is unknown, or somebody must act first. */

@@ -158,8 +158,12 @@ export class Topics {
           }))
         : checkPartitions(lenient, 'listOffsets()', target, {});
     const questions = partitions.map((ref) => ({ ...ref, position }));
-    const results = await listOffsets(this.#metadata, this.#clientId, questions, { ...bounds, isolation });
-    return results.map(({ offset, sizeBytes, remoteBytes, tieringProblem }, index) => {
+    const results = await listOffsets(this.#metadata, this.#clientId, questions, {
+      ...bounds,
+      isolation,
+      countMarkers: sizes,
+    });
+    return results.map(({ offset, sizeBytes, remoteBytes, tieringProblem, markerCount }, index) => {
       const { topic, partition } = partitions[index] as PartitionRef;
       return {
         topic,
@@ -168,6 +172,7 @@ export class Topics {
         ...(sizes && sizeBytes !== undefined && { sizeBytes: Number(sizeBytes) }),
         ...(sizes && remoteBytes !== undefined && { remoteBytes: Number(remoteBytes) }),
         ...(sizes && tieringProblem !== '' && { tieringProblem }),
+        ...(markerCount > 0n && { markerCount: Number(markerCount) }),
       };
     });
   }

@@ -82,7 +82,7 @@ export interface ListTopicsOptions extends CallBounds {
 }
 
 export interface ListOffsetsOptions extends CallBounds {
-  /** Adds each partition's `sizeBytes`, `remoteBytes` and `tieringProblem` to the results. Default false. */
+  /** Adds each partition's `sizeBytes`, `remoteBytes`, `tieringProblem` and `markerCount` to the results. Default false. */
   readonly sizes?: boolean;
   /**
    * With `'committed'`, `'latest'` is the last stable offset instead of the high watermark. Default `'uncommitted'`.

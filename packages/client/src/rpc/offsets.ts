@@ -74,6 +74,8 @@ export interface PartitionListing extends PartitionRef {
   readonly remoteBytes?: number;
   /** Why a tiered partition's records stay local, or cannot be read from the store. Present only with `sizes`. */
   readonly tieringProblem?: string;
+  /** How many of the offsets from this one on are erasure markers. Present only with `sizes`, and only if there are any. */
+  readonly markerCount?: number;
 }
 
 /** Like `listOffsets`, but returns only the offsets. */
@@ -86,9 +88,10 @@ export async function listOffsets(
   metadata: Metadata,
   clientId: string,
   questions: readonly (PartitionRef & { readonly position: Position })[],
-  bounds: Bounds & { readonly isolation?: Isolation },
+  bounds: Bounds & { readonly isolation?: Isolation; readonly countMarkers?: boolean },
 ): Promise<ListOffsetsPartitionResponse[]> {
   const isolationLevel = isolationLevelOf(bounds.isolation ?? 'uncommitted');
+  const { countMarkers = false } = bounds;
   return await askLeaders(
     metadata,
     questions.map(({ topic, partition, position }) => ({ topic, partition, extra: toStartPosition(position) })),
@@ -99,7 +102,7 @@ export async function listOffsets(
         position: extra,
       }));
       const method = ConsumerService.method.listOffsets;
-      const response = await channel.unary(method, { clientId, partitions, isolationLevel }, call);
+      const response = await channel.unary(method, { clientId, partitions, isolationLevel, countMarkers }, call);
       return checkBody(response, 'list offsets').partitions;
     },
   );

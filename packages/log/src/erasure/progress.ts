@@ -8,6 +8,8 @@ import { assert } from '@fleetmq/shared';
 import { erasureName, newEnvelope, openEnvelope, sealEnvelope } from '../files.ts';
 import type { LogFolder, Segment } from '../segment.ts';
 import type { KeyFilter } from './key-filter.ts';
+import { MarkerCounts } from './marker-counts.ts';
+import { PendingErasures } from './pending-erasures.ts';
 
 const magic = 'FMQX';
 
@@ -36,9 +38,13 @@ export class ErasureProgress {
   generation = 0;
   /** The keys of the sealed segments that a pass has read in full. */
   filters = new WeakMap<Segment, KeyFilter>();
+  readonly counts: MarkerCounts;
+  #pending: PendingErasures;
 
-  private constructor(folder: LogFolder, stored: number, endOffset: number) {
+  private constructor(folder: LogFolder, counts: MarkerCounts, stored: number, endOffset: number) {
     this.#folder = folder;
+    this.counts = counts;
+    this.#pending = new PendingErasures(stored, endOffset);
     this.appliedTo = stored;
     this.stored = stored;
     this.markersEnd = endOffset;
@@ -47,7 +53,7 @@ export class ErasureProgress {
   static async open(folder: LogFolder, names: readonly string[], endOffset: number): Promise<ErasureProgress> {
     const bytes = names.includes(erasureName) ? await folder.disk.readFile(`${folder.path}/${erasureName}`) : undefined;
     const stored = openEnvelope(bytes, magic, folder.checksum, (reader) => reader.varint());
-    const progress = new ErasureProgress(folder, stored ?? 0, endOffset);
+    const progress = new ErasureProgress(folder, await MarkerCounts.open(folder, names), stored ?? 0, endOffset);
     await progress.rewind(endOffset);
     return progress;
   }
@@ -55,6 +61,16 @@ export class ErasureProgress {
   /** No marker below this offset has to be applied again. */
   get completeTo(): number {
     return Math.min(this.appliedTo, this.incomplete?.offset ?? this.appliedTo);
+  }
+
+  get pending(): PendingErasures {
+    if (this.#pending.from !== this.completeTo) this.#pending = new PendingErasures(this.completeTo, this.markersEnd);
+    return this.#pending;
+  }
+
+  onAppended(offset: number): void {
+    this.markersEnd = offset + 1;
+    this.#pending.onAppended(offset);
   }
 
   /** Makes the markers from the incomplete ones on pending again. */
@@ -71,8 +87,9 @@ export class ErasureProgress {
     this.pendingSinceMs = undefined;
   }
 
-  save(): Promise<void> {
-    return this.#store(this.completeTo);
+  async save(): Promise<void> {
+    await this.counts.save();
+    await this.#store(this.completeTo);
   }
 
   /** Call this before the frames from `offset` on are truncated or replaced. */
@@ -82,6 +99,8 @@ export class ErasureProgress {
     this.pendingSinceMs = undefined;
     if (this.stored > offset) await this.#store(offset);
     this.appliedTo = Math.min(this.appliedTo, offset);
+    this.counts.forgetFrom(offset);
+    this.#pending = new PendingErasures(this.completeTo, this.markersEnd);
   }
 
   async #store(offset: number): Promise<void> {

@@ -68,7 +68,7 @@ async function withOnly(
 }
 
 /** Gaps are not merged, so that the replicas keep the same frame boundaries and can repair each other. */
-function withoutRecords({ trailer }: FrameCursor, header: BatchHeader, checksum: Checksum): Uint8Array {
+export function withoutRecords({ trailer }: FrameCursor, header: BatchHeader, checksum: Checksum): Uint8Array {
   const { producerId, idempotencyKey } = header;
   if (producerId !== noProducer || idempotencyKey !== '')
     return emptiedFrame(header, trailer, checksum, idempotencyKey);

@@ -179,6 +179,11 @@ export class Journal {
     this.#current = newGeneration(recovered === undefined ? 0 : recovered.firstGeneration + 1);
   }
 
+  /** Whether it has files, which may hold entries of any age. */
+  get hasFiles(): boolean {
+    return this.#hasState;
+  }
+
   /** The bytes that have not reached their files yet. */
   get backlogBytes(): number {
     return this.backlogs.all().reduce((sum, { length }) => sum + length, 0);

@@ -190,6 +190,7 @@ const historyTrials = [
   'relay',
   'queue',
   'removal',
+  'erasure',
 ] as const;
 
 export type HistoryTrial = (typeof historyTrials)[number];

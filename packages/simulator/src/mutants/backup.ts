@@ -49,7 +49,7 @@ const withOutages: FleetSeedPart = {
   burstMax: 16,
 };
 
-const briefly = (changed: Partial<BackupSeed>): FleetSeedPart => ({
+export const briefly = (changed: Partial<BackupSeed>): FleetSeedPart => ({
   ...short,
   controllers: 1,
   partitions: 1,
@@ -58,7 +58,7 @@ const briefly = (changed: Partial<BackupSeed>): FleetSeedPart => ({
   backup: { ...backup, ...changed },
 });
 
-const restartLeader: FleetScript = async (stage) => {
+export const restartLeader: FleetScript = async (stage) => {
   await stage.grow();
   const { leader } = stage;
   stage.kill(leader);

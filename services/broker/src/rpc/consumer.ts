@@ -12,6 +12,7 @@ import { isScoped, withReserve } from '@fleetmq/security/internal';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { readsCommitted } from '../domain/committed.ts';
 import { assertConsumer, assertPartitionCount, assertTopicCount, boundFetch } from '../domain/fetch.ts';
+import { countMarkers } from '../shell/fetch/erased-records.ts';
 import { Reading } from '../shell/fetch/reading.ts';
 import { deleteRecords } from '../shell/partitions/delete-records.ts';
 import { decodeFetch, decodeFetchBatch, decodeSubscribe, fetchMessage, type PartitionAnswer } from '../wire/fetch.ts';
@@ -116,6 +117,8 @@ function offsetCalls(context: RpcContext, assertCount: (count: number) => void):
                 const ageMs = await recordAges.ageMs(replica, located.offset, call.signal);
                 if (ageMs !== undefined) result.age = durationToProto(ageMs);
               }
+              if (request.countMarkers && replica !== undefined)
+                result.markerCount = BigInt(await countMarkers(replica, located.offset));
               return result;
             },
             (error) => failedOffset(target, error),

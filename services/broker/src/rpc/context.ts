@@ -18,6 +18,7 @@ import type { PeerQuestions } from '../shell/coordinators/peer-questions.ts';
 import type { TopicMatcher } from '../shell/coordinators/topic-matcher.ts';
 import type { Transactions } from '../shell/coordinators/transactions.ts';
 import type { Budgets } from '../shell/core-types.ts';
+import type { ErasureAudit } from '../shell/erasure/audit.ts';
 import type { ErasureHolders } from '../shell/erasure-status/holders.ts';
 import type { Fetcher } from '../shell/fetch/fetcher.ts';
 import type { ReaderAdmission } from '../shell/fetch/reader-admission.ts';
@@ -67,6 +68,7 @@ export interface RpcContext {
   readonly producer: Producer;
   readonly producerIds: ProducerIds;
   readonly fetcher: Fetcher;
+  readonly auditErasure: ErasureAudit;
   readonly limitLog: LimitLog;
   readonly conditions: Conditions;
   readonly readerAdmission: ReaderAdmission;

@@ -5,9 +5,7 @@ import type { ListDiskHoldersRequest, ListDiskHoldersResponseSchema } from '@fle
 import type { GetErasureStatusRequest, GetErasureStatusResponseSchema } from '@fleetmq/gen/client/backup';
 import { requireLevel } from '@fleetmq/metadata';
 import { removalLevel } from '@fleetmq/metadata/internal';
-import { diskHolders } from '../domain/erasure-status/disk-holders.ts';
 import { goneByMs } from '../domain/erasure-status/holder.ts';
-import { diskEvidence } from '../shell/erasure-status/disk-evidence.ts';
 import { inquiryOf } from '../shell/erasure-status/inquiry.ts';
 import { holderToProto } from '../wire/erasure-holders.ts';
 import type { RpcContext } from './context.ts';
@@ -36,5 +34,5 @@ export async function listDiskHolders(
   context.assertServing();
   await context.watch.waitForVersion(Number(metadataVersion), signal);
   const inquiry = inquiryOf(context, topic, Number(erasedTimeMs));
-  return { holders: diskHolders(await diskEvidence(context, inquiry.scope), inquiry).map(holderToProto) };
+  return { holders: (await context.erasureHolders.listOwnDisk(inquiry)).map(holderToProto) };
 }

@@ -17,10 +17,14 @@ const timeoutMs = 29_000;
 
 export function erasureCalls(context: RpcContext): Pick<ServiceImpl<typeof ConsumerService>, 'eraseRecords'> {
   return {
-    async eraseRecords(request) {
+    async eraseRecords(request, call) {
       const target = targetOf(request.topicPartition);
       const params = { ...request, target, records: erasedRecordsOf(request), timeoutMs };
       const { found, endOffset } = await eraseRecords(context, params);
+      const subjects = request.records.case === 'authored' ? [request.records.value.subject] : [];
+      const range = 'offset' in params.records ? { offset: params.records.offset } : params.records;
+      const selector = { subjects, keys: [request.key], keyPrefixes: [] };
+      if (!request.validateOnly) context.auditErasure(call, { ...target, ...range, selector });
       const partitionCount = partitionCountOf(context, target.topic);
       return { ...(found && { target: erasureTargets[found] }), endOffset: BigInt(endOffset), partitionCount };
     },
@@ -29,7 +33,7 @@ export function erasureCalls(context: RpcContext): Pick<ServiceImpl<typeof Consu
 
 export function erasureRoutes(context: RpcContext): ServiceRoutes {
   return typedRoutes(ErasureService, {
-    async eraseSelected(request) {
+    async eraseSelected(request, call) {
       context.assertServing();
       requireLevel(context.image.cluster.features, removalLevel);
       const target = targetOf(request.topicPartition);
@@ -42,6 +46,8 @@ export function erasureRoutes(context: RpcContext): ServiceRoutes {
         offsets,
         timeoutMs,
       });
+      const outcome = { selector: request.selector, count, isComplete: remaining === undefined };
+      if (!request.validateOnly) context.auditErasure(call, { ...target, ...outcome });
       return {
         count,
         ...(remaining && { remaining: searchedOffsetsToProto(remaining) }),

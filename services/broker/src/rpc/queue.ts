@@ -31,6 +31,7 @@ import { durationFromProto } from '@fleetmq/metadata/wire';
 import { holdUntilLeft, type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
 import { rightsOf } from '@fleetmq/security/gate';
+import type { CallValues } from '@fleetmq/security/gate/internal';
 import { endUserOf, requireJobKeys } from '@fleetmq/security/gate/internal';
 import { scopedId } from '@fleetmq/security/login/internal';
 import { assertMajor, DomainError, toOffset } from '@fleetmq/shared';
@@ -58,7 +59,7 @@ import {
   selectionFromProto,
   statusFromProto,
 } from '../wire/queue.ts';
-import { erasureCursorFromProto, erasureCursorToProto } from '../wire/queue-erasure.ts';
+import { erasureCursorFromProto, erasureCursorToProto, erasurePhase } from '../wire/queue-erasure.ts';
 import { extentFromProto, readFromProto, resultToProto } from '../wire/queue-reads.ts';
 import type { RpcContext } from './context.ts';
 import { scheduleCalls } from './queue-schedules.ts';
@@ -150,7 +151,7 @@ export function queueRoutes(context: RpcContext): ServiceRoutes {
         );
         return {};
       },
-      eraseJobs: (request) => eraseJobs(context, request),
+      eraseJobs: (request, call) => eraseJobs(context, request, call),
       discardJobs(request, call) {
         if (request.allDead) rightsOf(call).require('DELETE', 'topic', request.queue);
         const keys = requireJobKeys(call, 'DELETE', request.queue);
@@ -166,8 +167,9 @@ export function queueRoutes(context: RpcContext): ServiceRoutes {
 }
 
 async function eraseJobs(
-  { queues, listener, image, latest, clock, timers }: RpcContext,
+  { queues, listener, image, latest, clock, timers, auditErasure }: RpcContext,
   request: EraseJobsRequest,
+  call: CallValues,
 ): Promise<MessageInitShape<typeof EraseJobsResponseSchema>> {
   const { queue, validateOnly } = request;
   const selector = erasureSelectorOf(request.selector);
@@ -177,6 +179,12 @@ async function eraseJobs(
   const runner = await queues.runnerOf(queue, listener);
   requireLevel(image.cluster.features, removalLevel);
   const progress = await new ErasureStep(runner, { selector, validateOnly, cursor, clock, timers }).run();
+  const outcome = {
+    selector: request.selector,
+    count: progress.count,
+    isComplete: progress.cursor.phase === erasurePhase.done,
+  };
+  if (!validateOnly) auditErasure(call, { topic: queue, ...outcome });
   return { ...progress, cursor: erasureCursorToProto(progress.cursor) };
 }
 

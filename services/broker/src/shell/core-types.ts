@@ -23,6 +23,7 @@ import type { PeerQuestions } from './coordinators/peer-questions.ts';
 import type { TopicMatcher } from './coordinators/topic-matcher.ts';
 import type { Transactions } from './coordinators/transactions.ts';
 import type { DiskHeadroom } from './disk-headroom.ts';
+import type { ErasureAudit } from './erasure/audit.ts';
 import type { ErasureHolders } from './erasure-status/holders.ts';
 import type { Fetcher } from './fetch/fetcher.ts';
 import type { BatchInflater } from './fetch/inflater.ts';
@@ -64,7 +65,7 @@ export interface CoreOptions extends BackupPorts {
   readonly timedDisk: TimedDisk;
   readonly guard: StorageGuard;
   readonly freeBytes?: (() => Promise<number>) | undefined;
-  readonly journal: { readonly backlogBytes: number; scrub(): Promise<void> };
+  readonly journal: { readonly backlogBytes: number; readonly hasFiles: boolean; scrub(): Promise<void> };
   readonly checksum: Checksum;
   readonly buffers: BufferPool;
   readonly inflater: BatchInflater;
@@ -99,6 +100,7 @@ export interface Core extends Handlers, Maintenance, ServingChecks {
   readonly importSpace: ImportSpace;
   readonly repairs: Repairs;
   readonly erasureHolders: ErasureHolders;
+  readonly auditErasure: ErasureAudit;
   /** Returns the progress of the reassignments of the partitions that this broker leads. */
   readonly moves: () => MoveProgress[];
   /** Opens this broker's replicas, and applies metadata changes from then on. */

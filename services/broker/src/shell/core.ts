@@ -13,12 +13,13 @@ import {
   type MetadataImage,
   transactionsTopic,
 } from '@fleetmq/metadata';
-import { removalLevel } from '@fleetmq/metadata/internal';
+import { removalLevel, trimmedRecordsLevel } from '@fleetmq/metadata/internal';
 import { authorityOf } from '@fleetmq/metadata/link';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import type { TopicId } from '@fleetmq/shared';
 import { AnswerMemory, apiVersion, type BrokerId, DomainError, queuesTopic } from '@fleetmq/shared';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
+import { passPeriodMs } from '../domain/erasure-status/deadlines.ts';
 import { removalLagMs } from '../domain/removal-lag.ts';
 import { Alarm } from './alarm.ts';
 import { Backup, storeNameOf } from './backup/backup.ts';
@@ -32,7 +33,9 @@ import { SpeedMeter } from './cluster/speed-meter.ts';
 import { linkLimits, partitionLimits } from './configured-limits.ts';
 import type { Budgets, Core, CoreOptions, Maintenance, ServingChecks } from './core-types.ts';
 import { DiskHeadroom } from './disk-headroom.ts';
+import { erasureAudit } from './erasure/audit.ts';
 import { ErasureHolders } from './erasure-status/holders.ts';
+import { scheduleOf } from './erasure-status/inquiry.ts';
 import { createHandlers, type HandlerDependencies } from './handlers.ts';
 import { ImportSpace, type ImportSpaceOptions } from './import/import-space.ts';
 import { KeyIndexes } from './keys/key-indexes.ts';
@@ -40,7 +43,8 @@ import { Compactor } from './maintenance/compactor.ts';
 import type { RemovableEnd } from './maintenance/log-ages.ts';
 import { type RequestBackup, Retention } from './maintenance/retention.ts';
 import { Scrubber } from './maintenance/scrubber.ts';
-import { Partitions } from './partitions/partitions.ts';
+import { JournalRemains } from './partitions/journal-remains.ts';
+import { Partitions, type PartitionsOptions } from './partitions/partitions.ts';
 import type { ReplicaListener } from './partitions/replica.ts';
 import { Purgatory } from './produce/purgatory.ts';
 import { RebuildCheck } from './repair/rebuild-check.ts';
@@ -76,19 +80,14 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
   const replicator = createReplicator(options, identity, peers);
   const reader = createRemoteReader(options, () => backup, life.signal);
   const keyIndexes = new KeyIndexes({ ...options, headroom: budgets.disk, remoteReader: reader });
-  const partitions: Partitions = new Partitions({
-    keyIndexes,
-    ...options,
-    localId,
-    image,
-    pendingBudget: budgets.pending,
-    limits: partitionLimits(config),
-    hasStore: options.backupStore !== undefined,
-    listener: replicaListener(() => core),
-  });
+  const { partitions, journalRemains } = createPartitions(
+    options,
+    { keyIndexes, pendingBudget: budgets.pending },
+    () => core,
+  );
   const serving = servingChecks(options, { link, partitions }, life.signal, () => backup.assertWritable());
   const removableEnd: RemovableEnd = (replica) => tiering.removableEnd(replica);
-  const dependencies = { ...identity, partitions, removableEnd, isDeletionPaused };
+  const dependencies = { ...identity, partitions, journalRemains, removableEnd, isDeletionPaused };
   const handlers = createHandlers(options, {
     ...dependencies,
     remoteReader: reader,
@@ -104,6 +103,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     partitions,
     headroom: budgets.disk,
     tiering: () => tiering,
+    passPeriodMs: (replica) => passPeriodMs(replica.topic, replica.config, scheduleOf(config, true)),
   });
   const tiering: Tiering = createTiering(options, { backup, partitions, reader, isDeletionPaused, pressure });
   const maintenance = createUpkeep(options, { ...dependencies, backup }, life.signal);
@@ -130,18 +130,39 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
   return core;
 }
 
+function createPartitions(
+  options: CoreOptions,
+  parts: Pick<PartitionsOptions, 'keyIndexes' | 'pendingBudget'>,
+  core: () => Core,
+): { readonly partitions: Partitions; readonly journalRemains: JournalRemains } {
+  const { config, watch } = options;
+  const journalRemains = new JournalRemains(options.journal);
+  const partitions = new Partitions({
+    ...options,
+    ...parts,
+    localId: config.node.id,
+    image: watch.image,
+    limits: partitionLimits(config),
+    hasStore: options.backupStore !== undefined,
+    listener: replicaListener(core),
+    onLeaving: (log) => journalRemains.note(log),
+  });
+  return { partitions, journalRemains };
+}
+
 /** The background tasks and the repairs, which both depend on the backup. */
 function createUpkeep(
-  options: CoreOptions,
+  options: Parameters<typeof createCore>[0],
   {
     backup,
     removableEnd,
     ...parts
   }: Pick<HandlerDependencies, 'partitions' | 'brokerEpoch' | 'removableEnd' | 'isDeletionPaused'> & {
     readonly backup: Backup;
+    readonly journalRemains: JournalRemains;
   },
   stopping: AbortSignal,
-): ReturnType<typeof createMaintenance> & Pick<Core, 'repairs' | 'erasureHolders'> {
+): ReturnType<typeof createMaintenance> & Pick<Core, 'repairs' | 'erasureHolders' | 'auditErasure'> {
   const brokers = new BrokerCalls(options.watch.image, options.transportAt, stopping);
   const archive = () => (backup.isOn ? backup.archive() : undefined);
   const backupHold = () => backup.coordinator.hold?.message;
@@ -154,7 +175,8 @@ function createUpkeep(
       { removableEnd, requestBackup, isOn: options.backupStore !== undefined },
       brokers,
     ),
-    erasureHolders: new ErasureHolders({ ...options, backup, brokers }),
+    erasureHolders: new ErasureHolders({ ...options, ...parts, backup, brokers }),
+    auditErasure: erasureAudit(options.logger),
     repairs: new Repairs({ ...options, ...parts, localId, brokers, archive, backupHold, stopping }),
   };
 }
@@ -327,7 +349,10 @@ function createMaintenance(
     partitions,
     brokerEpoch,
     isDeletionPaused,
-  }: Pick<HandlerDependencies, 'partitions' | 'brokerEpoch' | 'isDeletionPaused'>,
+    journalRemains,
+  }: Pick<HandlerDependencies, 'partitions' | 'brokerEpoch' | 'isDeletionPaused'> & {
+    readonly journalRemains: JournalRemains;
+  },
   backup: { readonly removableEnd: RemovableEnd; readonly requestBackup: RequestBackup; readonly isOn: boolean },
   brokers: BrokerCalls,
 ): Maintenance {
@@ -386,6 +411,8 @@ function createMaintenance(
         ? removalLagMs(replica.topic, replica.config, { isOn: backup.isOn, retentionMs: config.backup['retention-ms'] })
         : undefined,
     scrubJournal: () => journal.scrub(),
+    journalRemains,
+    removesTrimmed: () => hasLevel(image.cluster.features, trimmedRecordsLevel),
   });
   return { isrProposer, retention, compactor, scrubber, purgatory, rebuilding };
 }

@@ -17,6 +17,7 @@ import { pathToFileURL } from 'node:url';
 import { errnoOf } from '@fleetmq/shared/node';
 import { LinkedPath } from '@fleetmq/shared/runtime/internal';
 import { renameWhenClosed } from '@fleetmq/shared/runtime/rename';
+import type { Leftover } from '../domain/erasure-status/store-holders.ts';
 import {
   type Budget,
   type ByteRange,
@@ -34,6 +35,8 @@ const filesPerCall = 100;
 const sweepIntervalMs = 3_600_000;
 /** Far longer than any write, and than the difference between the clocks of machines that share the directory. */
 const staleAfterMs = 24 * 3_600_000;
+/** The temporary files of this process's writes in flight. */
+const inFlight = new Set<string>();
 
 const causes: Readonly<Record<string, string>> = {
   ENOSPC: 'the store is full',
@@ -73,6 +76,7 @@ export class DirectoryStore implements ObjectStore, AsyncDisposable {
       await this.#createDirectories(key);
       await this.#sweep();
       const temporary = join(this.#temporaries, randomUUID());
+      inFlight.add(temporary);
       try {
         await withFile(temporary, 'wx', (file) => writeDurably(file, pieces));
         // The caller of an abandoned write may have reused the pieces.
@@ -81,6 +85,8 @@ export class DirectoryStore implements ObjectStore, AsyncDisposable {
       } catch (error) {
         await unlink(temporary).catch(() => {});
         throw error;
+      } finally {
+        inFlight.delete(temporary);
       }
       // Another writer may have created a parent directory and not synced it yet.
       await syncDirectories(dirname(path), this.#root);
@@ -100,6 +106,10 @@ export class DirectoryStore implements ObjectStore, AsyncDisposable {
       else if (this.#needsMount(key)) await this.#checkMounted(key);
       return bytes;
     });
+  }
+
+  leftovers(signal: AbortSignal): Promise<Leftover[]> {
+    return this.#run('list .tmp', signal, 'reads', () => this.#leftovers());
   }
 
   async list(
@@ -261,11 +271,20 @@ export class DirectoryStore implements ObjectStore, AsyncDisposable {
   async #sweep(): Promise<void> {
     if (performance.now() < this.#nextSweepMs) return;
     this.#nextSweepMs = performance.now() + sweepIntervalMs;
-    for (const name of await readdir(this.#temporaries)) {
+    for (const { key, writtenMs } of await this.#leftovers())
+      if (Date.now() - writtenMs > staleAfterMs) await unlink(join(this.#root, key)).catch(() => {});
+  }
+
+  async #leftovers(): Promise<Leftover[]> {
+    const found: Leftover[] = [];
+    for (const name of (await readdir(this.#temporaries).catch(ignoreAbsent)) ?? []) {
       const path = join(this.#temporaries, name);
-      const stats = await stat(path).catch(() => undefined);
-      if (stats !== undefined && Date.now() - stats.mtimeMs > staleAfterMs) await unlink(path).catch(() => {});
+      const stats = inFlight.has(path) ? undefined : await stat(path).catch(() => undefined);
+      if (stats === undefined) continue;
+      // An idle cluster writes to its store about once a day.
+      found.push({ key: `.tmp/${name}`, writtenMs: stats.mtimeMs, expiresMs: stats.mtimeMs + 2 * staleAfterMs });
     }
+    return found;
   }
 }
 

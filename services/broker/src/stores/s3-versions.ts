@@ -3,15 +3,16 @@
  * Only the worker thread may load this module.
  */
 import {
+  DeleteObjectCommand,
   GetBucketLifecycleConfigurationCommand,
   GetBucketVersioningCommand,
   GetObjectCommand,
   GetObjectLegalHoldCommand,
   GetObjectLockConfigurationCommand,
   GetObjectRetentionCommand,
-  HeadObjectCommand,
   type LifecycleRule,
   ListObjectVersionsCommand,
+  PutObjectCommand,
   type S3Client,
 } from '@aws-sdk/client-s3';
 import type { ObjectVersion, VersionPolicy } from '../shell/store/versioned-store.ts';
@@ -35,12 +36,12 @@ export function readVersions(request: VersionRequest, call: Call): Promise<unkno
 
 async function policyOf(key: string, call: Call): Promise<VersionPolicy | undefined> {
   const { client, bucket: Bucket, abortSignal } = call;
-  if (!(await isVersioned(key, call))) return undefined;
+  const directory = key.slice(0, key.lastIndexOf('/') + 1);
+  if (!(await isVersioned(directory, call))) return undefined;
   const [lifecycle, lock] = await Promise.all([
     client.send(new GetBucketLifecycleConfigurationCommand({ Bucket }), { abortSignal }).catch(absent),
     client.send(new GetObjectLockConfigurationCommand({ Bucket }), { abortSignal }).catch(absent),
   ]);
-  const directory = key.slice(0, key.lastIndexOf('/') + 1);
   const { Days = 0, Years = 0 } = lock?.ObjectLockConfiguration?.Rule?.DefaultRetention ?? {};
   return {
     keptMs: Math.min(...(lifecycle?.Rules ?? []).map((rule) => keptDays(rule, directory))) * dayMs,
@@ -49,16 +50,27 @@ async function policyOf(key: string, call: Call): Promise<VersionPolicy | undefi
   };
 }
 
-/** Only the objects of a versioned bucket have version IDs, so an unversioned one needs no further permission. */
-async function isVersioned(Key: string, { client, bucket: Bucket, abortSignal }: Call): Promise<boolean> {
+/** An unversioned bucket must need no further permission, so a refusal is followed by a probe. */
+async function isVersioned(directory: string, call: Call): Promise<boolean> {
+  const { client, bucket: Bucket, abortSignal } = call;
   try {
     const { Status } = await client.send(new GetBucketVersioningCommand({ Bucket }), { abortSignal });
     return Status === 'Enabled' || Status === 'Suspended';
   } catch (error) {
     if (isTransient(error as S3Failure)) throw error;
-    const { VersionId } = await client.send(new HeadObjectCommand({ Bucket, Key }), { abortSignal });
-    return VersionId !== undefined;
+    return await probe(`${directory}probe`, call);
   }
+}
+
+/**
+ * An object from before versioning was turned on may show no version, so this writes a fresh one. With suspended versioning, only its
+ * deletion tells. Rejects if either request is refused.
+ */
+async function probe(Key: string, { client, bucket: Bucket, abortSignal }: Call): Promise<boolean> {
+  const Body = new TextEncoder().encode('probe');
+  const written = await client.send(new PutObjectCommand({ Bucket, Key, Body }), { abortSignal });
+  const deleted = await client.send(new DeleteObjectCommand({ Bucket, Key }), { abortSignal });
+  return written.VersionId !== undefined || deleted.VersionId !== undefined || deleted.DeleteMarker === true;
 }
 
 /** A rule counts only if it deletes every old version in the directory. */
@@ -116,6 +128,8 @@ async function lockedUntilMs({ key, versionId }: ObjectVersion, call: Call): Pro
   const hold = await client.send(new GetObjectLegalHoldCommand(object), { abortSignal }).catch(absent);
   if (hold?.LegalHold?.Status === 'ON') return Number.POSITIVE_INFINITY;
   const lock = await client.send(new GetObjectRetentionCommand(object), { abortSignal }).catch(absent);
+  // Such a date only starts to count when the hold is released.
+  if (lock?.Retention?.EventHold === 'ON') return Number.POSITIVE_INFINITY;
   return lock?.Retention?.RetainUntilDate?.getTime() ?? 0;
 }
 

@@ -25,6 +25,15 @@ export function valueAgeMaxMs(image: MetadataImage, topic: string): number {
   return ageMaxMs === Number.POSITIVE_INFINITY ? ageMaxMs : Math.min(ageMaxMs, removedValueMs);
 }
 
+/** Pull's cache applies no markers, so it must soon ask the leader again. */
+const erasableRunMs = 1_000;
+
+/** Returns until when Pull may serve the records of a fetch. The times are monotonic. */
+export function runExpiryMs(image: MetadataImage, topic: string, sentAtMs: number, receivedAtMs: number): number {
+  const expiryMs = sentAtMs + cacheAgeMaxMs(image, topic);
+  return isErasable(image, topic) ? Math.min(expiryMs, receivedAtMs + erasableRunMs) : expiryMs;
+}
+
 export function isErasable(image: MetadataImage, topic: string): boolean {
   const found = image.topicByName(topic);
   return found !== undefined && configOf(found, image.cluster).isErasable === true;

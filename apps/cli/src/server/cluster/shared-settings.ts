@@ -12,6 +12,7 @@ const sharedKeys = [
   'backup.name',
   'backup.interval-ms',
   'backup.retention-ms',
+  'backup.erasure-deadline-ms',
   'backup.chunk-bytes',
   'backup.chunk-ms',
   'backup.s3.endpoint',

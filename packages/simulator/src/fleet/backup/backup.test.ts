@@ -58,3 +58,20 @@ test('the removal trial rewrites the chunks of every kind of topic, during resta
   for (const name of [...rewritten, 'restarts during a pass', 'concurrent restores', 'rehearsed restores'])
     assert.ok(world.counts.get(`removal: ${name}`) > 0, `the trial has not shown "${name}"`);
 });
+
+test('the erasure trial gets its verdicts after every kind of removal', async () => {
+  const drawn = backup(1);
+  const world = newWorld({ ...fleetSeed(1), ...drawn, backup: { ...drawn.backup, trial: 'erasure' } }, {});
+  await playHistoryTrial(world, undefined);
+  assert.equal(world.failure, undefined, JSON.stringify(world.failure));
+  for (const name of [
+    'erasures',
+    'prunings',
+    'deleted topics',
+    'erased jobs',
+    'reassignments',
+    'restores',
+    'verdicts of gone',
+  ])
+    assert.ok(world.counts.get(`removal: ${name}`) > 0, `the trial has not shown "${name}"`);
+});

@@ -9,6 +9,7 @@ import type { BackupSeed, HistoryTrial } from '../seed.ts';
 import { type FleetWorld, topicName } from '../world.ts';
 import { CloneTrial, cloneRetentionMs } from './clone-trial.ts';
 import { rehearseNewest } from './disasters.ts';
+import { ErasureTrial } from './erasure-trial.ts';
 import { QueueTrial } from './queue-trial.ts';
 import { RemovalTrial, removalRetentionMs } from './removal-trial.ts';
 import { Site, type SiteChange, type Snapshot, siteChanges } from './site.ts';
@@ -17,7 +18,7 @@ import { playTrial } from './trial.ts';
 
 const intervalMs = 500;
 const idleIntervals = 60;
-const brokerCounts: Partial<Record<HistoryTrial, number>> = { takeover: 1, relay: 3, removal: 3 };
+const brokerCounts: Partial<Record<HistoryTrial, number>> = { takeover: 1, relay: 3, removal: 3, erasure: 3 };
 
 export async function playHistoryTrial(first: FleetWorld, print: ((line: string) => void) | undefined): Promise<void> {
   const backup = first.seed.backup as BackupSeed;
@@ -39,12 +40,13 @@ export async function playHistoryTrial(first: FleetWorld, print: ((line: string)
     brokers,
     backup: { ...backup, intervalMs, ...own },
     ...(trial === 'queue' && { network, doubledRate: 0 }),
-    ...(trial === 'removal' && { network, doubledRate: 0, clockDrift: 0, backup: removing }),
+    ...((trial === 'removal' || trial === 'erasure') && { network, doubledRate: 0, clockDrift: 0, backup: removing }),
   };
   await playTrial(first, { kind: 'history trial', name: trial, fixed, print }, (world, sites) => {
     if (trial === 'clone') return new CloneTrial(world, sites);
     if (trial === 'queue') return new QueueTrial(world, sites);
     if (trial === 'removal') return new RemovalTrial(world, sites);
+    if (trial === 'erasure') return new ErasureTrial(world, sites);
     return trial === 'takeover' ? new TakeoverTrial(world, sites) : new Play(world, sites);
   });
 }

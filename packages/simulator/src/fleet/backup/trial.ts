@@ -17,7 +17,7 @@ interface Script<Name> {
   run(name: Name): Promise<void>;
 }
 
-const withinMs = 180_000;
+const withinMs = 240_000;
 
 /** A failure, the trace and the counters of jobs and removals are added to those of the main run. */
 export async function playTrial<Name extends string>(

@@ -61,7 +61,8 @@ export class RewritePass<Chunk extends ChunkName = ChunkName> {
   #hasFailed = false;
 
   constructor(position: Position, log: LogRemovals, checksum: Checksum) {
-    const trimmedOffset = Math.min(position.startOffset, position.chunkEndOffset);
+    // The chunk with the batch in which the log starts may be written later, and must still count as a change then.
+    const trimmedOffset = position.startOffset < position.chunkEndOffset ? position.startOffset : 0;
     const thinning = [trimmedOffset, log.compactedOffset, ...log.compactedSizes];
     const thinningChecksum = checksum.crc32(new TextEncoder().encode(thinning.join()));
     const isThinner = thinningChecksum !== position.thinningChecksum;

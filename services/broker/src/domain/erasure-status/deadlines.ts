@@ -18,7 +18,12 @@ import {
 export interface Schedule {
   readonly compactionCheckMs: number;
   readonly retentionCheckMs: number;
-  readonly backup: BackupSettings & { readonly intervalMs: number; readonly chunkMs: number };
+  readonly backup: BackupSettings & {
+    readonly intervalMs: number;
+    readonly chunkMs: number;
+    /** See `backup.erasure-deadline-ms`. Default 0. */
+    readonly deadlineMs?: number;
+  };
 }
 
 /** Times in milliseconds since 1970. They are infinite if a log has no limit. */
@@ -44,7 +49,7 @@ export function deadlinesOf(
   logs: readonly { readonly name: string; readonly config: TopicConfig }[],
   schedule: Schedule,
 ): Deadlines {
-  const { retentionMs, chunkMs } = schedule.backup;
+  const { chunkMs } = schedule.backup;
   const marginMs = backupMarginMs(schedule);
   const settledMs = logs.reduce(
     (timeMs, { name, config }) => timeMs + queueDelayMs(name, config, schedule),
@@ -52,9 +57,21 @@ export function deadlinesOf(
   );
   const uploadedMs = settledMs + marginMs;
   const disksMs = settledMs + Math.max(...logs.map(({ name, config }) => diskDelayMs(name, config, schedule)));
+  const passesMs = logs.map(
+    ({ name, config }) => diskDelayMs(name, config, schedule) + passPeriodMs(name, config, schedule),
+  );
   // Partitions share their tails, so another topic can need one for the broker's whole `backup.chunk-ms`.
-  const rewrittenMs = Math.max(disksMs + rewritePeriodMs(retentionMs), uploadedMs + chunkMs) + marginMs;
+  const rewrittenMs = Math.max(settledMs + Math.max(...passesMs), uploadedMs + chunkMs) + marginMs;
   return { erasedAtMs, settledMs, uploadedMs, disksMs, rewrittenMs };
+}
+
+/** Returns how often a log's chunks are rewritten: as rarely as the deadline allows, but no more often than without one. */
+export function passPeriodMs(name: string, config: TopicConfig, schedule: Schedule): number {
+  const { retentionMs, deadlineMs = 0 } = schedule.backup;
+  // A job passes through the queue's log and the state's, whose lags may differ.
+  const settlingMs = config.isQueue || name === queuesTopic ? 2 * queueStepDelayMs(Number.POSITIVE_INFINITY) : 0;
+  const otherStepsMs = expiredMs(settlingMs + diskDelayMs(name, config, schedule) + backupMarginMs(schedule), schedule);
+  return Math.max(rewritePeriodMs(retentionMs), Math.floor(deadlineMs - otherStepsMs));
 }
 
 /** Returns when expiry has deleted everything that only the points before `pointMs` need. */

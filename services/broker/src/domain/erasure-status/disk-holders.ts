@@ -4,7 +4,7 @@
  */
 import type { TopicConfig } from '@fleetmq/metadata';
 import { workMinMs } from './deadlines.ts';
-import { dated, type Holder, type Inquiry, undated } from './holder.ts';
+import { dated, type Holder, type Inquiry, listOf, undated, unknownFileHolders } from './holder.ts';
 
 /** A segment with records before the log's start, which no reader and no erasure reaches. */
 export interface TrimmedSegment {
@@ -22,7 +22,7 @@ export interface ReplicaEvidence {
   readonly cleanTimeMs: number;
   /** False only if the log is known to have all the records that it ever had. */
   readonly mayHaveRemoved: boolean;
-  /** The last such segment. */
+  /** The last such segment, unless the clean time covers it, as it does from metadata.version 23. */
   readonly trimmed: TrimmedSegment | undefined;
 }
 
@@ -39,10 +39,15 @@ export interface DiskEvidence {
   /** Whether compaction is turned off, or all deletions are paused. */
   readonly isPaused: boolean;
   readonly replicas: readonly ReplicaEvidence[];
+  /** These include the logs of deleted topics, whose names are unknown. */
   readonly setAside: readonly SetAside[];
+  /** See `JournalRemains`. */
+  readonly isInJournal: boolean;
+  /** The plans of restores that have the queue's state. */
+  readonly plans: readonly SetAside[];
+  /** The paths that have no row in file-kinds.ts. */
+  readonly unknownPaths: readonly string[];
 }
-
-const namesMax = 3;
 
 /** Returns whether brokers track the removals of such a topic. */
 export function isTracked({ isErasable, isQueue, compacts }: TopicConfig): boolean {
@@ -55,6 +60,9 @@ export function diskHolders(disk: DiskEvidence, inquiry: Inquiry): Holder[] {
     ...untrackedHolders(disk),
     ...trimmedHolders(disk, inquiry),
     ...setAsideHolders(disk, inquiry),
+    ...journalHolders(disk, inquiry),
+    ...planHolders(disk, inquiry),
+    ...unknownFileHolders(`The data directory of broker ${disk.brokerId}`, disk.unknownPaths),
   ].map((holder) => ({ ...holder, brokerId: disk.brokerId }));
 }
 
@@ -99,8 +107,7 @@ function trimmedHolders({ brokerId, replicas }: DiskEvidence, inquiry: Inquiry):
   if (found.length === 0) return [];
   const text = `Broker ${brokerId} has deleted records in a segment of ${listOf(found.map(({ name }) => name))}, which is removed only as a whole.`;
   const untilMs = Math.max(...found.map(({ dueMs }) => dueMs)) + retentionDelayMs(inquiry);
-  const unlimited =
-    'Let retention.ms apply to the topic, or delete the rest of the segment with fleetmq topic delete-records.';
+  const unlimited = 'Run fleetmq cluster upgrade, after which brokers rewrite such a segment.';
   return [dated('disk', text, untilMs, inquiry, { unlimited })];
 }
 
@@ -143,6 +150,16 @@ function setAsideHolders({ brokerId, setAside }: DiskEvidence, inquiry: Inquiry)
   });
 }
 
-function listOf(names: readonly string[]): string {
-  return names.slice(0, namesMax).join(', ') + (names.length > namesMax ? ` and ${names.length - namesMax} more` : '');
+function journalHolders({ brokerId, isInJournal }: DiskEvidence, inquiry: Inquiry): Holder[] {
+  if (!isInJournal) return [];
+  const text = `The journal of broker ${brokerId} may have records of a log that has left that broker.`;
+  const untilMs = Math.max(inquiry.disksMs, inquiry.nowMs + 2 * inquiry.schedule.compactionCheckMs + workMinMs);
+  return [dated('disk', text, untilMs, inquiry)];
+}
+
+function planHolders({ brokerId, plans }: DiskEvidence, inquiry: Inquiry): Holder[] {
+  if (plans.length === 0) return [];
+  const text = `Broker ${brokerId} has the queue's state in ${listOf(plans.map(({ path }) => path))}, which an earlier release has planned a restore with.`;
+  const untilMs = Math.max(...plans.map(({ expiresMs }) => expiresMs)) + workMinMs;
+  return [dated('restore-plan', text, untilMs, inquiry, { overdue: 'Finish or cancel that restore.' })];
 }

@@ -18,6 +18,7 @@ export interface Inquiry extends Deadlines {
 /** The year 3000. Kafka writes "no limit" as the largest integer, which no timestamp can hold. */
 export const horizonMs = 32_503_680_000_000;
 
+const namesMax = 3;
 const lagAdvice = 'Set max.compaction.lag.ms on the topic to get a date.';
 
 export function undated(kind: string, description: string): Holder {
@@ -36,6 +37,18 @@ export function dated(
   if (untilMs > horizonMs) return undated(kind, `${description} ${unlimited}`);
   if (untilMs < nowMs) return undated(kind, `${description} The removal is overdue or not yet confirmed. ${overdue}`);
   return { kind, untilMs: Math.ceil(untilMs), description };
+}
+
+/** `where` is a broker's data directory or the store, and the paths are relative to it. */
+export function unknownFileHolders(where: string, paths: readonly string[]): Holder[] {
+  if (paths.length === 0) return [];
+  const names = listOf(paths.map((path) => JSON.stringify(path)));
+  const text = `${where} has ${names}, which FleetMQ does not know. Check what that is, and delete it or move it elsewhere.`;
+  return [undated('unknown-file', text)];
+}
+
+export function listOf(names: readonly string[]): string {
+  return names.slice(0, namesMax).join(', ') + (names.length > namesMax ? ` and ${names.length - namesMax} more` : '');
 }
 
 /** Returns undefined if a holder has no date. */

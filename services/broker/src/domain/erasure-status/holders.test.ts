@@ -4,10 +4,18 @@ import { effectiveTopicConfig } from '@fleetmq/metadata';
 import { queuesTopic } from '@fleetmq/shared';
 import { History } from '../backup/history.ts';
 import { emptyPosition, keyOf } from '../backup/position.ts';
-import { deadlinesOf } from './deadlines.ts';
+import { deadlinesOf, expiredMs, passPeriodMs } from './deadlines.ts';
 import { cacheHolders, diskHolders } from './disk-holders.ts';
 import { goneByMs } from './holder.ts';
-import { backupHolder, hasLeftovers, isClean, otherBackupHolder, versionsHolder } from './store-holders.ts';
+import {
+  backupHolder,
+  hasLeftovers,
+  isClean,
+  leftoverHolders,
+  otherBackupHolder,
+  softDeleteHolders,
+  versionsHolder,
+} from './store-holders.ts';
 
 const hour = 3_600_000;
 const erasedAtMs = Date.UTC(2027, 0);
@@ -52,11 +60,17 @@ for (const [what, now, replica, expected, disk] of [
   ['one that retention had reached', 2, { config: expiring, trimmed: trimmedAt(-101) }, [9]],
   ['one that it has reached since', 55, { config: expiring, trimmed: trimmedAt(-50) }, []],
   ['the same on the leader', 55, { config: expiring, trimmed: trimmedAt(-50), isLeader: true }, [60]],
+  ['a journal with a log that has left', 2, {}, [27], { isInJournal: true }],
+  ['an old plan', 2, {}, [100], { plans: [{ expiresMs: at(100) }] }],
+  ['an unknown file', 2, {}, ['no date'], { unknownPaths: ['copy.tar'] }],
   ['strays and kept logs', 2, {}, [3, 'no date'], { setAside: [{ expiresMs: at(3) }, { expiresMs: Infinity }] }],
 ]) {
   test(`disk: ${what}`, () => {
     const replicas = [{ name: 't-0', config: erasable, cleanTimeMs: at(1), ...replica }];
-    const holders = diskHolders({ brokerId: 1, replicas, setAside: [], ...disk }, inquiryAt(now, replica.config));
+    const holders = diskHolders(
+      { brokerId: 1, replicas, setAside: [], plans: [], unknownPaths: [], ...disk },
+      inquiryAt(now, replica.config),
+    );
     assert.deepEqual(holders.map(hoursOf), expected);
   });
 }
@@ -156,4 +170,34 @@ test("the point that ends an idle cluster's pass is not thinned out, so the orig
     history.kept(at(-1), at(48)).map(({ round }) => round),
     [1, 3, 4, 5],
   );
+});
+
+for (const [what, logs, days, periodDays, goneDays] of [
+  ['no deadline', [erasable], 0, 1, 9.3],
+  ['one that cannot be met', [erasable], 8, 1, 9.3],
+  ['a later one', [erasable], 20, 11.7, 20],
+  ['a table', [table], 20, 5.7, 20],
+  ['a queue whose state has a longer lag', [queue, { ...table, maxCompactionLagMs: 96 * hour }], 20, 11.7, 20],
+]) {
+  test(`deadline: ${what}`, () => {
+    const own = { ...schedule, backup: { ...backup, deadlineMs: days * 24 * hour } };
+    const named = logs.map((config, index) => ({ name: ['t', queuesTopic][index], config }));
+    const goneMs = expiredMs(deadlinesOf(0, named, own).rewrittenMs, own);
+    const inDays = (ms) => Math.round(ms / 2.4 / hour) / 10;
+    assert.deepEqual([passPeriodMs('t', logs[0], own), goneMs].map(inDays), [periodDays, goneDays]);
+    assert.ok(days < 10 || goneMs <= own.backup.deadlineMs);
+  });
+}
+
+test("Google's soft delete adds seven days, and a temporary file counts if it is from before the rewrite", () => {
+  const google = (now, current) =>
+    softDeleteHolders('https://storage.googleapis.com', current, inquiryAt(now)).map(hoursOf);
+  assert.deepEqual(
+    [google(0, { untilMs: at(222) }), google(230), google(400), google(0, {})],
+    [[390], [390], [], ['no date']],
+  );
+  assert.deepEqual(softDeleteHolders('https://minio.example', undefined, inquiryAt(230)), []);
+  const left = (hours) =>
+    leftoverHolders([{ writtenMs: at(hours), expiresMs: at(hours + 48) }], inquiryAt(230)).map(hoursOf);
+  assert.deepEqual([left(1), left(229)], [['no date'], []]);
 });

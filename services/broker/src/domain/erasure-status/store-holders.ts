@@ -7,7 +7,7 @@ import type { History } from '../backup/history.ts';
 import { type ChunkName, isCopy, type PointName, type Stamp } from '../backup/names.ts';
 import { keyOf, type PartitionRef, type Position, rangeOf } from '../backup/position.ts';
 import { type Deadlines, expiredMs } from './deadlines.ts';
-import { dated, type Holder, type Inquiry, undated } from './holder.ts';
+import { dated, type Holder, type Inquiry, listOf, undated } from './holder.ts';
 
 /** The logs that can have the data. An entry without a partition stands for the whole topic. */
 export type Scope = readonly { readonly topicId: string; readonly partition?: number }[];
@@ -19,6 +19,13 @@ export type BackupEvidence =
   /** `cleanPointMs` is the time of the first clean point. In `deleting`, the earlier points are gone, but not their objects. */
   | { readonly state: 'expiring' | 'deleting'; readonly cleanPointMs: number };
 
+/** What an interrupted write has left outside the store's objects. The times are in milliseconds since 1970. */
+export interface Leftover {
+  readonly key: string;
+  readonly writtenMs: number;
+  readonly expiresMs: number;
+}
+
 export type Obstacle = keyof typeof obstacles;
 
 export interface VersionEvidence {
@@ -26,7 +33,7 @@ export interface VersionEvidence {
   readonly keptMs: number;
   /** The bucket's default retention under Object Lock, or 0. */
   readonly lockMs: number;
-  /** The latest retain-until date of the objects that may have the data. It is 0 without one, and infinite under a legal hold. */
+  /** The latest retain-until date of the objects that may have the data. It is 0 without one, and infinite under a legal hold or an event hold. */
   readonly lockedUntilMs: number;
 }
 
@@ -40,6 +47,7 @@ const obstacles = {
 const backupText = 'The backup may have the data, so that earlier times can be restored.';
 /** S3 rounds a rule's date up to midnight UTC, and then takes about a day to apply it. */
 const lifecycleDelayMs = 2 * 86_400_000;
+const softDeleteMs = 7 * 86_400_000;
 
 export const unreadableStore: Holder = undated(
   'backup',
@@ -125,7 +133,7 @@ export function versionsHolder(
   const kind = 'old-versions';
   const head = 'The bucket is versioned, so it keeps the objects that the backup deletes.';
   if (!Number.isFinite(lockedUntilMs))
-    return undated(kind, `${head} Some are under a legal hold, which must be lifted.`);
+    return undated(kind, `${head} Some are under a legal hold or an event hold, which must be lifted.`);
   const lock = ` Object Lock retains those written so far until ${formatTime(lockedUntilMs)}.`;
   const text = lockedUntilMs > inquiry.nowMs ? head + lock : head;
   if (!Number.isFinite(keptMs))
@@ -137,6 +145,36 @@ export function versionsHolder(
   const lastWriteMs = inquiry.rewrittenMs + (deletedMs - plannedMs);
   const untilMs = Math.max(deletedMs + keptMs, lastWriteMs + lockMs, lockedUntilMs) + lifecycleDelayMs;
   return dated(kind, text, untilMs, inquiry, { overdue: 'Check that the store applies its lifecycle rule.' });
+}
+
+/**
+ * Google Cloud Storage keeps deleted objects, and its S3 API shows neither them nor the bucket's setting. So this holder ends by
+ * the clock. `backup` is the holder of the current objects, if there still is one.
+ */
+export function softDeleteHolders(
+  endpoint: string | undefined,
+  backup: Holder | undefined,
+  inquiry: Inquiry,
+): Holder[] {
+  if (!/^https?:\/\/([\w.-]+\.)?googleapis\.com\b/i.test(endpoint ?? '')) return [];
+  const text =
+    "Google's soft delete keeps deleted objects for seven days by default. The brokers cannot see them, so check that the bucket has no longer duration.";
+  const deletedMs = backup === undefined ? expiredMs(inquiry.rewrittenMs, inquiry.schedule) : backup.untilMs;
+  if (deletedMs === undefined) return [undated('old-versions', text)];
+  const untilMs = deletedMs + softDeleteMs;
+  return untilMs > inquiry.nowMs ? [dated('old-versions', text, untilMs, inquiry)] : [];
+}
+
+/** A file that was written after the rewrite cannot have the data. */
+export function leftoverHolders(leftovers: readonly Leftover[], inquiry: Inquiry): Holder[] {
+  const suspects = leftovers.filter(({ writtenMs }) => writtenMs <= inquiry.rewrittenMs);
+  if (suspects.length === 0) return [];
+  const names = listOf(suspects.map(({ key }) => JSON.stringify(key)));
+  const untilMs = Math.max(...suspects.map(({ expiresMs }) => expiresMs));
+  const advice = 'Delete that yourself.';
+  return [
+    dated('backup', `An interrupted write has left ${names} in the store.`, untilMs, inquiry, { overdue: advice }),
+  ];
 }
 
 /** `replacedMs` is when `backup.restore-on-start` took over from that cluster. Nothing else deletes another cluster's backup. */

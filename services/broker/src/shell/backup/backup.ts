@@ -34,7 +34,7 @@ import { Archive } from '../store/archive.ts';
 import { ignoreDomainError, withDeadline } from '../store/best-effort.ts';
 import { type MeteredStore, meteredStore } from '../store/metered-store.ts';
 import type { ObjectStore } from '../store/object-store.ts';
-import { BrokerFiles } from './broker-files.ts';
+import { BrokerFiles, planExpiryMs } from './broker-files.ts';
 import type { Stores } from './catalog.ts';
 import { CloneGuard } from './clone-guard.ts';
 import { Continuity } from './continuity.ts';
@@ -46,7 +46,7 @@ import { Lease } from './lease.ts';
 import { RestorePlans } from './restore-plans.ts';
 import { Restorer, type RestoreTiering } from './restorer.ts';
 import { Restores } from './restores.ts';
-import { Rewriter } from './rewriter.ts';
+import { Rewriter, type RewriterOptions } from './rewriter.ts';
 import { restoreOnStart } from './self-restore.ts';
 import { otherStoreText, StoreProof } from './store-proof.ts';
 import type { UploadResult } from './upload-batch.ts';
@@ -70,9 +70,11 @@ export interface BackupPorts {
 }
 
 /** The settings added after release 0.3.0. They are optional, because callers written for that release omit them. */
-type LaterSetting = 'restore-on-start' | 'start-empty' | 'lease-ms' | 'shutdown-ms';
+type LaterSetting = 'restore-on-start' | 'start-empty' | 'lease-ms' | 'shutdown-ms' | 'erasure-deadline-ms';
 
 export interface BackupOptions extends BackupPorts {
+  /** How often a log's chunks are rewritten. Default: as without `backup.erasure-deadline-ms`. */
+  readonly passPeriodMs?: RewriterOptions['periodMs'];
   readonly config: Pick<BrokerConfig, 'node'> & {
     readonly backup: Omit<BrokerConfig['backup'], LaterSetting> & Partial<BrokerConfig['backup']>;
   };
@@ -111,7 +113,6 @@ export interface UploadRequest extends UploadRound {
 /** How long the store may leave all requests unanswered before the status reports a problem. */
 const silenceMaxMs = 30_000;
 const markTimeoutMs = 3_000;
-const planExpiryMs = 3_600_000;
 /**
  * How long a leader may upload in one round. It is long enough for a burst of writes, because a round that runs out of
  * time produces no complete point.
@@ -199,7 +200,7 @@ export class Backup implements AsyncDisposable {
       limits,
       rewriter: new Rewriter({
         ...shared,
-        periodMs: rewritePeriodMs(backup['retention-ms']),
+        periodMs: options.passPeriodMs ?? (() => rewritePeriodMs(backup['retention-ms'])),
         isEnabled: () => hasLevel(options.watch.image.cluster.features, removalLevel),
       }),
       budgetMs: uploadBudgetMs,

@@ -4,7 +4,7 @@
  * full or read-only. The notes cannot, because they are the evidence against which the store is checked.
  */
 import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
-import { RestoreRecordSchema } from '@fleetmq/gen/broker/archive';
+import { type PlannedTopic, RestorePlanSchema, RestoreRecordSchema } from '@fleetmq/gen/broker/archive';
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import { backupHistoryLevel, hasLevel } from '@fleetmq/metadata';
 import { removalLevel } from '@fleetmq/metadata/internal';
@@ -20,6 +20,7 @@ import {
   Semaphore,
 } from '@fleetmq/shared';
 import { planMinMs, timeOfRestore } from '../../domain/backup/names.ts';
+import type { SetAside } from '../../domain/erasure-status/disk-holders.ts';
 import { borrowedOffsets } from '../../domain/tiering/borrowing.ts';
 import { openEnvelope, sealEnvelope } from '../../wire/backup/envelope.ts';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
@@ -41,6 +42,8 @@ const directory = 'backup';
 const partBytes = 4 * 1024 * 1024;
 const callTimeoutMs = 5_000;
 const plansMax = 1_000;
+/** How often expired plans are deleted. */
+export const planExpiryMs = 3_600_000;
 
 export class BrokerFiles {
   readonly #options: BrokerFilesOptions;
@@ -125,11 +128,29 @@ export class BrokerFiles {
     await this.#save(name, await this.#fetch(brokerId, name));
   }
 
-  /** Deletes the plans that have expired, because a plan can hold the errors, saved values and results of jobs. */
+  /** Deletes the plans that have expired, because one of an earlier release can hold the errors, saved values and results of jobs. */
   async expirePlans(nowMs: number): Promise<void> {
     const { disk, brokers } = this.#options;
     if (disk === undefined || !hasLevel(brokers.image.cluster.features, removalLevel)) return;
     await this.#writes.run(() => this.#prune(disk, nowMs));
+  }
+
+  /** Returns the plans that have more of this queue's state than its cursors, or cannot be read. */
+  async plansWithStateOf(queue: string): Promise<SetAside[]> {
+    const { disk, retentionMs } = this.#options;
+    const found: SetAside[] = [];
+    for (const name of (await disk?.list(directory)) ?? []) {
+      const plannedMs = name.endsWith('.plan') ? timeOfRestore(restoreIdOf(name)) : undefined;
+      if (plannedMs === undefined) continue;
+      const plan = await this.readLocal(RestorePlanSchema, name);
+      const hasState = ({ queueState }: PlannedTopic, index: number): boolean => {
+        const { name, sourceName } = plan?.summary?.topics[index] ?? {};
+        return queueState.length > 1 && (name === queue || sourceName === queue);
+      };
+      const expiresMs = plannedMs + Math.max(retentionMs, planMinMs) + planExpiryMs;
+      if (plan?.topics.some(hasState) ?? true) found.push({ path: pathOf(name), expiresMs });
+    }
+    return found;
   }
 
   #peers(): BrokerId[] {

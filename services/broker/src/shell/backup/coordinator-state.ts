@@ -46,7 +46,7 @@ export async function restoreOffsets(
   }
 }
 
-/** Restores the states of the queues among these topics. `archive` returns the backup to read the large ones from. */
+/** Restores the states of the queues among these topics. `archive` returns the backup to read them from. */
 export async function restoreQueues(
   topics: readonly PlannedTopic[],
   archive: () => Archive,
@@ -57,10 +57,10 @@ export async function restoreQueues(
     const values = topic.queueState.map((value): QueueValue => [0, value]);
     await sendStates([topic], values, options);
   }
-  const large = topics.filter(
+  const stored = topics.filter(
     ({ topic, storedQueueState }) => storedQueueState && watch.image.topicByName(topic?.state?.name ?? ''),
   );
-  for (const group of Map.groupBy(large, ({ storedQueueState }) => storedQueueState?.range?.partition).values()) {
+  for (const group of Map.groupBy(stored, ({ storedQueueState }) => storedQueueState?.range?.partition).values()) {
     const states = group.flatMap(({ storedQueueState }) => storedQueueState ?? []);
     const reader = { archive: archive(), history: await archive().history(signal), signal };
     await sendStates(group, readQueueStates(states, reader), options);

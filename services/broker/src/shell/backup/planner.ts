@@ -19,7 +19,7 @@ import { addLagging, addMissing, chooseBorrowed, sourcesOf, withCopies, withinRe
 import { checkRequest, type PlannerOptions, type RestoreRequest, type TopicDraft } from './plan-request.ts';
 import { clusterEntriesOf, imageOf, settingsOf } from './plan-settings.ts';
 import { Problems } from './problems.ts';
-import { plannedQueueBytesMax, QueueStates } from './queue-states.ts';
+import { QueueStates } from './queue-states.ts';
 import { choosePoints } from './restore-points.ts';
 
 export async function planRestore(request: RestoreRequest, options: PlannerOptions): Promise<RestorePlan> {
@@ -42,8 +42,7 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
   const reader = { ...backup, signal };
   // Below this `metadata.version`, a broker of an older release may take over the restore. It would not follow a
   // reference to a queue's state in the backup, so the plan itself must hold every queue's state.
-  const mayStore = hasLevel(image.cluster.features, jobUpdatesLevel);
-  const queues = new QueueStates(mayStore ? plannedQueueBytesMax : Number.POSITIVE_INFINITY);
+  const queues = new QueueStates({ isInPlan: !hasLevel(image.cluster.features, jobUpdatesLevel) });
   const { cut, completedCount, groups, hasMisdated } = await findCut(sources, points, problems, queues, reader);
   if (hasMisdated) warnOfMisdated(points, notes);
   if (completedCount > 0)

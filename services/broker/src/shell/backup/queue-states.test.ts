@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { QueueStates } from './queue-states.ts';
 
-test('a plan holds a limited amount of state, however many queues there are', () => {
-  const states = new QueueStates(100_000);
+test('a plan has only the offsets of a state, however small it is', () => {
+  const states = new QueueStates({ isInPlan: false });
   const range = {
     startOffset: 0,
     endOffset: 5,
@@ -13,19 +13,24 @@ test('a plan holds a limited amount of state, however many queues there are', ()
     lastRound: 1,
     rewrittenRound: 0,
   };
-  const sizes = [45_000, 50_000, 45_000, 4_000, 45_000];
+  const sizes = [45_000, 4];
   for (const [offset, size] of sizes.entries()) {
     const value = new Uint8Array(size).fill(2, 1, 2);
     states.apply({ topicId: `${offset}`, slot: 1, value }, offset, range);
   }
   assert.deepEqual(
-    sizes.map((_, offset) => states.plan(`${offset}`, [0]).storedQueueState?.offsets),
-    [undefined, undefined, [2n], undefined, [4n]],
+    sizes
+      .map((_, offset) => states.plan(`${offset}`, [0]))
+      .map(({ queueState, storedQueueState }) => [queueState, storedQueueState?.offsets]),
+    [
+      [undefined, [0n]],
+      [undefined, [1n]],
+    ],
   );
 });
 
 test('a page that has a version is restored only from metadata.version 22', () => {
-  const states = new QueueStates(100_000);
+  const states = new QueueStates({ isInPlan: false });
   states.apply({ topicId: 'old', slot: 1, value: Uint8Array.of(0x2a, 0) }, 0, {});
   states.apply({ topicId: 'new', slot: 1, value: Uint8Array.of(0x38, 1, 0x2a, 0) }, 1, {});
   const check = (topicId, level) =>

@@ -1,6 +1,7 @@
 /**
- * Carries the state of queues from a backup into a restore. A small state is stored in the plan itself. A large one may not
- * fit in memory, so the plan lists only the offsets of its records, and the restore reads them from the backup again.
+ * Carries the state of queues from a backup into a restore. The plan lists only the offsets of its records, and the restore
+ * reads them from the backup again. A state may not fit in memory, and a plan, which a dry run stores too, must not keep the results
+ * of erased jobs.
  */
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { decodeQueueRecord, QueueCoordinator, type QueueRecord } from '@fleetmq/coordinator';
@@ -18,11 +19,9 @@ import { recordsOf } from './internal-records.ts';
 interface FoundQueue {
   /** The range of the internal topic's partition that holds this queue's state. */
   readonly range: Range;
-  /** The offset and size of each slot's latest record. A slot is one separately stored part of the queue's state. */
-  readonly slots: Map<number, { readonly offset: number; readonly length: number }>;
+  /** The offset of each slot's latest record. A slot is one separately stored part of the queue's state. */
+  readonly slots: Map<number, number>;
   cursors: Uint8Array | undefined;
-  bytes: number;
-  isLarge: boolean;
   /** Whether it was written at metadata.version 22. */
   isVersioned: boolean;
 }
@@ -30,47 +29,26 @@ interface FoundQueue {
 /** The value of a slot, after the index of its queue. */
 export type QueueValue = [queue: number, value: Uint8Array];
 
-/** How much state of all queues together is stored in the plan itself. */
-export const plannedQueueBytesMax = 4 * 1_048_576;
-
 export class QueueStates {
-  readonly #bytesMax: number;
-  readonly #small = new QueueCoordinator();
+  readonly #isInPlan: boolean;
+  readonly #inPlan = new QueueCoordinator();
   readonly #queues = new Map<string, FoundQueue>();
-  #smallBytes = 0;
 
-  constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
+  /** With `isInPlan`, the plan has the values themselves, as brokers before metadata.version 21 need. */
+  constructor(options: { readonly isInPlan: boolean }) {
+    this.#isInPlan = options.isInPlan;
   }
 
-  /**
-   * Applies one record of a queue's state. Records must come in log order. A queue that has once been large stays
-   * large, even if it shrinks.
-   */
+  /** Applies one record of a queue's state. Records must come in log order. */
   apply(record: QueueRecord, offset: number, range: Range): void {
     const { topicId, slot, value } = record;
-    const queue = this.#queues.get(topicId) ?? {
-      range,
-      slots: new Map(),
-      cursors: undefined,
-      bytes: 0,
-      isLarge: false,
-      isVersioned: false,
-    };
+    const queue = this.#queues.get(topicId) ?? { range, slots: new Map(), cursors: undefined, isVersioned: false };
     this.#queues.set(topicId, queue);
-    const growth = (value?.length ?? 0) - (queue.slots.get(slot)?.length ?? 0);
-    queue.bytes += growth;
     if (slot === cursorsSlot) queue.cursors = value;
     else queue.isVersioned ||= value !== undefined && isVersioned(value);
     if (value === undefined) queue.slots.delete(slot);
-    else queue.slots.set(slot, { offset, length: value.length });
-    if (queue.isLarge) return;
-    this.#small.apply(record);
-    this.#smallBytes += growth;
-    queue.isLarge = this.#smallBytes > this.#bytesMax;
-    if (!queue.isLarge) return;
-    this.#smallBytes -= queue.bytes;
-    for (const tombstone of this.#small.forget(topicId).records) this.#small.apply(tombstone);
+    else queue.slots.set(slot, offset);
+    if (this.#isInPlan) this.#inPlan.apply(record);
   }
 
   /** Throws UNSUPPORTED_VERSION if the target may have brokers that cannot read this queue's state. */
@@ -85,8 +63,8 @@ export class QueueStates {
     endOffsets: readonly number[],
   ): Pick<MessageInitShape<typeof PlannedTopicSchema>, 'queueState' | 'storedQueueState'> {
     const queue = this.#queues.get(topicId);
-    if (queue?.isLarge !== true) return { queueState: this.#small.snapshot(topicId, endOffsets) };
-    const offsets = [...queue.slots].flatMap(([slot, { offset }]) => (slot === cursorsSlot ? [] : offset));
+    if (queue === undefined || this.#isInPlan) return { queueState: this.#inPlan.snapshot(topicId, endOffsets) };
+    const offsets = [...queue.slots].flatMap(([slot, offset]) => (slot === cursorsSlot ? [] : offset));
     return {
       storedQueueState: {
         range: rangeToProto(queue.range),
@@ -99,7 +77,7 @@ export class QueueStates {
 }
 
 /**
- * Yields the slot values of large queues whose states are in one partition, and reads that partition
+ * Yields the slot values of the queues whose states are in one partition, and reads that partition
  * once. Every call yields a queue's values in the same order, so a later coordinator can safely store them again. Throws
  * BACKUP_CORRUPT if the backup has lost one of them.
  */

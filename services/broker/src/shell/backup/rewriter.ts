@@ -22,7 +22,7 @@ export interface RewriterOptions {
   readonly timers: Timers;
   readonly checksum: Checksum;
   readonly conditions?: Pick<Conditions, 'note'> | undefined;
-  readonly periodMs: number;
+  readonly periodMs: (replica: Job['replica']) => number;
   readonly isEnabled: () => boolean;
 }
 
@@ -61,7 +61,7 @@ export class Rewriter {
     this.#latest = { term: stamp.term, round: stamp.round };
     const { log, leaderEpoch, result } = job;
     const { position } = result;
-    if (!this.#appliesTo(job) || !isPassDue(position, clock.wallMs(), periodMs)) return;
+    if (!this.#appliesTo(job) || !isPassDue(position, clock.wallMs(), periodMs(job.replica))) return;
     const token = `${stamp.term} ${leaderEpoch} ${position.series} ${position.baseSeries}`;
     const known = this.#passes.get(log);
     const pass = known?.token === token && position.rewriting ? known.pass : this.#begin(job, token);
@@ -126,10 +126,11 @@ export class Rewriter {
     pass.onCopied(stamp.round);
   }
 
-  #report({ replica: { name } }: Job, failure: DomainError): void {
+  #report({ replica }: Job, failure: DomainError): void {
+    const { name } = replica;
     const { conditions, periodMs } = this.#options;
     const message = `the backup may keep removed records of ${name}, because ${failure.message}`;
-    conditions?.note({ code: 'TASK_FAILING', key: `rewriting ${name}`, message }, periodMs);
+    conditions?.note({ code: 'TASK_FAILING', key: `rewriting ${name}`, message }, periodMs(replica));
   }
 }
 

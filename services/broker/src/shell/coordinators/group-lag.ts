@@ -1,8 +1,8 @@
 /**
  * The one definition of consumer lag, which listings, descriptions and metrics all report. It covers the partitions in
  * which a group has committed, and new ones that it will read from the beginning, which count from offset 0. In records
- * it is the distance from that offset, or from the log start if that is later, to the high watermark. In time it is the
- * age of the oldest of those records. A topic that the group's members have left has no lag. A figure that would be
+ * it is the distance from that offset, or from the log start if that is later, to the high watermark, less the erasure
+ * markers. In time it is the age of the oldest of those records. A topic that the group's members have left has no lag. A figure that would be
  * missing a partition is undefined instead, so it is never too low.
  */
 import type { OffsetAnswer } from '@fleetmq/coordinator';
@@ -33,6 +33,8 @@ export interface ResumePoint {
   readonly offset: number;
   /** The age of the first record at or after `offset`, or undefined if it is unknown. */
   readonly ageMs: number | undefined;
+  /** The erasure markers from `offset` on. Default 0. */
+  readonly markerCount?: number;
 }
 
 /** Each returns one result per entry, in order. */
@@ -79,7 +81,8 @@ async function measurePartitions(offsets: readonly OffsetAnswer[], lookups: LagL
     if (typeof end !== 'number') return { end, ...(committed.isUnsubscribed ? noLag : unknownLag) };
     if (!isLagging(committed, index)) return { end, ...noLag };
     const point = points.next().value;
-    return { end, records: Math.max(0, end - Math.max(committed.offset ?? 0, point?.offset ?? 0)), ms: point?.ageMs };
+    const offsetCount = end - Math.max(committed.offset ?? 0, point?.offset ?? 0);
+    return { end, records: Math.max(0, offsetCount - (point?.markerCount ?? 0)), ms: point?.ageMs };
   });
 }
 

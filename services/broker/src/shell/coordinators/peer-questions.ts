@@ -94,7 +94,8 @@ export class PeerQuestions {
           offsets,
           ({ target, offset = 0 }) => {
             const replica = ledHere(target);
-            const ageMs = replica && recordAges.cachedAgeMs(replica, offset);
+            // Counting markers may need a read.
+            const ageMs = replica?.config.isErasable ? undefined : replica && recordAges.cachedAgeMs(replica, offset);
             return ageMs === undefined ? undefined : { offset: Math.max(offset, replica?.startOffset ?? 0), ageMs };
           },
           (rest) => this.#resumePoints(rest, signal),
@@ -112,7 +113,11 @@ export class PeerQuestions {
     return results.map((result) =>
       isDomainError(result)
         ? undefined
-        : { offset: toOffset(result.offset), ageMs: durationFromProto(result.age, 'age') },
+        : {
+            offset: toOffset(result.offset),
+            ageMs: durationFromProto(result.age, 'age'),
+            markerCount: Number(result.markerCount),
+          },
     );
   }
 
@@ -217,7 +222,7 @@ async function askOffsets(
   partitions: readonly OffsetEntry[],
   { includeAge, signal, timeoutMs }: OffsetOptions,
 ): Promise<OffsetResult[]> {
-  const request = { version: apiVersion, partitions: [...partitions], includeAge };
+  const request = { version: apiVersion, partitions: [...partitions], includeAge, countMarkers: includeAge };
   try {
     const { listOffsets } = ConsumerService.method;
     const { message } = await transport.unary(listOffsets, signal, timeoutMs, undefined, request);

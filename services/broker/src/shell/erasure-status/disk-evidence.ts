@@ -1,33 +1,56 @@
 /** Collects what this broker knows about erased data on its own disk. It reads no record. */
 import type { PartitionLog } from '@fleetmq/log';
+import { hasLevel, type MetadataImage } from '@fleetmq/metadata';
+import { trimmedRecordsLevel } from '@fleetmq/metadata/internal';
+import type { Disk, TopicId } from '@fleetmq/shared';
 import type { BrokerConfig } from '../../config.ts';
 import type { DiskEvidence, ReplicaEvidence, TrimmedSegment } from '../../domain/erasure-status/disk-holders.ts';
-import { isInScope, type Scope } from '../../domain/erasure-status/store-holders.ts';
+import { isInScope } from '../../domain/erasure-status/store-holders.ts';
+import type { Backup } from '../backup/backup.ts';
 import type { DeletionGuard } from '../cluster/deletion-guard.ts';
 import { confirmedCleanTimeMs } from '../maintenance/clean-times.ts';
+import type { JournalRemains } from '../partitions/journal-remains.ts';
+import type { LogId } from '../partitions/log-folders.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
+import type { TopicInquiry } from './inquiry.ts';
+import { unknownFiles } from './unknown-files.ts';
 
-interface DiskContext {
-  readonly localId: number;
-  readonly config: Pick<BrokerConfig, 'broker'>;
+export interface DiskContext {
+  readonly config: Pick<BrokerConfig, 'broker' | 'node'>;
+  readonly watch: { readonly image: MetadataImage };
+  readonly disk: Disk;
   readonly partitions: Partitions;
+  readonly journalRemains: JournalRemains;
+  readonly backup: Pick<Backup, 'files'>;
   readonly deletionGuard: DeletionGuard;
 }
 
-export async function diskEvidence(context: DiskContext, scope: Scope): Promise<DiskEvidence> {
-  const { localId, config, partitions, deletionGuard } = context;
+/** A log moves from the replicas to a directory, and leaves the journal last. They are inspected in that order, so it cannot slip between them. */
+export async function diskEvidence(context: DiskContext, inquiry: TopicInquiry): Promise<DiskEvidence> {
+  const { config, disk, partitions, journalRemains, backup, deletionGuard } = context;
+  const { image } = context.watch;
+  const { scope, topic } = inquiry;
+  const removesTrimmed = hasLevel(image.cluster.features, trimmedRecordsLevel);
+  // A deleted topic may have had the same name.
+  const isWanted = (log: LogId): boolean =>
+    isInScope(scope, log) || image.topicById(log.topicId as TopicId) === undefined;
   const replicas: ReplicaEvidence[] = [];
-  for (const replica of partitions.all()) if (isInScope(scope, replica)) replicas.push(await evidenceOf(replica));
+  for (const replica of partitions.all())
+    if (isInScope(scope, replica)) replicas.push(await evidenceOf(replica, removesTrimmed));
+  const setAside = (await partitions.listUnused()).filter(isWanted);
   return {
-    brokerId: localId,
+    brokerId: config.node.id,
     isPaused: config.broker['compaction-bytes-per-second'] === 0 || deletionGuard.problem !== undefined,
     replicas,
-    setAside: (await partitions.listUnused()).filter((log) => isInScope(scope, log)),
+    setAside,
+    isInJournal: journalRemains.mayHave(isWanted),
+    plans: inquiry.config.isQueue ? await backup.files.plansWithStateOf(topic.name) : [],
+    unknownPaths: await unknownFiles(disk, isWanted),
   };
 }
 
-async function evidenceOf(replica: Replica): Promise<ReplicaEvidence> {
+async function evidenceOf(replica: Replica, removesTrimmed: boolean): Promise<ReplicaEvidence> {
   const { name, config, state } = replica;
   const log = replica.failure === undefined ? replica.log : undefined;
   return {
@@ -36,7 +59,7 @@ async function evidenceOf(replica: Replica): Promise<ReplicaEvidence> {
     isLeader: state.leader !== undefined,
     cleanTimeMs: log === undefined ? 0 : confirmedCleanTimeMs(replica),
     mayHaveRemoved: log === undefined || log.startOffset > 0 || log.compactedOffset > 0,
-    trimmed: log && (await trimmedSegment(log)),
+    trimmed: removesTrimmed ? undefined : log && (await trimmedSegment(log)),
   };
 }
 

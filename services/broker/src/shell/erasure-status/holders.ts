@@ -6,12 +6,14 @@ import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import type { BrokerImage, MetadataImage } from '@fleetmq/metadata';
 import { isDomainError, type Logger } from '@fleetmq/shared';
 import type { BrokerConfig } from '../../config.ts';
-import { cacheHolders, isTracked, unreachableHolder } from '../../domain/erasure-status/disk-holders.ts';
-import type { Holder } from '../../domain/erasure-status/holder.ts';
+import { cacheHolders, diskHolders, isTracked, unreachableHolder } from '../../domain/erasure-status/disk-holders.ts';
+import { type Holder, unknownFileHolders } from '../../domain/erasure-status/holder.ts';
 import {
   backupHolder,
+  leftoverHolders,
   type Obstacle,
   otherBackupHolder,
+  softDeleteHolders,
   tieredHolder,
   unknownVersions,
   unreadableStore,
@@ -23,11 +25,13 @@ import { type ClusterBackup, formatTime, listStores } from '../backup/catalog.ts
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
 import { backupEvidence, earlierBackups, scopeIn } from './backup-evidence.ts';
+import { type DiskContext, diskEvidence } from './disk-evidence.ts';
 import type { TopicInquiry } from './inquiry.ts';
+import { unknownObjects } from './unknown-files.ts';
 import { versionEvidence } from './version-evidence.ts';
 
-export interface ErasureHoldersOptions {
-  readonly config: Pick<BrokerConfig, 'backup'>;
+export interface ErasureHoldersOptions extends DiskContext {
+  readonly config: Pick<BrokerConfig, 'backup' | 'broker' | 'node'>;
   readonly watch: { readonly image: MetadataImage; readonly version: number };
   readonly backup: Backup;
   readonly brokers: BrokerCalls;
@@ -56,6 +60,10 @@ export class ErasureHolders {
       this.#orElse(unreadableStore, signal, () => this.#inStores(inquiry, signal)),
     ]);
     return holders.flat();
+  }
+
+  async listOwnDisk(inquiry: TopicInquiry): Promise<Holder[]> {
+    return diskHolders(await diskEvidence(this.#options, inquiry), inquiry);
   }
 
   async #onDisk({ brokerId, state }: BrokerImage, { topic, erasedAtMs }: TopicInquiry): Promise<Holder[]> {
@@ -88,7 +96,7 @@ export class ErasureHolders {
   }
 
   async #inOwnBackup(own: ClusterBackup | undefined, live: TopicInquiry, signal: AbortSignal): Promise<Holder[]> {
-    const { backup } = this.#options;
+    const { backup, config } = this.#options;
     const inquiry = { ...live, scope: [...live.scope, ...(own ? await scopeIn(own, live, signal) : [])] };
     const evidence = own && (await backupEvidence(own, inquiry, signal));
     const current = backupHolder(evidence ?? { state: 'unclean' }, obstacleOf(backup), inquiry);
@@ -96,7 +104,15 @@ export class ErasureHolders {
       const versions = await versionEvidence(backup.archive(), current ? undefined : own?.history, inquiry, signal);
       return versions === undefined ? [] : [versionsHolder(versions, current, inquiry, formatTime)];
     });
-    return current === undefined ? old : [current, ...old];
+    const softDeleted = softDeleteHolders(config.backup.s3.endpoint, current, inquiry);
+    if (current !== undefined) return [current, ...old, ...softDeleted];
+    // This lists the whole backup, so it waits until nothing else holds the data there.
+    const unknown = unknownFileHolders(
+      "The cluster's directory in the store",
+      await unknownObjects(backup.archive(), signal),
+    );
+    const leftovers = leftoverHolders((await backup.archive().store.leftovers?.(signal)) ?? [], inquiry);
+    return [...old, ...softDeleted, ...unknown, ...leftovers];
   }
 
   async #orElse(unknown: Holder, signal: AbortSignal, inspect: () => Promise<Holder[]>): Promise<Holder[]> {

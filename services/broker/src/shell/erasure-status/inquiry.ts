@@ -43,7 +43,7 @@ export function inquiryOf(context: InquiryContext, name: string, erasedAtMs: num
   const topics = state === undefined ? [topic] : [topic, state];
   const configOf = (each: TopicImage): TopicConfig => effectiveTopicConfig(each, image.cluster, 1);
   const logs = topics.map((each) => ({ name: each.name, config: configOf(each) }));
-  const schedule = scheduleOf(context);
+  const schedule = scheduleOf(context.config, context.backup.isOn);
   const deadlines = deadlinesOf(erasedAtMs ?? nowMs, logs, schedule);
   return { ...deadlines, nowMs, schedule, topic, config: configOf(topic), scope: scopeOf(topic, topics) };
 }
@@ -58,7 +58,7 @@ export function scopeOf(topic: TopicImage, candidates: readonly NamedTopic[]): S
   });
 }
 
-function scheduleOf({ config: { broker, backup }, backup: { isOn } }: InquiryContext): Schedule {
+export function scheduleOf({ broker, backup }: InquiryContext['config'], isOn: boolean): Schedule {
   return {
     compactionCheckMs: broker['compaction-check-ms'],
     retentionCheckMs: broker['retention-check-ms'],
@@ -67,6 +67,7 @@ function scheduleOf({ config: { broker, backup }, backup: { isOn } }: InquiryCon
       retentionMs: backup['retention-ms'],
       intervalMs: backup['interval-ms'],
       chunkMs: backup['chunk-ms'],
+      deadlineMs: backup['erasure-deadline-ms'],
     },
   };
 }

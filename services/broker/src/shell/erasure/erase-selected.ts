@@ -154,13 +154,11 @@ class SearchStep {
     const { offset } = record;
     if (offset < this.#nextOffset || offset >= this.#endOffset || this.#markers.size >= stepMarkers) return;
     this.#nextOffset = offset + 1;
-    if (!selectsRecord(this.#selector, record)) return;
+    if (!selectsRecord(this.#selector, record) || this.#pending.erased.has(record)) return;
     const key = Uint8Array.from(record.key ?? []);
-    const name = toLatin1(key);
-    if (this.#pending.covers(name, offset)) return;
     this.#count++;
     const range = this.#rangeOf(record, header);
-    this.#markers.set(`${range.fromOffset} ${name}`, { key, ...range });
+    this.#markers.set(`${range.fromOffset} ${toLatin1(key)}`, { key, ...range });
   }
 
   #rangeOf(record: RecordView, header: BatchHeader): Offsets {

@@ -9,6 +9,7 @@
 
 import type { EndedTransaction, ReadAnswer, ReadRequest } from '@fleetmq/log';
 import type { ListenerName } from '@fleetmq/metadata';
+import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import type { Rights } from '@fleetmq/security';
 import { isScoped } from '@fleetmq/security/internal';
 import {
@@ -39,6 +40,7 @@ import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
 import { type RemoteReader, stillLoading } from '../tiering/remote-reader.ts';
 import { EndCheck, type EndCheckOptions } from './end-check.ts';
+import { mayHaveErased, pendingErasures, withoutErased } from './erased-records.ts';
 import type { BatchInflater } from './inflater.ts';
 import { endOfFrames, needsInflation } from './stored-codecs.ts';
 import { extentOf, type LogRead, offsetForTime, readRecent, readWhole } from './whole-log.ts';
@@ -419,10 +421,25 @@ export class Fetcher {
     };
     if (maxBytes <= 0 || from >= readEnd) return answer;
     const request = { from: from as Offset, upTo: readEnd as Offset, maxBytes, mustFit };
+    if (mayHaveErased(replica, log, from)) return this.#withoutErased(answer, replica, request, context);
     const recent = readRecent(log, request, context);
     if (recent !== undefined && recent.aborted.length === 0 && !needsInflation(recent.bytes, context.acceptedCodecs))
       return { ...answer, batches: recent.bytes, nextOffset: recent.nextOffset, lease: recent.lease };
     return this.#withBatches(answer, replica, request, context, recent);
+  }
+
+  async #withoutErased(
+    answer: PartitionAnswer,
+    replica: Replica,
+    request: ReadRequest,
+    context: ReadContext,
+  ): Promise<PartitionAnswer> {
+    const { remoteReader, checksum, timers } = this.#options;
+    // The first reader of a log may wait for a long search, which must not hold up other topics.
+    const pending = await this.#passes.lend(() => pendingErasures(replica, request.from), context.holder);
+    const stored = await readWhole(remoteReader, replica, request, context);
+    const read = pending && (await withoutErased(stored, pending.erased, { codecs: nodeCodecs, checksum, timers }));
+    return this.#withBatches(answer, replica, request, context, read ?? stored);
   }
 
   async #withBatches(

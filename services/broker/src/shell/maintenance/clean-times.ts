@@ -13,7 +13,7 @@ import type { Replica } from '../partitions/replica.ts';
 
 interface Published {
   readonly period: number;
-  /** Changes whenever the log has lost records. It is empty if the log has never been trimmed or compacted. */
+  /** Changes whenever the log has lost records. It is empty if the log has never been trimmed, compacted or truncated. */
   readonly extent: string;
 }
 
@@ -54,10 +54,11 @@ export function confirmedCleanTimeMs({ cleanTimeMs = 0, cleanEpoch, state }: Rep
 }
 
 /** The size alone could hide a removal behind an append of as many bytes. */
-function extentOf({ startOffset, compactedOffset, endOffset, sizeBytes }: PartitionLog): string {
-  return startOffset === 0 && compactedOffset === 0
-    ? ''
-    : `${startOffset} ${compactedOffset} ${endOffset} ${sizeBytes}`;
+function extentOf({ startOffset, compactedOffset, endOffset, sizeBytes, erasures }: PartitionLog): string {
+  // Opening the log is the first generation.
+  const cuts = (erasures?.generation ?? 1) - 1;
+  if (startOffset === 0 && compactedOffset === 0) return cuts === 0 ? '' : String(cuts);
+  return `${startOffset} ${compactedOffset} ${endOffset} ${sizeBytes} ${cuts}`;
 }
 
 /** A pass sees a marker only below the high watermark, which lags on a follower and after a restart. */

@@ -11,11 +11,13 @@ import { isDomainError, type Offset, pause, type Timers } from '@fleetmq/shared'
 import { type Conditions, type Finding, SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
 import type { BrokerConfig } from '../../config.ts';
 import type { BrokerMetrics } from '../metrics.ts';
+import type { JournalRemains } from '../partitions/journal-remains.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
 import { CleanTimes } from './clean-times.ts';
 import { JobRemoval } from './job-removal.ts';
 import { LogAges, type RemovableEnd } from './log-ages.ts';
+import { TrimmedRecords } from './trimmed-records.ts';
 
 export interface CompactorOptions extends Supervision {
   readonly config: Pick<BrokerConfig, 'broker'>;
@@ -30,6 +32,9 @@ export interface CompactorOptions extends Supervision {
   readonly removalLagMs: (replica: Replica) => number | undefined;
   /** Removes the journal's copies of the records that have been written so far. */
   readonly scrubJournal: () => Promise<void>;
+  readonly journalRemains?: Pick<JournalRemains, 'remove'>;
+  /** Whether the feature level allows `TrimmedRecords`. Default false. */
+  readonly removesTrimmed?: () => boolean;
 }
 
 /** Most of a queue's records are neither decoded nor written again, so each byte counts for less. */
@@ -43,6 +48,7 @@ export class Compactor {
   readonly #task: SupervisedTask;
   readonly #jobRemovals = new WeakMap<PartitionLog, JobRemoval>();
   readonly #cleanTimes = new CleanTimes();
+  readonly #trimmed = new TrimmedRecords();
 
   constructor(options: CompactorOptions) {
     this.#options = options;
@@ -71,7 +77,11 @@ export class Compactor {
     return this.#task.stop();
   }
 
-  async #round(): Promise<void> {
+  #round(): Promise<void> {
+    return this.#cleanAll().finally(() => this.#options.journalRemains?.remove());
+  }
+
+  async #cleanAll(): Promise<void> {
     const { config, isDeletionPaused } = this.#options;
     if (config.broker['compaction-bytes-per-second'] === 0 || isDeletionPaused()) return;
     const replicas = [...this.#options.partitions.all()].filter(
@@ -104,8 +114,28 @@ export class Compactor {
       log.erasures?.pendingSinceMs ?? nowMs,
       log.erasures?.incomplete?.sinceMs ?? nowMs,
       this.#jobRemovals.get(log)?.cleanTimeMs ?? nowMs,
+      await this.#removeTrimmed(replica, log, lagMs, nowMs),
     );
     await this.#cleanTimes.note(replica, lagMs, nowMs, timeMs);
+  }
+
+  /** Returns the time before which all deleted records are gone. A queue's sweeps remove those of its own log. */
+  async #removeTrimmed(replica: Replica, log: PartitionLog, lagMs: number, nowMs: number): Promise<number> {
+    const { removesTrimmed, logger } = this.#options;
+    if (replica.config.isQueue || replica.isImporting || replica.remote !== undefined || !removesTrimmed?.())
+      return nowMs;
+    return await this.#trimmed.run(log, lagMs, nowMs, async () => {
+      const report = await log.removeTrimmed?.(this.#thinningOf(replica));
+      if (report !== undefined) this.#count(report);
+      if (report?.intactOffsets.length)
+        logger.error({ partition: replica.name, ...report }, 'deleted records could not be removed');
+      return report;
+    });
+  }
+
+  #thinningOf(replica: Replica): Parameters<NonNullable<PartitionLog['removeTrimmed']>>[0] {
+    const { codecs, timers } = this.#options;
+    return { highWatermark: () => replica.state.highWatermark, codecs, pace: (bytes) => this.#pause(bytes), timers };
   }
 
   /** Returns whether there is more to compact. */
@@ -123,17 +153,19 @@ export class Compactor {
   async #erase(replica: Replica): Promise<boolean> {
     const { log, failure, isBusy, name, config } = replica;
     if (log?.applyErasures === undefined || failure !== undefined || isBusy) return false;
-    const { clock, timers, codecs, logger, conditions, removableEnd, scrubJournal } = this.#options;
+    const { clock, logger, conditions, removableEnd, scrubJournal } = this.#options;
     const { maxCompactionLagMs: lagMs = 0 } = config;
     const nowMs = clock.wallMs();
+    const isOverfull = log.erasures?.pending.erased.isFull === true;
+    if (isOverfull) {
+      const message = `${name} has more new erasures than fit in memory, so consumers may get some erased records until the log has been rewritten`;
+      conditions?.note({ code: 'TASK_FAILING', key: `hiding erased records of ${name}`, message });
+    }
     const report = await log.applyErasures({
+      ...this.#thinningOf(replica),
       nowMs,
-      delayMs: lagMs / 2,
-      highWatermark: () => replica.state.highWatermark,
+      delayMs: isOverfull ? 0 : lagMs / 2,
       removableEnd: removableEnd?.(replica) ?? Number.POSITIVE_INFINITY,
-      codecs,
-      pace: (bytes) => this.#pause(bytes),
-      timers,
       removeCopies: scrubJournal,
     });
     this.#count(report);

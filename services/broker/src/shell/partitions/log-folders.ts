@@ -13,6 +13,8 @@ export interface LogFoldersOptions {
   readonly logger: Logger;
   /** How long a directory that was set aside is kept. */
   readonly strayRetentionMs: number;
+  /** Called before a closed log is removed or set aside. */
+  readonly onLeaving?: ((log: LogId) => void) | undefined;
 }
 
 export interface LogId {
@@ -72,6 +74,7 @@ export class LogFolders {
 
   /** Call it as a job of this directory. With `keep`, the log is never deleted. */
   async setAside(folder: string, { keep = false }: { readonly keep?: boolean } = {}): Promise<void> {
+    this.#noteLeaving(folder);
     const target = keep ? keptFolder : straysFolder;
     const { disk } = this.#options;
     const path = this.pathOf(folder);
@@ -90,9 +93,15 @@ export class LogFolders {
 
   /** Call it as a job of this directory. A removal that fails is retried by `removeOldStrays`. */
   async remove(folder: string): Promise<void> {
+    this.#noteLeaving(folder);
     this.#unremoved.add(folder);
     await this.#removeWhole(folder);
     this.#unremoved.delete(folder);
+  }
+
+  #noteLeaving(folder: string): void {
+    const log = logAt(pathOfLog(folder));
+    if (log !== undefined) this.#options.onLeaving?.(log);
   }
 
   /**

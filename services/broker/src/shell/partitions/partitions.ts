@@ -40,7 +40,7 @@ import { mayBeginAnew } from '../../domain/rebuild-permit.ts';
 import { withTieredSegments } from '../../domain/tiering/remote-log.ts';
 import { locatePartition, mayLead, notLeader } from '../../domain/topics.ts';
 import type { ByteBudget } from '../byte-budget.ts';
-import { folderOf, LogFolders, type LogId } from './log-folders.ts';
+import { folderOf, LogFolders, type LogFoldersOptions, type LogId } from './log-folders.ts';
 import type { PartitionLimits } from './partition-limits.ts';
 import { Replica, type ReplicaListener } from './replica.ts';
 import { type ReplicaIndexes, ReplicaLogs, type ReplicaLogsOptions } from './replica-logs.ts';
@@ -65,6 +65,7 @@ export interface PartitionsOptions {
   readonly guard?: ReplicaLogsOptions['guard'];
   /** Whether there is a store for tiered topics. Default false. */
   readonly hasStore?: boolean;
+  readonly onLeaving?: LogFoldersOptions['onLeaving'];
 }
 
 /** The report to the controllers about a replica that should not lead. */

@@ -211,6 +211,7 @@ export class Replica {
   attach(log: PartitionLog): void {
     assert(this.#log === undefined, `${this.name} already has a log`);
     this.#log = log;
+    if (this.config.isErasable !== true) log.erasures?.pending.assumeNone();
     this.state.onLogOpened(log.endOffset);
   }
 

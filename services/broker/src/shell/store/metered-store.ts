@@ -47,6 +47,7 @@ export function meteredStore(
       get: (...args) => count('get', store.get(...args)),
       list: (...args) => count('list', store.list(...args)),
       ...(store.scan && { scan: store.scan.bind(store) }),
+      ...(store.leftovers && { leftovers: store.leftovers.bind(store) }),
       ...(store.versions && { versions: store.versions }),
       delete: (...args) => count('delete', store.delete(...args)),
     }

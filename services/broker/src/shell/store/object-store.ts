@@ -6,6 +6,7 @@
  * BACKUP_STORE_FAILED error, whose message names the store and the cause, and never contains a credential.
  */
 import { DomainError } from '@fleetmq/shared';
+import type { Leftover } from '../../domain/erasure-status/store-holders.ts';
 import type { VersionedStore } from './versioned-store.ts';
 
 /**
@@ -49,6 +50,8 @@ export type Budget = 'reads' | 'uploads';
 export interface ObjectStore {
   /** Absent if this kind of store keeps nothing of a deleted object. */
   readonly versions?: VersionedStore;
+  /** Absent if an interrupted write leaves nothing in this kind of store. */
+  leftovers?(signal: AbortSignal): Promise<Leftover[]>;
   /**
    * Stores the pieces as one object, durably and atomically. The caller must not change them until the promise settles.
    */

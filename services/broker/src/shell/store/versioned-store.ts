@@ -22,6 +22,6 @@ export interface VersionedStore {
   /** Lists current and old versions in the order of their keys, without delete markers. `after` may be empty. */
   list(prefix: string, after: string, limit: number, signal: AbortSignal): Promise<ObjectVersion[]>;
   get(version: ObjectVersion, signal: AbortSignal): Promise<Uint8Array | undefined>;
-  /** Returns the retain-until date, which is 0 without a lock, and infinite under a legal hold. */
+  /** Returns the retain-until date, which is 0 without a lock, and infinite under a legal hold or an event hold. */
   lockedUntilMs(version: ObjectVersion, signal: AbortSignal): Promise<number>;
 }

@@ -12,7 +12,7 @@ import { DomainError, isDomainError, type TopicId, whenAborted } from '@fleetmq/
 import { atOnce, inSlices, type LimitLog, type MemoryBudget } from '@fleetmq/shared/internal';
 import { LRUCache } from 'lru-cache';
 import type { GatewayConfig } from '../../config.ts';
-import { cacheAgeMaxMs } from '../../domain/cache-age.ts';
+import { runExpiryMs } from '../../domain/cache-age.ts';
 import { callsOf } from '../../domain/call-shares.ts';
 import { inTurn, type KnownPosition, type PullCursor } from '../../domain/messages/cursor.ts';
 import type { MessageRun, Page } from '../../domain/messages/page.ts';
@@ -156,11 +156,16 @@ export class MessageReader {
     const open = (bytes: Uint8Array): OpenBatch => openBatch(bytes, { codecs: nodeCodecs });
     try {
       const run = atOnce(encodeRun(arrival, { partition, from, asText, open, bytesMax: 2 * this.#runBytes(topic) }));
-      this.#cache.add(`${logName} ${asText}`, run, sentAtMs + cacheAgeMaxMs(this.#upstreams.image, topic));
+      this.#cache.add(`${logName} ${asText}`, run, this.#expiryOf(topic, sentAtMs));
     } catch (error) {
       // Each call then fetches the batch itself, and reports this error.
       if (!isDomainError(error)) throw error;
     }
+  }
+
+  #expiryOf(topic: string, sentAtMs: number): number {
+    const { image, clock } = this.#upstreams;
+    return runExpiryMs(image, topic, sentAtMs, clock.monotonicMs());
   }
 
   /** The runs of all partitions must fit in the cache together, because they take turns. */
@@ -211,8 +216,9 @@ export class MessageReader {
       acceptedCodecs: [...nodeCodecs.keys()],
     });
     const context = within(read.context, waitMs + fetchMarginMs);
-    const expiresAtMs = this.#upstreams.clock.monotonicMs() + cacheAgeMaxMs(this.#upstreams.image, topic);
+    const sentAtMs = this.#upstreams.clock.monotonicMs();
     const { results, release } = await fetchPartitions(this.#upstreams, params, context, 0);
+    const expiresAtMs = this.#expiryOf(topic, sentAtMs);
     const location = this.#upstreams.locate({ topic, partition: 0 }, cursor.topicId);
     if (location.kind === 'missing') throw location.error;
     const runs = new Map<KnownPosition, MessageRun>();
