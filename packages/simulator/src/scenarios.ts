@@ -98,7 +98,7 @@ export const scenarios: readonly Scenario[] = [
     name: 'backup',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...backup(seed), ...lasting(faultsMs) }, print }),
     mutants: backupScenarioMutants,
-    sample: ['plans-latest-history', 'restarts-lost-backup'],
+    sample: ['plans-latest-history', 'restarts-lost-backup', 'consumers-get-erased-records'],
     catchMutant: (name, options) => catchFleetMutant(named(backupScenarioMutants, name), options),
   },
   {

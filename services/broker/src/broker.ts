@@ -74,6 +74,7 @@ export interface BrokerPorts {
   /** See `ServiceContext`. */
   readonly localLanes?: ServiceContext['localLanes'];
   readonly localControllerId?: ServiceContext['localControllerId'];
+  readonly listServerDirectory?: ServiceContext['listServerDirectory'];
   /** See `ServiceContext`. */
   readonly dataLoss?: ServiceContext['dataLoss'];
   /** See `ServiceContext`. */

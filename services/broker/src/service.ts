@@ -18,7 +18,8 @@ export const brokerService: ServiceDefinition<typeof brokerSchema, Broker> = {
   logLevel: (config) => config.log.level,
   stopDeadlineMs: (config) =>
     config.broker['drain-ms'] + Math.max(closeMs, (config.backup?.['shutdown-ms'] ?? 0) + closeMs / 2),
-  async start(config, { logger, stopping, fail, localLanes, localControllerId, dataLoss, memoryBudget, server }) {
+  async start(config, context) {
+    const { logger, stopping, fail, localLanes, localControllerId, dataLoss, memoryBudget, server } = context;
     const { partitions, 'open-segments': openSegments } = config.limits;
     await checkOpenFiles(openSegments + partitions + defaultListenerLimits.connectionsMax, logger);
     return await createBroker(config, {
@@ -28,6 +29,7 @@ export const brokerService: ServiceDefinition<typeof brokerSchema, Broker> = {
       localControllerId,
       dataLoss,
       memoryBudget,
+      listServerDirectory: context.listServerDirectory,
       canGrow: server !== undefined,
       onFatal: (error) => fail('the broker hit an unrecoverable error', error),
       onLastUploadFailed: () => {

@@ -1,12 +1,15 @@
 /** Follows docs/using/erasing.md, after the setup of the browser guide. */
 import assert from 'node:assert/strict';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { blocksToRun, Guide, needsBash, readyLineOf } from '../testing/guide.ts';
 
 test("the guide to deleting a user's data works as written", needsBash, async () => {
   await using guide = new Guide('docs/using/erasing.md');
   const server = guide.start('fleetmq server --security.mode secured --listen.client.port 0');
-  const address = new URL((await readyLineOf(server)).url).host;
+  const ready = await readyLineOf(server);
+  const address = new URL(ready.url).host;
   const setup = (part) => blocksToRun('docs/using/browsers.md').find(({ text }) => text.includes(part)).text;
   await guide.run(setup('fleetmq login').replace('fleetmq login', `$& --url ${address}`));
   await guide.run(setup('topic create messages'));
@@ -40,4 +43,9 @@ test("the guide to deleting a user's data works as written", needsBash, async ()
     ['cy'],
   );
   guide.end();
+
+  const undated = async () => (await backend.admin.erasureStatus('messages')).holders.filter(({ untilMs }) => !untilMs);
+  assert.deepEqual(await undated(), []);
+  mkdirSync(join(ready.data, 'broker-1.bak'));
+  assert.match((await undated())[0].description, /"\.\.\/broker-1\.bak", which FleetMQ does not know/);
 });

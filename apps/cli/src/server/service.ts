@@ -6,6 +6,7 @@
  */
 
 import { existsSync, realpathSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
 import * as path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
@@ -110,6 +111,8 @@ async function startServices(config: ServerConfig, context: ServiceContext, memb
     localLanes: new Map(),
     localControllerId: membership && (() => membership.localControllerId()),
     dataLoss: new AbortController(),
+    // A directory that cannot be listed counts as unknown itself.
+    listServerDirectory: () => readdir(data.folder).catch(() => ['.']),
     assertWritable: () => broker?.backup.assertWritable(),
     isBrokerRunning: (brokerId) => brokerId === id && broker !== undefined,
     server: membership?.factsAt(listen.client.port),

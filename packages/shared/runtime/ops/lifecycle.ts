@@ -47,6 +47,8 @@ export interface ServiceContext {
   readonly isBrokerRunning?: ((brokerId: number) => boolean) | undefined;
   /** Shared by the services of one process. Without it, each use of memory has only its own limit. */
   readonly memoryBudget?: MemoryBudget | undefined;
+  /** Set in a `fleetmq server`. Returns the names in the directory that has the nodes' data directories. */
+  readonly listServerDirectory?: (() => Promise<readonly string[]>) | undefined;
   /** Set in a `fleetmq server` with `cluster.address`. */
   readonly server?: ServerFacts | undefined;
 }

@@ -7,7 +7,9 @@ import { briefly, restartLeader } from './backup.ts';
 import type { FleetMutant } from './fleet-mutant.ts';
 import { method, patch, together } from './mutant.ts';
 
-const trial = { fixed: briefly({ trial: 'erasure' }), script: restartLeader };
+/** A large journal overwrites nothing by chance. */
+const journal = { writeBytes: 65_536, checkpointBytes: 1_048_576, checkpointMs: 60_000 };
+const trial = { fixed: { ...briefly({ trial: 'erasure' }), upgrade: undefined, journal }, script: restartLeader };
 
 export const erasureMutants: readonly FleetMutant[] = [
   {

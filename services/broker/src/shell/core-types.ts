@@ -61,6 +61,8 @@ export interface CoreOptions extends BackupPorts {
   readonly memoryBudget: MemoryBudget;
   /** The broker belongs to a server with `cluster.address`, whose cluster adds replicas as it grows. */
   readonly canGrow?: boolean | undefined;
+  /** See `ServiceContext`. */
+  readonly listServerDirectory?: (() => Promise<readonly string[]>) | undefined;
   readonly disk: Disk;
   readonly timedDisk: TimedDisk;
   readonly guard: StorageGuard;

@@ -37,7 +37,7 @@ import type { BackupPorts } from './backup/backup.ts';
 import type { LinkState } from './cluster/controller-link.ts';
 import { DeletionGuard } from './cluster/deletion-guard.ts';
 import { createCore } from './core.ts';
-import type { Core } from './core-types.ts';
+import type { Core, CoreOptions } from './core-types.ts';
 import type { BatchInflater } from './fetch/inflater.ts';
 import { type BrokerMetrics, createBrokerMetrics, observeBroker } from './metrics.ts';
 import { MetricsHistory } from './metrics-history.ts';
@@ -65,6 +65,7 @@ export interface BrokerNodePorts
   readonly random: Random;
   /** See `ServiceContext`. */
   readonly localControllerId?: (() => number) | undefined;
+  readonly listServerDirectory?: CoreOptions['listServerDirectory'];
   readonly checksum: Checksum;
   readonly logger: Logger;
   /** Returns the transport to the controller or broker at `http://host:port`. It is called again for each operation. */

@@ -59,6 +59,17 @@ export class ErasureTrial {
     const steps = [this.#changeMessages, this.#replaceTopic, this.#eraseJob, this.#move, this.#crash, this.#judge];
     await Promise.all(steps.map((step) => this.#repeat(step)));
     await worker.close();
+    await Promise.all([this.#judgeAll(), this.#replaceTopicWhenQuiet()]);
+    await this.#judgeAll();
+  }
+
+  /** Every other removal empties the journals too, which would hide what this one leaves there. */
+  async #replaceTopicWhenQuiet(): Promise<void> {
+    await this.#pass(15_000);
+    await this.#replaceTopic();
+  }
+
+  async #judgeAll(): Promise<void> {
     while (this.#removals.size > 0 && this.#world.failure === undefined) {
       await this.#judge();
       await this.#pass(3_000);
@@ -185,7 +196,7 @@ export class ErasureTrial {
 
   #check(removal: Removal, { holders, goneByMs }: ErasureStatus): void {
     const { fail, counts } = this.#world;
-    const isUnlisted = ([path]: File): boolean => holders.every(({ kind }) => kind !== holderOf(path));
+    const isUnlisted = ([path]: File): boolean => holders.every(({ kind }) => !holdersOf(path).includes(kind));
     const found = search([...this.#files(), ...this.#objects].filter(isUnlisted), removal.texts);
     if (found.length > 0)
       fail('safety', erasureRules.isTrue, `${found[0]} of ${removal.topic}, beside ${JSON.stringify(holders)}`);
@@ -230,11 +241,11 @@ export class ErasureTrial {
   }
 }
 
-/** Returns the kind of holder that must be listed while this file or object has the data. */
-function holderOf(path: string): string {
-  if (!path.startsWith('broker ')) return 'backup';
-  if (/: (strays|kept)\//.test(path)) return 'set-aside';
-  return path.endsWith('.plan') ? 'restore-plan' : 'disk';
+/** Returns the kinds of holders of which one must be listed while this file has the data. A broker that is down is a `disk`. */
+function holdersOf(path: string): string[] {
+  if (!path.startsWith('broker ')) return ['backup'];
+  if (/: (strays|kept)\//.test(path)) return ['disk', 'set-aside'];
+  return path.endsWith('.plan') ? ['disk', 'restore-plan'] : ['disk'];
 }
 
 function search(files: readonly File[], texts: readonly string[]): string[] {

@@ -120,3 +120,8 @@ test('the next pass returns to the markers that have left a batch intact', () =>
   const { after: position } = run({ ...log, retryOffset: 34 }, { markers });
   assert.deepEqual(run(log, { position, markers }).starts, [30, 10]);
 });
+
+test('a pass compares a chunk that begins before the log, even if it was written after the last pass', () => {
+  const { after } = run({}, { position: { ...stored, startOffset: 35, chunkEndOffset: 35 }, listed: [] });
+  assert.deepEqual(run({}, { position: { ...after, chunkEndOffset: 40 } }).starts, [30]);
+});

@@ -14,12 +14,13 @@ import type { LogId } from '../partitions/log-folders.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
 import type { TopicInquiry } from './inquiry.ts';
-import { unknownFiles } from './unknown-files.ts';
+import { unknownFiles, unknownSiblings } from './unknown-files.ts';
 
 export interface DiskContext {
   readonly config: Pick<BrokerConfig, 'broker' | 'node'>;
   readonly watch: { readonly image: MetadataImage };
   readonly disk: Disk;
+  readonly listServerDirectory?: (() => Promise<readonly string[]>) | undefined;
   readonly partitions: Partitions;
   readonly journalRemains: JournalRemains;
   readonly backup: Pick<Backup, 'files'>;
@@ -46,7 +47,7 @@ export async function diskEvidence(context: DiskContext, inquiry: TopicInquiry):
     setAside,
     isInJournal: journalRemains.mayHave(isWanted),
     plans: inquiry.config.isQueue ? await backup.files.plansWithStateOf(topic.name) : [],
-    unknownPaths: await unknownFiles(disk, isWanted),
+    unknownPaths: [...(await unknownFiles(disk, isWanted)), ...unknownSiblings((await context.listServerDirectory?.()) ?? [])],
   };
 }
 

@@ -8,6 +8,7 @@ import { ignoreDomainError } from '../store/best-effort.ts';
 /** The status names only a few. */
 const pathsMax = 100;
 const brokerDirectory = /^(partitions|journal|backup|strays|kept|partitions\/[0-9a-f]{32}-\d+(\/keys)?)$/;
+const serverDirectory = /^((broker|controller|gateway)-1|security|lost\+found)$/;
 const storeDirectories = ['points', 'metadata', 'chunks', 'tails', 'restores', 'heartbeats'] as const;
 
 /** It enters only the wanted logs. */
@@ -22,6 +23,12 @@ export async function unknownFiles(disk: Disk, isWanted: (log: LogId) => boolean
     } else if (kindOf('broker', path) === undefined && !(await isEmptyLostAndFound(disk, path))) found.push(path);
   }
   return found;
+}
+
+/** Takes the names in a server's directory, and returns paths relative to its broker's. */
+export function unknownSiblings(names: readonly string[]): string[] {
+  const isKnown = (name: string): boolean => serverDirectory.test(name) || kindOf('server', name) !== undefined;
+  return names.flatMap((name) => (isKnown(name) ? [] : `../${name}`));
 }
 
 /** Many file systems have this directory at their root, and usually only root may list it. */

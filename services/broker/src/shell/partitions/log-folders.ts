@@ -124,7 +124,14 @@ export class LogFolders {
       return disk.remove(path);
     }
     await disk.syncFolder(logsFolder);
-    await disk.remove(aside);
+    await this.#removeStray(aside);
+  }
+
+  /** A power loss must not bring back what the status of an erasure has called gone. */
+  async #removeStray(path: string): Promise<void> {
+    const { disk } = this.#options;
+    await disk.remove(path);
+    await disk.syncFolder(straysFolder);
   }
 
   /** Removes the directories that were set aside long enough ago. Any that fail are retried on the next call. */
@@ -136,7 +143,7 @@ export class LogFolders {
     }
     for (const name of (await this.run(straysFolder, () => disk.list(straysFolder))) ?? []) {
       if (this.#wall.earliestMs() - setAsideMs(name) < strayRetentionMs) continue;
-      await this.run(name, () => disk.remove(`${straysFolder}/${name}`));
+      await this.run(name, () => this.#removeStray(`${straysFolder}/${name}`));
     }
   }
 
