@@ -30,7 +30,7 @@ const leftOut = [
   // These test the repository and its tools.
   'test/{conformance,fence,install,releases}/**',
   'test/deploy/image.test.ts',
-  'test/docs/links.test.ts',
+  'test/docs/{architecture,links}.test.ts',
   // These require a table to list every RPC, method, setting or metric, so any addition fails them.
   'test/contract/{method-table,permissions,rpcs}.test.ts',
   'test/docs/{client-api,operations}.test.ts',

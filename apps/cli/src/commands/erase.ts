@@ -177,9 +177,12 @@ async function searchWithStatus(run: Run, topic: string): Promise<EraseResult> {
   return result;
 }
 
-async function explain({ options, client }: Run, topic: string, error: DomainError): Promise<Failure> {
+async function explain({ options, client, mode }: Run, topic: string, error: DomainError): Promise<Failure> {
   const failure = describeFailure(error);
-  if (error.code === 'TOPIC_NOT_FOUND') return { ...failure, advice: 'fleetmq topic list' };
+  if (error.code === 'TOPIC_NOT_FOUND') {
+    const ifDeleted = '; to follow the data of a deleted topic, create it again with erasable=true, and erase it once';
+    return { ...failure, advice: `fleetmq topic list${mode === 'status' ? ifDeleted : ''}` };
+  }
   if (error.code !== 'INVALID_CONFIG') return failure;
   const described = await ifAvailable(options, (bounds) => client.admin.describeTopic(topic, bounds));
   const isTiered = described?.config.some(({ name, value }) => name === 'remote.storage.enable' && value === 'true');

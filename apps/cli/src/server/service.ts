@@ -83,6 +83,12 @@ async function startServer(config: ServerConfig, context: ServiceContext): Promi
   return { ...watch(first), [Symbol.asyncDispose]: async () => (await running)?.[Symbol.asyncDispose]() };
 }
 
+/** A directory that cannot be listed counts as unknown itself. */
+async function listServerDirectory(folder: string): Promise<string[]> {
+  const list = (directory: string): Promise<string[]> => readdir(path.join(folder, directory)).catch(() => ['.']);
+  return [...(await list('')), ...(await list('controller-1')).map((name) => `controller-1/${name}`)];
+}
+
 /** The controller rewrites its metadata instead of starting, so it needs no certificates. */
 async function recover(config: ServerConfig, context: ServiceContext, membership: Membership): Promise<undefined> {
   const own = configFor(controllerService.schema, config, [
@@ -111,8 +117,7 @@ async function startServices(config: ServerConfig, context: ServiceContext, memb
     localLanes: new Map(),
     localControllerId: membership && (() => membership.localControllerId()),
     dataLoss: new AbortController(),
-    // A directory that cannot be listed counts as unknown itself.
-    listServerDirectory: () => readdir(data.folder).catch(() => ['.']),
+    listServerDirectory: () => listServerDirectory(data.folder),
     assertWritable: () => broker?.backup.assertWritable(),
     isBrokerRunning: (brokerId) => brokerId === id && broker !== undefined,
     server: membership?.factsAt(listen.client.port),

@@ -47,7 +47,7 @@ export interface ServiceContext {
   readonly isBrokerRunning?: ((brokerId: number) => boolean) | undefined;
   /** Shared by the services of one process. Without it, each use of memory has only its own limit. */
   readonly memoryBudget?: MemoryBudget | undefined;
-  /** Set in a `fleetmq server`. Returns the names in the directory that has the nodes' data directories. */
+  /** Set in a `fleetmq server`. Lists the directory that has the nodes' data directories, and the controller's. */
   readonly listServerDirectory?: (() => Promise<readonly string[]>) | undefined;
   /** Set in a `fleetmq server` with `cluster.address`. */
   readonly server?: ServerFacts | undefined;

@@ -47,7 +47,10 @@ export async function diskEvidence(context: DiskContext, inquiry: TopicInquiry):
     setAside,
     isInJournal: journalRemains.mayHave(isWanted),
     plans: inquiry.config.isQueue ? await backup.files.plansWithStateOf(topic.name) : [],
-    unknownPaths: [...(await unknownFiles(disk, isWanted)), ...unknownSiblings((await context.listServerDirectory?.()) ?? [])],
+    unknownPaths: [
+      ...(await unknownFiles(disk, isWanted)),
+      ...unknownSiblings((await context.listServerDirectory?.()) ?? []),
+    ],
   };
 }
 

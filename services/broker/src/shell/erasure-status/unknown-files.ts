@@ -8,7 +8,7 @@ import { ignoreDomainError } from '../store/best-effort.ts';
 /** The status names only a few. */
 const pathsMax = 100;
 const brokerDirectory = /^(partitions|journal|backup|strays|kept|partitions\/[0-9a-f]{32}-\d+(\/keys)?)$/;
-const serverDirectory = /^((broker|controller|gateway)-1|security|lost\+found)$/;
+const serverDirectory = /^((broker|controller|gateway)-1|controller-1\/raft|security|lost\+found)$/;
 const storeDirectories = ['points', 'metadata', 'chunks', 'tails', 'restores', 'heartbeats'] as const;
 
 /** It enters only the wanted logs. */
@@ -25,9 +25,13 @@ export async function unknownFiles(disk: Disk, isWanted: (log: LogId) => boolean
   return found;
 }
 
-/** Takes the names in a server's directory, and returns paths relative to its broker's. */
+/** Takes the paths in a server's directory, and returns them relative to its broker's. */
 export function unknownSiblings(names: readonly string[]): string[] {
-  const isKnown = (name: string): boolean => serverDirectory.test(name) || kindOf('server', name) !== undefined;
+  const isKnown = (path: string): boolean => {
+    const [name = '', inController] = path.split('/');
+    const kind = inController === undefined ? kindOf('server', name) : kindOf('controller', inController);
+    return kind !== undefined || serverDirectory.test(path);
+  };
   return names.flatMap((name) => (isKnown(name) ? [] : `../${name}`));
 }
 

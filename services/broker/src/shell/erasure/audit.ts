@@ -17,12 +17,16 @@ interface ErasureCall {
 
 export type ErasureAudit = (call: CallValues, erasure: ErasureCall) => void;
 
+/** The last line of a search names all its subjects. */
+const repeatedMax = 10;
+
 /** A search takes many calls. Only the last, and those that erase something, get a line. */
 export function erasureAudit(logger: Logger): ErasureAudit {
   return (call, { selector, ...fields }) => {
     if (fields.count === 0 && !fields.isComplete) return;
     const { subjects = [], keys = [], keyPrefixes = [] } = selector ?? {};
-    const selected = { erasedSubjects: subjects, keyCount: keys.length, keyPrefixCount: keyPrefixes.length };
+    const erasedSubjects = fields.isComplete === false ? subjects.slice(0, repeatedMax) : subjects;
+    const selected = { erasedSubjects, keyCount: keys.length, keyPrefixCount: keyPrefixes.length };
     logger.info({ audit: true, ...auditSourceOf(call), ...fields, ...selected }, 'data erased');
   };
 }
