@@ -66,7 +66,9 @@ test('only the chunk with an erased record is rewritten, and a restore to an ear
   const at = new Date(fleet.clock.wallMs());
   await client.admin.backup.sync();
   await client.admin.erase('messages', { key: 'bob' });
-  await waitFor('the erasure', async () => (await valuesOf(client, 'messages')).length === 2);
+  const { erasedAtMs } = await client.admin.erasureStatus('messages');
+  const statusOf = () => client.admin.erasureStatus('messages', { erasedAtMs });
+  await waitFor('the erasure', async () => (await statusOf()).holders.every(({ kind }) => kind !== 'disk'));
   fleet.clock.advance(900_000);
   await waitFor('the rewrite', () => rewritten(store.path).length > 0);
   for (let round = 0; round < 3; round++) await client.admin.backup.sync();

@@ -92,7 +92,8 @@ test('an erased record leaves every file of every replica, and other readers pas
 
 test('every kind of loop reports an erasure in order with the records', async () => {
   await create('ordered', 1, { 'max.compaction.lag.ms': '1h' });
-  await producer.send('ordered', 'a', { key: 'room' });
+  await producer.send('ordered', 'erased', { key: 'room' });
+  await producer.send('ordered', 'a', { key: 'other' });
   await admin.erase('ordered', { key: 'room' });
   await producer.send('ordered', 'b', { key: 'room' });
   const loops = {
@@ -113,7 +114,7 @@ test('every kind of loop reports an erasure in order with the records', async ()
       await new Promise(setImmediate);
       seen.push(value);
     });
-    assert.deepEqual(seen, ['a', ['room', 0, 0, 1], 'b'], name);
+    assert.deepEqual(seen, ['a', ['room', 0, 0, 2], 'b'], name);
   }
 });
 

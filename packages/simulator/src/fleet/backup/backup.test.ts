@@ -60,8 +60,8 @@ test('the removal trial rewrites the chunks of every kind of topic, during resta
 });
 
 test('the erasure trial gets its verdicts after every kind of removal', async () => {
-  const drawn = backup(1);
-  const world = newWorld({ ...fleetSeed(1), ...drawn, backup: { ...drawn.backup, trial: 'erasure' } }, {});
+  const drawn = backup(6);
+  const world = newWorld({ ...fleetSeed(6), ...drawn, backup: { ...drawn.backup, trial: 'erasure' } }, {});
   await playHistoryTrial(world, undefined);
   assert.equal(world.failure, undefined, JSON.stringify(world.failure));
   for (const name of [

@@ -53,7 +53,13 @@ class Leader {
     };
     const clock = { wallMs: () => this.nowMs, monotonicMs: () => 0 };
     const conditions = { note: ({ message }) => this.notes.push(message) };
-    const rewriter = new Rewriter({ clock, checksum, conditions, periodMs: dayMs, isEnabled: () => this.isEnabled });
+    const rewriter = new Rewriter({
+      clock,
+      checksum,
+      conditions,
+      periodMs: () => dayMs,
+      isEnabled: () => this.isEnabled,
+    });
     const budgets = { limits: { bytes: 65_536, ageMs: dayMs }, budgetMs: 1, baseBudgetMs: 1 };
     const partitions = { find: () => this.replica };
     this.uploader = new Uploader({ clock, partitions, rewriter, random: seededRandom(1), ...budgets });

@@ -18,7 +18,9 @@ test('a batch that exceeds the available memory once it is read is refused and f
   const read = async () => ({ bytes: new Uint8Array(3 * mebibyte), baseOffset: 0, nextOffset: 1, lease });
   const log = { startOffset: 0, deletedEndOffset: 0, endOffset: 1, lastStableOffset: () => 1, read, readRecent() {} };
   const leader = { highWatermark: 1, leaderEpoch: 0, servable: true };
-  const partitions = { leading: () => ({ topicId, startOffset: 0, state: { leader }, openLog: () => log }) };
+  const partitions = {
+    leading: () => ({ topicId, config: {}, startOffset: 0, state: { leader }, openLog: () => log }),
+  };
   const fetcher = new Fetcher({
     partitions: partitions as unknown as FetcherOptions['partitions'],
     memory,
