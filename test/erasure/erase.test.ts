@@ -27,7 +27,15 @@ const strings = { key: codec.string, value: codec.string };
 const commands = commandsFor(fleet.url);
 const by = (subject) => ({ headers: { 'fleetmq-subject': subject } });
 const slowly = { 'max.compaction.lag.ms': '1h' };
-const hurry = (topic) => admin.alterTopicConfig(topic, { set: { 'max.compaction.lag.ms': 1 } });
+
+/** Resolves once the logs themselves have lost the erased records. */
+async function rewrite(topic) {
+  await admin.alterTopicConfig(topic, { set: { 'max.compaction.lag.ms': 1 } });
+  const { erasedAtMs } = await admin.erasureStatus(topic);
+  await waitFor('the rewrite', async () =>
+    (await admin.erasureStatus(topic, { erasedAtMs })).holders.every(({ kind }) => kind !== 'disk'),
+  );
+}
 
 function create(topic, partitions = 1, config = {}) {
   return admin.createTopic(topic, { partitions, config: { erasable: true, 'max.compaction.lag.ms': 1, ...config } });
@@ -152,7 +160,7 @@ test('a table drops an erased key, and no older value returns', async () => {
   await table.sync();
   assert.deepEqual([table.get('ann'), table.get('bob')], [undefined, 'new']);
   assert.equal(await commands.succeed(['topic', 'values', 'profiles']), 'bob\tnew\n');
-  await admin.alterTopicConfig('profiles', { set: { 'max.compaction.lag.ms': 1 } });
+  await rewrite('profiles');
   await untilValues('profiles', ['new']);
 });
 
@@ -225,7 +233,7 @@ test('a search erases exactly what it selects, and continues after an interrupti
   assert.deepEqual(fractions, fractions.toSorted());
   const inRoom = await valuesOf('searched', { onlyKeys: ['room'] });
   assert.deepEqual(inRoom, kept.filter((value) => /[05]$/.test(value)).sort());
-  await hurry('searched');
+  await rewrite('searched');
   await untilValues('searched', kept.sort());
 });
 

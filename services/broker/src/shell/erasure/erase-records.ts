@@ -8,6 +8,7 @@ import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { DomainError, toOffset } from '@fleetmq/shared';
 import { toLatin1 } from '@fleetmq/shared/internal';
 import { type ErasureSelector, selectsRecord } from '../../domain/erasure-selector.ts';
+import { pendingErasures } from '../fetch/erased-records.ts';
 import { type ErasingContext, ErasingLeader, type ErasingParams, only } from './erasing-leader.ts';
 
 export interface EraseRecordsParams extends ErasingParams {
@@ -57,7 +58,12 @@ async function eraseOne(
   { offset, author }: OneRecord,
   lookup: Lookup,
 ): Promise<void> {
-  if (lookup.kind === 'found') return await leader.append({ key, ...leader.rangeOf(lookup.header, offset) });
+  if (lookup.kind === 'found') {
+    const pending = author && (await pendingErasures(leader.replica, offset));
+    // As for a removed record, a repeat writes nothing.
+    if (pending?.erased.has({ key, offset: toOffset(offset) })) return;
+    return await leader.append({ key, ...leader.rangeOf(lookup.header, offset) });
+  }
   if (lookup.kind === 'absent') {
     const what = author === undefined ? 'this key' : 'this key and subject';
     throw new DomainError('INVALID_REQUEST', `${leader.replica.name} has no record with ${what} at offset ${offset}`);
