@@ -32,7 +32,7 @@ function kind(places: Place | readonly Place[], path: string, holder?: string, l
   return { places: [places].flat(), path: new RegExp(`^(${path})~?$`), ...(holder && { data: { holder, leaves } }) };
 }
 
-export const fileKinds: readonly FileKind[] = [
+const fileKinds: readonly FileKind[] = [
   kind(nodes, 'meta\\.json|lock|lock-owner\\.json|last-run\\.json'),
   kind('server', 'cluster\\.json|security/[^/]+'),
   kind('controller', 'raft/.+|disk-reserve'),
