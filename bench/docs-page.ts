@@ -50,20 +50,17 @@ export function generatePages(reports: Reports): Record<string, string> {
   const peers = reportsOf('peers') as [CaseReport, CaseReport];
   const steady: SteadyReports = reportsOf('steady') as [CaseReport, CaseReport];
   const queues = reportsOf('queues');
-  const steadyChart = (directory: string): string =>
-    `![Delay of FleetMQ and Kafka against the offered rate](${posix.relative(directory, steadyChartPath)})`;
-  const steadyFigures = [steadyChart('docs'), formatSustainedRates(steady), formatSteadyFigures(steady)].join('\n\n');
+  const steadyChart = `![Delay of FleetMQ and Kafka against the offered rate](${posix.relative('docs', steadyChartPath)})`;
+  const steadyFigures = [steadyChart, formatSustainedRates(steady), formatSteadyFigures(steady)].join('\n\n');
   const results = suites.map(({ name }) => [name, name === 'steady' ? steadyFigures : formatFigures(reportsOf(name))]);
   const methods = suites.map(({ name, cases }) => {
     const list = cases.map(({ name, method }) => `- \`${name}\`: ${method}`).join('\n');
     return [name, `${list}\n\n${describeRun(reportsOf(name))}`];
   });
   const all = suites.flatMap(({ name }) => reportsOf(name));
+  const headlined = [...peers, ...queues];
   const pages = {
-    'README.md': {
-      headline: formatHeadline([...peers, ...queues]),
-      steady: `${steadyChart('.')}\n\n${formatReadmeNote([...peers, ...queues, ...steady])}`,
-    },
+    'README.md': { headline: `${formatHeadline(headlined)}\n\n${formatReadmeNote(headlined)}` },
     'docs/benchmarks.md': { origin: formatOrigins(all), ...Object.fromEntries(results) },
     'bench/README.md': { 'warm-up': formatWarmUps(reports), ...Object.fromEntries(methods) },
   };

@@ -1,6 +1,6 @@
 /** The README's table: a few workloads, each with the best result of the other systems that sync before they acknowledge. */
 import type { Comparison } from './apps/app-case.ts';
-import { formatIfStable, formatRows } from './page.ts';
+import { formatNumber, formatRows, isUnstable } from './page.ts';
 import { type Rounds, type Row, samplesOf } from './results.ts';
 import { median } from './statistics.ts';
 
@@ -20,22 +20,33 @@ export function formatHeadline(cases: readonly Rounds[]): string {
     if (samples === undefined) throw new Error(`the results have no row "${title}"`);
     const { unit } = samples[0];
     const figures = figuresOf(samples);
-    const cellOf = (system: string): string => {
-      const own = figures.get(system);
-      return own === undefined ? '-' : formatIfStable(own);
-    };
+    const own = figures.get('FleetMQ') as number[];
     const best = bestThatSyncs(figures, unit);
     return [
       `${workload}, ${unit}`,
-      cellOf('FleetMQ'),
-      `${best.split(',')[0]}: ${cellOf(best)}`,
-      cellOf('Kafka, default'),
+      formatMedian(own),
+      `${best.split(',')[0]}: ${formatMedian(figures.get(best))}`,
+      formatRatio(own, figures.get(best) as number[], unit),
+      formatMedian(figures.get('Kafka, default')),
     ];
   });
   return formatRows({
-    columns: ['Workload', 'FleetMQ', 'Best other system that syncs', 'Kafka without syncing'],
+    columns: ['Workload', 'FleetMQ', 'Best other system that syncs', 'Against it, FleetMQ is', 'Kafka without syncing'],
     rows,
   });
+}
+
+function formatMedian(figures: readonly number[] | undefined): string {
+  if (figures === undefined) return '-';
+  return isUnstable(figures) ? 'unstable' : formatNumber(median(figures));
+}
+
+/** Compares the medians. */
+function formatRatio(own: readonly number[], other: readonly number[], unit: string): string {
+  if (isUnstable(own) || isUnstable(other)) return '-';
+  const ratio = median(own) / median(other);
+  const speedup = unit === 'ms' ? 1 / ratio : ratio;
+  return speedup >= 1 ? `${formatNumber(speedup)}× as fast` : `${formatNumber(1 / speedup)}× as slow`;
 }
 
 /** Returns the figures of each system, one for each round. */

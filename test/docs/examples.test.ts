@@ -11,6 +11,7 @@ import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { startupCaches } from '../deploy/testing/startup-caches.ts';
+import { blocksToRun, needsBash } from './testing/guide.ts';
 import { pages, readPage, root } from './testing/markdown.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'fleetmq-docs-'));
@@ -42,12 +43,15 @@ async function run(source) {
 test('the README example runs to its end, and its group resumes on a second run', async () => {
   const [{ source, output }] = examplesOf('README.md');
   assert.equal(await run(source), output);
-  assert.equal(await run(source), '1: one coffee\n');
+  assert.equal(await run(source), 'receipt for one coffee, order 1\n');
 });
 
-test("the README's queue runs a job", async () => {
-  const [, { source, output }] = examplesOf('README.md');
-  assert.equal(await run(source), output);
+test("the README's calls over gRPC and gRPC-Web write and read a message", needsBash, async () => {
+  await fleet.client.admin.createTopic('orders', { ifNotExists: true });
+  const calls = blocksToRun('README.md').filter(({ text }) => text.includes('buf curl'));
+  const script = calls.map(({ text }) => text.replace('http://127.0.0.1:7600', fleet.url)).join('');
+  const { stdout } = await promisify(execFile)('bash', ['-e', '-c', script], { cwd: root });
+  assert.match(stdout, /"receipts".*"text": "two teas"/s);
 });
 
 for (const page of pages.filter((path) => path.startsWith('docs/using/'))) {

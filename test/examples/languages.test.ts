@@ -1,4 +1,4 @@
-/** Runs the Python, Go, Java and curl programs in examples/ on a secured cluster, and the README's Python program. */
+/** Runs the Python, Go, Java and curl programs in examples/ on a secured cluster, and the guide's short Python program. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
@@ -145,10 +145,10 @@ describe('after its connection has gone silent, a program reconnects', { concurr
   }
 });
 
-test("the README's Python program needs only one proto file, and leaves its group", needsPython, async () => {
+test("the guide's Python program needs only one proto file, and leaves its group", needsPython, async () => {
   await using open = await startFleet(options);
   const source = /```python\n(.*?)```/s
-    .exec(readPage('README.md'))[1]
+    .exec(readPage('docs/using/other-languages.md'))[1]
     .replace('127.0.0.1:7600', new URL(open.url).host);
   using program = startProgram(python('-u', '-c', source), { PYTHONPATH: join(root, 'proto/fleetmq/v1') });
   await program.until('its own message', () => program.lines.length > 0);

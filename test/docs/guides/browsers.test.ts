@@ -190,21 +190,15 @@ test('the browser guide works as written', needsChromium, async (t) => {
   assert.deepEqual(await page.value('shown.slice(50)'), [120, 121]);
   guide.end();
 
-  const [tail, privateFeed] = blocksToRun('README.md').filter(({ language }) => language === 'js');
-  await t.test("the README's private feed", async () => {
-    const [inBackend, inPage] = privateFeed.text.split(/^\/\/ In that user's page.*/m);
-    await guide.runJs(inBackend, { user: { id: 'carol' } });
-    const feed = await openPage(stack, browser, () => guide.value('token'));
-    await feed.run(connect, { userId: 'carol' });
-    feed.start(inPage);
-    await feed.until("shown.join() === 'Your order has shipped'");
-  });
-  await t.test("the README's page shows a topic", async () => {
+  const [view] = blocksToRun('README.md').filter(({ language }) => language === 'js');
+  await t.test("the README's page shows a live view", async () => {
     await using fleet = await startFleet({ controllers: 1, brokers: 1, topics: { orders: {} } });
-    await fleet.client.producer().send('orders', 'one coffee');
+    await fleet.client.producer().send('orders', 'one coffee', { key: 'table-7' });
     const orders = await openPage(stack, browser);
-    orders.start(tail.text.replace('http://127.0.0.1:7600', fleet.url));
+    orders.start(view.text.replace('http://127.0.0.1:7600', fleet.url));
     await orders.until("document.body.textContent === 'one coffee'");
+    await fleet.client.producer().send('orders', 'two teas', { key: 'table-7' });
+    await orders.until("document.body.textContent === 'one coffee, two teas'");
     await orders.tab.close();
   });
 });

@@ -35,6 +35,7 @@ test('the examples build and run as the guide says', { skip }, async () => {
   }
 
   guide.take('/Publish');
+  guide.take('protos_and_services'); // test/examples/languages.test.ts runs it.
   await guide.sh('topic create orders');
   const programs = guide.take('pip install').split('\n\n');
   for (const command of programs) await runUntil(command, `table-7: ${/'([a-z ]+)'\)?$/m.exec(command)[1]}`);
