@@ -14,16 +14,16 @@ test('a secured server grows to three, which keep every record without the first
   await machines.found(1, ['--security.mode=secured']);
   const secret = (name) => readFileSync(join(machines.folderOf(1), 'security', name), 'utf8');
   const auth = { username: 'admin', password: secret('admin.password').trim() };
-  const client = await machines.connect(1, { tls: { ca: secret('ca.crt') }, auth });
+  const login = { tls: { ca: secret('ca.crt') }, auth };
+  const client = await machines.connect(1, login);
   const { admin } = client;
-  const producer = client.producer();
-  const write = (from, to) =>
-    producer.send(numbered(from, to).map((value) => ({ topic: 'orders', partition: value % partitions, value })));
+  const recordOf = (value) => ({ topic: 'orders', partition: value % partitions, value });
+  const write = (writer, from, to) => writer.producer().send(numbered(from, to).map(recordOf));
   await admin.createTopic('orders', { partitions });
-  await write(0, 30);
+  await write(client, 0, 30);
 
   for (const machine of [2, 3]) await machines.join(machine, await admin.servers.invite());
-  await write(30, 60);
+  await write(client, 30, 60);
   const { servers, summary } = await untilCanLoseServer(client);
   assert.match(summary, /can lose any one server/);
   assert.partialDeepStrictEqual(
@@ -31,12 +31,14 @@ test('a secured server grows to three, which keep every record without the first
     [1, 2, 3].map((id) => ({ id, host: machines.addressOf(id), state: 'member', isUp: true, isVoter: true })),
   );
 
+  // The first client looks for new servers only every 10 s, and growing can take less than that.
+  const later = await machines.connect(1, login);
   await machines.stop(1, 'SIGKILL');
-  await write(60, 90);
+  await write(later, 60, 90);
   const byPartition = numbered(0, 90).sort((left, right) => (left % partitions) - (right % partitions));
   assert.deepEqual(
-    (await readAll(client, 'orders')).map(({ value }) => value),
+    (await readAll(later, 'orders')).map(({ value }) => value),
     byPartition,
   );
-  assert.equal((await admin.servers.list()).canLoseServer, false);
+  assert.equal((await later.admin.servers.list()).canLoseServer, false);
 });
