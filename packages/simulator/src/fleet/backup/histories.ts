@@ -42,7 +42,9 @@ export async function playHistoryTrial(first: FleetWorld, print: ((line: string)
     ...(trial === 'queue' && { network, doubledRate: 0 }),
     ...((trial === 'removal' || trial === 'erasure') && { network, doubledRate: 0, clockDrift: 0, backup: removing }),
   };
-  await playTrial(first, { kind: 'history trial', name: trial, fixed, print }, (world, sites) => {
+  // The erasure trial follows two rounds of removals to their dates.
+  const limit = trial === 'erasure' && { withinMs: 240_000 };
+  await playTrial(first, { kind: 'history trial', name: trial, fixed, print, ...limit }, (world, sites) => {
     if (trial === 'clone') return new CloneTrial(world, sites);
     if (trial === 'queue') return new QueueTrial(world, sites);
     if (trial === 'removal') return new RemovalTrial(world, sites);

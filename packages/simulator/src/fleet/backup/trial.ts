@@ -8,6 +8,8 @@ export interface Trial<Name> {
   readonly kind: 'history trial' | 'tiering trial' | 'repair trial';
   readonly name: Name;
   readonly fixed: FleetSeedPart;
+  /** In virtual time. */
+  readonly withinMs?: number;
   readonly print: ((line: string) => void) | undefined;
 }
 
@@ -17,12 +19,10 @@ interface Script<Name> {
   run(name: Name): Promise<void>;
 }
 
-const withinMs = 240_000;
-
 /** A failure, the trace and the counters of jobs and removals are added to those of the main run. */
 export async function playTrial<Name extends string>(
   first: FleetWorld,
-  { kind, name, fixed, print }: Trial<Name>,
+  { kind, name, fixed, print, withinMs = 180_000 }: Trial<Name>,
   open: (world: FleetWorld, sites: DisposableStack) => Script<Name>,
 ): Promise<void> {
   const network = { ...first.seed.network, lossRate: 0, straggleRate: 0 };
