@@ -1,6 +1,7 @@
 /** Reads erasure markers: control batches that remove the records of one key from a range of their partition. */
 import { readBytes, readUint53, visitFields, WireReader } from '@fleetmq/shared';
-import type { BatchHeader } from './header.ts';
+import type { FrameCursor } from './frames.ts';
+import { type BatchHeader, readBatchHeader } from './header.ts';
 import { attribute } from './layout.ts';
 
 export interface Erasure {
@@ -36,4 +37,9 @@ export function erases({ fromOffset, toOffset }: Omit<Erasure, 'key'>, offset: n
 /** Whether a batch with these attributes is an erasure marker. The other control batches end transactions. */
 export function isErasureMarker({ attributes }: { readonly attributes: number }): boolean {
   return attributes === attribute.control;
+}
+
+/** Like `erasureOf`, for the cursor's frame. It reads no header of a frame that has records. */
+export function erasureAt({ bytes, batchStart, end, trailer }: FrameCursor): Erasure | undefined {
+  return trailer.recordCount === 0 ? erasureOf(readBatchHeader(bytes, batchStart, end)) : undefined;
 }

@@ -2,7 +2,7 @@
 
 export { type Digest, DigestBuilder, isSameDigest } from './digest.ts';
 export { eachRecordOf } from './each-record.ts';
-export { type Erasure, erases, erasureOf, isErasureMarker } from './erasure.ts';
+export { type Erasure, erases, erasureAt, erasureOf, isErasureMarker } from './erasure.ts';
 export { erasureBatch } from './erasure-marker.ts';
 export { decodeText, emptyHeader } from './header.ts';
 export { type CheckedImport, checkImportedBatch, digestStoredBatch, type ImportedBatch } from './imported.ts';

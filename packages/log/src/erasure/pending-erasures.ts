@@ -5,8 +5,8 @@
  * It never forgets a marker. After a pass, the log starts another instance, so one that was taken before a read stays valid for
  * the bytes of that read.
  */
-import { FrameCursor, readBatchHeader, UnreadableFrameError } from '@fleetmq/record';
-import { erasureOf } from '@fleetmq/record/internal';
+import { FrameCursor, UnreadableFrameError } from '@fleetmq/record';
+import { erasureAt } from '@fleetmq/record/internal';
 import { DomainError, toOffset } from '@fleetmq/shared';
 import type { ReadAnswer, ReadRequest } from '../reader.ts';
 import { MarkerSet } from './marker-set.ts';
@@ -86,11 +86,11 @@ export class PendingErasures {
     }
   }
 
-  #note({ bytes, batchStart, end, trailer }: FrameCursor): void {
-    const erasure = trailer.recordCount === 0 ? erasureOf(readBatchHeader(bytes, batchStart, end)) : undefined;
+  #note(cursor: FrameCursor): void {
+    const erasure = erasureAt(cursor);
     if (erasure === undefined || this.erased.isFull) return;
     this.erased.add(erasure);
-    this.markers.add(trailer.baseOffset);
+    this.markers.add(cursor.trailer.baseOffset);
   }
 
   #markRead(read: Range): void {

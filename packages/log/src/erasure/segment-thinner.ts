@@ -29,7 +29,7 @@ const mergedBytesMax = 4 * 1024 * 1024;
 
 export class SegmentThinner {
   readonly rewriter: SegmentRewriter;
-  readonly intactOffsets: Set<number> = new Set();
+  readonly #intactOffsets = new Set<number>();
   readonly #access: CompactionAccess;
   readonly #request: ThinningRequest;
   readonly #means: FrameMeans;
@@ -45,7 +45,7 @@ export class SegmentThinner {
 
   get report(): Omit<ThinningReport, 'hasMore'> {
     const { readBytes, removedBytes } = this.rewriter;
-    return { readBytes, removedBytes, removedRecords: this.#removedRecords, intactOffsets: [...this.intactOffsets] };
+    return { readBytes, removedBytes, removedRecords: this.#removedRecords, intactOffsets: [...this.#intactOffsets] };
   }
 
   get committedEnd(): number {
@@ -156,7 +156,7 @@ export class SegmentThinner {
   }
 
   #noteIntact({ trailer }: FrameCursor): void {
-    if (this.intactOffsets.size < intactMax) this.intactOffsets.add(trailer.baseOffset);
+    if (this.#intactOffsets.size < intactMax) this.#intactOffsets.add(trailer.baseOffset);
   }
 }
 

@@ -2,8 +2,8 @@
  * The committed erasure markers after the last stable offset. An open transaction keeps them out of the index for as long
  * as it lasts, but they apply at once. They are found by scanning the frames' headers, once for all lookups.
  */
-import { FrameCursor, readBatchHeader, UnreadableFrameError } from '@fleetmq/record';
-import { erasureOf } from '@fleetmq/record/internal';
+import { FrameCursor, UnreadableFrameError } from '@fleetmq/record';
+import { erasureAt } from '@fleetmq/record/internal';
 import { type Checksum, DomainError } from '@fleetmq/shared';
 import { toLatin1 } from '@fleetmq/shared/internal';
 import { storedKey } from './key-ranges.ts';
@@ -64,10 +64,10 @@ export class UnstableMarkers {
     }
   }
 
-  #note({ bytes, batchStart, end, trailer }: FrameCursor): void {
-    const erasure = trailer.recordCount === 0 ? erasureOf(readBatchHeader(bytes, batchStart, end)) : undefined;
+  #note(cursor: FrameCursor): void {
+    const erasure = erasureAt(cursor);
     if (erasure === undefined) return;
     const name = toLatin1(storedKey(erasure.key, this.#checksum));
-    this.#markers.push({ name, offset: trailer.baseOffset, from: erasure.fromOffset, to: erasure.toOffset });
+    this.#markers.push({ name, offset: cursor.trailer.baseOffset, from: erasure.fromOffset, to: erasure.toOffset });
   }
 }

@@ -4,8 +4,8 @@
  * that is missing here only makes the search count and erase its record again.
  */
 import { MarkerSet } from '@fleetmq/log/internal';
-import { type FrameCursor, readBatchHeader } from '@fleetmq/record';
-import { erasureOf } from '@fleetmq/record/internal';
+import type { FrameCursor } from '@fleetmq/record';
+import { erasureAt } from '@fleetmq/record/internal';
 import type { Timer, Timers } from '@fleetmq/shared';
 import type { ErasingLeader } from './erasing-leader.ts';
 
@@ -34,9 +34,9 @@ export class PendingMarkers {
   }
 
   /** Adds the next frame's marker, if it is one. */
-  add({ bytes, batchStart, end, trailer }: FrameCursor): void {
-    this.readTo = Math.max(this.readTo, trailer.endOffset);
-    const erasure = trailer.recordCount === 0 ? erasureOf(readBatchHeader(bytes, batchStart, end)) : undefined;
+  add(cursor: FrameCursor): void {
+    this.readTo = Math.max(this.readTo, cursor.trailer.endOffset);
+    const erasure = erasureAt(cursor);
     if (erasure !== undefined) this.erased.add(erasure);
   }
 }
