@@ -7,3 +7,8 @@ plugins:
       - target=ts
       - import_extension=ts
       - erasable_syntax=true
+  - local: [node, scripts/fields-plugin.ts]
+    out: gen/fields
+    strategy: all
+    opt:
+      - target=ts

@@ -337,6 +337,9 @@ importers:
 
   packages/coordinator:
     dependencies:
+      '@fleetmq/gen':
+        specifier: workspace:*
+        version: link:../../gen
       '@fleetmq/shared':
         specifier: workspace:*
         version: link:../shared
@@ -359,6 +362,9 @@ importers:
 
   packages/kafka:
     dependencies:
+      '@fleetmq/gen':
+        specifier: workspace:*
+        version: link:../../gen
       '@fleetmq/record':
         specifier: workspace:*
         version: link:../record
@@ -378,6 +384,9 @@ importers:
 
   packages/log:
     dependencies:
+      '@fleetmq/gen':
+        specifier: workspace:*
+        version: link:../../gen
       '@fleetmq/record':
         specifier: workspace:*
         version: link:../record
@@ -472,6 +481,9 @@ importers:
 
   packages/raft:
     dependencies:
+      '@fleetmq/gen':
+        specifier: workspace:*
+        version: link:../../gen
       '@fleetmq/shared':
         specifier: workspace:*
         version: link:../shared
@@ -485,6 +497,9 @@ importers:
 
   packages/record:
     dependencies:
+      '@fleetmq/gen':
+        specifier: workspace:*
+        version: link:../../gen
       '@fleetmq/shared':
         specifier: workspace:*
         version: link:../shared
@@ -507,9 +522,6 @@ importers:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
-      '@fleetmq/gen':
-        specifier: workspace:*
-        version: link:../../gen
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
@@ -831,7 +843,13 @@ importers:
       '@bufbuild/buf':
         specifier: 1.75.0
         version: 1.75.0
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
       '@bufbuild/protoc-gen-es':
+        specifier: 2.17.0
+        version: 2.17.0(@bufbuild/protobuf@2.17.0)(supports-color@7.2.0)
+      '@bufbuild/protoplugin':
         specifier: 2.17.0
         version: 2.17.0(supports-color@7.2.0)
       '@fleetmq/shared':
@@ -4167,10 +4185,11 @@ snapshots:
 
   '@bufbuild/protobuf@2.17.0': {}
 
-  '@bufbuild/protoc-gen-es@2.17.0(supports-color@7.2.0)':
+  '@bufbuild/protoc-gen-es@2.17.0(@bufbuild/protobuf@2.17.0)(supports-color@7.2.0)':
     dependencies:
-      '@bufbuild/protobuf': 2.17.0
       '@bufbuild/protoplugin': 2.17.0(supports-color@7.2.0)
+    optionalDependencies:
+      '@bufbuild/protobuf': 2.17.0
     transitivePeerDependencies:
       - supports-color
 

@@ -88,14 +88,14 @@ async function compareVersion(): Promise<ToolResult> {
   return { code: stale.length === 0 ? 0 : 1, output, tookMs: 0 };
 }
 
-/** Generates into a scratch folder and compares with gen/es, file by file. */
+/** Generates into a scratch folder and compares with gen/, file by file. */
 async function compareGenerated(): Promise<ToolResult> {
   const scratch = mkdtempSync(join(tmpdir(), 'fleetmq-generated-'));
   try {
     const result = await runTool('buf', ['generate', '--output', scratch]);
     if (result.code !== 0) return result;
-    const differing = differingFiles(join(scratch, 'gen', 'es'), join(root, 'gen', 'es'));
-    const advice = 'run `npm run generate` and commit gen/es. Differing files:\n';
+    const differing = differingFiles(join(scratch, 'gen'), join(root, 'gen'));
+    const advice = 'run `npm run generate` and commit gen/. Differing files:\n';
     return differing.length === 0 ? result : { ...result, code: 1, output: advice + differing.join('\n') };
   } finally {
     rmSync(scratch, { recursive: true, force: true });
@@ -103,8 +103,9 @@ async function compareGenerated(): Promise<ToolResult> {
 }
 
 function differingFiles(fresh: string, committed: string): readonly string[] {
-  const freshFiles = globSync('**/*.ts', { cwd: fresh });
-  const committedFiles = globSync('**/*.ts', { cwd: committed });
+  const generatedFiles = '{es,fields}/**/*.ts';
+  const freshFiles = globSync(generatedFiles, { cwd: fresh });
+  const committedFiles = globSync(generatedFiles, { cwd: committed });
   const all = [...new Set([...freshFiles, ...committedFiles])].sort();
   return all.filter((file) => {
     if (!freshFiles.includes(file) || !committedFiles.includes(file)) return true;

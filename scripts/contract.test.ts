@@ -13,7 +13,7 @@ type Edit = (proto: string) => void;
 const types = 'common/types.proto';
 const messages = 'fleetmq/v1/fleetmq.proto';
 const health = 'grpc/health/v1/health.proto';
-const lastRelease = baselines.findLast((name) => name !== 'design');
+const lastRelease = baselines.findLast((name) => /^\d/.test(name));
 
 function replace(file: string, from: string | RegExp, to: string): Edit {
   return (proto) => {

@@ -1,17 +1,21 @@
 /**
- * Generates gen/es from proto/, docs/reference/errors.md from the catalogue, biome/import-rules.json, and the copies
+ * Generates gen/ from proto/, docs/reference/errors.md from the catalogue, biome/import-rules.json, and the copies
  * of the version. All of them are committed, and `npm run check` compares them.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { conditionsPage, conditionsPagePath } from './conditions-page.ts';
-import { errorsPage, errorsPagePath } from './errors-page.ts';
-import { importRules, importRulesPath } from './import-rules.ts';
 import { root, runTool } from './tools.ts';
-import { versionedFiles } from './version.ts';
+
+const { code } = await runTool('buf', ['generate'], { show: true });
+if (code !== 0) process.exit(code);
+
+// These load the product's code, which may already use names that gen/ has only just got.
+const { conditionsPage, conditionsPagePath } = await import('./conditions-page.ts');
+const { errorsPage, errorsPagePath } = await import('./errors-page.ts');
+const { importRules, importRulesPath } = await import('./import-rules.ts');
+const { versionedFiles } = await import('./version.ts');
 
 writeFileSync(errorsPagePath, errorsPage());
 writeFileSync(conditionsPagePath, conditionsPage());
 for (const [path, text] of Object.entries(versionedFiles())) writeFileSync(join(root, path), text);
 writeFileSync(importRulesPath, importRules());
-process.exitCode = (await runTool('buf', ['generate'], { show: true })).code;

@@ -13,11 +13,14 @@ interface Ban {
 
 const ban = (patterns: string, message: string): Ban => ({ group: patterns.split(' '), message });
 
-/** Bans all of our packages but these. A package's main entry point includes its `/internal`. */
+/**
+ * Bans all of our packages but these, and the generated field numbers, which any code may use. A package's main entry point
+ * includes its `/internal`.
+ */
 function only(names: string): Ban {
   const allowed = names.split(' ').map((name) => `@fleetmq/${name}`);
   const internal = names.split(' ').filter((name) => existsSync(join(root, 'packages', name, 'src/internal.ts')));
-  const entries = [...allowed, ...internal.map((name) => `@fleetmq/${name}/internal`)];
+  const entries = [...allowed, ...['gen', ...internal].map((name) => `@fleetmq/${name}/internal`)];
   return {
     group: ['@fleetmq/**', ...entries.map((name) => `!${name}`)],
     message: `Of our packages, this code may import only ${allowed.join(', ')}. See scripts/import-rules.ts.`,
@@ -76,7 +79,10 @@ const shell = [
 
 /** The keys are globs of files. Tests and their helpers are exempt. */
 const productRules: Readonly<Record<string, readonly Ban[]>> = {
-  'packages/shared/src/**': [ban('@fleetmq/** **/runtime/**', 'Everything else depends on this code.'), noProtobuf],
+  'packages/shared/src/**': [
+    ban('@fleetmq/** !@fleetmq/gen/internal **/runtime/**', 'Everything else depends on this code.'),
+    noProtobuf,
+  ],
   'packages/shared/runtime/**': [only('shared gen/**')],
   'packages/rpc/src/**': [
     only('shared shared/connect-errors shared/node shared/runtime/identity shared/runtime/internal gen/**'),

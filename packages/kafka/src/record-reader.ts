@@ -1,4 +1,5 @@
 /** Reads the records of a Kafka batch in place, and writes each in FleetMQ's format. Keys and values are never decoded. */
+import { HeaderTag, RecordTag } from '@fleetmq/gen/internal';
 import { recordTag, timestampBytesMax, writeTimestamp } from '@fleetmq/record';
 import type { DigestBuilder } from '@fleetmq/record/internal';
 import { DomainError, varintSize, writeVarint } from '@fleetmq/shared';
@@ -18,7 +19,7 @@ export class EncodedTime {
     if (timestampMs === this.#timestampMs) return;
     this.#timestampMs = timestampMs;
     this.length = timestampMs === undefined ? 0 : writeTimestamp(this.bytes, 2, timestampMs);
-    this.bytes[0] = 0x22;
+    this.bytes[0] = RecordTag.timestamp;
     this.bytes[1] = this.length - 2;
   }
 }
@@ -99,8 +100,8 @@ export class RecordReader {
   convert(target: Uint8Array, position: number, time: EncodedTime, extraBytes = 0): number {
     target[position] = recordTag;
     let at = writeVarint(target, position + 1, this.convertedBytes + time.length + extraBytes);
-    at = writeField(target, at, 0x0a, this.#bytes, this.keyStart, this.keyLength);
-    at = writeField(target, at, 0x12, this.#bytes, this.valueStart, this.valueLength);
+    at = writeField(target, at, RecordTag.key, this.#bytes, this.keyStart, this.keyLength);
+    at = writeField(target, at, RecordTag.value, this.#bytes, this.valueStart, this.valueLength);
     if (this.headerCount > 0) at = this.#convertHeaders(target, at);
     return copyRange(time.bytes, 0, time.length, target, at);
   }
@@ -136,10 +137,10 @@ export class RecordReader {
       const nameStart = this.#skip(nameLength);
       const valueLength = this.#length();
       const valueStart = this.#skip(valueLength);
-      target[at] = 0x1a;
+      target[at] = RecordTag.headers;
       at = writeVarint(target, at + 1, headerSize(nameLength, valueLength));
-      if (nameLength > 0) at = writeField(target, at, 0x0a, this.#bytes, nameStart, nameLength);
-      if (valueLength > 0) at = writeField(target, at, 0x12, this.#bytes, valueStart, valueLength);
+      if (nameLength > 0) at = writeField(target, at, HeaderTag.key, this.#bytes, nameStart, nameLength);
+      if (valueLength > 0) at = writeField(target, at, HeaderTag.value, this.#bytes, valueStart, valueLength);
       if (valueLength < 0) at = copyRange(nullValueField, 0, nullValueField.length, target, at);
     }
     return at;
@@ -170,7 +171,7 @@ export class RecordReader {
 }
 
 /** `Header.null_value = true`. */
-const nullValueField = Uint8Array.of(0x18, 1);
+const nullValueField = Uint8Array.of(HeaderTag.nullValue, 1);
 
 /** As protobuf requires, an empty name or value is left out. */
 function headerSize(nameLength: number, valueLength: number): number {

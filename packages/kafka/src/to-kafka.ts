@@ -5,6 +5,7 @@
  *
  * Invariant: every record keeps its offset, and the result never leads a consumer past a record that it leaves out.
  */
+import { HeaderTag, RecordTag } from '@fleetmq/gen/internal';
 import { type OpenBatch, openBatchInBackground, RecordCursor, readTimestampMs } from '@fleetmq/record';
 import { isDomainError, varintSize, viewOf, WireReader, writeVarint } from '@fleetmq/shared';
 import { inSlices, StepMeter, type Steps } from '@fleetmq/shared/internal';
@@ -258,18 +259,23 @@ class RecordFields {
     reader.position = start;
     while (reader.position < end) {
       const tag = reader.varint();
-      if (tag !== 0x0a && tag !== 0x12 && tag !== 0x1a && tag !== 0x22) {
+      if (
+        tag !== RecordTag.key &&
+        tag !== RecordTag.value &&
+        tag !== RecordTag.headers &&
+        tag !== RecordTag.timestamp
+      ) {
         reader.skip(tag & 7);
         continue;
       }
       const fieldEnd = reader.varint() + reader.position;
-      if (tag === 0x12) {
+      if (tag === RecordTag.value) {
         this.valueStart = reader.position;
         this.valueEnd = fieldEnd;
-      } else if (tag === 0x0a) {
+      } else if (tag === RecordTag.key) {
         this.keyStart = reader.position;
         this.keyEnd = fieldEnd;
-      } else if (tag === 0x22) this.timestampMs = this.#readTimestamp(fieldEnd);
+      } else if (tag === RecordTag.timestamp) this.timestampMs = this.#readTimestamp(fieldEnd);
       else this.#readHeader(fieldEnd);
       reader.position = fieldEnd;
     }
@@ -298,13 +304,13 @@ class RecordFields {
     let isNull = false;
     while (reader.position < end) {
       const tag = reader.varint();
-      if (tag === 0x0a || tag === 0x12) {
-        const slot = tag === 0x0a ? at : at + 2;
+      if (tag === HeaderTag.key || tag === HeaderTag.value) {
+        const slot = tag === HeaderTag.key ? at : at + 2;
         const length = reader.varint();
         headers[slot] = reader.position;
         reader.position += length;
         headers[slot + 1] = reader.position;
-      } else if (tag === 0x18) isNull = reader.varint() !== 0;
+      } else if (tag === HeaderTag.nullValue) isNull = reader.varint() !== 0;
       else reader.skip(tag & 7);
     }
     if (isNull && headers[at + 2] === headers[at + 3]) headers[at + 2] = -1;

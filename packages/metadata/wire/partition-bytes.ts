@@ -4,8 +4,10 @@
  * partition that is tiered, is being reassigned, has eligible replicas or had an unclean election is encoded through
  * that message.
  */
+
 import { toBinary } from '@bufbuild/protobuf';
 import { PartitionStateSchema } from '@fleetmq/gen/controller/metadata_log';
+import { MetadataEventField, PartitionMetadataField, PartitionStateField } from '@fleetmq/gen/internal';
 import type { PartitionImage } from '@fleetmq/metadata';
 import { type BrokerId, type TopicId, varintSize, type WireWriter } from '@fleetmq/shared';
 import { partitionStateMessage } from './values.ts';
@@ -29,12 +31,14 @@ export class PartitionWriter {
     }
     const innerBytes = sizeOf(partition);
     writer.bytesHeader(field, this.#stateSize(partition.topicId, innerBytes));
-    writer.bytesField(1, this.#topicIdBytes).bytesHeader(2, innerBytes);
-    writer.varintField(1, partition.partition).varintField(2, partition.leaderId);
-    writer.varintField(3, partition.leaderEpoch);
-    writeIds(writer, 4, partition.replicas);
-    writeIds(writer, 5, partition.inSyncReplicas);
-    writer.varintField(6, partition.partitionEpoch);
+    writer.bytesField(PartitionStateField.topicId, this.#topicIdBytes);
+    writer.bytesHeader(PartitionStateField.partition, innerBytes);
+    writer.varintField(PartitionMetadataField.partition, partition.partition);
+    writer.varintField(PartitionMetadataField.leaderId, partition.leaderId);
+    writer.varintField(PartitionMetadataField.leaderEpoch, partition.leaderEpoch);
+    writeIds(writer, PartitionMetadataField.replicas, partition.replicas);
+    writeIds(writer, PartitionMetadataField.inSyncReplicas, partition.inSyncReplicas);
+    writer.varintField(PartitionMetadataField.partitionEpoch, partition.partitionEpoch);
   }
 
   /** Writes a MetadataEvent field that reports a change of the partition. */
@@ -60,8 +64,7 @@ export class PartitionWriter {
   }
 }
 
-/** The field's number in MetadataEvent. */
-const partitionChanged = 5;
+const { partitionChanged } = MetadataEventField;
 
 function isPlain({ move, eligibleReplicas, uncleanElection, remote }: PartitionImage): boolean {
   return move === undefined && eligibleReplicas === undefined && uncleanElection === undefined && remote === undefined;

@@ -12,6 +12,7 @@ import {
   PartitionMoveSchema,
 } from '@fleetmq/gen/controller/metadata_log';
 import { RemoteLogStateSchema } from '@fleetmq/gen/controller/remote_log';
+import { MetadataSnapshotField, PartitionMetadataField, PartitionStateField } from '@fleetmq/gen/internal';
 import type {
   MetadataSnapshotImage,
   PartitionImage,
@@ -41,7 +42,6 @@ import { snapshotFromProto } from './log.ts';
 import { remoteLogFromProto } from './remote-log.ts';
 import { brokerIdFromProto, moveFromProto, topicIdFromProto, uncleanElectionFromProto } from './values.ts';
 
-const partitionsField = 5;
 /** A key built from up to this many bytes is still a safe integer. */
 const sharedBytesMax = 6;
 const noBytes: Uint8Array = new Uint8Array(0);
@@ -58,7 +58,7 @@ export function decodeSnapshot(bytes: Uint8Array): DecodedSnapshot {
   const shared = new Shared();
   const rest = new WireWriter(64 * 1024);
   visitFields(new WireReader(bytes), (field, reader, start) => {
-    if (field === partitionsField) {
+    if (field === MetadataSnapshotField.partitions) {
       partitions.push(readPartition(readMessage(reader, 'partitions'), shared));
       return;
     }
@@ -117,14 +117,14 @@ interface PartitionFields {
 
 /** The fields of PartitionMetadata. The adding and removing replicas are skipped, because the move implies them. */
 const partitionFields: FieldTable<PartitionFields> = {
-  1: property('partition', 'partition', readUint32),
-  2: property('leaderId', 'leader_id', readUint32),
-  3: property('leaderEpoch', 'leader_epoch', readUint32),
-  4: property('replicas', 'replicas', readBytes),
-  5: property('inSyncReplicas', 'in_sync_replicas', readBytes),
-  6: property('partitionEpoch', 'partition_epoch', readUint32),
-  9: property('eligibleReplicas', 'eligible_replicas', readBytes),
-  10: property('uncleanElection', 'unclean_election', (reader, name) =>
+  [PartitionMetadataField.partition]: property('partition', 'partition', readUint32),
+  [PartitionMetadataField.leaderId]: property('leaderId', 'leader_id', readUint32),
+  [PartitionMetadataField.leaderEpoch]: property('leaderEpoch', 'leader_epoch', readUint32),
+  [PartitionMetadataField.replicas]: property('replicas', 'replicas', readBytes),
+  [PartitionMetadataField.inSyncReplicas]: property('inSyncReplicas', 'in_sync_replicas', readBytes),
+  [PartitionMetadataField.partitionEpoch]: property('partitionEpoch', 'partition_epoch', readUint32),
+  [PartitionMetadataField.eligibleReplicas]: property('eligibleReplicas', 'eligible_replicas', readBytes),
+  [PartitionMetadataField.uncleanElection]: property('uncleanElection', 'unclean_election', (reader, name) =>
     uncleanElectionFromProto(fromBinary(UncleanElectionSchema, readBytes(reader, name))),
   ),
 };
@@ -136,10 +136,13 @@ function readPartition(state: WireReader, shared: Shared): PartitionImage {
   let remote: RemoteLog | undefined;
   while (!state.done) {
     const field = state.next();
-    if (field === 1) topicId = readBytes(state, 'topic_id');
-    else if (field === 2) fields = readFields(readMessage(state, 'partition'), partitionFields, noPartition());
-    else if (field === 3) move = moveFromProto(fromBinary(PartitionMoveSchema, readBytes(state, 'move')));
-    else if (field === 4) remote = remoteLogFromProto(fromBinary(RemoteLogStateSchema, readBytes(state, 'remote')));
+    if (field === PartitionStateField.topicId) topicId = readBytes(state, 'topic_id');
+    else if (field === PartitionStateField.partition)
+      fields = readFields(readMessage(state, 'partition'), partitionFields, noPartition());
+    else if (field === PartitionStateField.move)
+      move = moveFromProto(fromBinary(PartitionMoveSchema, readBytes(state, 'move')));
+    else if (field === PartitionStateField.remote)
+      remote = remoteLogFromProto(fromBinary(RemoteLogStateSchema, readBytes(state, 'remote')));
     else state.skip(state.wireType);
   }
   if (fields === undefined) throw new DomainError('INVALID_REQUEST', 'a partition state has no partition');

@@ -6,8 +6,10 @@
  * snapshot's order. The bytes therefore equal the protobuf encoding of `snapshotToProto`, regardless of when each page
  * was encoded.
  */
+
 import { create, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import { type MetadataSnapshot, MetadataSnapshotSchema } from '@fleetmq/gen/controller/metadata_log';
+import { MetadataSnapshotField } from '@fleetmq/gen/internal';
 import {
   type BrokerImage,
   compareText,
@@ -28,7 +30,6 @@ interface Page {
 }
 
 /** The field's number in MetadataSnapshot. */
-const partitionsField = 5;
 const piecePartitions = 1_000;
 const pieceSecurityEntries = 200;
 
@@ -208,7 +209,7 @@ function encodePartitions(partitions: readonly PartitionImage[]): readonly Uint8
     const writer = new WireWriter(256);
     const partitionWriter = new PartitionWriter(writer);
     for (const partition of partitions.slice(from, from + piecePartitions)) {
-      partitionWriter.writeField(partitionsField, partition);
+      partitionWriter.writeField(MetadataSnapshotField.partitions, partition);
     }
     pieces.push(writer.finish().slice());
   }

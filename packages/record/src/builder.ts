@@ -6,6 +6,7 @@
  * Invariant: the batch's records are exactly the appended bytes, in order, and `validateProduced` accepts the batch
  * under the same limits.
  */
+import { HeaderTag, RecordTag } from '@fleetmq/gen/internal';
 import {
   assert,
   type BufferPool,
@@ -110,8 +111,8 @@ export class BatchBuilder {
     const start = headerRoom + this.#length;
     target[start] = recordTag;
     let at = writeVarint(target, start + 1, bodyBytes);
-    if (key !== undefined) at = writeBytesField(target, at, 0x0a, key);
-    if (value !== undefined) at = writeBytesField(target, at, 0x12, value);
+    if (key !== undefined) at = writeBytesField(target, at, RecordTag.key, key);
+    if (value !== undefined) at = writeBytesField(target, at, RecordTag.value, value);
     for (const header of headers) at = writeHeader(target, at, header);
     if (timestampMs !== undefined) at = writeTime(target, at, timestampMs);
     this.#length = at - headerRoom;
@@ -213,7 +214,7 @@ function encodeTime(timestampMs: number): number {
 function writeTime(target: Uint8Array, position: number, timestampMs: number): number {
   const length = encodeTime(timestampMs);
   let at = position;
-  target[at++] = 0x22;
+  target[at++] = RecordTag.timestamp;
   target[at++] = length;
   for (let i = 0; i < length; i++) target[at++] = lastTime.bytes[i] as number;
   return at;
@@ -265,16 +266,16 @@ function writeBytesField(target: Uint8Array, position: number, tag: number, byte
 
 /** Copies ASCII names directly. Nearly all are ASCII, and the encoder would cost more than the rest of the record. */
 function writeHeaderKey(target: Uint8Array, position: number, key: string): number {
-  if (utf8Length(key) !== key.length) return writeBytesField(target, position, 0x0a, encoder.encode(key));
-  target[position] = 0x0a;
+  if (utf8Length(key) !== key.length) return writeBytesField(target, position, HeaderTag.key, encoder.encode(key));
+  target[position] = HeaderTag.key;
   let at = writeVarint(target, position + 1, key.length);
   for (let i = 0; i < key.length; i++) target[at++] = key.charCodeAt(i);
   return at;
 }
 
 function writeHeader(target: Uint8Array, position: number, header: RecordHeader): number {
-  target[position] = 0x1a;
+  target[position] = RecordTag.headers;
   let at = writeVarint(target, position + 1, headerSize(header));
   if (header.key !== '') at = writeHeaderKey(target, at, header.key);
-  return header.value.length === 0 ? at : writeBytesField(target, at, 0x12, header.value);
+  return header.value.length === 0 ? at : writeBytesField(target, at, HeaderTag.value, header.value);
 }

@@ -4,10 +4,11 @@
  *
  * Invariant: the records follow `headerRoom` bytes of memory that nothing else writes to until the batch is built.
  */
+import { RecordBatchTag } from '@fleetmq/gen/internal';
 import { type Checksum, type Lease, varintSize, writeVarint } from '@fleetmq/shared';
 import { type Codec, compressesInBackground } from './compression.ts';
 import { encodeHeader } from './encode.ts';
-import { attribute, batchField, codecId } from './layout.ts';
+import { attribute, codecId } from './layout.ts';
 
 export interface BuildOptions {
   /** By default, the batch is not compressed. */
@@ -114,7 +115,7 @@ export class ClosedRecords {
     const bytes = new Uint8Array(header.length + lead + carried.length);
     bytes.set(header);
     if (lead > 0) {
-      bytes[header.length] = batchField.compressedRecords * 8 + 2;
+      bytes[header.length] = RecordBatchTag.compressedRecords;
       writeVarint(bytes, header.length + 1, carried.length);
     }
     bytes.set(carried, header.length + lead);

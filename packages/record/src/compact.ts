@@ -10,6 +10,7 @@
  * A batch loses its idempotency key with its first removed record, because its content can no longer be compared. Erasing
  * keeps the key, so that a late retry is refused instead of storing the erased record again.
  */
+import { RecordBatchTag } from '@fleetmq/gen/internal';
 import {
   type Checksum,
   concatBytes,
@@ -17,7 +18,6 @@ import {
   type Timers,
   WireReader,
   WireWriter,
-  wireVarint,
   writePaddedVarint,
 } from '@fleetmq/shared';
 import { inSlices } from '@fleetmq/shared/internal';
@@ -48,7 +48,7 @@ export function isGap({ trailer, start, end }: FrameCursor): boolean {
 }
 
 export function gapFrame(gap: Gap, checksum: Checksum): Uint8Array {
-  const bytes = Uint8Array.of(batchField.magic * 8 + wireVarint, batchMagic);
+  const bytes = Uint8Array.of(RecordBatchTag.magic, batchMagic);
   const batch = { bytes, recordCount: 0, lastOffsetDelta: gap.endOffset - gap.baseOffset - 1 };
   return joinFrame(sealFrame(batch, gap, checksum));
 }

@@ -1,7 +1,8 @@
 /** Builds the marker that erasure.ts reads. It has no producer, so it affects no producer or transaction state. */
+import { ErasureField } from '@fleetmq/gen/internal';
 import { assert, concatBytes, WireWriter } from '@fleetmq/shared';
 import { encodeHeader } from './encode.ts';
-import { type Erasure, erasureField } from './erasure.ts';
+import type { Erasure } from './erasure.ts';
 import { attribute, batchField, codecId } from './layout.ts';
 import type { ValidatedBatch } from './validate.ts';
 
@@ -20,9 +21,9 @@ export function erasureBatch({ key, fromOffset, toOffset }: Erasure): ValidatedB
   };
   const writer = new WireWriter(key.length + 32);
   const message = writer.beginMessage(batchField.erasure);
-  writer.bytesField(erasureField.key, key);
-  writer.varintField(erasureField.fromOffset, fromOffset);
-  writer.varintField(erasureField.toOffset, toOffset);
+  writer.bytesField(ErasureField.key, key);
+  writer.varintField(ErasureField.fromOffset, fromOffset);
+  writer.varintField(ErasureField.toOffset, toOffset);
   const erasure = writer.endMessage(message).finish();
   const header = encodeHeader({ ...fields, lastOffsetDelta: 0, firstTimestampMs: 0, compressionType: codecId.none });
   return { ...fields, bytes: concatBytes([header, erasure]), codec: codecId.none, bytesCrc: undefined };

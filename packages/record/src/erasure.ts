@@ -1,4 +1,5 @@
 /** Reads erasure markers: control batches that remove the records of one key from a range of their partition. */
+import { ErasureField } from '@fleetmq/gen/internal';
 import { readBytes, readUint53, visitFields, WireReader } from '@fleetmq/shared';
 import type { FrameCursor } from './frames.ts';
 import { type BatchHeader, readBatchHeader } from './header.ts';
@@ -12,9 +13,6 @@ export interface Erasure {
   readonly toOffset: number;
 }
 
-/** Field numbers of Erasure. */
-export const erasureField = { key: 1, fromOffset: 2, toOffset: 3 } as const;
-
 /** A producer can send any field, but never the control bit, so it cannot forge a marker. */
 export function erasureOf({ attributes, erasure }: BatchHeader): Erasure | undefined {
   if (erasure === undefined || (attributes & attribute.control) === 0) return undefined;
@@ -22,9 +20,9 @@ export function erasureOf({ attributes, erasure }: BatchHeader): Erasure | undef
   let fromOffset = 0;
   let toOffset = 0;
   visitFields(new WireReader(erasure), (field, reader) => {
-    if (field === erasureField.key) key = readBytes(reader, 'key');
-    else if (field === erasureField.fromOffset) fromOffset = readUint53(reader, 'from_offset');
-    else if (field === erasureField.toOffset) toOffset = readUint53(reader, 'to_offset');
+    if (field === ErasureField.key) key = readBytes(reader, 'key');
+    else if (field === ErasureField.fromOffset) fromOffset = readUint53(reader, 'from_offset');
+    else if (field === ErasureField.toOffset) toOffset = readUint53(reader, 'to_offset');
   });
   return { key, fromOffset, toOffset };
 }

@@ -9,7 +9,7 @@
  * `recordsBytes`.
  */
 import { type Checksum, isDomainError, WireReader, wireBytes, wireFixed32, wireFixed64 } from '@fleetmq/shared';
-import { batchField, recordTag, trailerBytes } from './layout.ts';
+import { batchField, recordTag, trailerBytes, trailerTag } from './layout.ts';
 import { corruptBatch } from './limits.ts';
 import { readTimestampMs } from './timestamp.ts';
 
@@ -334,15 +334,15 @@ export function readTrailer(bytes: Uint8Array, end: number = bytes.length): Trai
 
 function hasTrailerTags(bytes: Uint8Array, at: number): boolean {
   return (
-    bytes[at] === 0x18 &&
-    bytes[at + 9] === 0x20 &&
-    bytes[at + 15] === 0x50 &&
-    bytes[at + 21] === 0x85 &&
-    bytes[at + 22] === 0x01 &&
-    bytes[at + 27] === 0x89 &&
-    bytes[at + 28] === 0x01 &&
-    bytes[at + 37] === 0x95 &&
-    bytes[at + 38] === 0x01
+    bytes[at] === trailerTag.baseOffset &&
+    bytes[at + 9] === trailerTag.lastOffsetDelta &&
+    bytes[at + 15] === trailerTag.recordCount &&
+    bytes[at + 21] === trailerTag.leaderEpoch.low &&
+    bytes[at + 22] === trailerTag.leaderEpoch.high &&
+    bytes[at + 27] === trailerTag.appendTimeMs.low &&
+    bytes[at + 28] === trailerTag.appendTimeMs.high &&
+    bytes[at + 37] === trailerTag.batchChecksum.low &&
+    bytes[at + 38] === trailerTag.batchChecksum.high
   );
 }
 

@@ -4,6 +4,7 @@
  * Invariant: nothing that the sender declares is stored unchecked. The records pass the checks of a produced batch, except
  * that their offsets may have holes, and the header is derived from them, so it has no producer and no control bit.
  */
+import { HeaderTag, RecordTag } from '@fleetmq/gen/internal';
 import { type Checksum, concatBytes, DomainError, WireReader, WireWriter, wireBytes } from '@fleetmq/shared';
 import {
   type Codecs,
@@ -15,7 +16,7 @@ import {
 import type { OpenBatch } from './decode.ts';
 import type { DigestBuilder } from './digest.ts';
 import { encodeHeader } from './encode.ts';
-import { batchField, codecId, recordField } from './layout.ts';
+import { batchField, codecId } from './layout.ts';
 import { corruptBatch, defaultBatchLimits, storedInflationLimits } from './limits.ts';
 import { checkRecords } from './record-check.ts';
 import { RecordCursor } from './record-view.ts';
@@ -36,7 +37,6 @@ export interface CheckedImport extends SealableBatch {
 }
 
 const rules = { ...defaultBatchLimits, offsetDeltaAllowed: true, otherFieldsAllowed: false };
-const bytesTag = (field: number): number => field * 8 + wireBytes;
 
 /** Adds the batch's records to `digest`. Rejects with CORRUPT_BATCH, RECORD_TOO_LARGE or UNSUPPORTED_CODEC. */
 export async function checkImportedBatch(
@@ -150,7 +150,7 @@ class RecordFields {
     for (reader.position = start; reader.position < end; ) {
       const fieldStart = reader.position;
       const tag = reader.varint();
-      if (tag === recordField.offsetDelta * 8) this.offsetDelta = reader.varint();
+      if (tag === RecordTag.offsetDelta) this.offsetDelta = reader.varint();
       else if ((tag & 7) === wireBytes) this.#readBytesField(tag, fieldStart);
       else reader.skip(tag & 7);
     }
@@ -163,7 +163,7 @@ class RecordFields {
     digest.addField(reader.bytes, this.#valueStart, this.#valueLength);
     for (reader.position = this.#headersStart; reader.position < this.#headersEnd; ) {
       const tag = reader.varint();
-      if (tag === bytesTag(recordField.headers)) this.#addHeader(digest, reader.varint() + reader.position);
+      if (tag === RecordTag.headers) this.#addHeader(digest, reader.varint() + reader.position);
       else reader.skip(tag & 7);
     }
     digest.endRecord();
@@ -173,16 +173,16 @@ class RecordFields {
     const reader = this.#reader;
     const length = reader.varint();
     const start = reader.position;
-    if (tag === bytesTag(recordField.key)) {
+    if (tag === RecordTag.key) {
       this.#keyStart = start;
       this.#keyLength = length;
-    } else if (tag === bytesTag(recordField.value)) {
+    } else if (tag === RecordTag.value) {
       this.#valueStart = start;
       this.#valueLength = length;
-    } else if (tag === bytesTag(recordField.headers)) {
+    } else if (tag === RecordTag.headers) {
       this.#headersStart = Math.min(this.#headersStart, fieldStart);
       this.#headersEnd = start + length;
-    } else if (tag === bytesTag(recordField.timestamp)) {
+    } else if (tag === RecordTag.timestamp) {
       this.timestampMs = readTimestampMs(reader, start + length);
     }
     reader.position = start + length;
@@ -197,15 +197,15 @@ class RecordFields {
     let isNull = false;
     while (reader.position < end) {
       const tag = reader.varint();
-      if (tag === 0x0a) {
+      if (tag === HeaderTag.key) {
         nameLength = reader.varint();
         nameStart = reader.position;
         reader.position += nameLength;
-      } else if (tag === 0x12) {
+      } else if (tag === HeaderTag.value) {
         valueLength = reader.varint();
         valueStart = reader.position;
         reader.position += valueLength;
-      } else if (tag === 0x18) isNull = reader.varint64() !== 0n;
+      } else if (tag === HeaderTag.nullValue) isNull = reader.varint64() !== 0n;
       else reader.skip(tag & 7);
     }
     digest.addField(reader.bytes, nameStart, nameLength);

@@ -23,48 +23,26 @@
  * frame is never changed after it is stored, and followers store exactly the leader's bytes.
  */
 
+import {
+  FetchPartitionResponseTag,
+  ProduceRequestTag,
+  RecordBatchField,
+  RecordBatchTag,
+  RecordField,
+} from '@fleetmq/gen/internal';
+
 /** Field numbers of RecordBatch. */
-export const batchField = {
-  magic: 1,
-  compressionType: 2,
-  baseOffset: 3,
-  lastOffsetDelta: 4,
-  firstTimestamp: 5,
-  maxTimestamp: 6,
-  records: 7,
-  crc32: 8,
-  compressedRecords: 9,
-  recordCount: 10,
-  producerId: 11,
-  producerEpoch: 12,
-  baseSequence: 13,
-  attributes: 14,
-  idempotencyKey: 15,
-  leaderEpoch: 16,
-  appendTimeMs: 17,
-  batchChecksum: 18,
-  continuedEpochs: 19,
-  usesAppendTime: 20,
-  erasure: 21,
-} as const;
+export const batchField = RecordBatchField;
 
 /** Field numbers of Record. */
-export const recordField = {
-  key: 1,
-  value: 2,
-  headers: 3,
-  timestamp: 4,
-  compressionType: 5,
-  transactionalId: 6,
-  offsetDelta: 7,
-} as const;
+export const recordField = RecordField;
 
-/** Tag of a frame: field 6 of FetchPartitionResponse, length-delimited. */
-export const frameTag = 0x32;
-/** Tag of an entry of `records`: field 7 of RecordBatch, length-delimited. */
-export const recordTag = 0x3a;
-/** Tag of an unbatched record: field 4 of ProduceRequest, length-delimited. */
-export const looseRecordTag = 0x22;
+/** Tag of a frame. */
+export const frameTag = FetchPartitionResponseTag.batches;
+/** Tag of an entry of a batch's `records`. */
+export const recordTag = RecordBatchTag.records;
+/** Tag of an unbatched record. */
+export const looseRecordTag = ProduceRequestTag.records;
 export const batchMagic = 1;
 
 export const trailerBytes = 43;
@@ -76,6 +54,21 @@ export const checksumBytes = 4;
 export const frameBytesMin = 2 + 2 + trailerBytes;
 /** The size limit of a frame under any settings. A larger declared length means that the data is corrupt. */
 export const frameBytesMax: number = 64 * 1024 * 1024;
+
+/** The encoded tags of the trailer's fields. Those from field 16 on have two bytes. */
+export const trailerTag = {
+  baseOffset: RecordBatchTag.baseOffset,
+  lastOffsetDelta: RecordBatchTag.lastOffsetDelta,
+  recordCount: RecordBatchTag.recordCount,
+  leaderEpoch: twoBytesOf(RecordBatchTag.leaderEpoch),
+  appendTimeMs: twoBytesOf(RecordBatchTag.appendTimeMs),
+  batchChecksum: twoBytesOf(RecordBatchTag.batchChecksum),
+  usesAppendTime: twoBytesOf(RecordBatchTag.usesAppendTime),
+} as const;
+
+function twoBytesOf(tag: number): { readonly low: number; readonly high: number } {
+  return { low: (tag & 0x7f) | 0x80, high: tag >>> 7 };
+}
 
 /** `RecordBatch.compression_type`. */
 export const codecId = { none: 0, lz4: 1, zstd: 2, snappy: 3 } as const;

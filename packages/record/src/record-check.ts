@@ -5,7 +5,8 @@
  * Only the structure is checked: field types, lengths, UTF-8 in header keys and the range of timestamps. Nothing is
  * allocated per record, and keys and values are never decoded. Only compaction may set `offset_delta`.
  */
-import { WireReader, wireBytes, wireVarint } from '@fleetmq/shared';
+import { HeaderTag, RecordTag } from '@fleetmq/gen/internal';
+import { WireReader, wireVarint } from '@fleetmq/shared';
 import { asCorruptBatch, decodeText } from './header.ts';
 import { recordField, recordTag } from './layout.ts';
 import { type BatchLimits, corruptBatch } from './limits.ts';
@@ -54,27 +55,27 @@ function checkRecord(reader: WireReader, end: number, rules: RecordRules): void 
   while (reader.position < end) {
     const tag = reader.varint();
     switch (tag) {
-      case recordField.key * 8 + wireBytes:
-      case recordField.value * 8 + wireBytes:
+      case RecordTag.key:
+      case RecordTag.value:
         reader.position = lengthEnd(reader, end);
         break;
-      case recordField.transactionalId * 8 + wireBytes: {
+      case RecordTag.transactionalId: {
         const idEnd = lengthEnd(reader, end);
         if (idEnd > reader.position) rules.namesTransaction = true;
         reader.position = idEnd;
         break;
       }
-      case recordField.headers * 8 + wireBytes:
+      case RecordTag.headers:
         if (++headers > rules.headersMax) throw corruptBatch(`a record has more than ${rules.headersMax} headers`);
         checkHeader(reader, lengthEnd(reader, end));
         break;
-      case recordField.timestamp * 8 + wireBytes:
+      case RecordTag.timestamp:
         readTimestampMs(reader, lengthEnd(reader, end));
         break;
-      case recordField.compressionType * 8 + wireVarint:
+      case RecordTag.compressionType:
         reader.skip(wireVarint);
         break;
-      case recordField.offsetDelta * 8 + wireVarint:
+      case RecordTag.offsetDelta:
         if (!rules.offsetDeltaAllowed) throw corruptBatch('a record carries offset_delta, which only compaction sets');
         reader.skip(wireVarint);
         break;
@@ -92,9 +93,9 @@ function checkRecord(reader: WireReader, end: number, rules: RecordRules): void 
 function checkHeader(reader: WireReader, end: number): void {
   while (reader.position < end) {
     const tag = reader.varint();
-    if (tag === 0x0a) checkText(reader, lengthEnd(reader, end));
-    else if (tag === 0x12) reader.position = lengthEnd(reader, end);
-    else if (tag < 24) throw corruptBatch(`a record header has an invalid field with tag ${tag}`);
+    if (tag === HeaderTag.key) checkText(reader, lengthEnd(reader, end));
+    else if (tag === HeaderTag.value) reader.position = lengthEnd(reader, end);
+    else if (tag < HeaderTag.nullValue) throw corruptBatch(`a record header has an invalid field with tag ${tag}`);
     else reader.skip(tag & 7);
   }
   if (reader.position !== end)

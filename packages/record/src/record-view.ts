@@ -5,6 +5,7 @@
  *
  * Invariant: offsets increase from `base_offset` to `base_offset + last_offset_delta`. Anything else is CORRUPT_BATCH.
  */
+import { HeaderTag } from '@fleetmq/gen/internal';
 import { type Offset, WireReader, WireWriter, wireBytes, wireVarint } from '@fleetmq/shared';
 import type { RecordHeader } from './builder.ts';
 import type { OpenBatch } from './decode.ts';
@@ -136,9 +137,8 @@ export class RecordView {
       if (field !== recordField.timestamp) writer.raw(bytes.subarray(start, reader.position));
     }
     const time = new Uint8Array(timestampBytesMax);
-    return writer
-      .bytesField(recordField.timestamp, time.subarray(0, writeTimestamp(time, 0, this.timestampMs)))
-      .finish();
+    writer.bytesField(recordField.timestamp, time.subarray(0, writeTimestamp(time, 0, this.timestampMs)));
+    return writer.finish();
   }
 
   get offset(): Offset {
@@ -254,8 +254,8 @@ function readHeader(bytes: Uint8Array): RecordHeader {
   let value: Uint8Array = new Uint8Array(0);
   while (!reader.done) {
     const tag = reader.varint();
-    if (tag === 0x0a) key = decodeText(reader.view());
-    else if (tag === 0x12) value = reader.view();
+    if (tag === HeaderTag.key) key = decodeText(reader.view());
+    else if (tag === HeaderTag.value) value = reader.view();
     else reader.skip(tag & 7);
   }
   return { key, value };

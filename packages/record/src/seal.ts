@@ -5,11 +5,11 @@
  * Invariant: `nextValidFrame` accepts every frame that `sealFrame` returns.
  */
 import { assert, type Checksum, concatBytes, Slabs, varintSize, writePaddedVarint, writeVarint } from '@fleetmq/shared';
-import { checksumBytes, frameBytesMax, frameTag, trailerBytes } from './layout.ts';
+import { checksumBytes, frameBytesMax, frameTag, trailerBytes, trailerTag } from './layout.ts';
 
 /** The slabs are small, because a frame in a log's tail keeps its slab in memory. */
 const endsMemory = new Slabs(1024);
-const usesAppendTimeField = Uint8Array.of(0xa0, 0x01, 0x01);
+const usesAppendTimeField = Uint8Array.of(trailerTag.usesAppendTime.low, trailerTag.usesAppendTime.high, 1);
 
 /** The fields that a partition's leader adds to a batch. */
 export interface LeaderFields {
@@ -111,21 +111,21 @@ export function joinFrame(frame: SealedFrame, bytes: Uint8Array = new Uint8Array
 
 /** Writes the whole trailer except for the checksum's value. */
 function writeTrailer(target: Uint8Array, fields: LeaderFields, recordCount: number, lastOffsetDelta: number): void {
-  target[0] = 0x18;
+  target[0] = trailerTag.baseOffset;
   writePaddedVarint(target, 1, fields.baseOffset, 8);
-  target[9] = 0x20;
+  target[9] = trailerTag.lastOffsetDelta;
   writePaddedVarint(target, 10, lastOffsetDelta, 5);
-  target[15] = 0x50;
+  target[15] = trailerTag.recordCount;
   writePaddedVarint(target, 16, recordCount, 5);
-  target[21] = 0x85;
-  target[22] = 0x01;
+  target[21] = trailerTag.leaderEpoch.low;
+  target[22] = trailerTag.leaderEpoch.high;
   writeUint32(target, 23, fields.leaderEpoch);
-  target[27] = 0x89;
-  target[28] = 0x01;
+  target[27] = trailerTag.appendTimeMs.low;
+  target[28] = trailerTag.appendTimeMs.high;
   writeUint32(target, 29, fields.appendTimeMs % 2 ** 32);
   writeUint32(target, 33, Math.floor(fields.appendTimeMs / 2 ** 32));
-  target[37] = 0x95;
-  target[38] = 0x01;
+  target[37] = trailerTag.batchChecksum.low;
+  target[38] = trailerTag.batchChecksum.high;
 }
 
 function writeUint32(target: Uint8Array, at: number, value: number): void {

@@ -2,10 +2,11 @@
  * Splits a stored batch into batches of one record each, for readers that may see only some keys. These show nothing of the
  * batch's other records or of its producer. An erasure marker stays one batch, and counts as a record of its key.
  */
+import { FetchPartitionResponseField, RecordBatchTag, RecordTag } from '@fleetmq/gen/internal';
 import { WireWriter } from '@fleetmq/shared';
 import type { OpenBatch } from './decode.ts';
 import { type Erasure, erasureOf } from './erasure.ts';
-import { attribute, batchField, batchMagic, frameTag, recordField } from './layout.ts';
+import { attribute, batchField, batchMagic } from './layout.ts';
 import { viewRecords } from './record-view.ts';
 
 export interface SingleRecord {
@@ -20,7 +21,7 @@ export interface SingleRecord {
 
 /** About what a batch of its own adds to a record. */
 const batchOverhead = 32;
-const frameField = frameTag >> 3;
+const frameField = FetchPartitionResponseField.batches;
 
 /** Yields the records from this offset on, if their keys are selected. */
 export function* singleRecordsOf(
@@ -42,7 +43,7 @@ export function* singleRecordsOf(
   writeAppendTime(shared, appendTimeMs);
   const suffix = shared.varintField(batchField.magic, batchMagic).varintField(batchField.recordCount, 1).finish();
   // The last value of a field wins.
-  const noDelta = Uint8Array.from(isThinned ? [recordField.offsetDelta * 8, 0] : []);
+  const noDelta = Uint8Array.from(isThinned ? [RecordTag.offsetDelta, 0] : []);
   const writer = new WireWriter(batch.end - batch.start + batchOverhead * batch.recordCount);
   for (const record of viewRecords(batch)) {
     const { offset, key } = record;
@@ -68,5 +69,5 @@ function markerOf({ baseOffset, header }: OpenBatch): Uint8Array {
 }
 
 export function writeAppendTime(writer: WireWriter, appendTimeMs: number): void {
-  writer.varint(batchField.appendTimeMs * 8 + 1).fixed64(BigInt(appendTimeMs));
+  writer.varint(RecordBatchTag.appendTimeMs).fixed64(BigInt(appendTimeMs));
 }

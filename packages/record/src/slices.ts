@@ -2,10 +2,11 @@
  * Cuts a stored batch into smaller, uncompressed ones, for a reader that must not get all of its records at once. Each record keeps
  * its offset, timestamp and bytes. A slice begins and ends with a record, so it shows exactly which offsets its reader has received.
  */
+import { RecordBatchTag, RecordTag } from '@fleetmq/gen/internal';
 import { WireWriter } from '@fleetmq/shared';
 import type { OpenBatch } from './decode.ts';
 import { encodeHeader } from './encode.ts';
-import { batchField, codecId, recordField, sequenceModulus } from './layout.ts';
+import { batchField, codecId, sequenceModulus } from './layout.ts';
 import { type RecordView, viewRecords } from './record-view.ts';
 import { writeAppendTime } from './single-records.ts';
 
@@ -64,12 +65,12 @@ function encodeSlice(batch: OpenBatch, records: readonly RecordView[]): BatchSli
     const start = writer.beginMessage(batchField.records);
     writer.raw(bytes);
     // The last value of a field wins.
-    if (isThinned) writer.varint(recordField.offsetDelta * 8).varint(offset - first.offset);
+    if (isThinned) writer.varint(RecordTag.offsetDelta).varint(offset - first.offset);
     writer.endMessage(start);
   }
   // The header comes last, so that no value can pass for a leader's trailer.
   writer.varintField(batchField.baseOffset, first.offset);
-  writer.varint(batchField.leaderEpoch * 8 + 5).fixed32(header.leaderEpoch);
+  writer.varint(RecordBatchTag.leaderEpoch).fixed32(header.leaderEpoch);
   writeAppendTime(writer, header.appendTimeMs);
   const fields = encodeHeader({
     ...header,

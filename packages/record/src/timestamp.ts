@@ -3,11 +3,11 @@
  * precision is truncated. Times outside the years 1 to 9999 are refused, because protobuf's JSON format cannot
  * represent them.
  */
+import { TimestampTag } from '@fleetmq/gen/internal';
 import { type WireReader, writeVarint } from '@fleetmq/shared';
 import { corruptBatch } from './limits.ts';
 
-const secondsTag = 0x08;
-const nanosTag = 0x10;
+const { seconds: secondsTag, nanos: nanosTag } = TimestampTag;
 const secondsMin = -62_135_596_800;
 const secondsMax = 253_402_300_799;
 

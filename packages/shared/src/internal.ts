@@ -29,6 +29,8 @@ export type { MemoryUseName } from './memory/memory-uses.ts';
 export * from './memory/server-buffers.ts';
 export * from './portable.ts';
 export { equalBytes } from './protobuf/equal-bytes.ts';
+export * from './protobuf/error-fields.ts';
+export * from './protobuf/implied-fields.ts';
 export * from './queues/job-options.ts';
 export * from './queues/wait-session.ts';
 export type { FileRole } from './storage-guard/guarded-disk.ts';

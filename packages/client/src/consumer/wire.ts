@@ -2,10 +2,12 @@
  * Encodes Subscribe requests and splits responses into partitions and batches without decoding any record. A batch
  * remains a view of the received memory until its records are requested. Unknown fields are skipped.
  */
+
 import { create, toBinary } from '@bufbuild/protobuf';
 import { SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';
 import type { CompressionType } from '@fleetmq/gen/common/types';
-import { WireReader, wireBytes } from '@fleetmq/shared';
+import { FetchPartitionResponseField, FetchResponseTag, TopicPartitionTag } from '@fleetmq/gen/internal';
+import { WireReader, wireBytes, wireVarint } from '@fleetmq/shared';
 import { toDuration } from '../rpc/errors.ts';
 import { type Isolation, isolationLevelOf, toStartPosition } from '../rpc/offsets.ts';
 import type { PartitionProgress } from './progress.ts';
@@ -74,11 +76,11 @@ export function decodeFetchResponse(bytes: Uint8Array): FetchedAnswer {
   const reader = new WireReader(bytes);
   while (!reader.done) {
     const tag = reader.varint();
-    if (tag === 8) answer.errorCode = reader.varint();
-    else if (tag === 18) answer.errorMessage = decoder.decode(reader.view());
-    else if (tag === 26) answer.partitions.push(decodePartition(reader.view()));
-    else if (tag === 56) answer.partitionCount = reader.varint();
-    else if (tag === 66) {
+    if (tag === FetchResponseTag.errorCode) answer.errorCode = reader.varint();
+    else if (tag === FetchResponseTag.errorMessage) answer.errorMessage = decoder.decode(reader.view());
+    else if (tag === FetchResponseTag.partitions) answer.partitions.push(decodePartition(reader.view()));
+    else if (tag === FetchResponseTag.partitionCount) answer.partitionCount = reader.varint();
+    else if (tag === FetchResponseTag.deniedKeys) {
       answer.deniedKeys ??= [];
       answer.deniedKeys.push(Uint8Array.from(reader.view()));
     } else reader.skip(tag & 7);
@@ -86,18 +88,7 @@ export function decodeFetchResponse(bytes: Uint8Array): FetchedAnswer {
   return answer;
 }
 
-/** Fields of FetchPartitionResponse. */
-const field = {
-  place: 1,
-  errorCode: 2,
-  highWatermark: 3,
-  logStart: 5,
-  batches: 6,
-  errorMessage: 7,
-  hint: 8,
-  next: 10,
-  resume: 12,
-} as const;
+const field = FetchPartitionResponseField;
 
 function decodePartition(bytes: Uint8Array): FetchedPartition {
   const fetched: FetchedPartition = {
@@ -117,7 +108,7 @@ function decodePartition(bytes: Uint8Array): FetchedPartition {
     const tag = reader.varint();
     const wireType = tag & 7;
     if (wireType === wireBytes) readBytesField(tag >>> 3, reader.view(), fetched);
-    else if (wireType === 0) readNumberField(tag >>> 3, reader.varint(), fetched);
+    else if (wireType === wireVarint) readNumberField(tag >>> 3, reader.varint(), fetched);
     else reader.skip(wireType);
   }
   return fetched;
@@ -126,13 +117,13 @@ function decodePartition(bytes: Uint8Array): FetchedPartition {
 function readBytesField(number: number, bytes: Uint8Array, fetched: FetchedPartition): void {
   if (number === field.batches) fetched.batches.push(bytes);
   else if (number === field.errorMessage) fetched.errorMessage = decoder.decode(bytes);
-  else if (number === field.hint) fetched.leaderHint = decoder.decode(bytes);
-  else if (number === field.place) {
+  else if (number === field.leaderHint) fetched.leaderHint = decoder.decode(bytes);
+  else if (number === field.topicPartition) {
     const place = new WireReader(bytes);
     while (!place.done) {
       const tag = place.varint();
-      if (tag === 10) fetched.topic = decoder.decode(place.view());
-      else if (tag === 16) fetched.partition = place.varint();
+      if (tag === TopicPartitionTag.topic) fetched.topic = decoder.decode(place.view());
+      else if (tag === TopicPartitionTag.partition) fetched.partition = place.varint();
       else place.skip(tag & 7);
     }
   }
@@ -141,7 +132,7 @@ function readBytesField(number: number, bytes: Uint8Array, fetched: FetchedParti
 function readNumberField(number: number, value: number, fetched: FetchedPartition): void {
   if (number === field.errorCode) fetched.errorCode = value;
   else if (number === field.highWatermark) fetched.highWatermark = value;
-  else if (number === field.logStart) fetched.logStartOffset = value;
-  else if (number === field.next) fetched.nextOffset = value;
-  else if (number === field.resume) fetched.resumeOffset = value;
+  else if (number === field.logStartOffset) fetched.logStartOffset = value;
+  else if (number === field.nextOffset) fetched.nextOffset = value;
+  else if (number === field.resumeOffset) fetched.resumeOffset = value;
 }

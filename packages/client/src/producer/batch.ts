@@ -6,9 +6,10 @@
  * identity without being rebuilt (protobuf takes the last value of a scalar). A refused batch can be split: its halves
  * replace it and settle separately. If its partition is gone, its records are moved to other batches instead.
  */
+import { RecordBatchTag } from '@fleetmq/gen/internal';
 import type { BatchBuilder, BuiltBatch, ClosedRecords, RecordHeader } from '@fleetmq/record';
-import { batchField, looseRecords } from '@fleetmq/record';
-import { assert, type DomainError, fieldTag, type Lease, WireWriter, wireVarint } from '@fleetmq/shared';
+import { looseRecords } from '@fleetmq/record';
+import { assert, type DomainError, type Lease, WireWriter } from '@fleetmq/shared';
 import { deferred } from '@fleetmq/shared/internal';
 import type { WindowEntry } from './window.ts';
 
@@ -182,11 +183,11 @@ export class ProducerBatch {
   wire(entry: WindowEntry<ProducerBatch>): readonly Uint8Array[] {
     if (entry.identity === undefined) return [this.bytes];
     const identity = WireWriter.transient(32)
-      .varint(fieldTag(batchField.producerId, wireVarint))
+      .varint(RecordBatchTag.producerId)
       .varint64(entry.identity.producerId)
-      .varint(fieldTag(batchField.producerEpoch, wireVarint))
+      .varint(RecordBatchTag.producerEpoch)
       .varint(entry.identity.producerEpoch)
-      .varint(fieldTag(batchField.baseSequence, wireVarint))
+      .varint(RecordBatchTag.baseSequence)
       .varint(entry.baseSequence);
     return [this.bytes, identity.finish()];
   }

@@ -2,9 +2,18 @@
  * Encodes ProduceBatch and streamed Produce requests, and decodes their responses. Batches go into a request as pieces,
  * without a copy.
  */
+
 import { fromBinary } from '@bufbuild/protobuf';
 import { ProduceBatchResponseSchema, ProduceResponseSchema } from '@fleetmq/gen/client/producer';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
+import {
+  ProduceBatchRequestField,
+  ProduceBatchResponseField,
+  ProducePartitionDataField,
+  ProducePartitionResponseField,
+  ProduceRequestField,
+  ProduceResponseField,
+} from '@fleetmq/gen/internal';
 import {
   encodeMs,
   encodeTopicPartition,
@@ -58,10 +67,10 @@ export function encodeProduceBatch(head: ProduceHead, parts: readonly ProducePar
     let batchLength = 0;
     for (const piece of batch) batchLength += piece.length;
     const length = 1 + varintSize(place.length) + place.length + 1 + varintSize(batchLength) + batchLength;
-    const lead = WireWriter.transient(64 + place.length)
-      .bytesHeader(3, length)
-      .bytesField(1, place)
-      .bytesHeader(2, batchLength);
+    const lead = WireWriter.transient(64 + place.length);
+    lead.bytesHeader(ProduceBatchRequestField.partitions, length);
+    lead.bytesField(ProducePartitionDataField.topicPartition, place);
+    lead.bytesHeader(ProducePartitionDataField.batch, batchLength);
     pieces.push(lead.finish(), ...batch);
   }
   return pieces;
@@ -76,17 +85,26 @@ export function encodeProduce(
 ): Uint8Array[] {
   const { clientId, transactionalId, acks, timeoutMs } = head;
   const place = encodeTopicPartition({ topic, partition });
-  const writer = writeText(WireWriter.transient(256), 2, clientId)
-    .bytesField(3, place)
-    .varintField(5, ackLevel(acks))
-    .varintField(6, customAckCount(acks))
-    .bytesField(7, encodeMs(timeoutMs))
-    .varintField(9, correlationId);
+  const writer = WireWriter.transient(256);
+  writeText(writer, ProduceRequestField.clientId, clientId);
+  writer.bytesField(ProduceRequestField.topicPartition, place);
+  writer.varintField(ProduceRequestField.acks, ackLevel(acks));
+  writer.varintField(ProduceRequestField.customAckCount, customAckCount(acks));
+  writer.bytesField(ProduceRequestField.timeout, encodeMs(timeoutMs));
+  writer.varintField(ProduceRequestField.correlationId, correlationId);
   if (identity !== undefined) {
-    writer.varint64Field(10, identity.producerId).varintField(11, identity.producerEpoch).varintField(12, baseSequence);
+    writer.varint64Field(ProduceRequestField.producerId, identity.producerId);
+    writer.varintField(ProduceRequestField.producerEpoch, identity.producerEpoch);
+    writer.varintField(ProduceRequestField.baseSequence, baseSequence);
   }
-  if (transactionalId !== undefined) writeText(writer.varintField(13, 1), 14, transactionalId);
-  if (trace !== undefined) writeText(writeText(writer, 15, trace.traceparent), 16, trace.tracestate ?? '');
+  if (transactionalId !== undefined) {
+    writer.varintField(ProduceRequestField.transactional, 1);
+    writeText(writer, ProduceRequestField.transactionalId, transactionalId);
+  }
+  if (trace !== undefined) {
+    writeText(writer, ProduceRequestField.traceparent, trace.traceparent);
+    writeText(writer, ProduceRequestField.tracestate, trace.tracestate ?? '');
+  }
   return [writer.finish(), records];
 }
 
@@ -99,24 +117,27 @@ function customAckCount(acks: Acks): number {
 }
 
 function encodeHead({ clientId, transactionalId = '', acks, timeoutMs }: ProduceHead): Uint8Array {
-  return writeText(writeText(WireWriter.transient(64), 2, clientId), 7, transactionalId)
-    .varintField(4, ackLevel(acks))
-    .bytesField(5, encodeMs(timeoutMs))
-    .varintField(6, customAckCount(acks))
-    .finish();
+  const writer = WireWriter.transient(64);
+  writeText(writer, ProduceBatchRequestField.clientId, clientId);
+  writeText(writer, ProduceBatchRequestField.transactionalId, transactionalId);
+  writer.varintField(ProduceBatchRequestField.acks, ackLevel(acks));
+  writer.bytesField(ProduceBatchRequestField.timeout, encodeMs(timeoutMs));
+  writer.varintField(ProduceBatchRequestField.customAckCount, customAckCount(acks));
+  return writer.finish();
 }
 
 export function decodeProduceBatchResponse(bytes: Uint8Array): WireResult & { readonly partitions: BatchResult[] } {
   const partitions: BatchResult[] = [];
   let hasError = false;
   visitFields(new WireReader(bytes), (field, reader) => {
-    if (field === 1) hasError = true;
-    if (field !== 3) return;
+    if (field === ProduceBatchResponseField.errorCode) hasError = true;
+    if (field !== ProduceBatchResponseField.partitions) return;
     const result = { errorCode: 0, errorMessage: '', offset: 0n, logAppendTimeMs: 0n };
     visitFields(readMessage(reader, 'partitions'), (inner, value) => {
-      if (inner === 2) hasError = true;
-      else if (inner === 4) result.offset = readUint64(value, 'offset');
-      else if (inner === 5) result.logAppendTimeMs = readUint64(value, 'log_append_time_ms');
+      if (inner === ProducePartitionResponseField.errorCode) hasError = true;
+      else if (inner === ProducePartitionResponseField.offset) result.offset = readUint64(value, 'offset');
+      else if (inner === ProducePartitionResponseField.logAppendTimeMs)
+        result.logAppendTimeMs = readUint64(value, 'log_append_time_ms');
     });
     partitions.push(result);
   });
@@ -135,10 +156,10 @@ export interface StreamedResult extends BatchResult {
 }
 
 const successFields: FieldTable<StreamedResult> = {
-  1: property('errorCode', 'error_code', readUint32),
-  3: property('offset', 'offset', readUint64),
-  5: property('logAppendTimeMs', 'log_append_time', readUint64),
-  7: property('correlationId', 'correlation_id', readUint64),
+  [ProduceResponseField.errorCode]: property('errorCode', 'error_code', readUint32),
+  [ProduceResponseField.offset]: property('offset', 'offset', readUint64),
+  [ProduceResponseField.logAppendTime]: property('logAppendTimeMs', 'log_append_time', readUint64),
+  [ProduceResponseField.correlationId]: property('correlationId', 'correlation_id', readUint64),
 };
 
 /** Decodes a ProduceResponse. There may be one per record, so only failures use the slower generated decoder. */

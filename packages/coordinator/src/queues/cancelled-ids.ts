@@ -2,8 +2,9 @@
  * Cancelling a job frees its ID, but the jobs that are already in the backlog with that ID must not run in its place. Offsets
  * tell them from later ones, because a comparison of clocks could drop a job that was added just after the cancellation.
  *
- * An entry is stored as a protobuf message: 1 the ID, 2 each partition's end at the cancellation, as `encodeCursors` writes them.
+ * An entry is stored as a `fleetmq.storage.v1.CancelledJobId`.
  */
+import { CancelledJobIdField } from '@fleetmq/gen/internal';
 import { jobIdBytesMax, readBytes, readText, visitFields } from '@fleetmq/shared';
 import type { JobTable } from './job-table.ts';
 import { attachmentKind, attachmentWriter, decodeCursors, encodeCursors } from './record-codec.ts';
@@ -18,8 +19,9 @@ export class CancelledIds {
     for (const { slot, reader } of table.take(attachmentKind.cancelledId)) {
       let id = '';
       visitFields(reader, (field) => {
-        if (field === 1) id = readText(reader, 'id', jobIdBytesMax);
-        else if (field === 2) this.#entries.set(id, { slot, ends: decodeCursors(readBytes(reader, 'ends')) });
+        if (field === CancelledJobIdField.id) id = readText(reader, 'id', jobIdBytesMax);
+        else if (field === CancelledJobIdField.ends)
+          this.#entries.set(id, { slot, ends: decodeCursors(readBytes(reader, 'ends')) });
       });
     }
   }
@@ -62,7 +64,10 @@ export class CancelledIds {
   #store(id: string, slot: number, ends: readonly number[]): void {
     this.#entries.set(id, { slot, ends });
     this.#table.attach(slot, () =>
-      attachmentWriter(attachmentKind.cancelledId).textField(1, id).bytesField(2, encodeCursors(ends)).finish(),
+      attachmentWriter(attachmentKind.cancelledId)
+        .textField(CancelledJobIdField.id, id)
+        .bytesField(CancelledJobIdField.ends, encodeCursors(ends))
+        .finish(),
     );
   }
 }

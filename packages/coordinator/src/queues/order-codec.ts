@@ -1,5 +1,5 @@
 /**
- * Field 6 of a stored page: what order.ts, same-times.ts and countdowns.ts know of some of its jobs. It needs no feature level. Releases up to
+ * `QueuePage.order`: what order.ts, same-times.ts and countdowns.ts know of some of its jobs. It needs no feature level. Releases up to
  * 0.6.0 skip the field and drop it when they rewrite the page, and the jobs then have the order of their due times.
  *
  * It is a run of varints. Each entry has the job's index in the page, and a word with the flags below and, in its lowest two bits,

@@ -1,14 +1,9 @@
 /**
- * The stored form of queues, from metadata.version 11, in the protobuf wire format.
+ * The stored form of queues. proto/storage/queues.proto has its messages, and this file specifies the rest.
  *
- *     key      2 topic ID   3 slot
- *     cursors  1 the next offset to read of each partition, packed
- *     page     1 partition   2 page number   3 base time   4 text, repeated   5 jobs   6 their order (order-codec.ts)
- *              7 its version, which is written before field 3
- *
- * Field 5 is a compact run of varints. Each job has its offset
+ * `QueuePage.jobs` is a compact run of varints. Each job has its offset
  * within the page, a word with its state (2 bits) and the flags below, and its append time as a signed difference from
- * the base time. The flagged fields follow in the order of their flags. Texts are indexes into field 4.
+ * the base time. The flagged fields follow in the order of their flags. Texts are indexes into `QueuePage.texts`.
  *
  * From metadata.version 17, there are flags above `error`, and a slot may hold an attachment. That begins with a zero byte,
  * which no page does and which an older release refuses, and then its kind. The file of each kind describes the rest.
@@ -16,6 +11,7 @@
  * Those from `holdsQueue` upward, and updated values, are from metadata.version 21. The flags from `backlog` upward, versions and changes
  * (change-codec.ts) are from metadata.version 22.
  */
+import { QueueCursorsField, QueueKeyField, QueuePageField } from '@fleetmq/gen/internal';
 import {
   DomainError,
   readMessage,
@@ -85,15 +81,20 @@ const wordMax = 4_194_303;
 const textMax = 65_536;
 
 export function encodeQueueRecord({ topicId, slot, value }: QueueRecord): StoredRecord {
-  return { key: writeText(WireWriter.transient(64), 2, topicId).varintField(3, slot).finish(), value };
+  return {
+    key: writeText(WireWriter.transient(64), QueueKeyField.topicId, topicId)
+      .varintField(QueueKeyField.slot, slot)
+      .finish(),
+    value,
+  };
 }
 
 /** Returns undefined for a barrier. The value is copied but not decoded, since most are overwritten during a replay. */
 export function decodeQueueRecord({ key, value }: StoredRecord): QueueRecord | undefined {
   let [topicId, slot] = ['', 0];
   visitFields(new WireReader(key), (field, reader) => {
-    if (field === 2) topicId = readText(reader, 'topic_id', textMax);
-    else if (field === 3) slot = readUint53(reader, 'slot');
+    if (field === QueueKeyField.topicId) topicId = readText(reader, 'topic_id', textMax);
+    else if (field === QueueKeyField.slot) slot = readUint53(reader, 'slot');
   });
   return topicId === '' ? undefined : { topicId, slot, value: value && new Uint8Array(value) };
 }
@@ -114,15 +115,15 @@ export function openAttachment(value: Uint8Array): { readonly kind: number; read
 export function encodeCursors(cursors: readonly number[]): Uint8Array {
   const packed = WireWriter.transient(8 * cursors.length);
   for (const cursor of cursors) packed.varint(cursor);
-  return WireWriter.transient(packed.length + 8)
-    .bytesField(1, packed.finish())
-    .finish();
+  const writer = WireWriter.transient(packed.length + 8);
+  writer.bytesField(QueueCursorsField.offsets, packed.finish());
+  return writer.finish();
 }
 
 export function decodeCursors(value: Uint8Array): number[] {
   const cursors: number[] = [];
   visitFields(new WireReader(value), (field, reader) => {
-    if (field !== 1) return;
+    if (field !== QueueCursorsField.offsets) return;
     for (const packed = readMessage(reader, 'cursors'); !packed.done; ) cursors.push(packed.varint());
   });
   return cursors;
@@ -131,12 +132,15 @@ export function decodeCursors(value: Uint8Array): number[] {
 export function encodePage({ partition, number, jobs, version = 0 }: Page): Uint8Array {
   const baseMs = jobs[0]?.addedMs ?? 0;
   const page = WireWriter.transient(128 + 12 * jobs.length);
-  page.varintField(1, partition).varintField(2, number).varintField(7, version).varintField(3, baseMs);
+  page.varintField(QueuePageField.partition, partition);
+  page.varintField(QueuePageField.number, number);
+  page.varintField(QueuePageField.version, version);
+  page.varintField(QueuePageField.baseTimeMs, baseMs);
   const texts = new Map<string, number>();
   const indexOf = (text: string): number => {
     if (!texts.has(text)) {
       texts.set(text, texts.size);
-      page.textField(4, text);
+      page.textField(QueuePageField.texts, text);
     }
     return texts.get(text) as number;
   };
@@ -162,9 +166,9 @@ export function encodePage({ partition, number, jobs, version = 0 }: Page): Uint
     if (job.subject !== undefined) run.varint(indexOf(job.subject));
     if (lease !== undefined) run.varint(indexOf(lease.workerId)).varint(lease.requestId);
   }
-  page.bytesField(5, run.finish());
+  page.bytesField(QueuePageField.jobs, run.finish());
   const order = encodeOrder(jobs);
-  if (order !== undefined) page.bytesField(6, order);
+  if (order !== undefined) page.bytesField(QueuePageField.order, order);
   return page.finish();
 }
 
@@ -216,13 +220,13 @@ export function decodePage(value: Uint8Array): Page {
   let order = new WireReader(value, 0, 0);
   const texts: string[] = [];
   visitFields(new WireReader(value), (field, reader) => {
-    if (field === 1) partition = readUint53(reader, 'partition');
-    else if (field === 2) number = readUint53(reader, 'page');
-    else if (field === 3) baseMs = readUint53(reader, 'base_time');
-    else if (field === 4) texts.push(readText(reader, 'text', textMax));
-    else if (field === 5) run = readMessage(reader, 'jobs');
-    else if (field === 6) order = readMessage(reader, 'order');
-    else if (field === 7) version = readUint53(reader, 'version');
+    if (field === QueuePageField.partition) partition = readUint53(reader, 'partition');
+    else if (field === QueuePageField.number) number = readUint53(reader, 'page');
+    else if (field === QueuePageField.baseTimeMs) baseMs = readUint53(reader, 'base_time');
+    else if (field === QueuePageField.texts) texts.push(readText(reader, 'text', textMax));
+    else if (field === QueuePageField.jobs) run = readMessage(reader, 'jobs');
+    else if (field === QueuePageField.order) order = readMessage(reader, 'order');
+    else if (field === QueuePageField.version) version = readUint53(reader, 'version');
   });
   const jobs: Job[] = [];
   while (!run.done) jobs.push(readJob(run, { partition, baseOffset: number * pageOffsets, baseMs, texts }));
@@ -235,9 +239,9 @@ export function readPageName(reader: WireReader): Required<Omit<Page, 'jobs'>> {
   const name = { partition: 0, number: 0, version: 0 };
   while (!reader.done) {
     const field = reader.next();
-    if (field === 1) name.partition = readUint53(reader, 'partition');
-    else if (field === 2) name.number = readUint53(reader, 'page');
-    else if (field === 7) name.version = readUint53(reader, 'version');
+    if (field === QueuePageField.partition) name.partition = readUint53(reader, 'partition');
+    else if (field === QueuePageField.number) name.number = readUint53(reader, 'page');
+    else if (field === QueuePageField.version) name.version = readUint53(reader, 'version');
     else break;
   }
   return name;

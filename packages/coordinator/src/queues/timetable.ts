@@ -2,10 +2,10 @@
  * A queue's schedules. An occurrence stays due until its job is known to be in the log, and the next one is the first after
  * that time, so one job stands for all that an outage missed.
  *
- * A schedule is stored as a protobuf message: 1 ID, 2 cron, 3 time zone, 4 interval, 5 record, 6 next time, 7 planning time.
- * From metadata.version 20, there are also 8 whether it skips, and 9 the occurrence of its last job.
+ * A schedule is stored as a `fleetmq.storage.v1.QueueSchedule`.
  */
 
+import { QueueScheduleField } from '@fleetmq/gen/internal';
 import {
   DomainError,
   jobResultBytesMax,
@@ -147,9 +147,14 @@ export class Timetable {
 
 function encode(schedule: JobSchedule): Uint8Array {
   const { id, cron, timeZone, everyMs, record, nextMs, plannedMs, skipsIfPending, lastMs = 0 } = schedule;
-  const writer = writeText(writeText(attachmentWriter(attachmentKind.schedule).textField(1, id), 2, cron), 3, timeZone);
-  writer.varintField(4, everyMs).bytesField(5, record).varintField(6, nextMs).varintField(7, plannedMs);
-  return (skipsIfPending ? writer.varintField(8, 1).varintField(9, lastMs) : writer).finish();
+  const writer = attachmentWriter(attachmentKind.schedule).textField(QueueScheduleField.id, id);
+  writeText(writer, QueueScheduleField.cron, cron);
+  writeText(writer, QueueScheduleField.timeZone, timeZone);
+  writer.varintField(QueueScheduleField.everyMs, everyMs).bytesField(QueueScheduleField.record, record);
+  writer.varintField(QueueScheduleField.nextMs, nextMs).varintField(QueueScheduleField.plannedMs, plannedMs);
+  if (skipsIfPending)
+    writer.varintField(QueueScheduleField.skipsIfPending, 1).varintField(QueueScheduleField.lastMs, lastMs);
+  return writer.finish();
 }
 
 function decode(slot: number, message: WireReader): JobSchedule {
@@ -157,15 +162,15 @@ function decode(slot: number, message: WireReader): JobSchedule {
   const skipping: { skipsIfPending?: boolean; lastMs?: number } = {};
   let record: Uint8Array = new Uint8Array(0);
   visitFields(message, (field, reader) => {
-    if (field === 1) schedule.id = readText(reader, 'id', totalBytesMax);
-    else if (field === 2) schedule.cron = readText(reader, 'cron', totalBytesMax);
-    else if (field === 3) schedule.timeZone = readText(reader, 'time_zone', totalBytesMax);
-    else if (field === 4) schedule.everyMs = readUint53(reader, 'interval');
-    else if (field === 5) record = readBytes(reader, 'record');
-    else if (field === 6) schedule.nextMs = readUint53(reader, 'next_time');
-    else if (field === 7) schedule.plannedMs = readUint53(reader, 'planning_time');
-    else if (field === 8) skipping.skipsIfPending = readUint53(reader, 'skips') === 1;
-    else if (field === 9) skipping.lastMs = readUint53(reader, 'last_time');
+    if (field === QueueScheduleField.id) schedule.id = readText(reader, 'id', totalBytesMax);
+    else if (field === QueueScheduleField.cron) schedule.cron = readText(reader, 'cron', totalBytesMax);
+    else if (field === QueueScheduleField.timeZone) schedule.timeZone = readText(reader, 'time_zone', totalBytesMax);
+    else if (field === QueueScheduleField.everyMs) schedule.everyMs = readUint53(reader, 'interval');
+    else if (field === QueueScheduleField.record) record = readBytes(reader, 'record');
+    else if (field === QueueScheduleField.nextMs) schedule.nextMs = readUint53(reader, 'next_time');
+    else if (field === QueueScheduleField.plannedMs) schedule.plannedMs = readUint53(reader, 'planning_time');
+    else if (field === QueueScheduleField.skipsIfPending) skipping.skipsIfPending = readUint53(reader, 'skips') === 1;
+    else if (field === QueueScheduleField.lastMs) skipping.lastMs = readUint53(reader, 'last_time');
   });
   return { ...schedule, ...skipping, record };
 }

@@ -1,12 +1,5 @@
-/**
- * The stored form of transactional producers, in the protobuf wire format. The key is the transactional ID (field 1).
- *
- *     value  1 producer id   2 producer epoch   3 timeout, ms   4 phase (0 idle, 1 open, 2 committing, 3 aborting)
- *            5 topic (1 name, 2 topic id, 3 partition numbers, packed), repeated   6 group id, repeated
- *            7 outcome of the previous epoch (1 committed, 2 aborted, 3 renewed)   8 that epoch   9 incarnation id
- *            from metadata.version 8:   10 kept epoch, plus 1   11 whether it has expired
- *            from metadata.version 23:  12 caller hashes, packed   13 whether it is interrupted
- */
+/** Converts transactional producers to and from their stored form, which proto/storage/transactions.proto specifies. */
+import { EnlistedTopicField, TransactionalProducerField, TransactionKeyField } from '@fleetmq/gen/internal';
 import {
   DomainError,
   formatTopicPartition,
@@ -17,6 +10,7 @@ import {
   visitFields,
   WireReader,
   WireWriter,
+  wireBytes,
   writeText,
 } from '@fleetmq/shared';
 import type { StoredRecord } from '../groups/record-codec.ts';
@@ -34,7 +28,7 @@ const outcomes: readonly (EndedEpoch['outcome'] | undefined)[] = [undefined, 'co
 const textMax = 65_536;
 
 export function encodeTransactionRecord({ transactionalId, value }: TransactionRecord): StoredRecord {
-  const key = writeText(new WireWriter(64), 1, transactionalId).finish();
+  const key = writeText(new WireWriter(64), TransactionKeyField.transactionalId, transactionalId).finish();
   return { key, value: value && encodeProducer(value) };
 }
 
@@ -42,8 +36,9 @@ export function encodeTransactionRecord({ transactionalId, value }: TransactionR
 export function decodeTransactionRecord({ key, value }: StoredRecord): TransactionRecord | undefined {
   let transactionalId = '';
   visitFields(new WireReader(key), (field, reader) => {
-    // In a barrier's key, field 1 is a varint.
-    if (field === 1 && reader.wireType === 2) transactionalId = readText(reader, 'transactional_id', textMax);
+    // In a barrier's key, this field is a varint.
+    if (field === TransactionKeyField.transactionalId && reader.wireType === wireBytes)
+      transactionalId = readText(reader, 'transactional_id', textMax);
   });
   if (transactionalId === '') return undefined;
   return { transactionalId, value: value && decodeProducer(new WireReader(value), transactionalId) };
@@ -51,22 +46,36 @@ export function decodeTransactionRecord({ key, value }: StoredRecord): Transacti
 
 function encodeProducer(producer: TransactionalProducer): Uint8Array {
   const { producerId, producerEpoch, timeoutMs, phase, partitions, groups, ended } = producer;
-  const writer = new WireWriter(256).varint64Field(1, producerId).varintField(2, producerEpoch);
-  writer.varintField(3, timeoutMs).varintField(4, phases.indexOf(phase));
+  const writer = new WireWriter(256);
+  writer.varint64Field(TransactionalProducerField.producerId, producerId);
+  writer.varintField(TransactionalProducerField.producerEpoch, producerEpoch);
+  writer.varintField(TransactionalProducerField.timeoutMs, timeoutMs);
+  writer.varintField(TransactionalProducerField.phase, phases.indexOf(phase));
   for (const [topicId, enlisted] of Map.groupBy(partitions.values(), (each) => each.topicId)) {
     const numbers = packed(enlisted.map(({ partition }) => partition));
-    const topic = writeText(writeText(new WireWriter(128), 1, enlisted[0]?.topic ?? ''), 2, topicId);
-    writer.bytesField(5, topic.bytesField(3, numbers).finish());
+    const topic = new WireWriter(128);
+    writeText(topic, EnlistedTopicField.name, enlisted[0]?.topic ?? '');
+    writeText(topic, EnlistedTopicField.topicId, topicId);
+    writer.bytesField(
+      TransactionalProducerField.topics,
+      topic.bytesField(EnlistedTopicField.partitions, numbers).finish(),
+    );
   }
-  for (const groupId of groups) writeText(writer, 6, groupId);
+  for (const groupId of groups) writeText(writer, TransactionalProducerField.groupIds, groupId);
   if (ended !== undefined) {
-    writer.varintField(7, outcomes.indexOf(ended.outcome)).varintField(8, ended.producerEpoch);
+    writer.varintField(TransactionalProducerField.endedOutcome, outcomes.indexOf(ended.outcome));
+    writer.varintField(TransactionalProducerField.endedEpoch, ended.producerEpoch);
   }
-  if (producer.incarnationId !== '') writeText(writer, 9, producer.incarnationId);
+  if (producer.incarnationId !== '')
+    writeText(writer, TransactionalProducerField.incarnationId, producer.incarnationId);
   const { kept } = producer;
-  if (kept !== undefined) writer.varintField(10, kept.producerEpoch + 1).varintField(11, Number(kept.isExpired));
-  if (producer.initializers !== undefined) writer.bytesField(12, packed(producer.initializers));
-  if (producer.isInterrupted) writer.varintField(13, 1);
+  if (kept !== undefined) {
+    writer.varintField(TransactionalProducerField.keptEpoch, kept.producerEpoch + 1);
+    writer.varintField(TransactionalProducerField.isExpired, Number(kept.isExpired));
+  }
+  if (producer.initializers !== undefined)
+    writer.bytesField(TransactionalProducerField.initializers, packed(producer.initializers));
+  if (producer.isInterrupted) writer.varintField(TransactionalProducerField.isInterrupted, 1);
   return writer.finish();
 }
 
@@ -93,20 +102,22 @@ function decodeProducer(reader: WireReader, transactionalId: string): Transactio
   let initializers: number[] | undefined;
   let isInterrupted = false;
   visitFields(reader, (field, value) => {
-    if (field === 1) producerId = readUint64(value, 'producer_id');
-    else if (field === 2) plain.producerEpoch = readUint53(value, 'producer_epoch');
-    else if (field === 3) plain.timeoutMs = readUint53(value, 'timeout');
-    else if (field === 4) phase = readUint53(value, 'phase');
-    else if (field === 5) {
+    if (field === TransactionalProducerField.producerId) producerId = readUint64(value, 'producer_id');
+    else if (field === TransactionalProducerField.producerEpoch)
+      plain.producerEpoch = readUint53(value, 'producer_epoch');
+    else if (field === TransactionalProducerField.timeoutMs) plain.timeoutMs = readUint53(value, 'timeout');
+    else if (field === TransactionalProducerField.phase) phase = readUint53(value, 'phase');
+    else if (field === TransactionalProducerField.topics) {
       for (const each of readTopic(value)) partitions.set(formatTopicPartition(each.topic, each.partition), each);
-    } else if (field === 6) groups.add(readText(value, 'group_id', textMax));
-    else if (field === 7) before.outcome = readUint53(value, 'outcome');
-    else if (field === 8) before.producerEpoch = readUint53(value, 'ended_epoch');
-    else if (field === 9) plain.incarnationId = readText(value, 'incarnation_id', textMax);
-    else if (field === 10) kept.producerEpoch = readUint53(value, 'kept_epoch') - 1;
-    else if (field === 11) kept.isExpired = readUint53(value, 'expired') !== 0;
-    else if (field === 12) initializers = readPacked(value, 'initializers');
-    else if (field === 13) isInterrupted = readUint53(value, 'interrupted') !== 0;
+    } else if (field === TransactionalProducerField.groupIds) groups.add(readText(value, 'group_id', textMax));
+    else if (field === TransactionalProducerField.endedOutcome) before.outcome = readUint53(value, 'outcome');
+    else if (field === TransactionalProducerField.endedEpoch) before.producerEpoch = readUint53(value, 'ended_epoch');
+    else if (field === TransactionalProducerField.incarnationId)
+      plain.incarnationId = readText(value, 'incarnation_id', textMax);
+    else if (field === TransactionalProducerField.keptEpoch) kept.producerEpoch = readUint53(value, 'kept_epoch') - 1;
+    else if (field === TransactionalProducerField.isExpired) kept.isExpired = readUint53(value, 'expired') !== 0;
+    else if (field === TransactionalProducerField.initializers) initializers = readPacked(value, 'initializers');
+    else if (field === TransactionalProducerField.isInterrupted) isInterrupted = readUint53(value, 'interrupted') !== 0;
   });
   const named = <Name>(names: readonly Name[], number: number, what: string): Name => {
     if (number < names.length) return names[number] as Name;
@@ -132,9 +143,9 @@ function decodeProducer(reader: WireReader, transactionalId: string): Transactio
 function readTopic(value: WireReader): EnlistedPartition[] {
   const entry = { topic: '', topicId: '', numbers: [] as number[] };
   visitFields(readMessage(value, 'topic'), (field, reader) => {
-    if (field === 1) entry.topic = readText(reader, 'topic', textMax);
-    else if (field === 2) entry.topicId = readText(reader, 'topic_id', textMax);
-    else if (field === 3) entry.numbers = readPacked(reader, 'partitions');
+    if (field === EnlistedTopicField.name) entry.topic = readText(reader, 'topic', textMax);
+    else if (field === EnlistedTopicField.topicId) entry.topicId = readText(reader, 'topic_id', textMax);
+    else if (field === EnlistedTopicField.partitions) entry.numbers = readPacked(reader, 'partitions');
   });
   const { topic, topicId, numbers } = entry;
   return numbers.map((partition) => ({ topic, topicId, partition }));

@@ -2,14 +2,8 @@
  * Collects Kafka's records into the ranges that an import appends. It splits large batches and joins small ones, so a range
  * always fits into one request, and a log of tiny batches does not grow by being copied.
  */
-import {
-  codecId,
-  defaultBatchLimits,
-  inflationCap,
-  recordField,
-  requireCodec,
-  storedInflationLimits,
-} from '@fleetmq/record';
+import { RecordTag } from '@fleetmq/gen/internal';
+import { codecId, defaultBatchLimits, inflationCap, requireCodec, storedInflationLimits } from '@fleetmq/record';
 import { type Digest, DigestBuilder, type ImportedBatch } from '@fleetmq/record/internal';
 import { varintSize, writeVarint } from '@fleetmq/shared';
 import { ensureCapacity, type TranscodingPorts } from '../batch-layout.ts';
@@ -95,7 +89,7 @@ export class RangeBuilder {
     this.#buffer = ensureCapacity(this.#ports, this.#buffer, this.#length, this.#length + bytesMax);
     this.#length = record.convert(this.#buffer, this.#length, this.#time, deltaBytes);
     if (deltaBytes > 0) {
-      this.#buffer[this.#length] = recordField.offsetDelta * 8;
+      this.#buffer[this.#length] = RecordTag.offsetDelta;
       this.#length = writeVarint(this.#buffer, this.#length + 1, delta);
     }
     this.#recordCount++;

@@ -7,7 +7,9 @@
  * An entry is a path, a position in that file and the bytes that belong there. The salt is random, so that records which
  * an earlier generation left in the file cannot pass for a block.
  */
+
 import { type Checksum, viewOf, WireReader, WireWriter } from '@fleetmq/shared';
+import { inlineTextField } from '@fleetmq/shared/internal';
 import { corruptLog, newEnvelope, openEnvelope, sealEnvelope } from '../files.ts';
 
 export const journalFolder = 'journal';
@@ -50,7 +52,7 @@ export function dataPath(generation: number): string {
 
 export function encodeState({ salt, firstGeneration, files, revoked }: JournalState, checksum: Checksum): Uint8Array {
   const writer = newEnvelope(magic).varint(salt.length).raw(salt).varint(firstGeneration).varint(files);
-  for (const path of revoked) writer.textField(1, path);
+  for (const path of revoked) writer.textField(inlineTextField, path);
   return sealEnvelope(writer, checksum);
 }
 
@@ -72,7 +74,7 @@ export function decodeState(bytes: Uint8Array | undefined, checksum: Checksum): 
 export function encodeBlock(entries: readonly Entry[], context: BlockContext, memory: Uint8Array): Uint8Array {
   const writer = new WireWriter(memory).raw(context.salt).fixed32(context.generation).fixed32(0);
   for (const { path, position, buffers, length } of entries) {
-    writer.textField(1, path).varint(position).varint(length);
+    writer.textField(inlineTextField, path).varint(position).varint(length);
     for (const buffer of buffers) writer.raw(buffer);
   }
   const bytes = writer.finish();

@@ -4,6 +4,7 @@
  * A record's value can hold bytes that look like a frame, so the search starts after the corrupt frame's own trailer or
  * declared length, and tries every position only if both are lost.
  */
+import { RecordBatchTag } from '@fleetmq/gen/internal';
 import {
   FrameCursor,
   frameBytesMax,
@@ -57,7 +58,8 @@ interface Boundary {
 
 /** Most searches end within the first size. The second holds a whole frame that starts anywhere in its first half. */
 const [firstWindowBytes, windowBytesMax] = [4 * 1024 * 1024, 2 * frameBytesMax];
-const trailerTag = 0x18;
+/** The first byte of a trailer. */
+const trailerTag = RecordBatchTag.baseOffset;
 
 /** Returns the corruption that stopped a scan. If no intact frame follows, it extends to `end`. */
 export async function locateDamage(file: DiskFile, stop: ScanEnd, end: FileEnd, checksum: Checksum): Promise<Damage> {

@@ -5,10 +5,18 @@
  * consensus only for multiple changes, while `implicit` and `explicit` always do. An empty `auto` change leaves the
  * joint configuration. After `explicit`, the host must propose it; otherwise the leader does.
  *
- * The encoding is etcd's raftpb (protobuf), with scalars always written. Zero bytes decode as the empty change, so that
+ * proto/storage/raft.proto specifies the encoding. Zero bytes decode as the empty change, so that
  * no size limit can reject the leader's own request to leave.
  */
-import { DomainError, fieldTag, WireReader, WireWriter, wireBytes, wireVarint } from '@fleetmq/shared';
+import {
+  ConfChangeField,
+  ConfChangeSingleField,
+  ConfChangeSingleTag,
+  ConfChangeTag,
+  JointConfChangeField,
+  JointConfChangeTag,
+} from '@fleetmq/gen/internal';
+import { DomainError, fieldTag, WireReader, WireWriter, wireVarint } from '@fleetmq/shared';
 import { type EntryType, emptyBytes, type NodeId } from '../messages.ts';
 
 export type ConfChangeType =
@@ -87,20 +95,20 @@ export function entersJoint(change: JointConfChange): { readonly autoLeave: bool
 export function encodeConfChange(change: ConfChange): { readonly type: EntryType; readonly data: Uint8Array } {
   const writer = new WireWriter(32);
   if (change.kind === 'one-step') {
-    scalar(writer, 1, 0);
-    scalar(writer, 2, typesByNumber.indexOf(change.type));
-    scalar(writer, 3, change.nodeId);
-    if (change.context.length > 0) writer.bytesField(4, change.context);
+    scalar(writer, ConfChangeField.id, 0);
+    scalar(writer, ConfChangeField.type, typesByNumber.indexOf(change.type));
+    scalar(writer, ConfChangeField.nodeId, change.nodeId);
+    if (change.context.length > 0) writer.bytesField(ConfChangeField.context, change.context);
     return { type: 'EntryConfChange', data: writer.finish().slice() };
   }
-  scalar(writer, 1, transitionsByNumber.indexOf(change.transition));
+  scalar(writer, JointConfChangeField.transition, transitionsByNumber.indexOf(change.transition));
   for (const single of change.changes) {
     const inner = new WireWriter(16);
-    scalar(inner, 1, typesByNumber.indexOf(single.type));
-    scalar(inner, 2, single.nodeId);
-    writer.bytesField(2, inner.finish());
+    scalar(inner, ConfChangeSingleField.type, typesByNumber.indexOf(single.type));
+    scalar(inner, ConfChangeSingleField.nodeId, single.nodeId);
+    writer.bytesField(JointConfChangeField.changes, inner.finish());
   }
-  if (change.context.length > 0) writer.bytesField(3, change.context);
+  if (change.context.length > 0) writer.bytesField(JointConfChangeField.context, change.context);
   return { type: 'EntryConfChangeV2', data: writer.finish().slice() };
 }
 
@@ -126,9 +134,9 @@ function decodeOneStep(data: Uint8Array): OneStepConfChange {
   const reader = new WireReader(data);
   while (!reader.done) {
     const tag = reader.varint();
-    if (tag === fieldTag(2, wireVarint)) type = typeOf(reader.varint());
-    else if (tag === fieldTag(3, wireVarint)) nodeId = reader.varint();
-    else if (tag === fieldTag(4, wireBytes)) context = reader.view().slice();
+    if (tag === ConfChangeTag.type) type = typeOf(reader.varint());
+    else if (tag === ConfChangeTag.nodeId) nodeId = reader.varint();
+    else if (tag === ConfChangeTag.context) context = reader.view().slice();
     else reader.skip(tag % 8);
   }
   return { kind: 'one-step', type, nodeId, context };
@@ -141,9 +149,9 @@ function decodeJoint(data: Uint8Array): JointConfChange {
   const reader = new WireReader(data);
   while (!reader.done) {
     const tag = reader.varint();
-    if (tag === fieldTag(1, wireVarint)) transition = transitionOf(reader.varint());
-    else if (tag === fieldTag(2, wireBytes)) changes.push(decodeSingle(reader.view()));
-    else if (tag === fieldTag(3, wireBytes)) context = reader.view().slice();
+    if (tag === JointConfChangeTag.transition) transition = transitionOf(reader.varint());
+    else if (tag === JointConfChangeTag.changes) changes.push(decodeSingle(reader.view()));
+    else if (tag === JointConfChangeTag.context) context = reader.view().slice();
     else reader.skip(tag % 8);
   }
   return { kind: 'joint', transition, changes, context };
@@ -155,8 +163,8 @@ function decodeSingle(data: Uint8Array): ConfChangeSingle {
   const reader = new WireReader(data);
   while (!reader.done) {
     const tag = reader.varint();
-    if (tag === fieldTag(1, wireVarint)) type = typeOf(reader.varint());
-    else if (tag === fieldTag(2, wireVarint)) nodeId = reader.varint();
+    if (tag === ConfChangeSingleTag.type) type = typeOf(reader.varint());
+    else if (tag === ConfChangeSingleTag.nodeId) nodeId = reader.varint();
     else reader.skip(tag % 8);
   }
   return { type, nodeId };

@@ -2,13 +2,12 @@
  * Converts between DomainErrors and gRPC's status headers: `grpc-status`, the percent-encoded `grpc-message`, and
  * `grpc-status-details-bin`, a google.rpc.Status whose only detail is a rustmq.common.ErrorResponse. A peer may omit any of them.
  *
- * google.rpc.Status {int32 code = 1; string message = 2; repeated google.protobuf.Any details = 3} and Any {type_url = 1;
- * value = 2} are handled with the small wire reader, because they are shallow and no generated class is exported.
  * A peer's text is never trusted: a broken encoding loses the text or the detail, but not the status.
  * Source: https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md ("Responses", "Status-Message").
  */
 import type { IncomingHttpHeaders } from 'node:http2';
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
+import { AnySchema, anyPack, anyUnpack } from '@bufbuild/protobuf/wkt';
 import { type ErrorResponse, ErrorResponseSchema } from '@fleetmq/gen/common/errors';
 import {
   boundText,
@@ -22,10 +21,8 @@ import {
   WireWriter,
   wireBytes,
 } from '@fleetmq/shared';
-import { ForeignError } from '@fleetmq/shared/internal';
+import { ForeignError, statusField } from '@fleetmq/shared/internal';
 import { toErrorResponse } from '../call/errors.ts';
-
-const typeUrl = `type.googleapis.com/${ErrorResponseSchema.typeName}`;
 
 /** Percent-encodes the percent sign, and everything that is not printable ASCII. */
 export function encodeStatusMessage(text: string): string {
@@ -51,10 +48,9 @@ export function decodeStatusMessage(encoded: string): string {
 export function errorTrailers(error: DomainError): Record<string, string> {
   const status = statusOf(error.code);
   const message = boundText(error.message);
-  const any = new WireWriter()
-    .textField(1, typeUrl)
-    .bytesField(2, toBinary(ErrorResponseSchema, toErrorResponse(error)));
-  const details = new WireWriter().varintField(1, status).textField(2, message).bytesField(3, any.finish());
+  const detail = toBinary(AnySchema, anyPack(ErrorResponseSchema, toErrorResponse(error)));
+  const details = new WireWriter().varintField(statusField.code, status);
+  details.textField(statusField.message, message).bytesField(statusField.details, detail);
   return {
     'grpc-status': String(status),
     'grpc-message': encodeStatusMessage(message),
@@ -103,29 +99,12 @@ function findErrorResponse(header: string | string[] | undefined): ErrorResponse
 function readDetail(status: Uint8Array): ErrorResponse | undefined {
   const reader = new WireReader(status);
   while (!reader.done) {
-    const tag = reader.varint();
-    if (tag === 3 * 8 + wireBytes) {
-      const response = readAny(reader.view());
+    if (reader.next() === statusField.details && reader.wireType === wireBytes) {
+      const response = anyUnpack(fromBinary(AnySchema, reader.view()), ErrorResponseSchema);
       if (response !== undefined) return response;
-    } else {
-      reader.skip(tag % 8);
-    }
+    } else reader.skip(reader.wireType);
   }
   return undefined;
-}
-
-function readAny(any: Uint8Array): ErrorResponse | undefined {
-  const reader = new WireReader(any);
-  let url = '';
-  let value: Uint8Array | undefined;
-  while (!reader.done) {
-    const tag = reader.varint();
-    if (tag === 8 + wireBytes) url = new TextDecoder().decode(reader.view());
-    else if (tag === 2 * 8 + wireBytes) value = reader.view();
-    else reader.skip(tag % 8);
-  }
-  if (!url.endsWith(`/${ErrorResponseSchema.typeName}`) || value === undefined) return undefined;
-  return fromBinary(ErrorResponseSchema, value);
 }
 
 const statusOfHttp: ReadonlyMap<number, number> = new Map([

@@ -3,6 +3,7 @@
 import { type DescMethod, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { StreamCallsResponseSchema } from '@fleetmq/gen/client/calls';
 import { type ErrorResponse, ErrorResponseSchema } from '@fleetmq/gen/common/errors';
+import { StreamCallsRequestField, StreamCallsResponseField } from '@fleetmq/gen/internal';
 import {
   DomainError,
   fromErrorResponse,
@@ -16,6 +17,7 @@ import {
   WireReader,
   WireWriter,
 } from '@fleetmq/shared';
+import { mapEntryField } from '@fleetmq/shared/internal';
 import { readRequestField, traitsOf } from '../call/method-table.ts';
 import { joinedMax, messageLength, piecesOf, type RawMessage } from '../lane/frames.ts';
 
@@ -43,12 +45,15 @@ export function isLongPoll(method: DescMethod, message: RawMessage): boolean {
 }
 
 export function encodeCancellation(id: number): Uint8Array {
-  return WireWriter.transient(32).varintField(1, id).varintField(6, 1).finish();
+  const writer = WireWriter.transient(32);
+  writer.varintField(StreamCallsRequestField.id, id);
+  writer.varintField(StreamCallsRequestField.cancel, 1);
+  return writer.finish();
 }
 
 /** Encodes the first response. */
 export function encodeReady(takesLongPolls: boolean): Uint8Array {
-  return WireWriter.transient(32).varintField(4, Number(takesLongPolls)).finish();
+  return WireWriter.transient(32).varintField(StreamCallsResponseField.takesLongPolls, Number(takesLongPolls)).finish();
 }
 
 export function readTakesLongPolls(ready: Uint8Array): boolean {
@@ -56,13 +61,19 @@ export function readTakesLongPolls(ready: Uint8Array): boolean {
 }
 
 export function encodeCall({ id, path, timeoutMs, headers, message }: StreamedCall<RawMessage>): Uint8Array[] {
-  const writer = WireWriter.transient(128).varintField(1, id).textField(2, path);
-  writer.varintField(3, Math.min(Math.max(1, Math.ceil(timeoutMs)), 2 ** 31 - 1));
+  const writer = WireWriter.transient(128);
+  writer.varintField(StreamCallsRequestField.id, id);
+  writer.textField(StreamCallsRequestField.method, path);
+  writer.varintField(StreamCallsRequestField.timeoutMs, Math.min(Math.max(1, Math.ceil(timeoutMs)), 2 ** 31 - 1));
   for (const [name, value] of Object.entries(headers)) {
-    const entry = WireWriter.transient(name.length + value.length + 32).textField(1, name.toLowerCase());
-    writer.bytesField(4, entry.textField(2, value).finish());
+    const entry = WireWriter.transient(name.length + value.length + 32);
+    entry.textField(mapEntryField.key, name.toLowerCase());
+    writer.bytesField(StreamCallsRequestField.headers, entry.textField(mapEntryField.value, value).finish());
   }
-  const pieces = [writer.bytesHeader(5, messageLength(message)).finish(), ...piecesOf(message)];
+  const pieces = [
+    writer.bytesHeader(StreamCallsRequestField.message, messageLength(message)).finish(),
+    ...piecesOf(message),
+  ];
   // A stream does not copy a larger message, and may still be sending it when a caller that gave up reuses its memory.
   return messageLength(pieces) > joinedMax ? [Buffer.concat(pieces)] : pieces;
 }
@@ -76,12 +87,12 @@ export function decodeCall(bytes: Uint8Array): StreamedCall<Uint8Array> & { read
   const headers: Record<string, string> = Object.create(null);
   const call = { id: 0, path: '', timeoutMs: 0, headers, message: bytes.subarray(0, 0), isCancellation: false };
   visitFields(new WireReader(bytes), (field, reader) => {
-    if (field === 1) call.id = readUint53(reader, 'id');
-    else if (field === 2) call.path = readText(reader, 'method', 256);
-    else if (field === 3) call.timeoutMs = readUint32(reader, 'timeout_ms');
-    else if (field === 4) readHeader(readMessage(reader, 'headers'), headers);
-    else if (field === 5) call.message = readBytes(reader, 'message');
-    else if (field === 6) call.isCancellation = readBool(reader, 'cancel');
+    if (field === StreamCallsRequestField.id) call.id = readUint53(reader, 'id');
+    else if (field === StreamCallsRequestField.method) call.path = readText(reader, 'method', 256);
+    else if (field === StreamCallsRequestField.timeoutMs) call.timeoutMs = readUint32(reader, 'timeout_ms');
+    else if (field === StreamCallsRequestField.headers) readHeader(readMessage(reader, 'headers'), headers);
+    else if (field === StreamCallsRequestField.message) call.message = readBytes(reader, 'message');
+    else if (field === StreamCallsRequestField.cancel) call.isCancellation = readBool(reader, 'cancel');
   });
   if (call.id === 0) throw new DomainError('INVALID_REQUEST', 'the id of a streamed call must not be 0');
   return call;
@@ -90,8 +101,8 @@ export function decodeCall(bytes: Uint8Array): StreamedCall<Uint8Array> & { read
 function readHeader(entry: WireReader, headers: Record<string, string>): void {
   let [name, value] = ['', ''];
   visitFields(entry, (field, reader) => {
-    if (field === 1) name = readText(reader, 'a header name', 256);
-    else if (field === 2) value = readText(reader, 'a header value', streamedCallBytesMax);
+    if (field === mapEntryField.key) name = readText(reader, 'a header name', 256);
+    else if (field === mapEntryField.value) value = readText(reader, 'a header value', streamedCallBytesMax);
   });
   headers[name] = value;
 }
@@ -101,8 +112,8 @@ export function encodeResult(id: number, result: Uint8Array | ErrorResponse): Ui
   const bytes = isMessage ? result : toBinary(ErrorResponseSchema, result);
   return [
     WireWriter.transient(32)
-      .varintField(1, id)
-      .bytesHeader(isMessage ? 2 : 3, bytes.length)
+      .varintField(StreamCallsResponseField.id, id)
+      .bytesHeader(isMessage ? StreamCallsResponseField.message : StreamCallsResponseField.error, bytes.length)
       .finish(),
     bytes,
   ];
@@ -112,9 +123,10 @@ export function decodeResult(bytes: Uint8Array): { id: number; result: Uint8Arra
   let id = 0;
   let result: Uint8Array | DomainError = bytes.subarray(0, 0);
   visitFields(new WireReader(bytes), (field, reader) => {
-    if (field === 1) id = readUint53(reader, 'id');
-    else if (field === 2) result = readBytes(reader, 'message');
-    else if (field === 3) result = fromErrorResponse(fromBinary(ErrorResponseSchema, readBytes(reader, 'error')));
+    if (field === StreamCallsResponseField.id) id = readUint53(reader, 'id');
+    else if (field === StreamCallsResponseField.message) result = readBytes(reader, 'message');
+    else if (field === StreamCallsResponseField.error)
+      result = fromErrorResponse(fromBinary(ErrorResponseSchema, readBytes(reader, 'error')));
   });
   return { id, result };
 }

@@ -1,5 +1,6 @@
 /** Reads the Append condition UnchangedKeys (client/producer.proto), which a gateway authorizes and a leader checks. */
 
+import { UnchangedKeysField } from '@fleetmq/gen/internal';
 import { DomainError } from '../errors/errors.ts';
 import { toLatin1 } from '../portable.ts';
 import type { WireReader } from '../protobuf/bytes.ts';
@@ -18,8 +19,9 @@ export function readUnchangedKeys(outer: WireReader): UnchangedKeys {
   let offset = 0;
   const keys: string[] = [];
   visitFields(readMessage(outer, 'unchanged_keys'), (field, reader) => {
-    if (field === 1) offset = readUint53(reader, 'offset');
-    else if (field === 2 && keys.length <= keysMax) keys.push(toLatin1(readBytes(reader, 'keys')));
+    if (field === UnchangedKeysField.offset) offset = readUint53(reader, 'offset');
+    else if (field === UnchangedKeysField.keys && keys.length <= keysMax)
+      keys.push(toLatin1(readBytes(reader, 'keys')));
   });
   if (keys.length > 0 && keys.length <= keysMax) return { offset, keys };
   throw new DomainError('INVALID_REQUEST', `unchanged_keys needs 1 to ${keysMax} keys`);

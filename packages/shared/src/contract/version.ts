@@ -2,6 +2,7 @@
  * The API version. The major version defines what calls mean, and a minor or patch difference never causes a rejection.
  */
 
+import { ApiVersionField } from '@fleetmq/gen/internal';
 import { DomainError } from '../errors/errors.ts';
 import type { WireReader } from '../protobuf/bytes.ts';
 import { readMessage, readUint32, visitFields } from '../protobuf/fields.ts';
@@ -23,6 +24,6 @@ export function assertMajor(major: number): void {
 /** Reads the `version` of a request (rustmq.common.ApiVersion) and checks it with `assertMajor`. */
 export function readVersion(reader: WireReader): void {
   visitFields(readMessage(reader, 'version'), (field, value) => {
-    if (field === 1) assertMajor(readUint32(value, 'version.major'));
+    if (field === ApiVersionField.major) assertMajor(readUint32(value, 'version.major'));
   });
 }

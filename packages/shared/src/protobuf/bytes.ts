@@ -4,6 +4,7 @@
  *
  * Wire format: https://protobuf.dev/programming-guides/encoding
  */
+import type { Field } from '@fleetmq/gen/internal';
 import { DomainError } from '../errors/errors.ts';
 import { transientBytes } from '../memory/slabs.ts';
 
@@ -11,6 +12,10 @@ export const wireVarint = 0;
 export const wireFixed64 = 1;
 export const wireBytes = 2;
 export const wireFixed32 = 5;
+
+/** A plain number is accepted too, but not the generated number of a field with another wire type. */
+type VarintField = Field<number, 'varint'>;
+type BytesField = Field<number, 'bytes'>;
 
 /** The largest tag, which belongs to field 2^29-1. */
 const tagMax = 0xffff_ffff;
@@ -37,7 +42,9 @@ export class WireReader {
   /** Reads the tag of the next field: returns its number, 1 to 2^29-1, and leaves its wire type in `wireType`. */
   next(): number {
     const start = this.position;
-    const tag = this.varint();
+    let tag = this.bytes[start] as number;
+    if (tag < 0x80 && start < this.end) this.position++;
+    else tag = this.varint();
     if (tag < 8 || tag > tagMax) throw malformed(`field number ${Math.floor(tag / 8)}`, start);
     this.wireType = tag & 7;
     return tag >>> 3;
@@ -45,20 +52,20 @@ export class WireReader {
 
   /** Reads a varint of up to 2^53-1. */
   varint(): number {
-    let byte = this.#byte();
-    if (byte < 0x80) return byte;
+    const { bytes, end } = this;
+    let at = this.position;
+    if (at >= end) throw truncated(at);
+    let byte = bytes[at++] as number;
     let value = byte & 0x7f;
-    let scale = 128;
-    for (let i = 1; i < 10; i++) {
-      byte = this.#byte();
+    for (let scale = 128; byte >= 0x80; scale *= 128) {
+      if (at - this.position === 10) throw malformed('a varint is longer than 10 bytes', at);
+      if (at >= end) throw truncated(at);
+      byte = bytes[at++] as number;
       value += (byte & 0x7f) * scale;
-      scale *= 128;
-      if (byte < 0x80) {
-        if (value > Number.MAX_SAFE_INTEGER) throw malformed('a number is above 2^53-1', this.position);
-        return value;
-      }
     }
-    throw malformed('a varint is longer than 10 bytes', this.position);
+    if (value > Number.MAX_SAFE_INTEGER) throw malformed('a number is above 2^53-1', at);
+    this.position = at;
+    return value;
   }
 
   /** Reads a full 64-bit varint. */
@@ -154,29 +161,34 @@ export class WireReader {
 
   /** Reads a varint only if it has at most 7 bytes, and therefore needs no 64-bit arithmetic. */
   #shortVarint(): number | undefined {
-    const start = this.position;
-    for (let value = 0, scale = 1; this.position < start + 7; scale *= 128) {
-      const byte = this.#byte();
+    const end = Math.min(this.end, this.position + 7);
+    for (let at = this.position, value = 0, scale = 1; at < end; scale *= 128) {
+      const byte = this.bytes[at++] as number;
       value += (byte & 0x7f) * scale;
-      if (byte < 0x80) return value;
+      if (byte >= 0x80) continue;
+      this.position = at;
+      return value;
     }
-    this.position = start;
     return undefined;
   }
 
   #byte(): number {
-    if (this.position >= this.end) throw malformed('the message ends inside a field', this.position);
+    if (this.position >= this.end) throw truncated(this.position);
     return this.bytes[this.position++] as number;
   }
 
   #advance(length: number): void {
-    if (length > this.end - this.position) throw malformed('the message ends inside a field', this.position);
+    if (length > this.end - this.position) throw truncated(this.position);
     this.position += length;
   }
 }
 
 function malformed(what: string, position: number): DomainError {
   return new DomainError('INVALID_REQUEST', `malformed protobuf at byte ${position}: ${what}`);
+}
+
+function truncated(position: number): DomainError {
+  return malformed('the message ends inside a field', position);
 }
 
 export function viewOf(bytes: Uint8Array): DataView {
@@ -250,7 +262,7 @@ export class WireWriter {
   }
 
   varint(value: number): this {
-    this.#reserve(10);
+    if (this.#length + 10 > this.#bytes.length) this.#reserve(varintSize(value));
     this.#length = writeVarint(this.#bytes, this.#length, value);
     return this;
   }
@@ -289,21 +301,21 @@ export class WireWriter {
   }
 
   /** Writes a varint field, omitting a zero as proto3 does. */
-  varintField(number: number, value: number): this {
-    return value === 0 ? this : this.varint(fieldTag(number, wireVarint)).varint(value);
+  varintField(number: VarintField, value: number): this {
+    return value === 0 ? this : this.#tagged(number * 8 + wireVarint, value);
   }
 
-  varint64Field(number: number, value: bigint): this {
+  varint64Field(number: VarintField, value: bigint): this {
     return value === 0n ? this : this.varint(fieldTag(number, wireVarint)).varint64(value);
   }
 
   /** Writes a bytes, string or message field, even if it is empty. */
-  bytesField(number: number, value: Uint8Array): this {
+  bytesField(number: BytesField, value: Uint8Array): this {
     return this.bytesHeader(number, value.length).raw(value);
   }
 
   /** Writes a string field in UTF-8, even if it is empty. */
-  textField(number: number, value: string): this {
+  textField(number: BytesField, value: string): this {
     // Names and IDs are ASCII, so skip TextEncoder, which costs more than the rest of a small message.
     const start = this.#length;
     this.bytesHeader(number, value.length).#reserve(value.length);
@@ -319,12 +331,12 @@ export class WireWriter {
   }
 
   /** Writes the tag and length of a bytes field whose content follows separately. */
-  bytesHeader(number: number, length: number): this {
-    return this.varint(fieldTag(number, wireBytes)).varint(length);
+  bytesHeader(number: BytesField, length: number): this {
+    return this.#tagged(number * 8 + wireBytes, length);
   }
 
   /** Starts a message field whose content is written in place. Pass the result to `endMessage` afterwards. */
-  beginMessage(number: number): number {
+  beginMessage(number: BytesField): number {
     return this.bytesHeader(number, 0).#length;
   }
 
@@ -343,6 +355,15 @@ export class WireWriter {
   /** A view of what was written; valid until the next write. */
   finish(): Uint8Array {
     return this.#bytes.subarray(0, this.#length);
+  }
+
+  /** Writes a tag and a varint. Near the end of the memory it measures them, because growing costs far more than that. */
+  #tagged(tag: number, value: number): this {
+    if (this.#length + 15 > this.#bytes.length) this.#reserve(varintSize(tag) + varintSize(value));
+    if (tag < 0x80) this.#bytes[this.#length++] = tag;
+    else this.#length = writeVarint(this.#bytes, this.#length, tag);
+    this.#length = writeVarint(this.#bytes, this.#length, value);
+    return this;
   }
 
   #reserve(more: number): void {

@@ -4,6 +4,7 @@
  * never becomes 0, and timestamps are rounded down.
  */
 
+import { DurationField, TopicPartitionField } from '@fleetmq/gen/internal';
 import { DomainError, type ErrorName, errorName } from '../errors/errors.ts';
 import { toResultError } from '../errors/statuses.ts';
 import { type WireReader, WireWriter, wireBytes, wireVarint } from './bytes.ts';
@@ -24,12 +25,13 @@ export function readTimestampMs(reader: WireReader, name: string): number {
 const secondsMax = 315_576_000_000; // 10,000 years, the limit of google.protobuf.Duration
 const nanosMax = 999_999_999;
 
+/** A Timestamp has the same fields as a Duration. */
 function readSecondsAndNanos(reader: WireReader, name: string): { readonly seconds: number; readonly nanos: number } {
   let seconds = 0;
   let nanos = 0;
   visitFields(readMessage(reader, name), (field, value) => {
-    if (field === 1) seconds = readSigned(value, 'seconds');
-    else if (field === 2) nanos = readSigned(value, 'nanos');
+    if (field === DurationField.seconds) seconds = readSigned(value, 'seconds');
+    else if (field === DurationField.nanos) nanos = readSigned(value, 'nanos');
   });
   if (Math.abs(seconds) <= secondsMax && Math.abs(nanos) <= nanosMax) return { seconds, nanos };
   throw new DomainError('INVALID_REQUEST', `${name} of ${seconds} s and ${nanos} ns is out of range`);
@@ -44,10 +46,10 @@ function readSigned(reader: WireReader, name: string): number {
 export function encodeMs(milliseconds: number): Uint8Array {
   const whole = Math.ceil(milliseconds);
   const seconds = Math.floor(whole / 1_000);
-  return WireWriter.transient(32)
-    .varintField(1, seconds)
-    .varintField(2, (whole - seconds * 1_000) * 1_000_000)
-    .finish();
+  const writer = WireWriter.transient(32);
+  writer.varintField(DurationField.seconds, seconds);
+  writer.varintField(DurationField.nanos, (whole - seconds * 1_000) * 1_000_000);
+  return writer.finish();
 }
 
 /** The fields of a rustmq.common.TopicPartition. */
@@ -65,8 +67,8 @@ export function readTopicPartition(reader: WireReader): TopicPartitionName {
   let partition = 0;
   while (!message.done) {
     const field = message.next();
-    if (field === 1) topic = readTopic(message);
-    else if (field === 2) partition = readUint32(message, 'partition');
+    if (field === TopicPartitionField.topic) topic = readTopic(message);
+    else if (field === TopicPartitionField.partition) partition = readUint32(message, 'partition');
     else message.skip(message.wireType);
   }
   return { topic, partition };
@@ -91,7 +93,9 @@ function readTopic(reader: WireReader): string {
 
 export function encodeTopicPartition(name: TopicPartitionName): Uint8Array {
   const writer = WireWriter.transient(name.topic.length + 32);
-  return writeText(writer, 1, name.topic).varintField(2, name.partition).finish();
+  writeText(writer, TopicPartitionField.topic, name.topic);
+  writer.varintField(TopicPartitionField.partition, name.partition);
+  return writer.finish();
 }
 
 /** Reads an `error_code`. Returns undefined for OK. */

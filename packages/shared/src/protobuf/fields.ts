@@ -9,6 +9,7 @@
  * Wire format: https://protobuf.dev/programming-guides/encoding
  */
 
+import type { Field } from '@fleetmq/gen/internal';
 import { DomainError } from '../errors/errors.ts';
 import { type WireReader, type WireWriter, wireBytes, wireVarint } from './bytes.ts';
 
@@ -20,7 +21,7 @@ export type FieldVisitor = (field: number, reader: WireReader, start: number) =>
 
 /** Calls `visit` for each field of a message in order. Throws INVALID_REQUEST for malformed protobuf. */
 export function visitFields(reader: WireReader, visit: FieldVisitor): void {
-  while (!reader.done) {
+  while (reader.position < reader.end) {
     const start = reader.position;
     const field = reader.next();
     const value = reader.position;
@@ -38,7 +39,7 @@ export type FieldTable<Message> = Readonly<Record<number, FieldReader<Message>>>
 
 /** Reads all fields into `message`, which holds the defaults, and returns it. Throws INVALID_REQUEST for bad input. */
 export function readFields<Message>(reader: WireReader, table: FieldTable<Message>, message: Message): Message {
-  while (!reader.done) readField(reader, reader.next(), table, message);
+  while (reader.position < reader.end) readField(reader, reader.next(), table, message);
   return message;
 }
 
@@ -127,10 +128,10 @@ export function assertWireType(reader: WireReader, expected: number, name: strin
 }
 
 /** Writes a string field unless it is empty. */
-export function writeText(writer: WireWriter, field: number, value: string): WireWriter {
+export function writeText(writer: WireWriter, field: Field<number, 'bytes'>, value: string): WireWriter {
   return value === '' ? writer : writer.textField(field, value);
 }
 
-export function writeBool(writer: WireWriter, field: number, value: boolean): WireWriter {
+export function writeBool(writer: WireWriter, field: Field<number, 'varint'>, value: boolean): WireWriter {
   return value ? writer.varintField(field, 1) : writer;
 }

@@ -1,5 +1,6 @@
 /** What a gateway reads of a FetchResponse (client/consumer.proto). Batches are only skipped. */
 
+import { FetchPartitionResponseField, FetchResponseField } from '@fleetmq/gen/internal';
 import { DomainError, type ErrorName } from '../errors/errors.ts';
 import { WireReader } from '../protobuf/bytes.ts';
 import {
@@ -39,10 +40,10 @@ function parseResponse(response: Uint8Array): FetchResponseSummary {
   let message = '';
   let cursor: Span = { start: 0, end: 0 };
   visitFields(new WireReader(response), (field, reader, start) => {
-    if (field === 3) results.push(parseResult(readMessage(reader, 'partitions'), start));
-    else if (field === 1) code = readUint32(reader, 'error_code');
-    else if (field === 2) message = readErrorMessage(reader);
-    else if (field === 4) cursor = readSpan(reader, 'cursor');
+    if (field === FetchResponseField.partitions) results.push(parseResult(readMessage(reader, 'partitions'), start));
+    else if (field === FetchResponseField.errorCode) code = readUint32(reader, 'error_code');
+    else if (field === FetchResponseField.errorMessage) message = readErrorMessage(reader);
+    else if (field === FetchResponseField.cursor) cursor = readSpan(reader, 'cursor');
   });
   if (code !== 0) throw new DomainError('NOT_AVAILABLE', `a broker returned code ${code}: ${message}`);
   return { results, cursor };
@@ -62,14 +63,17 @@ function parseResult(content: WireReader, start: number): PartitionSummary {
     batchesAt: content.end,
   };
   visitFields(content, (field, reader, fieldAt) => {
-    if (field === 6) result.batchesAt = Math.min(result.batchesAt, fieldAt);
-    else if (field === 1) Object.assign(result, readTopicPartition(reader));
-    else if (field === 2) result.code = readErrorCode(reader) ?? 'OK';
-    else if (field === 3) result.highWatermark = readUint53(reader, 'high_watermark');
-    else if (field === 4) result.lastStableOffset = readUint53(reader, 'last_stable_offset');
-    else if (field === 5) result.logStartOffset = readUint53(reader, 'log_start_offset');
-    else if (field === 7) result.message = readErrorMessage(reader);
-    else if (field === 10) result.nextOffset = readUint53(reader, 'next_offset');
+    if (field === FetchPartitionResponseField.batches) result.batchesAt = Math.min(result.batchesAt, fieldAt);
+    else if (field === FetchPartitionResponseField.topicPartition) Object.assign(result, readTopicPartition(reader));
+    else if (field === FetchPartitionResponseField.errorCode) result.code = readErrorCode(reader) ?? 'OK';
+    else if (field === FetchPartitionResponseField.highWatermark)
+      result.highWatermark = readUint53(reader, 'high_watermark');
+    else if (field === FetchPartitionResponseField.lastStableOffset)
+      result.lastStableOffset = readUint53(reader, 'last_stable_offset');
+    else if (field === FetchPartitionResponseField.logStartOffset)
+      result.logStartOffset = readUint53(reader, 'log_start_offset');
+    else if (field === FetchPartitionResponseField.errorMessage) result.message = readErrorMessage(reader);
+    else if (field === FetchPartitionResponseField.nextOffset) result.nextOffset = readUint53(reader, 'next_offset');
   });
   return result;
 }

@@ -1,5 +1,6 @@
-/** The fields that every client request starts with: the API version (field 1) and the client ID (field 2). */
+/** The fields that every client request starts with, under the same numbers as in ProduceRequest: the API version and the client ID. */
 
+import { ProduceRequestField } from '@fleetmq/gen/internal';
 import { readVersion } from '../contract/version.ts';
 import { type FieldTable, readText } from '../protobuf/fields.ts';
 
@@ -7,8 +8,8 @@ export const clientIdBytesMax = 249;
 
 /** Validates both fields and keeps neither. The readers throw UNSUPPORTED_VERSION or INVALID_REQUEST. */
 export const headFields: FieldTable<unknown> = {
-  1: readVersion,
-  2: (reader) => {
+  [ProduceRequestField.version]: readVersion,
+  [ProduceRequestField.clientId]: (reader) => {
     readText(reader, 'client_id', clientIdBytesMax);
   },
 };

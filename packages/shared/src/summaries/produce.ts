@@ -1,7 +1,8 @@
 /** What gateways and brokers read of a ProduceRequest and a ProduceResponse (client/producer.proto). Records are only skipped. */
 
+import { ProduceRequestField, ProduceRequestTag, ProduceResponseField } from '@fleetmq/gen/internal';
 import { DomainError, type ErrorName } from '../errors/errors.ts';
-import { fieldTag, WireReader, wireBytes } from '../protobuf/bytes.ts';
+import { WireReader, wireBytes } from '../protobuf/bytes.ts';
 import {
   noTopicPartition,
   readDurationMs,
@@ -49,26 +50,25 @@ export interface ProduceSummary {
 
 /** This exceeds any valid ID, so that the coordinator can give a specific error. */
 export const transactionalIdBytesMax = 1_024;
-const recordsField = 4;
-const recordsTag = fieldTag(recordsField, wireBytes);
+const recordsTag = ProduceRequestTag.records;
 
 const requestFields: FieldTable<ProduceSummary> = {
   ...headFields,
-  2: property('clientId', 'client_id', text(clientIdBytesMax)),
-  3: property('target', 'topic_partition', readTopicPartition),
-  5: property('acks', 'acks', readUint32),
-  6: property('customAckCount', 'custom_ack_count', readUint32),
-  7: property('timeoutMs', 'timeout', readDurationMs),
-  8: property('idempotencyKey', 'idempotency_key', readSpan),
-  9: property('correlationId', 'correlation_id', readUint64),
-  10: property('producerId', 'producer_id', readUint64),
-  11: property('producerEpoch', 'producer_epoch', readUint32),
-  12: property('baseSequence', 'base_sequence', readUint32),
-  13: property('transactional', 'transactional', readBool),
-  14: property('transactionalId', 'transactional_id', text(transactionalIdBytesMax)),
-  17: property('batch', 'batch', readSpan),
-  18: property('resumesSequence', 'resumes_sequence', readBool),
-  19: property('isRetry', 'is_retry', readBool),
+  [ProduceRequestField.clientId]: property('clientId', 'client_id', text(clientIdBytesMax)),
+  [ProduceRequestField.topicPartition]: property('target', 'topic_partition', readTopicPartition),
+  [ProduceRequestField.acks]: property('acks', 'acks', readUint32),
+  [ProduceRequestField.customAckCount]: property('customAckCount', 'custom_ack_count', readUint32),
+  [ProduceRequestField.timeout]: property('timeoutMs', 'timeout', readDurationMs),
+  [ProduceRequestField.idempotencyKey]: property('idempotencyKey', 'idempotency_key', readSpan),
+  [ProduceRequestField.correlationId]: property('correlationId', 'correlation_id', readUint64),
+  [ProduceRequestField.producerId]: property('producerId', 'producer_id', readUint64),
+  [ProduceRequestField.producerEpoch]: property('producerEpoch', 'producer_epoch', readUint32),
+  [ProduceRequestField.baseSequence]: property('baseSequence', 'base_sequence', readUint32),
+  [ProduceRequestField.transactional]: property('transactional', 'transactional', readBool),
+  [ProduceRequestField.transactionalId]: property('transactionalId', 'transactional_id', text(transactionalIdBytesMax)),
+  [ProduceRequestField.batch]: property('batch', 'batch', readSpan),
+  [ProduceRequestField.resumesSequence]: property('resumesSequence', 'resumes_sequence', readBool),
+  [ProduceRequestField.isRetry]: property('isRetry', 'is_retry', readBool),
 };
 
 /** Reading throws INVALID_REQUEST or UNSUPPORTED_VERSION. */
@@ -103,7 +103,7 @@ function parseRequest(request: Uint8Array): ProduceSummary {
       continue;
     }
     const field = reader.next();
-    if (field === recordsField) refuseRecord(reader);
+    if (field === ProduceRequestField.records) refuseRecord(reader);
     readField(reader, field, requestFields, summary);
   }
   return summary;
@@ -122,9 +122,9 @@ export interface ProduceResult {
 }
 
 const responseFields: FieldTable<ProduceResult> = {
-  1: property('code', 'error_code', (reader) => readErrorCode(reader) ?? 'OK'),
-  2: property('message', 'error_message', readErrorMessage),
-  7: property('correlationId', 'correlation_id', readUint64),
+  [ProduceResponseField.errorCode]: property('code', 'error_code', (reader) => readErrorCode(reader) ?? 'OK'),
+  [ProduceResponseField.errorMessage]: property('message', 'error_message', readErrorMessage),
+  [ProduceResponseField.correlationId]: property('correlationId', 'correlation_id', readUint64),
 };
 
 /** This also reads an AppendResponse. */

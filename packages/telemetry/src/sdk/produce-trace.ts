@@ -1,5 +1,7 @@
 /** Traces the requests of a ProduceStream by the trace context in each ProduceRequest. Its records are skipped unread. */
-import { ProduceRequestSchema, ProduceResponseSchema } from '@fleetmq/gen/client/producer';
+
+import { ProduceResponseSchema } from '@fleetmq/gen/client/producer';
+import { ProduceRequestField, ProduceRequestTag } from '@fleetmq/gen/internal';
 import { concatBytes, isDomainError, visitFields, WireReader, WireWriter, wireBytes } from '@fleetmq/shared';
 import type { Context } from '@opentelemetry/api';
 import type { StreamTrace } from '../call-trace.ts';
@@ -7,7 +9,7 @@ import { failureIn } from './response-failure.ts';
 import type { Failure, ServerSpan } from './server-span.ts';
 import { parentOf } from './server-tracer.ts';
 
-const { records, traceparent, tracestate } = ProduceRequestSchema.field;
+const { records, traceparent, tracestate } = ProduceRequestField;
 const utf8 = new TextDecoder();
 
 /** Returns the parent that a ProduceRequest names. Its handler reports a malformed request. */
@@ -16,11 +18,11 @@ export function parentInRequest(request: Uint8Array): Context | undefined {
   try {
     visitFields(new WireReader(request), (number, reader) => {
       if (reader.wireType !== wireBytes) return;
-      if (number === traceparent.number) fields['traceparent'] = utf8.decode(reader.view());
-      else if (number === tracestate.number) fields['tracestate'] = utf8.decode(reader.view());
-      else if (number === records.number) {
+      if (number === traceparent) fields['traceparent'] = utf8.decode(reader.view());
+      else if (number === tracestate) fields['tracestate'] = utf8.decode(reader.view());
+      else if (number === records) {
         reader.skip(wireBytes);
-        reader.skipRun(number * 8 + wireBytes);
+        reader.skipRun(ProduceRequestTag.records);
       }
     });
   } catch (error) {
@@ -48,7 +50,7 @@ export class ProduceTrace implements StreamTrace {
     const span = this.#startSpan(parentInRequest(request));
     if (span === undefined) return request;
     // Protobuf uses the last value of a field.
-    const parent = new WireWriter(64).textField(traceparent.number, span.headers.traceparent).finish();
+    const parent = new WireWriter(64).textField(traceparent, span.headers.traceparent).finish();
     const forwarded = concatBytes([request, parent]);
     this.#open.set(forwarded, span);
     return forwarded;

@@ -5,6 +5,7 @@
  * 7), so building the batch is one copy with a different tag byte per record. Only timestamps are read, because the
  * batch header holds the largest. Malformed records are caught afterwards, when the batch is validated.
  */
+import { RecordBatchField, RecordTag, TimestampTag } from '@fleetmq/gen/internal';
 import { attribute, type BatchHeader, looseRecordTag, recordTag } from '@fleetmq/record';
 import { decodeText, emptyHeader } from '@fleetmq/record/internal';
 import { DomainError, encodeMs, transientBytes, WireReader, WireWriter, writeText } from '@fleetmq/shared';
@@ -90,8 +91,6 @@ export interface LooseBatchFields {
   readonly transactional: boolean;
 }
 
-const timestampTag = 0x22;
-
 /** Summarizes the unbatched records of a request. `entries` is their number. */
 export interface LooseRecords {
   readonly span: Span;
@@ -172,19 +171,22 @@ function headerOf(records: LooseRecords, fields: LooseBatchFields, nowMs: number
 function encodeBatchHeader(header: BatchHeader): Uint8Array {
   const { firstTimestampMs, maxTimestampMs } = header;
   const writer = WireWriter.transient(128);
-  writer.varintField(1, header.magic);
+  writer.varintField(RecordBatchField.magic, header.magic);
   if (maxTimestampMs > 0) {
     const max = encodeMs(maxTimestampMs);
     if (firstTimestampMs > 0)
-      writer.bytesField(5, firstTimestampMs === maxTimestampMs ? max : encodeMs(firstTimestampMs));
-    writer.bytesField(6, max);
+      writer.bytesField(
+        RecordBatchField.firstTimestamp,
+        firstTimestampMs === maxTimestampMs ? max : encodeMs(firstTimestampMs),
+      );
+    writer.bytesField(RecordBatchField.maxTimestamp, max);
   }
-  writer.varintField(10, header.recordCount);
-  writer.varint64Field(11, header.producerId);
-  writer.varintField(12, header.producerEpoch);
-  writer.varintField(13, header.baseSequence);
-  writer.varintField(14, header.attributes);
-  return writeText(writer, 15, header.idempotencyKey).finish();
+  writer.varintField(RecordBatchField.recordCount, header.recordCount);
+  writer.varint64Field(RecordBatchField.producerId, header.producerId);
+  writer.varintField(RecordBatchField.producerEpoch, header.producerEpoch);
+  writer.varintField(RecordBatchField.baseSequence, header.baseSequence);
+  writer.varintField(RecordBatchField.attributes, header.attributes);
+  return writeText(writer, RecordBatchField.idempotencyKey, header.idempotencyKey).finish();
 }
 
 /** Copies each entry and replaces its tag. The entries need not be adjacent. */
@@ -210,7 +212,7 @@ function peekTimestampMs(reader: WireReader, end: number): number {
   let timestampMs = 0;
   while (reader.position < end) {
     const tag = reader.varint();
-    if (tag === timestampTag) timestampMs = readTimestampMs(reader);
+    if (tag === RecordTag.timestamp) timestampMs = readTimestampMs(reader);
     else reader.skip(tag & 7);
   }
   if (reader.position !== end) throw new DomainError('INVALID_REQUEST', 'a record exceeds its declared length');
@@ -225,8 +227,8 @@ function readTimestampMs(reader: WireReader): number {
   let nanos = 0;
   while (reader.position < end) {
     const tag = reader.varint();
-    if (tag === 0x08) seconds = reader.signedVarint();
-    else if (tag === 0x10) nanos = reader.signedVarint();
+    if (tag === TimestampTag.seconds) seconds = reader.signedVarint();
+    else if (tag === TimestampTag.nanos) nanos = reader.signedVarint();
     else reader.skip(tag & 7);
   }
   if (reader.position !== end) throw new DomainError('INVALID_REQUEST', 'a timestamp exceeds its declared length');

@@ -1,5 +1,6 @@
 /** Decodes AppendRequest and encodes AppendResponse (client/producer.proto), which share their numbers with Produce. */
 
+import { AppendRequestField, AppendResponseField } from '@fleetmq/gen/internal';
 import {
   DomainError,
   OffsetConflictError,
@@ -11,13 +12,12 @@ import {
   WireWriter,
   writeError,
 } from '@fleetmq/shared';
-import { readUnchangedKeys, type UnchangedKeys } from '@fleetmq/shared/internal';
+import { brokerErrorFieldsOf, readUnchangedKeys, type UnchangedKeys } from '@fleetmq/shared/internal';
 import { ackLevel } from '../domain/custom-acks.ts';
 import { decodeProduce, type ProduceOutcome, type ProduceParams } from './produce.ts';
 
 const readTopicId = text(64);
-const nextOffsetField = 30;
-const duplicateField = 31;
+const errorFields = brokerErrorFieldsOf(AppendResponseField);
 
 /** Throws INVALID_REQUEST for a malformed AppendRequest or one without a condition, or UNSUPPORTED_VERSION. */
 export function decodeAppend(request: Uint8Array): ProduceParams {
@@ -27,12 +27,12 @@ export function decodeAppend(request: Uint8Array): ProduceParams {
   let partitionCount = 0;
   let retainedOffset: number | undefined;
   visitFields(new WireReader(request), (field, reader) => {
-    if (field === 30) expected = readUint53(reader, 'expected_offset');
-    else if (field === 31) expected = readBool(reader, 'any_offset') ? 'any' : undefined;
-    else if (field === 32) topicId = readTopicId(reader, 'topic_id');
-    else if (field === 33) partitionCount = readUint53(reader, 'partition_count');
-    else if (field === 34) retainedOffset = readUint53(reader, 'retained_offset');
-    else if (field === 35) expected = readUnchangedKeys(reader);
+    if (field === AppendRequestField.expectedOffset) expected = readUint53(reader, 'expected_offset');
+    else if (field === AppendRequestField.anyOffset) expected = readBool(reader, 'any_offset') ? 'any' : undefined;
+    else if (field === AppendRequestField.topicId) topicId = readTopicId(reader, 'topic_id');
+    else if (field === AppendRequestField.partitionCount) partitionCount = readUint53(reader, 'partition_count');
+    else if (field === AppendRequestField.retainedOffset) retainedOffset = readUint53(reader, 'retained_offset');
+    else if (field === AppendRequestField.unchangedKeys) expected = readUnchangedKeys(reader);
   });
   if (expected === undefined)
     throw new DomainError('INVALID_REQUEST', 'Append needs expected_offset or any_offset, or else unchanged_keys');
@@ -51,13 +51,13 @@ export function decodeAppend(request: Uint8Array): ProduceParams {
 export function encodeAppendResponse(outcome: ProduceOutcome, recordCount: number): Uint8Array {
   const writer = WireWriter.transient(96);
   if (outcome instanceof Error) {
-    writeError(writer, outcome, { code: 1, message: 2, retriable: 8, retryAfter: 9, hint: 10 });
-    if (outcome instanceof OffsetConflictError) writer.varintField(nextOffsetField, outcome.nextOffset);
+    writeError(writer, outcome, errorFields);
+    if (outcome instanceof OffsetConflictError) writer.varintField(AppendResponseField.nextOffset, outcome.nextOffset);
   } else {
-    writer.varintField(3, outcome.offset);
-    writer.varintField(5, outcome.appendTimeMs);
-    writer.varintField(nextOffsetField, outcome.offset + recordCount);
-    writer.varintField(duplicateField, Number(outcome.isDuplicate));
+    writer.varintField(AppendResponseField.offset, outcome.offset);
+    writer.varintField(AppendResponseField.logAppendTime, outcome.appendTimeMs);
+    writer.varintField(AppendResponseField.nextOffset, outcome.offset + recordCount);
+    writer.varintField(AppendResponseField.duplicate, Number(outcome.isDuplicate));
   }
   return writer.finish();
 }

@@ -3,6 +3,19 @@
  * response is a list of pieces: small encoded headers, with the log's bytes between them exactly as they were read.
  * Stored frames are `batches` entries of FetchPartitionResponse, so the concatenated pieces form a valid message.
  */
+
+import { OffsetBoundary } from '@fleetmq/gen/client/consumer';
+import {
+  AbortedTransactionField,
+  FetchBatchRequestField,
+  FetchPartitionField,
+  FetchPartitionResponseField,
+  FetchRequestField,
+  FetchResponseField,
+  StartPositionField,
+  SubscribePartitionField,
+  SubscribeRequestField,
+} from '@fleetmq/gen/internal';
 import { UnreadableFrameError } from '@fleetmq/record';
 import {
   DomainError,
@@ -31,7 +44,13 @@ import {
   wireBytes,
   writeError,
 } from '@fleetmq/shared';
-import { fetchResponses, headFields, type PartitionSummary, type SummarizedMessage } from '@fleetmq/shared/internal';
+import {
+  brokerErrorFieldsOf,
+  fetchResponses,
+  headFields,
+  type PartitionSummary,
+  type SummarizedMessage,
+} from '@fleetmq/shared/internal';
 
 const cursorBytesMax = 256 * 1024;
 /** The limit for a topic or group name. It exceeds any valid name, so that later validation gives a specific error. */
@@ -72,12 +91,14 @@ export const earliest: Position = { kind: 'earliest' };
 const fetchFields: FieldTable<FetchRequest> = {
   ...headFields,
   // An encoder may sign-extend -1 to 64 bits, which protobuf truncates.
-  3: property('replicaId', 'replica_id', (reader, name) => Number(BigInt.asUintN(32, readUint64(reader, name)))),
-  4: property('maxWaitMs', 'max_wait', readDurationMs),
-  5: property('minBytes', 'min_bytes', readUint32),
-  6: property('maxBytes', 'max_bytes', readUint32),
-  8: property('isolationLevel', 'isolation_level', readUint32),
-  9: (reader, { acceptedCodecs }) => readCodecs(reader, acceptedCodecs),
+  [FetchRequestField.replicaId]: property('replicaId', 'replica_id', (reader, name) =>
+    Number(BigInt.asUintN(32, readUint64(reader, name))),
+  ),
+  [FetchRequestField.maxWait]: property('maxWaitMs', 'max_wait', readDurationMs),
+  [FetchRequestField.minBytes]: property('minBytes', 'min_bytes', readUint32),
+  [FetchRequestField.maxBytes]: property('maxBytes', 'max_bytes', readUint32),
+  [FetchRequestField.isolationLevel]: property('isolationLevel', 'isolation_level', readUint32),
+  [FetchRequestField.acceptedCodecs]: (reader, { acceptedCodecs }) => readCodecs(reader, acceptedCodecs),
 };
 
 export function decodeFetch(bytes: Uint8Array, assertCount: AssertCount): FetchRequest {
@@ -94,7 +115,7 @@ export function decodeFetch(bytes: Uint8Array, assertCount: AssertCount): FetchR
   const reader = new WireReader(bytes);
   while (!reader.done) {
     const field = reader.next();
-    if (field === 7) {
+    if (field === FetchRequestField.partitions) {
       assertCount(partitions.length + 1);
       partitions.push(readFetchPartition(reader));
     } else readField(reader, field, fetchFields, ask);
@@ -104,10 +125,10 @@ export function decodeFetch(bytes: Uint8Array, assertCount: AssertCount): FetchR
 }
 
 const fetchPartitionFields: FieldTable<FetchPartitionParams> = {
-  1: property('target', 'topic_partition', readTopicPartition),
-  2: property('fetchOffset', 'fetch_offset', readUint53),
-  4: property('maxBytes', 'partition_max_bytes', readUint32),
-  5: property('leaderEpoch', 'current_leader_epoch', readUint32),
+  [FetchPartitionField.topicPartition]: property('target', 'topic_partition', readTopicPartition),
+  [FetchPartitionField.fetchOffset]: property('fetchOffset', 'fetch_offset', readUint53),
+  [FetchPartitionField.partitionMaxBytes]: property('maxBytes', 'partition_max_bytes', readUint32),
+  [FetchPartitionField.currentLeaderEpoch]: property('leaderEpoch', 'current_leader_epoch', readUint32),
 };
 
 function readFetchPartition(reader: WireReader): FetchPartitionParams {
@@ -146,13 +167,13 @@ const noBytes: Uint8Array = new Uint8Array(0);
 
 const fetchBatchFields: FieldTable<FetchBatchRequest> = {
   ...headFields,
-  4: property('cursor', 'cursor', readCursor),
-  5: property('start', 'start', readPosition),
-  6: property('maxWaitMs', 'max_wait', readDurationMs),
-  7: property('minBytes', 'min_bytes', readUint32),
-  8: property('maxBytes', 'max_bytes', readUint32),
-  9: property('isolationLevel', 'isolation_level', readUint32),
-  10: (reader, { acceptedCodecs }) => readCodecs(reader, acceptedCodecs),
+  [FetchBatchRequestField.cursor]: property('cursor', 'cursor', readCursor),
+  [FetchBatchRequestField.start]: property('start', 'start', readPosition),
+  [FetchBatchRequestField.maxWait]: property('maxWaitMs', 'max_wait', readDurationMs),
+  [FetchBatchRequestField.minBytes]: property('minBytes', 'min_bytes', readUint32),
+  [FetchBatchRequestField.maxBytes]: property('maxBytes', 'max_bytes', readUint32),
+  [FetchBatchRequestField.isolationLevel]: property('isolationLevel', 'isolation_level', readUint32),
+  [FetchBatchRequestField.acceptedCodecs]: (reader, { acceptedCodecs }) => readCodecs(reader, acceptedCodecs),
 };
 
 export function decodeFetchBatch(bytes: Uint8Array, assertCount: AssertCount): FetchBatchRequest {
@@ -170,7 +191,7 @@ export function decodeFetchBatch(bytes: Uint8Array, assertCount: AssertCount): F
   const reader = new WireReader(bytes);
   while (!reader.done) {
     const field = reader.next();
-    if (field === 3) {
+    if (field === FetchBatchRequestField.topics) {
       assertCount(topics.length + 1);
       topics.push(readText(reader, 'topics', nameBytesMax));
     } else readField(reader, field, fetchBatchFields, ask);
@@ -200,14 +221,14 @@ export interface SubscribeRequest {
 
 const subscribeFields: FieldTable<SubscribeRequest> = {
   ...headFields,
-  4: property('cursor', 'cursor', readCursor),
-  5: property('isolationLevel', 'isolation_level', readUint32),
-  6: (reader, { acceptedCodecs }) => readCodecs(reader, acceptedCodecs),
-  7: property('maxBytes', 'max_bytes', readUint32),
-  8: property('heartbeatMs', 'heartbeat_interval', readDurationMs),
-  9: property('maxAgeMs', 'max_age', readDurationMs),
-  10: property('groupId', 'group_id', text(nameBytesMax)),
-  17: property('replacesFetch', 'replaces_fetch', readBool),
+  [SubscribeRequestField.cursor]: property('cursor', 'cursor', readCursor),
+  [SubscribeRequestField.isolationLevel]: property('isolationLevel', 'isolation_level', readUint32),
+  [SubscribeRequestField.acceptedCodecs]: (reader, { acceptedCodecs }) => readCodecs(reader, acceptedCodecs),
+  [SubscribeRequestField.maxBytes]: property('maxBytes', 'max_bytes', readUint32),
+  [SubscribeRequestField.heartbeatInterval]: property('heartbeatMs', 'heartbeat_interval', readDurationMs),
+  [SubscribeRequestField.maxAge]: property('maxAgeMs', 'max_age', readDurationMs),
+  [SubscribeRequestField.groupId]: property('groupId', 'group_id', text(nameBytesMax)),
+  [SubscribeRequestField.replacesFetch]: property('replacesFetch', 'replaces_fetch', readBool),
 };
 
 /** A request that names a group does not have to list any partitions. */
@@ -227,7 +248,7 @@ export function decodeSubscribe(bytes: Uint8Array, assertCount: AssertCount): Su
   const reader = new WireReader(bytes);
   while (!reader.done) {
     const field = reader.next();
-    if (field === 3) {
+    if (field === SubscribeRequestField.partitions) {
       assertCount(partitions.length + 1);
       partitions.push(readSubscribePartition(reader));
     } else readField(reader, field, subscribeFields, ask);
@@ -237,9 +258,9 @@ export function decodeSubscribe(bytes: Uint8Array, assertCount: AssertCount): Su
 }
 
 const subscribePartitionFields: FieldTable<SubscribePartitionParams> = {
-  1: property('target', 'topic_partition', readTopicPartition),
-  2: property('start', 'start', readPosition),
-  3: property('topicId', 'topic_id', text(nameBytesMax)),
+  [SubscribePartitionField.topicPartition]: property('target', 'topic_partition', readTopicPartition),
+  [SubscribePartitionField.start]: property('start', 'start', readPosition),
+  [SubscribePartitionField.topicId]: property('topicId', 'topic_id', text(nameBytesMax)),
 };
 
 function readSubscribePartition(reader: WireReader): SubscribePartitionParams {
@@ -251,9 +272,11 @@ function readSubscribePartition(reader: WireReader): SubscribePartitionParams {
 function readPosition(reader: WireReader, name: string): Position {
   let position = earliest;
   visitFields(readMessage(reader, name), (field, value) => {
-    if (field === 1) position = { kind: 'offset', offset: readUint53(value, 'offset') };
-    else if (field === 2) position = { kind: 'time', timestampMs: readTimestampMs(value, 'timestamp') };
-    else if (field === 3) position = readUint32(value, 'boundary') === 2 ? { kind: 'latest' } : earliest;
+    if (field === StartPositionField.offset) position = { kind: 'offset', offset: readUint53(value, 'offset') };
+    else if (field === StartPositionField.timestamp)
+      position = { kind: 'time', timestampMs: readTimestampMs(value, 'timestamp') };
+    else if (field === StartPositionField.boundary)
+      position = readUint32(value, 'boundary') === OffsetBoundary.LATEST ? { kind: 'latest' } : earliest;
   });
   return position;
 }
@@ -312,14 +335,14 @@ export function fetchMessage(
     const { batches } = answer;
     const start = writer.length + batchBytes;
     const header = encodePartitionHeader(answer);
-    const { length } = writer.bytesHeader(3, header.length + batches.length).raw(header);
+    const { length } = writer.bytesHeader(FetchResponseField.partitions, header.length + batches.length).raw(header);
     if (answer.error === undefined) results.push(summaryOf(answer, start, length + batchBytes));
     if (batches.length === 0) continue;
     pieces.push(writer.finish().subarray(pieceStart), batches);
     pieceStart = length;
     batchBytes += batches.length;
   }
-  if (cursor !== undefined) writer.bytesField(4, cursor);
+  if (cursor !== undefined) writer.bytesField(FetchResponseField.cursor, cursor);
   const headers = writer.finish();
   if (headers.length > pieceStart) pieces.push(headers.subarray(pieceStart));
   const release = (): void => releaseAnswers(answers);
@@ -348,22 +371,27 @@ function summaryOf(answer: PartitionAnswer, start: number, batchesAt: number): P
 }
 
 const headerMemory = new Uint8Array(512);
+const errorFields = brokerErrorFieldsOf(FetchPartitionResponseField);
 
 /** Encodes a FetchPartitionResponse without its batches. The next call overwrites the result. */
 function encodePartitionHeader(partition: PartitionAnswer): Uint8Array {
   const { target, error } = partition;
   const writer = new WireWriter(headerMemory);
-  writer.bytesField(1, encodeTopicPartition(target));
-  if (error !== undefined) writeError(writer, error, { code: 2, message: 7, hint: 8 });
-  if (error instanceof UnreadableFrameError) writer.varintField(12, error.resumeOffset);
-  writer.varintField(3, partition.highWatermark);
-  writer.varintField(4, partition.lastStableOffset);
-  writer.varintField(5, partition.logStartOffset);
-  writer.varintField(9, partition.leaderEpoch);
+  writer.bytesField(FetchPartitionResponseField.topicPartition, encodeTopicPartition(target));
+  if (error !== undefined) writeError(writer, error, errorFields);
+  if (error instanceof UnreadableFrameError)
+    writer.varintField(FetchPartitionResponseField.resumeOffset, error.resumeOffset);
+  writer.varintField(FetchPartitionResponseField.highWatermark, partition.highWatermark);
+  writer.varintField(FetchPartitionResponseField.lastStableOffset, partition.lastStableOffset);
+  writer.varintField(FetchPartitionResponseField.logStartOffset, partition.logStartOffset);
+  writer.varintField(FetchPartitionResponseField.leaderEpoch, partition.leaderEpoch);
   for (const { producerId, firstOffset } of partition.aborted) {
-    writer.bytesField(11, WireWriter.transient(16).varint64Field(1, producerId).varintField(2, firstOffset).finish());
+    const start = writer.beginMessage(FetchPartitionResponseField.abortedTransactions);
+    writer.varint64Field(AbortedTransactionField.producerId, producerId);
+    writer.varintField(AbortedTransactionField.firstOffset, firstOffset);
+    writer.endMessage(start);
   }
-  return writer.varintField(10, partition.nextOffset).finish();
+  return writer.varintField(FetchPartitionResponseField.nextOffset, partition.nextOffset).finish();
 }
 
 /** A slight overestimate of the bytes that a partition adds to a response besides its batches. */

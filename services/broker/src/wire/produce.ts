@@ -3,6 +3,16 @@
  * Batches remain views of the request. For unbatched records, only the sizes and timestamps are read.
  */
 import {
+  ProduceBatchRequestField,
+  ProduceBatchResponseField,
+  ProducePartitionDataField,
+  ProducePartitionResponseField,
+  ProduceRequestField,
+  ProduceResponseField,
+  RecordErrorField,
+  TopicPartitionField,
+} from '@fleetmq/gen/internal';
+import {
   DomainError,
   encodeMs,
   type FieldTable,
@@ -26,6 +36,7 @@ import {
   writeText,
 } from '@fleetmq/shared';
 import {
+  brokerErrorFieldsOf,
   clientIdBytesMax,
   headFields,
   type ProduceSummary,
@@ -71,7 +82,7 @@ export function decodeProduce(request: Uint8Array): ProduceParams {
 export function readCorrelationId(request: Uint8Array): bigint {
   let correlationId = 0n;
   visitFields(new WireReader(request), (field, reader) => {
-    if (field === 9) correlationId = readUint64(reader, 'correlation_id');
+    if (field === ProduceRequestField.correlationId) correlationId = readUint64(reader, 'correlation_id');
   });
   return correlationId;
 }
@@ -95,12 +106,16 @@ export interface ProduceBatchParams {
 
 const produceBatchFields: FieldTable<ProduceBatchParams> = {
   ...headFields,
-  2: property('clientId', 'client_id', text(clientIdBytesMax)),
-  4: property('acks', 'acks', readUint32),
-  5: property('timeoutMs', 'timeout', readDurationMs),
-  6: property('customAckCount', 'custom_ack_count', readUint32),
-  7: property('transactionalId', 'transactional_id', text(transactionalIdBytesMax)),
-  8: property('trustsSequence', 'trusts_sequences', readBool),
+  [ProduceBatchRequestField.clientId]: property('clientId', 'client_id', text(clientIdBytesMax)),
+  [ProduceBatchRequestField.acks]: property('acks', 'acks', readUint32),
+  [ProduceBatchRequestField.timeout]: property('timeoutMs', 'timeout', readDurationMs),
+  [ProduceBatchRequestField.customAckCount]: property('customAckCount', 'custom_ack_count', readUint32),
+  [ProduceBatchRequestField.transactionalId]: property(
+    'transactionalId',
+    'transactional_id',
+    text(transactionalIdBytesMax),
+  ),
+  [ProduceBatchRequestField.trustsSequences]: property('trustsSequence', 'trusts_sequences', readBool),
 };
 
 /** Throws INVALID_REQUEST for a malformed ProduceBatchRequest, UNSUPPORTED_VERSION, or the error of `assertCount`. */
@@ -118,7 +133,7 @@ export function decodeProduceBatch(request: Uint8Array, assertCount: (count: num
   const reader = new WireReader(request);
   while (!reader.done) {
     const field = reader.next();
-    if (field === 3) {
+    if (field === ProduceBatchRequestField.partitions) {
       assertCount(entries.length + 1);
       entries.push(readEntry(reader));
     } else readField(reader, field, produceBatchFields, ask);
@@ -133,8 +148,8 @@ function readEntry(reader: WireReader): ProduceBatchEntry {
   let target = noTopicPartition;
   let batch = noBatch;
   visitFields(readMessage(reader, 'partitions'), (field, value) => {
-    if (field === 1) target = readTopicPartition(value);
-    else if (field === 2) batch = readBytes(value, 'batch');
+    if (field === ProducePartitionDataField.topicPartition) target = readTopicPartition(value);
+    else if (field === ProducePartitionDataField.batch) batch = readBytes(value, 'batch');
   });
   return { target, batch };
 }
@@ -150,6 +165,9 @@ export type ProduceOutcome =
     }
   | DomainError;
 
+const responseErrorFields = brokerErrorFieldsOf(ProduceResponseField);
+const partitionErrorFields = brokerErrorFieldsOf(ProducePartitionResponseField);
+
 function isError(outcome: ProduceOutcome): outcome is DomainError {
   return outcome instanceof Error;
 }
@@ -157,7 +175,10 @@ function isError(outcome: ProduceOutcome): outcome is DomainError {
 /** The field has the same number in ProduceResponse and ProducePartitionResponse. */
 function writeRecordErrors(writer: WireWriter, error: DomainError): void {
   for (const { index, message } of error instanceof InvalidRecords ? error.records : []) {
-    writer.bytesField(11, writeText(new WireWriter(128).varintField(1, index), 2, message).finish());
+    const start = writer.beginMessage(ProduceResponseField.recordErrors);
+    writer.varintField(RecordErrorField.index, index);
+    writeText(writer, RecordErrorField.message, message);
+    writer.endMessage(start);
   }
 }
 
@@ -165,17 +186,17 @@ function writeRecordErrors(writer: WireWriter, error: DomainError): void {
 export function encodeProduceAnswer(outcome: ProduceOutcome, correlationId: bigint): Uint8Array {
   const writer = WireWriter.transient(96);
   if (isError(outcome)) {
-    writeError(writer, outcome, { code: 1, message: 2, retriable: 8, retryAfter: 9, hint: 10 });
+    writeError(writer, outcome, responseErrorFields);
     writeRecordErrors(writer, outcome);
   } else {
-    writer.varintField(3, outcome.offset);
-    writer.bytesField(4, encodeMs(outcome.appendTimeMs));
-    writer.varintField(5, outcome.appendTimeMs);
-    writeText(writer, 6, String(outcome.leaderId));
-    writer.varintField(12, outcome.logStartOffset);
-    writer.varintField(13, Number(outcome.isDuplicate));
+    writer.varintField(ProduceResponseField.offset, outcome.offset);
+    writer.bytesField(ProduceResponseField.timestamp, encodeMs(outcome.appendTimeMs));
+    writer.varintField(ProduceResponseField.logAppendTime, outcome.appendTimeMs);
+    writeText(writer, ProduceResponseField.leaderId, String(outcome.leaderId));
+    writer.varintField(ProduceResponseField.logStartOffset, outcome.logStartOffset);
+    writer.varintField(ProduceResponseField.duplicate, Number(outcome.isDuplicate));
   }
-  return writer.varint64Field(7, correlationId).finish();
+  return writer.varint64Field(ProduceResponseField.correlationId, correlationId).finish();
 }
 
 /** Adds the summary to the result of `encodeProduceAnswer`. A gateway parses errors itself, which are rare. */
@@ -194,7 +215,7 @@ export function encodeProduceBatchAnswer(
 ): Uint8Array {
   const writer = WireWriter.transient(64 + 96 * entries.length);
   entries.forEach((entry, index) => {
-    const start = writer.beginMessage(3);
+    const start = writer.beginMessage(ProduceBatchResponseField.partitions);
     writePartitionOutcome(writer, entry.target, outcomes[index] as ProduceOutcome);
     writer.endMessage(start);
   });
@@ -202,16 +223,18 @@ export function encodeProduceBatchAnswer(
 }
 
 function writePartitionOutcome(writer: WireWriter, target: TopicPartitionName, outcome: ProduceOutcome): void {
-  const start = writer.beginMessage(1);
-  writeText(writer, 1, target.topic).varintField(2, target.partition).endMessage(start);
+  const start = writer.beginMessage(ProducePartitionResponseField.topicPartition);
+  writeText(writer, TopicPartitionField.topic, target.topic);
+  writer.varintField(TopicPartitionField.partition, target.partition);
+  writer.endMessage(start);
   if (isError(outcome)) {
-    writeError(writer, outcome, { code: 2, message: 3, hint: 8, retriable: 9, retryAfter: 10 });
+    writeError(writer, outcome, partitionErrorFields);
     writeRecordErrors(writer, outcome);
   } else {
-    writer.varintField(4, outcome.offset);
-    writer.varintField(5, outcome.appendTimeMs);
-    writer.varintField(6, outcome.logStartOffset);
-    writeText(writer, 7, String(outcome.leaderId));
-    writer.varintField(13, Number(outcome.isDuplicate));
+    writer.varintField(ProducePartitionResponseField.offset, outcome.offset);
+    writer.varintField(ProducePartitionResponseField.logAppendTimeMs, outcome.appendTimeMs);
+    writer.varintField(ProducePartitionResponseField.logStartOffset, outcome.logStartOffset);
+    writeText(writer, ProducePartitionResponseField.leaderId, String(outcome.leaderId));
+    writer.varintField(ProducePartitionResponseField.duplicate, Number(outcome.isDuplicate));
   }
 }

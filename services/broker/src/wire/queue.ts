@@ -15,6 +15,14 @@ import {
   type JobPosition as PositionMessage,
   type RetryJobsRequest,
 } from '@fleetmq/gen/client/queue';
+import {
+  AwaitJobsResponseField,
+  DurationField,
+  JobField,
+  JobPositionField,
+  ListJobsResponseField,
+  PollJobsResponseField,
+} from '@fleetmq/gen/internal';
 import type { QueueConfig } from '@fleetmq/metadata';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import {
@@ -233,31 +241,32 @@ export function descriptionToProto(description: QueueDescription): DescribeQueue
 /** Encodes a PollJobsResponse. */
 export function pollResponse(polled: Polled, { heartbeatMs = 0, coordinatorId = 0, waitedMs = 0 } = {}): Uint8Array {
   const { jobs, leaseMs, refusedReports, deadReports, cancelled, keepsResults } = polled;
-  const writer = writeTime(jobsWriter(jobs), 4, leaseMs);
+  const writer = writeTime(jobsWriter(jobs), PollJobsResponseField.lease, leaseMs);
   // `varintField` would omit the index 0.
-  for (const index of refusedReports) writer.varint(fieldTag(5, wireVarint)).varint(index);
-  if (heartbeatMs > 0) writeTime(writer, 6, heartbeatMs);
-  writer.varintField(7, Number(keepsResults));
-  for (const job of cancelled) writer.bytesField(8, positionWriter(job).finish());
-  for (const index of deadReports) writer.varint(fieldTag(9, wireVarint)).varint(index);
-  writer.varintField(10, Number(polled.hasLongDelays === true));
-  writer.varintField(11, Number(polled.allowsPrefetch === true));
-  writer.varintField(12, Number(polled.hasJobUpdates === true));
-  writer.varintField(13, coordinatorId);
-  if (waitedMs > 0) writeTime(writer, 14, waitedMs);
+  for (const index of refusedReports)
+    writer.varint(fieldTag(PollJobsResponseField.refusedReports, wireVarint)).varint(index);
+  if (heartbeatMs > 0) writeTime(writer, PollJobsResponseField.heartbeatInterval, heartbeatMs);
+  writer.varintField(PollJobsResponseField.keepsResults, Number(keepsResults));
+  for (const job of cancelled) writer.bytesField(PollJobsResponseField.cancelledJobs, positionWriter(job).finish());
+  for (const index of deadReports) writer.varint(fieldTag(PollJobsResponseField.deadReports, wireVarint)).varint(index);
+  writer.varintField(PollJobsResponseField.hasLongDelays, Number(polled.hasLongDelays === true));
+  writer.varintField(PollJobsResponseField.allowsPrefetch, Number(polled.allowsPrefetch === true));
+  writer.varintField(PollJobsResponseField.hasJobUpdates, Number(polled.hasJobUpdates === true));
+  writer.varintField(PollJobsResponseField.coordinatorId, coordinatorId);
+  if (waitedMs > 0) writeTime(writer, PollJobsResponseField.waited, waitedMs);
   return writer.finish();
 }
 
 /** Encodes an AwaitJobsResponse. */
 export function awaitResponse(jobs: readonly JobView<JobPosition>[], coordinatorId: number): Uint8Array {
-  return jobsWriter(jobs).varintField(4, coordinatorId).finish();
+  return jobsWriter(jobs).varintField(AwaitJobsResponseField.coordinatorId, coordinatorId).finish();
 }
 
 /** Encodes a ListJobsResponse or a GetJobResponse. */
 export function listResponse(jobs: readonly JobView<JobPosition>[], next?: JobPosition, nextMs?: number): Uint8Array {
   const writer = jobsWriter(jobs);
-  if (next !== undefined) writer.bytesField(4, positionWriter(next).finish());
-  if (nextMs !== undefined) writeTime(writer, 5, nextMs);
+  if (next !== undefined) writer.bytesField(ListJobsResponseField.next, positionWriter(next).finish());
+  if (nextMs !== undefined) writeTime(writer, ListJobsResponseField.nextTime, nextMs);
   return writer.finish();
 }
 
@@ -266,37 +275,45 @@ export function duplicateResponse(duplicate: boolean): Uint8Array {
   return toBinary(GetJobResponseSchema, create(GetJobResponseSchema, { duplicate }));
 }
 
-/** All responses have their jobs in field 3. */
+/** All responses have their jobs under the same field number. */
 function jobsWriter(jobs: readonly JobView<JobPosition>[]): WireWriter {
   const writer = WireWriter.transient(jobs.reduce((sum, { record }) => sum + (record?.length ?? 0) + 128, 32));
   for (const view of jobs) {
     const { job, status, addedMs, dueMs, attempt, expirations, error, stack, workerId, record, result } = view;
     const head = positionWriter(job);
-    head
-      .varintField(4, status === undefined ? 0 : allStates[status])
-      .varintField(5, attempt)
-      .varintField(6, expirations);
-    if (addedMs !== undefined) writeTime(head, 7, addedMs);
-    if (dueMs > 0) writeTime(head, 8, dueMs);
-    writeText(writeText(writeText(head, 9, error), 10, workerId), 11, stack);
-    if (result !== undefined) head.bytesField(12, result);
-    writeText(writeText(head, 13, view.id ?? ''), 14, view.progress ?? '').varintField(15, view.priority ?? 0);
-    head.varintField(16, Number(view.isReplaced === true)).varintField(17, Number(view.holdsQueue === true));
-    if (record !== undefined) head.bytesHeader(3, record.length);
-    writer.bytesHeader(3, head.length + (record?.length ?? 0)).raw(head.finish());
+    head.varintField(JobField.state, status === undefined ? 0 : allStates[status]);
+    head.varintField(JobField.attempt, attempt);
+    head.varintField(JobField.expiredLeases, expirations);
+    if (addedMs !== undefined) writeTime(head, JobField.addTime, addedMs);
+    if (dueMs > 0) writeTime(head, JobField.dueTime, dueMs);
+    writeText(head, JobField.error, error);
+    writeText(head, JobField.workerId, workerId);
+    writeText(head, JobField.stack, stack);
+    if (result !== undefined) head.bytesField(JobField.result, result);
+    writeText(head, JobField.id, view.id ?? '');
+    writeText(head, JobField.progress, view.progress ?? '');
+    head.varintField(JobField.priority, view.priority ?? 0);
+    head.varintField(JobField.replaced, Number(view.isReplaced === true));
+    head.varintField(JobField.holdsQueue, Number(view.holdsQueue === true));
+    if (record !== undefined) head.bytesHeader(JobField.record, record.length);
+    writer.bytesHeader(PollJobsResponseField.jobs, head.length + (record?.length ?? 0)).raw(head.finish());
     if (record !== undefined) writer.raw(record);
   }
   return writer;
 }
 
+/** A Job begins with the fields of a JobPosition. */
 function positionWriter({ partition, offset }: JobPosition): WireWriter {
-  return WireWriter.transient(128).varintField(1, partition).varintField(2, offset);
+  const writer = WireWriter.transient(128);
+  writer.varintField(JobPositionField.partition, partition);
+  writer.varintField(JobPositionField.offset, offset);
+  return writer;
 }
 
 /** A Timestamp and a Duration have the same fields. */
 function writeTime(writer: WireWriter, field: number, ms: number): WireWriter {
-  const time = WireWriter.transient(16).varintField(1, Math.floor(ms / 1_000));
-  return writer.bytesField(field, time.varintField(2, (ms % 1_000) * 1_000_000).finish());
+  const time = WireWriter.transient(16).varintField(DurationField.seconds, Math.floor(ms / 1_000));
+  return writer.bytesField(field, time.varintField(DurationField.nanos, (ms % 1_000) * 1_000_000).finish());
 }
 
 function refuse(text: string): never {

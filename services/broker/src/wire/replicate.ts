@@ -2,6 +2,7 @@
  * Encodes and decodes ReplicateDataRequest and ReplicateDataResponse (broker/replication.proto), leaving the stored
  * bytes untouched.
  */
+import { ReplicateDataRequestField, ReplicateDataResponseField } from '@fleetmq/gen/internal';
 import { readVersion } from '@fleetmq/metadata';
 import {
   type ErrorName,
@@ -57,12 +58,19 @@ const nothing: Uint8Array = new Uint8Array(0);
 export function encodeReplicate(message: ReplicateMessage): Uint8Array[] {
   const writer = WireWriter.transient(160);
   writeSender(writer, message);
-  writeText(writer, 6, message.topicId);
+  writeText(writer, ReplicateDataRequestField.topicId, message.topicId);
   writePosition(writer, message);
   const { batches, producerState } = message;
-  const pieces = batches.length === 0 ? [writer.finish()] : [writer.bytesHeader(11, batches.length).finish(), batches];
+  const pieces =
+    batches.length === 0
+      ? [writer.finish()]
+      : [writer.bytesHeader(ReplicateDataRequestField.batches, batches.length).finish(), batches];
   if (producerState.length === 0) return pieces;
-  return [...pieces, WireWriter.transient(8).bytesHeader(18, producerState.length).finish(), producerState];
+  return [
+    ...pieces,
+    WireWriter.transient(8).bytesHeader(ReplicateDataRequestField.producerState, producerState.length).finish(),
+    producerState,
+  ];
 }
 
 /** Copies messages that have the same sender and target into one request. `allocate` gets an estimate of its size. */
@@ -76,25 +84,25 @@ export function encodeReplicateGroup(
 }
 
 function writeSender(writer: WireWriter, message: ReplicateMessage): void {
-  writeText(writer, 2, message.clusterId);
-  writer.varintField(3, message.leaderId);
-  writer.varintField(4, message.leaderBrokerEpoch);
-  writer.varintField(5, message.targetId);
+  writeText(writer, ReplicateDataRequestField.clusterId, message.clusterId);
+  writer.varintField(ReplicateDataRequestField.leaderId, message.leaderId);
+  writer.varintField(ReplicateDataRequestField.leaderBrokerEpoch, message.leaderBrokerEpoch);
+  writer.varintField(ReplicateDataRequestField.targetId, message.targetId);
 }
 
 function writePosition(writer: WireWriter, message: ReplicateMessage): void {
-  writer.varintField(7, message.partition);
-  writer.varintField(8, message.leaderEpoch);
-  writer.varintField(9, message.baseOffset);
-  writer.varintField(10, message.previousEpoch);
-  writer.varintField(12, message.highWatermark);
-  writer.varintField(13, message.logStartOffset);
-  writer.varintField(14, message.correlationId);
-  writeBool(writer, 15, message.reset);
-  writer.varintField(16, message.leaderEndOffset);
-  writeBool(writer, 17, message.mayRebuild);
-  writer.varintField(19, message.sincePartitionEpoch);
-  writeBool(writer, 21, message.isReadByKey);
+  writer.varintField(ReplicateDataRequestField.partition, message.partition);
+  writer.varintField(ReplicateDataRequestField.leaderEpoch, message.leaderEpoch);
+  writer.varintField(ReplicateDataRequestField.baseOffset, message.baseOffset);
+  writer.varintField(ReplicateDataRequestField.previousEpoch, message.previousEpoch);
+  writer.varintField(ReplicateDataRequestField.highWatermark, message.highWatermark);
+  writer.varintField(ReplicateDataRequestField.logStartOffset, message.logStartOffset);
+  writer.varintField(ReplicateDataRequestField.correlationId, message.correlationId);
+  writeBool(writer, ReplicateDataRequestField.reset, message.reset);
+  writer.varintField(ReplicateDataRequestField.leaderEndOffset, message.leaderEndOffset);
+  writeBool(writer, ReplicateDataRequestField.mayRebuild, message.mayRebuild);
+  writer.varintField(ReplicateDataRequestField.sincePartitionEpoch, message.sincePartitionEpoch);
+  writeBool(writer, ReplicateDataRequestField.isReadByKey, message.isReadByKey);
 }
 
 /** The maximum size of a cluster ID or topic ID. */
@@ -102,40 +110,41 @@ const idBytesMax = 128;
 
 /** Only the first request of a group has these, because the access check reads the sender there. */
 const senderFields: FieldTable<ReplicateMessage> = {
-  1: readVersion,
-  2: property('clusterId', 'cluster_id', text(idBytesMax)),
-  3: property('leaderId', 'leader_id', readUint32),
-  4: property('leaderBrokerEpoch', 'leader_broker_epoch', readUint53),
-  5: property('targetId', 'target_id', readUint32),
+  [ReplicateDataRequestField.version]: readVersion,
+  [ReplicateDataRequestField.clusterId]: property('clusterId', 'cluster_id', text(idBytesMax)),
+  [ReplicateDataRequestField.leaderId]: property('leaderId', 'leader_id', readUint32),
+  [ReplicateDataRequestField.leaderBrokerEpoch]: property('leaderBrokerEpoch', 'leader_broker_epoch', readUint53),
+  [ReplicateDataRequestField.targetId]: property('targetId', 'target_id', readUint32),
 };
 
 const partitionFields: FieldTable<ReplicateMessage> = {
-  6: property('topicId', 'topic_id', text(idBytesMax)),
-  7: property('partition', 'partition', readUint32),
-  8: property('leaderEpoch', 'leader_epoch', readUint32),
-  9: property('baseOffset', 'base_offset', readUint53),
-  10: property('previousEpoch', 'previous_epoch', readUint32),
-  11: property('batches', 'batches', readBytes),
-  12: property('highWatermark', 'high_watermark', readUint53),
-  13: property('logStartOffset', 'log_start_offset', readUint53),
-  14: property('correlationId', 'correlation_id', readUint53),
-  15: property('reset', 'reset', readBool),
-  16: property('leaderEndOffset', 'leader_end_offset', readUint53),
-  17: property('mayRebuild', 'may_rebuild', readBool),
-  18: property('producerState', 'producer_state', readBytes),
-  19: property('sincePartitionEpoch', 'since_partition_epoch', readUint32),
-  21: property('isReadByKey', 'is_read_by_key', readBool),
+  [ReplicateDataRequestField.topicId]: property('topicId', 'topic_id', text(idBytesMax)),
+  [ReplicateDataRequestField.partition]: property('partition', 'partition', readUint32),
+  [ReplicateDataRequestField.leaderEpoch]: property('leaderEpoch', 'leader_epoch', readUint32),
+  [ReplicateDataRequestField.baseOffset]: property('baseOffset', 'base_offset', readUint53),
+  [ReplicateDataRequestField.previousEpoch]: property('previousEpoch', 'previous_epoch', readUint32),
+  [ReplicateDataRequestField.batches]: property('batches', 'batches', readBytes),
+  [ReplicateDataRequestField.highWatermark]: property('highWatermark', 'high_watermark', readUint53),
+  [ReplicateDataRequestField.logStartOffset]: property('logStartOffset', 'log_start_offset', readUint53),
+  [ReplicateDataRequestField.correlationId]: property('correlationId', 'correlation_id', readUint53),
+  [ReplicateDataRequestField.reset]: property('reset', 'reset', readBool),
+  [ReplicateDataRequestField.leaderEndOffset]: property('leaderEndOffset', 'leader_end_offset', readUint53),
+  [ReplicateDataRequestField.mayRebuild]: property('mayRebuild', 'may_rebuild', readBool),
+  [ReplicateDataRequestField.producerState]: property('producerState', 'producer_state', readBytes),
+  [ReplicateDataRequestField.sincePartitionEpoch]: property('sincePartitionEpoch', 'since_partition_epoch', readUint32),
+  [ReplicateDataRequestField.isReadByKey]: property('isReadByKey', 'is_read_by_key', readBool),
 };
 
 const requestLayout: GroupLayout<ReplicateMessage> = {
-  topicIdField: 6,
-  moreField: 20,
+  topicIdField: ReplicateDataRequestField.topicId,
+  moreField: ReplicateDataRequestField.more,
   firstFields: { ...senderFields, ...partitionFields },
   laterFields: partitionFields,
   write(writer, message) {
     writePosition(writer, message);
-    if (message.batches.length > 0) writer.bytesField(11, message.batches);
-    if (message.producerState.length > 0) writer.bytesField(18, message.producerState);
+    if (message.batches.length > 0) writer.bytesField(ReplicateDataRequestField.batches, message.batches);
+    if (message.producerState.length > 0)
+      writer.bytesField(ReplicateDataRequestField.producerState, message.producerState);
   },
   defaults: (previous) => ({
     clusterId: previous?.clusterId ?? '',
@@ -192,38 +201,38 @@ export function encodeReplicateAnswers(answers: readonly ReplicateAnswer[]): Uin
 function writeAnswer(writer: WireWriter, answer: ReplicateAnswer): void {
   if (answer.errorCode !== undefined) {
     const { errorCode, errorMessage } = toResultError({ code: answer.errorCode, message: answer.errorMessage });
-    writer.varintField(1, errorCode);
-    writeText(writer, 2, errorMessage);
+    writer.varintField(ReplicateDataResponseField.errorCode, errorCode);
+    writeText(writer, ReplicateDataResponseField.errorMessage, errorMessage);
   }
-  writer.varintField(3, answer.correlationId);
-  writer.varintField(5, answer.partition);
-  writer.varintField(6, answer.leaderEpoch);
-  writer.varintField(7, answer.durableEndOffset);
-  writeBool(writer, 8, answer.diverged);
-  writer.varintField(9, answer.divergingEpoch);
-  writer.varintField(10, answer.divergingEndOffset);
-  writer.varintField(11, answer.brokerEpoch);
-  writer.varintField(12, answer.endOffset);
+  writer.varintField(ReplicateDataResponseField.correlationId, answer.correlationId);
+  writer.varintField(ReplicateDataResponseField.partition, answer.partition);
+  writer.varintField(ReplicateDataResponseField.leaderEpoch, answer.leaderEpoch);
+  writer.varintField(ReplicateDataResponseField.durableEndOffset, answer.durableEndOffset);
+  writeBool(writer, ReplicateDataResponseField.diverged, answer.diverged);
+  writer.varintField(ReplicateDataResponseField.divergingEpoch, answer.divergingEpoch);
+  writer.varintField(ReplicateDataResponseField.divergingEndOffset, answer.divergingEndOffset);
+  writer.varintField(ReplicateDataResponseField.brokerEpoch, answer.brokerEpoch);
+  writer.varintField(ReplicateDataResponseField.endOffset, answer.endOffset);
 }
 
 const answerFields: FieldTable<ReplicateAnswer> = {
-  1: property('errorCode', 'error_code', readErrorCode),
-  2: property('errorMessage', 'error_message', readErrorMessage),
-  3: property('correlationId', 'correlation_id', readUint53),
-  4: property('topicId', 'topic_id', text(idBytesMax)),
-  5: property('partition', 'partition', readUint32),
-  6: property('leaderEpoch', 'leader_epoch', readUint32),
-  7: property('durableEndOffset', 'durable_end_offset', readUint53),
-  8: property('diverged', 'diverged', readBool),
-  9: property('divergingEpoch', 'diverging_epoch', readUint32),
-  10: property('divergingEndOffset', 'diverging_end_offset', readUint53),
-  11: property('brokerEpoch', 'broker_epoch', readUint53),
-  12: property('endOffset', 'end_offset', readUint53),
+  [ReplicateDataResponseField.errorCode]: property('errorCode', 'error_code', readErrorCode),
+  [ReplicateDataResponseField.errorMessage]: property('errorMessage', 'error_message', readErrorMessage),
+  [ReplicateDataResponseField.correlationId]: property('correlationId', 'correlation_id', readUint53),
+  [ReplicateDataResponseField.topicId]: property('topicId', 'topic_id', text(idBytesMax)),
+  [ReplicateDataResponseField.partition]: property('partition', 'partition', readUint32),
+  [ReplicateDataResponseField.leaderEpoch]: property('leaderEpoch', 'leader_epoch', readUint32),
+  [ReplicateDataResponseField.durableEndOffset]: property('durableEndOffset', 'durable_end_offset', readUint53),
+  [ReplicateDataResponseField.diverged]: property('diverged', 'diverged', readBool),
+  [ReplicateDataResponseField.divergingEpoch]: property('divergingEpoch', 'diverging_epoch', readUint32),
+  [ReplicateDataResponseField.divergingEndOffset]: property('divergingEndOffset', 'diverging_end_offset', readUint53),
+  [ReplicateDataResponseField.brokerEpoch]: property('brokerEpoch', 'broker_epoch', readUint53),
+  [ReplicateDataResponseField.endOffset]: property('endOffset', 'end_offset', readUint53),
 };
 
 const answerLayout: GroupLayout<ReplicateAnswer> = {
-  topicIdField: 4,
-  moreField: 13,
+  topicIdField: ReplicateDataResponseField.topicId,
+  moreField: ReplicateDataResponseField.more,
   firstFields: answerFields,
   laterFields: answerFields,
   write: writeAnswer,

@@ -2,12 +2,14 @@
  * Encodes a WatchMetadata response. All watchers receive the same events and snapshots, so these arrive already
  * encoded, and a response is a few bytes of its own around the shared pieces.
  */
+
 import { toBinary } from '@bufbuild/protobuf';
 import { type RaftPeer, RaftPeerSchema } from '@fleetmq/gen/controller/raft';
+import { WatchMetadataResponseField } from '@fleetmq/gen/internal';
 import { type MetadataVersion, type Term, WireWriter } from '@fleetmq/shared';
 
 /** The protobuf field number of `events`. */
-export const eventsField = 4;
+export const eventsField: number = WatchMetadataResponseField.events;
 
 export interface WatchMessage {
   readonly version: MetadataVersion;
@@ -28,14 +30,19 @@ export interface WatchMessage {
 /** Returns the pieces that, concatenated, form a WatchMetadataResponse. */
 export function encodeWatchMessage(message: WatchMessage): Uint8Array[] {
   const { version, stamp, term, leaderId, events, controllers, snapshot, hasMoreParts } = message;
-  const head = new WireWriter(32).varintField(1, version).varintField(2, term);
+  const head = new WireWriter(32);
+  head.varintField(WatchMetadataResponseField.version, version);
+  head.varintField(WatchMetadataResponseField.term, term);
   if (snapshot !== undefined) {
     let length = 0;
     for (const piece of snapshot) length += piece.length;
-    head.bytesHeader(3, length);
+    head.bytesHeader(WatchMetadataResponseField.snapshot, length);
   }
-  const tail = new WireWriter(64).varintField(5, hasMoreParts === true ? 1 : 0).varintField(6, leaderId);
-  for (const each of controllers) tail.bytesField(7, toBinary(RaftPeerSchema, each));
-  tail.varintField(8, stamp);
+  const tail = new WireWriter(64);
+  tail.varintField(WatchMetadataResponseField.snapshotPart, hasMoreParts === true ? 1 : 0);
+  tail.varintField(WatchMetadataResponseField.leaderId, leaderId);
+  for (const each of controllers)
+    tail.bytesField(WatchMetadataResponseField.controllers, toBinary(RaftPeerSchema, each));
+  tail.varintField(WatchMetadataResponseField.versionStamp, stamp);
   return [head.finish(), ...(snapshot ?? []), ...events, tail.finish()];
 }

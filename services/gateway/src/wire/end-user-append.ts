@@ -2,6 +2,7 @@
  * Reads an end user's AppendRequest and encodes it again. Only the fields that are named here reach the leader, so it cannot
  * find anything in the request that the gateway has not checked.
  */
+import { AppendRequestField, HeaderField, RecordField } from '@fleetmq/gen/internal';
 import { defaultBatchLimits, type RecordHeader } from '@fleetmq/record';
 import {
   encodeTopicPartition,
@@ -36,32 +37,44 @@ export interface EndUserAppend {
   readonly copied: Map<number, Uint8Array>;
 }
 
-/** The version, client ID, timeout, topic ID and conditions. */
-const copiedFields = [1, 2, 7, 30, 31, 32, 34, 35];
+const copiedFields: readonly number[] = [
+  AppendRequestField.version,
+  AppendRequestField.clientId,
+  AppendRequestField.timeout,
+  AppendRequestField.expectedOffset,
+  AppendRequestField.anyOffset,
+  AppendRequestField.topicId,
+  AppendRequestField.retainedOffset,
+  AppendRequestField.unchangedKeys,
+];
 const recordsMax = 10_000;
 
 const recordFields: FieldTable<PlainRecord> = {
-  1: property('key', 'key', readBytes),
-  2: property('value', 'value', readBytes),
-  3(reader, { headers }) {
+  [RecordField.key]: property('key', 'key', readBytes),
+  [RecordField.value]: property('value', 'value', readBytes),
+  [RecordField.headers](reader, { headers }) {
     const { headersMax } = defaultBatchLimits;
     if (headers.push(readHeader(reader)) > headersMax) throw invalid(`a record may have at most ${headersMax} headers`);
   },
 };
 
 const requestFields: FieldTable<EndUserAppend> = {
-  4(reader, { records }) {
+  [AppendRequestField.records](reader, { records }) {
     if (records.length === recordsMax) throw invalid(`an end user may append at most ${recordsMax} records at once`);
     const record: PlainRecord = { key: undefined, value: undefined, headers: [] };
     records.push(readFields(readMessage(reader, 'records'), recordFields, record));
   },
-  8: property('idempotencyKey', 'idempotency_key', text(defaultBatchLimits.idempotencyKeyBytesMax)),
-  10(reader) {
+  [AppendRequestField.idempotencyKey]: property(
+    'idempotencyKey',
+    'idempotency_key',
+    text(defaultBatchLimits.idempotencyKeyBytesMax),
+  ),
+  [AppendRequestField.producerId](reader) {
     // Producer IDs can be guessed, so a page could fence a backend.
     if (readUint64(reader, 'producer_id') !== 0n)
       throw invalid('an end user cannot set producer_id: use idempotency_key');
   },
-  33: property('partitionCount', 'partition_count', readUint32),
+  [AppendRequestField.partitionCount]: property('partitionCount', 'partition_count', readUint32),
 };
 
 /** Throws INVALID_REQUEST. */
@@ -78,15 +91,22 @@ export function readEndUserAppend(request: Uint8Array): EndUserAppend {
 }
 
 export function encodeEndUserAppend(target: TopicPartitionName, append: EndUserAppend): Uint8Array {
-  const writer = WireWriter.transient(1_024).bytesField(3, encodeTopicPartition(target));
+  const writer = WireWriter.transient(1_024);
+  writer.bytesField(AppendRequestField.topicPartition, encodeTopicPartition(target));
   for (const bytes of append.copied.values()) writer.raw(bytes);
   for (const { key, value, headers } of append.records) {
     const record = WireWriter.transient(128 + (value?.length ?? 0));
-    if (key !== undefined) record.bytesField(1, key);
-    if (value !== undefined) record.bytesField(2, value);
-    for (const header of headers)
-      record.bytesField(3, writeText(WireWriter.transient(64), 1, header.key).bytesField(2, header.value).finish());
-    writer.bytesField(4, record.finish());
+    if (key !== undefined) record.bytesField(RecordField.key, key);
+    if (value !== undefined) record.bytesField(RecordField.value, value);
+    for (const header of headers) {
+      const start = record.beginMessage(RecordField.headers);
+      writeText(record, HeaderField.key, header.key);
+      record.bytesField(HeaderField.value, header.value);
+      record.endMessage(start);
+    }
+    writer.bytesField(AppendRequestField.records, record.finish());
   }
-  return writeText(writer, 8, append.idempotencyKey).varintField(33, append.partitionCount).finish();
+  writeText(writer, AppendRequestField.idempotencyKey, append.idempotencyKey);
+  writer.varintField(AppendRequestField.partitionCount, append.partitionCount);
+  return writer.finish();
 }

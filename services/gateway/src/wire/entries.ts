@@ -6,6 +6,18 @@
  * Invariants: joining the parts of a request gives an equivalent message, apart from fields that the caller chose to
  * drop, and each entry has exactly one result.
  */
+import {
+  FetchPartitionResponseField,
+  FetchRequestField,
+  FetchResponseField,
+  ListOffsetsPartitionResponseField,
+  ListOffsetsRequestField,
+  ListOffsetsResponseField,
+  ProduceBatchRequestField,
+  ProduceBatchResponseField,
+  ProducePartitionDataField,
+  ProducePartitionResponseField,
+} from '@fleetmq/gen/internal';
 import { readVersion } from '@fleetmq/metadata';
 import {
   DomainError,
@@ -24,8 +36,9 @@ import {
   WireWriter,
   writeError,
 } from '@fleetmq/shared';
+import { errorFieldsOf } from '@fleetmq/shared/internal';
 
-/** The field numbers of a multi-partition call. The topic and partition are always field 1 of an entry or result. */
+/** The field numbers in which multi-partition calls differ. The version, the partition and a response's error are where Fetch has them. */
 export interface CallLayout {
   /** The repeated field that holds the request's entries. */
   readonly entries: number;
@@ -36,13 +49,21 @@ export interface CallLayout {
 }
 
 export const produceBatchLayout: CallLayout = {
-  entries: 3,
-  results: 3,
-  error: { code: 2, message: 3, retriable: 9, retryAfter: 10 },
+  entries: ProduceBatchRequestField.partitions,
+  results: ProduceBatchResponseField.partitions,
+  error: errorFieldsOf(ProducePartitionResponseField),
 };
-export const fetchLayout: CallLayout = { entries: 7, results: 3, error: { code: 2, message: 7 } };
-/** The layout of ListOffsets and DeleteRecords. */
-export const offsetsLayout: CallLayout = { entries: 3, results: 3, error: { code: 2, message: 3 } };
+export const fetchLayout: CallLayout = {
+  entries: FetchRequestField.partitions,
+  results: FetchResponseField.partitions,
+  error: errorFieldsOf(FetchPartitionResponseField),
+};
+/** DeleteRecords has this layout too. */
+export const offsetsLayout: CallLayout = {
+  entries: ListOffsetsRequestField.partitions,
+  results: ListOffsetsResponseField.partitions,
+  error: errorFieldsOf(ListOffsetsPartitionResponseField),
+};
 
 /** One partition's entry in a request. */
 export interface Entry extends TopicPartitionName {
@@ -76,7 +97,7 @@ export function splitRequest(request: Uint8Array, layout: CallLayout, options: S
     from = end;
   };
   visitFields(new WireReader(request), (field, reader, start) => {
-    if (field === 1) readVersion(reader);
+    if (field === FetchRequestField.version) readVersion(reader);
     else if (field === layout.entries) {
       if (entries.length === entriesMax) throw tooMany(entries.length + 1, entriesMax);
       const content = readBytes(reader, 'partitions');
@@ -103,7 +124,7 @@ function tooMany(count: number, max: number): DomainError {
 function targetOf(message: Uint8Array): TopicPartitionName {
   let target = noTopicPartition;
   visitFields(new WireReader(message), (field, reader) => {
-    if (field === 1) target = readTopicPartition(reader);
+    if (field === FetchPartitionResponseField.topicPartition) target = readTopicPartition(reader);
   });
   return target;
 }
@@ -139,8 +160,8 @@ export function splitAnswer(answer: Uint8Array, layout: CallLayout): SplitAnswer
   let message = '';
   visitFields(new WireReader(answer), (field, reader) => {
     if (field === layout.results) results.push(readResult(readBytes(reader, 'partitions'), layout));
-    else if (field === 1) code = readErrorCode(reader);
-    else if (field === 2) message = readErrorMessage(reader);
+    else if (field === FetchResponseField.errorCode) code = readErrorCode(reader);
+    else if (field === FetchResponseField.errorMessage) message = readErrorMessage(reader);
   });
   return { error: code === undefined ? undefined : new DomainError(code, message), results };
 }
@@ -157,7 +178,8 @@ export function readResult(content: Uint8Array, { error }: CallLayout): Result {
 
 /** Encodes the result of an entry that failed in the gateway, with the layout's field numbers. */
 export function errorResult(entry: TopicPartitionName, error: DomainError, layout: CallLayout): Uint8Array {
-  const writer = WireWriter.transient(128).bytesField(1, encodeTopicPartition(entry));
+  const writer = WireWriter.transient(128);
+  writer.bytesField(FetchPartitionResponseField.topicPartition, encodeTopicPartition(entry));
   return writeError(writer, error, layout.error).finish();
 }
 
@@ -171,4 +193,13 @@ export function joinAnswer(results: readonly Uint8Array[], layout: CallLayout): 
   const pieces: Uint8Array[] = [];
   for (const content of results) pieces.push(fieldHeader(layout.results, content.length), content);
   return pieces;
+}
+
+/** Writes one entry of a ProduceBatchRequest, and copies its batch. */
+export function writeProduceEntry(writer: WireWriter, target: TopicPartitionName, batch: Uint8Array): void {
+  const head = WireWriter.transient(target.topic.length + 48);
+  head.bytesField(ProducePartitionDataField.topicPartition, encodeTopicPartition(target));
+  head.bytesHeader(ProducePartitionDataField.batch, batch.length);
+  writer.bytesHeader(ProduceBatchRequestField.partitions, head.length + batch.length);
+  writer.raw(head.finish()).raw(batch);
 }

@@ -6,6 +6,7 @@
  * Invariants: the response has one result per entry, in order. An emptied result has the requested offset as its next
  * offset. The first partition with data, in the current rotation, is never emptied, however large it is.
  */
+import { FetchPartitionField, FetchPartitionResponseField, FetchRequestField } from '@fleetmq/gen/internal';
 import {
   DomainError,
   type ErrorName,
@@ -63,10 +64,11 @@ export function readFetch(request: Uint8Array, bounds: FetchBounds): FetchParams
     entriesMax: bounds.partitionsMax,
     take(field, reader) {
       // An encoder may sign-extend -1 to 64 bits, which protobuf truncates.
-      if (field === 3) replicaId = Number(BigInt.asUintN(32, readUint64(reader, 'replica_id')));
-      else if (field === 4) budget.maxWaitMs = readDurationMs(reader, 'max_wait');
-      else if (field === 5) budget.minBytes = readUint32(reader, 'min_bytes');
-      else if (field === 6) budget.maxBytes = readUint32(reader, 'max_bytes');
+      if (field === FetchRequestField.replicaId)
+        replicaId = Number(BigInt.asUintN(32, readUint64(reader, 'replica_id')));
+      else if (field === FetchRequestField.maxWait) budget.maxWaitMs = readDurationMs(reader, 'max_wait');
+      else if (field === FetchRequestField.minBytes) budget.minBytes = readUint32(reader, 'min_bytes');
+      else if (field === FetchRequestField.maxBytes) budget.maxBytes = readUint32(reader, 'max_bytes');
     },
   });
   // Consumers that follow Kafka's convention send -1.
@@ -90,14 +92,18 @@ export function fetchParamsOf(
   bounds: Omit<FetchBounds, 'partitionsMax'> = fetchBounds,
 ): FetchParams {
   const { clientId = '', maxWaitMs = 0, minBytes = 0, maxBytes = 0 } = wanted;
-  const common = new WireWriter(32).textField(2, clientId).varintField(8, wanted.isolationLevel);
-  const codecs = common.beginMessage(9);
+  const common = new WireWriter(32);
+  common.textField(FetchRequestField.clientId, clientId);
+  common.varintField(FetchRequestField.isolationLevel, wanted.isolationLevel);
+  const codecs = common.beginMessage(FetchRequestField.acceptedCodecs);
   for (const codec of wanted.acceptedCodecs) common.varint(codec);
   common.endMessage(codecs);
   const entries = wanted.partitions.map((each): Entry => {
     const { topic, partition } = each;
-    const writer = new WireWriter(32 + topic.length).bytesField(1, encodeTopicPartition(each));
-    writer.varintField(2, each.offset).varintField(4, each.maxBytes ?? 0);
+    const writer = new WireWriter(32 + topic.length);
+    writer.bytesField(FetchPartitionField.topicPartition, encodeTopicPartition(each));
+    writer.varintField(FetchPartitionField.fetchOffset, each.offset);
+    writer.varintField(FetchPartitionField.partitionMaxBytes, each.maxBytes ?? 0);
     const content = writer.finish();
     const field = new WireWriter(4 + content.length).bytesField(fetchLayout.entries, content).finish();
     return { topic, partition, content, field };
@@ -130,15 +136,17 @@ export function shareOf(budget: FetchBudget, leaders: number): FetchBudget {
 /** Encodes a budget as FetchRequest fields. */
 export function encodeBudget(budget: FetchBudget): Uint8Array {
   const writer = WireWriter.transient(32);
-  if (budget.maxWaitMs > 0) writer.bytesField(4, encodeMs(budget.maxWaitMs));
-  return writer.varintField(5, budget.minBytes).varintField(6, budget.maxBytes).finish();
+  if (budget.maxWaitMs > 0) writer.bytesField(FetchRequestField.maxWait, encodeMs(budget.maxWaitMs));
+  writer.varintField(FetchRequestField.minBytes, budget.minBytes);
+  writer.varintField(FetchRequestField.maxBytes, budget.maxBytes);
+  return writer.finish();
 }
 
 /** Returns the `fetch_offset` of a FetchPartition. */
 export function fetchOffsetOf(entry: Entry): number {
   let offset = 0;
   visitFields(new WireReader(entry.content), (field, reader) => {
-    if (field === 2) offset = readUint53(reader, 'fetch_offset');
+    if (field === FetchPartitionField.fetchOffset) offset = readUint53(reader, 'fetch_offset');
   });
   return offset;
 }
@@ -163,12 +171,13 @@ export function summarize(content: Uint8Array): FetchSummary {
   let highWatermark = 0;
   let lastStableOffset = 0;
   visitFields(new WireReader(content), (field, reader) => {
-    if (field === 6) dataBytes += readBytes(reader, 'batches').length;
-    else if (field === 2) code = readErrorCode(reader);
-    else if (field === 10) nextOffset = readUint53(reader, 'next_offset');
-    else if (field === 3) highWatermark = readUint53(reader, 'high_watermark');
-    else if (field === 4) lastStableOffset = readUint53(reader, 'last_stable_offset');
-    else if (field === 7) message = readErrorMessage(reader);
+    if (field === FetchPartitionResponseField.batches) dataBytes += readBytes(reader, 'batches').length;
+    else if (field === FetchPartitionResponseField.errorCode) code = readErrorCode(reader);
+    else if (field === FetchPartitionResponseField.nextOffset) nextOffset = readUint53(reader, 'next_offset');
+    else if (field === FetchPartitionResponseField.highWatermark) highWatermark = readUint53(reader, 'high_watermark');
+    else if (field === FetchPartitionResponseField.lastStableOffset)
+      lastStableOffset = readUint53(reader, 'last_stable_offset');
+    else if (field === FetchPartitionResponseField.errorMessage) message = readErrorMessage(reader);
   });
   return { code: code ?? 'OK', message, dataBytes, nextOffset, highWatermark, lastStableOffset };
 }
@@ -184,16 +193,19 @@ export function readFetchResult(content: Uint8Array): FetchResult {
   let [logStartOffset, resumeOffset] = [0, 0];
   const batches: Uint8Array[] = [];
   visitFields(new WireReader(content), (field, reader) => {
-    if (field === 5) logStartOffset = readUint53(reader, 'log_start_offset');
-    else if (field === 6) batches.push(readBytes(reader, 'batches'));
-    else if (field === 12) resumeOffset = readUint53(reader, 'resume_offset');
+    if (field === FetchPartitionResponseField.logStartOffset) logStartOffset = readUint53(reader, 'log_start_offset');
+    else if (field === FetchPartitionResponseField.batches) batches.push(readBytes(reader, 'batches'));
+    else if (field === FetchPartitionResponseField.resumeOffset) resumeOffset = readUint53(reader, 'resume_offset');
   });
   return { ...summarize(content), logStartOffset, resumeOffset, batches };
 }
 
 /** Adds to a failed result the offset after the batches that cannot be read. */
 export function withResumeOffset(content: Uint8Array, resumeOffset: number): Uint8Array {
-  return WireWriter.transient(128).raw(content).varintField(12, resumeOffset).finish();
+  const writer = WireWriter.transient(128);
+  writer.raw(content);
+  writer.varintField(FetchPartitionResponseField.resumeOffset, resumeOffset);
+  return writer.finish();
 }
 
 /** Returns the result without its batches, with `offset` as the next offset so that the consumer fetches them again. */
@@ -201,10 +213,13 @@ export function withoutBatches(content: Uint8Array, offset: number): Uint8Array 
   const writer = WireWriter.transient(128);
   visitFields(new WireReader(content), (field, reader, start) => {
     reader.skip(reader.wireType);
-    const isLeftOut = field === 6 || field === 10 || field === 11;
+    const isLeftOut =
+      field === FetchPartitionResponseField.batches ||
+      field === FetchPartitionResponseField.nextOffset ||
+      field === FetchPartitionResponseField.abortedTransactions;
     if (!isLeftOut) writer.raw(content.subarray(start, reader.position));
   });
-  return writer.varintField(10, offset).finish();
+  return writer.varintField(FetchPartitionResponseField.nextOffset, offset).finish();
 }
 
 /** A result and the offset that was requested. */

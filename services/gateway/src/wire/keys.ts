@@ -6,6 +6,13 @@ import {
   type KeySelection as KeySelectionMessage,
   SubscribeKeysRequestSchema,
 } from '@fleetmq/gen/client/keys';
+import {
+  FetchPartitionResponseField,
+  FetchResponseField,
+  FindLastResponseField,
+  HistoryResponseField,
+  UnfinishedPartitionField,
+} from '@fleetmq/gen/internal';
 import type { TopicImage } from '@fleetmq/metadata';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import { openBatch, viewRecords } from '@fleetmq/record';
@@ -169,13 +176,15 @@ export function encodeResultHead(
   end: number,
   recordBytes: number,
 ): Uint8Array[] {
-  const writer = WireWriter.transient(place.length + 24).bytesField(1, place);
-  const head = writer.varintField(3, end).varintField(10, nextOffset).finish();
+  const writer = WireWriter.transient(place.length + 24).bytesField(FetchPartitionResponseField.topicPartition, place);
+  writer.varintField(FetchPartitionResponseField.highWatermark, end);
+  writer.varintField(FetchPartitionResponseField.nextOffset, nextOffset);
+  const head = writer.finish();
   return [fieldHeader(fetchLayout.results, head.length + recordBytes), head];
 }
 
 export function encodePartitionCount(count: number): Uint8Array {
-  return WireWriter.transient(8).varintField(7, count).finish();
+  return WireWriter.transient(8).varintField(FetchResponseField.partitionCount, count).finish();
 }
 
 /** Whether the one record in an entry of `batches` has no value. */
@@ -188,13 +197,15 @@ export function isTombstone(frame: Uint8Array): boolean {
 
 export function encodeDeniedKeys(keys: readonly string[]): Uint8Array {
   const writer = new WireWriter();
-  for (const key of keys) writer.bytesField(8, fromLatin1(key));
+  for (const key of keys) writer.bytesField(FetchResponseField.deniedKeys, fromLatin1(key));
   return writer.finish();
 }
 
 export function encodeLast({ offsets, isPartial, laterOffsets }: LastOffsets): Uint8Array {
-  const writer = writeOffsets(new WireWriter(), 3, offsets).varintField(4, Number(isPartial));
-  if (laterOffsets !== undefined) writeOffsets(writer, 5, laterOffsets);
+  const writer = new WireWriter();
+  writeOffsets(writer, FindLastResponseField.offsets, offsets);
+  writer.varintField(FindLastResponseField.partial, Number(isPartial));
+  if (laterOffsets !== undefined) writeOffsets(writer, FindLastResponseField.laterOffsets, laterOffsets);
   return writer.finish();
 }
 
@@ -203,17 +214,19 @@ export function encodeHistory(page: HistoryPage): Uint8Array {
   const writer = new WireWriter(1_024);
   for (const { partition, frames } of runsOf(page.records)) {
     const start = writer.beginMessage(fetchLayout.results);
-    writer.bytesField(1, encodeTopicPartition({ topic, partition }));
+    writer.bytesField(FetchPartitionResponseField.topicPartition, encodeTopicPartition({ topic, partition }));
     for (const frame of frames) writer.raw(frame);
     writer.endMessage(start);
   }
-  writer.textField(9, topicId);
-  writeOffsets(writer, 10, page.startOffsets);
-  writeOffsets(writer, 11, page.endOffsets);
-  writer.varintField(12, Number(page.hasOlder));
+  writer.textField(HistoryResponseField.topicId, topicId);
+  writeOffsets(writer, HistoryResponseField.startOffsets, page.startOffsets);
+  writeOffsets(writer, HistoryResponseField.endOffsets, page.endOffsets);
+  writer.varintField(HistoryResponseField.hasOlder, Number(page.hasOlder));
   for (const { partition, continuation = new Uint8Array(0) } of page.unfinished) {
-    const start = writer.beginMessage(13);
-    writer.varintField(1, partition).bytesField(2, continuation).endMessage(start);
+    const start = writer.beginMessage(HistoryResponseField.unfinished);
+    writer.varintField(UnfinishedPartitionField.partition, partition);
+    writer.bytesField(UnfinishedPartitionField.continuation, continuation);
+    writer.endMessage(start);
   }
   return writer.finish();
 }

@@ -1,7 +1,8 @@
 /** Converts the messages of a bulk load, and encodes its checkpoints and its writes. */
+
 import { create, toBinary } from '@bufbuild/protobuf';
-import { ProduceBatchRequestSchema } from '@fleetmq/gen/client/producer';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
+import { ProduceBatchRequestField } from '@fleetmq/gen/internal';
 import {
   type BulkLoadChunk,
   type BulkLoadHeader,
@@ -9,14 +10,14 @@ import {
   LoadChunkResponseSchema,
 } from '@fleetmq/gen/streaming/stream';
 import { columnNames } from '@fleetmq/record/rows';
-import { type Checksum, DomainError, encodeTopicPartition, toResultError, WireWriter } from '@fleetmq/shared';
+import { type Checksum, DomainError, toResultError, WireWriter } from '@fleetmq/shared';
 import { z } from 'zod';
 import { type Checkpoint, noProgress } from '../domain/load/checkpoint.ts';
 import type { Chunk } from '../domain/load/input.ts';
 import type { BuiltBatch } from '../domain/load/plan.ts';
 import { InputFault, invalid } from '../domain/load/rows.ts';
 import type { LoadSpec } from '../domain/load/spec.ts';
-import { produceBatchLayout } from './entries.ts';
+import { writeProduceEntry } from './entries.ts';
 
 export const chunkBytesMax = 1024 * 1024;
 
@@ -74,14 +75,13 @@ export function encodeLoadResponse(
 /** Encodes a ProduceBatchRequest. */
 export function encodeProduceBatch({ topic, needsMajority }: LoadSpec, batches: readonly BuiltBatch[]): Uint8Array {
   const writer = new WireWriter(batches.reduce((total, { bytes }) => total + bytes.length + topic.length + 32, 8));
-  for (const { partition, bytes } of batches) {
-    const target = encodeTopicPartition({ topic, partition });
-    const head = new WireWriter().bytesField(1, target).bytesHeader(2, bytes.length).finish();
-    writer.bytesHeader(produceBatchLayout.entries, head.length + bytes.length);
-    writer.raw(head).raw(bytes);
-  }
-  writer.varintField(ProduceBatchRequestSchema.field.trustsSequences.number, 1);
-  return writer.varintField(4, needsMajority ? AcknowledgmentLevel.ACK_MAJORITY : AcknowledgmentLevel.ACK_ALL).finish();
+  for (const { partition, bytes } of batches) writeProduceEntry(writer, { topic, partition }, bytes);
+  writer.varintField(ProduceBatchRequestField.trustsSequences, 1);
+  writer.varintField(
+    ProduceBatchRequestField.acks,
+    needsMajority ? AcknowledgmentLevel.ACK_MAJORITY : AcknowledgmentLevel.ACK_ALL,
+  );
+  return writer.finish();
 }
 
 const count = z.int().nonnegative();

@@ -3,7 +3,15 @@
  * retry is safe if the broker can detect a duplicate, by producer ID and sequence number or by idempotency key.
  */
 
-import { ProduceRequestSchema } from '@fleetmq/gen/client/producer';
+import {
+  AppendRequestField,
+  ProduceBatchRequestField,
+  ProducePartitionDataField,
+  ProduceRequestField,
+  ProduceResponseField,
+  RecordBatchField,
+  RecordBatchTag,
+} from '@fleetmq/gen/internal';
 import {
   concatBytes,
   type DomainError,
@@ -17,10 +25,15 @@ import {
   visitFields,
   WireReader,
   WireWriter,
-  wireBytes,
   writeError,
 } from '@fleetmq/shared';
-import { produceRequests, produceResponses, readUnchangedKeys, type UnchangedKeys } from '@fleetmq/shared/internal';
+import {
+  errorFieldsOf,
+  produceRequests,
+  produceResponses,
+  readUnchangedKeys,
+  type UnchangedKeys,
+} from '@fleetmq/shared/internal';
 import type { ProduceHead } from '../domain/produce-pipeline.ts';
 import { type Entry, produceBatchLayout, type SplitRequest, splitRequest } from './entries.ts';
 
@@ -44,7 +57,7 @@ export function readProduce(request: Uint8Array): ProduceHead {
 /** Returns the request for another attempt after one that may have been written. The leader would otherwise number it again. */
 export function asRetry(head: ProduceHead): ProduceHead {
   if (head.summary?.baseSequence !== 0 || head.summary.batch !== undefined) return head;
-  const field = new WireWriter(8).varintField(ProduceRequestSchema.field.isRetry.number, 1).finish();
+  const field = new WireWriter(8).varintField(ProduceRequestField.isRetry, 1).finish();
   return { ...head, request: concatBytes([head.request, field]), summary: { ...head.summary, isRetry: true } };
 }
 
@@ -59,8 +72,8 @@ export function readAppend(request: Uint8Array): AppendHead {
   let topicId = '';
   let unchanged: UnchangedKeys | undefined;
   visitFields(new WireReader(request), (field, reader) => {
-    if (field === 32) topicId = text(64)(reader, 'topic_id');
-    else if (field === 35) unchanged = readUnchangedKeys(reader);
+    if (field === AppendRequestField.topicId) topicId = text(64)(reader, 'topic_id');
+    else if (field === AppendRequestField.unchangedKeys) unchanged = readUnchangedKeys(reader);
   });
   return { ...readProduce(request), topicId, unchanged };
 }
@@ -78,7 +91,7 @@ export function readProduceBatch(request: Uint8Array, entriesMax: number): Produ
   let timeoutMs: number | undefined;
   for (const part of split.common) {
     visitFields(new WireReader(part), (field, reader) => {
-      if (field === 5) timeoutMs = readDurationMs(reader, 'timeout');
+      if (field === ProduceBatchRequestField.timeout) timeoutMs = readDurationMs(reader, 'timeout');
     });
   }
   return { ...split, timeoutMs: boundTimeout(timeoutMs) };
@@ -88,22 +101,21 @@ export function readProduceBatch(request: Uint8Array, entriesMax: number): Produ
 export function isSafeEntry(entry: Entry): boolean {
   let isSafe = false;
   visitFields(new WireReader(entry.content), (field, reader) => {
-    if (field === 2) isSafe = isSafeBatch(readMessage(reader, 'batch')) || isSafe;
+    if (field === ProducePartitionDataField.batch) isSafe = isSafeBatch(readMessage(reader, 'batch')) || isSafe;
   });
   return isSafe;
 }
 
-/** The `records` field of a RecordBatch. It may repeat a hundred thousand times, so it is skipped in one run. */
-const recordsField = 7;
-
+/** A batch may have a hundred thousand records, so they are skipped in one run. */
 function isSafeBatch(batch: WireReader): boolean {
   let isSafe = false;
   visitFields(batch, (field, reader) => {
-    if (field === 11) isSafe = readUint64(reader, 'producer_id') !== 0n || isSafe;
-    else if (field === 15) isSafe = readBytes(reader, 'idempotency_key').length > 0 || isSafe;
-    else if (field === recordsField) {
+    if (field === RecordBatchField.producerId) isSafe = readUint64(reader, 'producer_id') !== 0n || isSafe;
+    else if (field === RecordBatchField.idempotencyKey)
+      isSafe = readBytes(reader, 'idempotency_key').length > 0 || isSafe;
+    else if (field === RecordBatchField.records) {
       reader.skip(reader.wireType);
-      reader.skipRun(recordsField * 8 + wireBytes);
+      reader.skipRun(RecordBatchTag.records);
     }
   });
   return isSafe;
@@ -115,9 +127,9 @@ function boundTimeout(timeoutMs: number | undefined): number {
 
 /** Encodes a field that overrides the timeout of a ProduceRequest when it is appended to the request. */
 export function timeoutField(timeoutMs: number): Uint8Array {
-  return WireWriter.transient(32)
-    .bytesField(7, encodeMs(Math.max(1, Math.floor(timeoutMs))))
-    .finish();
+  const writer = WireWriter.transient(32);
+  writer.bytesField(ProduceRequestField.timeout, encodeMs(Math.max(1, Math.floor(timeoutMs))));
+  return writer.finish();
 }
 
 /** Returns the error code and message of a ProduceResponse. */
@@ -129,6 +141,6 @@ export function readProduceCode(answer: Uint8Array): { readonly code: ErrorName 
 /** Encodes the ProduceResponse for a request that failed in the gateway. */
 export function produceError(head: ProduceHead, error: DomainError): Uint8Array {
   const writer = WireWriter.transient(128);
-  writeError(writer, error, { code: 1, message: 2, retriable: 8, retryAfter: 9 });
-  return writer.varint64Field(7, head.correlationId).finish();
+  writeError(writer, error, errorFieldsOf(ProduceResponseField));
+  return writer.varint64Field(ProduceResponseField.correlationId, head.correlationId).finish();
 }

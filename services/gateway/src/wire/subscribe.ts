@@ -1,6 +1,6 @@
 /** Splits a broker's Subscribe response into its partition results without copying the batches. */
 
-import { FetchPartitionResponseSchema } from '@fleetmq/gen/client/consumer';
+import { FetchPartitionResponseField } from '@fleetmq/gen/internal';
 import {
   concatBytes,
   fieldTag,
@@ -43,12 +43,10 @@ export function readSubscribeResponse(response: Uint8Array): SubscribeResponse {
 export function batchesOf(response: Uint8Array, { batchesAt, span }: PartitionSummary): Uint8Array[] {
   const batches: Uint8Array[] = [];
   visitFields(new WireReader(response, batchesAt, span.end), (field, reader) => {
-    if (field === 6) batches.push(readBytes(reader, 'batches'));
+    if (field === FetchPartitionResponseField.batches) batches.push(readBytes(reader, 'batches'));
   });
   return batches;
 }
-
-const { batches: batchesField, nextOffset: nextOffsetField } = FetchPartitionResponseSchema.field;
 
 /** Separates the batches of a `PartitionResult.field` from its other fields, which keep their tags. */
 export function splitResult(field: Uint8Array): { readonly head: Uint8Array; readonly batches: Uint8Array[] } {
@@ -58,7 +56,7 @@ export function splitResult(field: Uint8Array): { readonly head: Uint8Array; rea
   entry.next();
   for (const reader = readMessage(entry, 'partitions'); !reader.done; ) {
     const start = reader.position;
-    if (reader.next() === batchesField.number) {
+    if (reader.next() === FetchPartitionResponseField.batches) {
       batches.push(readBytes(reader, 'batches'));
       continue;
     }
@@ -70,9 +68,17 @@ export function splitResult(field: Uint8Array): { readonly head: Uint8Array; rea
 
 /** Reverses `splitResult`, for some of the batches. `nextOffset` replaces that of the whole result. */
 export function joinResult(head: Uint8Array, batches: readonly Uint8Array[], nextOffset?: number): Uint8Array[] {
-  const content = [head, ...batches.flatMap((batch) => [fieldHeader(batchesField.number, batch.length), batch])];
+  const content = [
+    head,
+    ...batches.flatMap((batch) => [fieldHeader(FetchPartitionResponseField.batches, batch.length), batch]),
+  ];
   if (nextOffset !== undefined)
-    content.push(new WireWriter(16).varint(fieldTag(nextOffsetField.number, wireVarint)).varint(nextOffset).finish());
+    content.push(
+      new WireWriter(16)
+        .varint(fieldTag(FetchPartitionResponseField.nextOffset, wireVarint))
+        .varint(nextOffset)
+        .finish(),
+    );
   const length = content.reduce((sum, piece) => sum + piece.length, 0);
   return [fieldHeader(fetchLayout.results, length), ...content];
 }

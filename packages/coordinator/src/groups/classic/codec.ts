@@ -1,10 +1,5 @@
-/**
- * The stored form of the classic parts of a group's head and members, from metadata.version 8.
- *
- *     head    1 phase (0 stable, 1 joining, 2 syncing)   2 generation   3 protocol type   4 protocol name   5 leader id
- *     member  1 join id   2 joined generation   3 client host   4 session timeout, ms
- *             5 protocol (1 name, 2 metadata), repeated   6 assignment
- */
+/** Converts the classic parts of a group's head and members to and from `ClassicHead` and `ClassicMember` of `fleetmq.storage.v1`. */
+import { ClassicHeadField, ClassicMemberField, ClassicProtocolField } from '@fleetmq/gen/internal';
 import {
   DomainError,
   type FieldTable,
@@ -37,27 +32,27 @@ function readPhase(reader: WireReader, name: string): ClassicHead['phase'] {
 }
 
 const headFields: FieldTable<ClassicHead> = {
-  1: property('phase', 'phase', readPhase),
-  2: property('generation', 'generation', readUint53),
-  3: property('protocolType', 'protocol_type', readName),
-  4: property('protocolName', 'protocol_name', readName),
-  5: property('leaderId', 'leader_id', readName),
+  [ClassicHeadField.phase]: property('phase', 'phase', readPhase),
+  [ClassicHeadField.generation]: property('generation', 'generation', readUint53),
+  [ClassicHeadField.protocolType]: property('protocolType', 'protocol_type', readName),
+  [ClassicHeadField.protocolName]: property('protocolName', 'protocol_name', readName),
+  [ClassicHeadField.leaderId]: property('leaderId', 'leader_id', readName),
 };
 
 const protocolFields: FieldTable<ClassicProtocol> = {
-  1: property('name', 'name', readName),
-  2: property('metadata', 'metadata', copyBytes),
+  [ClassicProtocolField.name]: property('name', 'name', readName),
+  [ClassicProtocolField.metadata]: property('metadata', 'metadata', copyBytes),
 };
 
 const memberFields: FieldTable<ClassicState & { readonly protocols: ClassicProtocol[] }> = {
-  1: property('joinId', 'join_id', readName),
-  2: property('joinedGeneration', 'joined_generation', readUint53),
-  3: property('clientHost', 'client_host', readName),
-  4: property('sessionTimeoutMs', 'session_timeout', readUint53),
-  5: (reader, { protocols }) => {
+  [ClassicMemberField.joinId]: property('joinId', 'join_id', readName),
+  [ClassicMemberField.joinedGeneration]: property('joinedGeneration', 'joined_generation', readUint53),
+  [ClassicMemberField.clientHost]: property('clientHost', 'client_host', readName),
+  [ClassicMemberField.sessionTimeoutMs]: property('sessionTimeoutMs', 'session_timeout', readUint53),
+  [ClassicMemberField.protocols]: (reader, { protocols }) => {
     protocols.push(readFields(readMessage(reader, 'protocol'), protocolFields, { name: '', metadata: noBytes }));
   },
-  6: property('assignment', 'assignment', copyBytes),
+  [ClassicMemberField.assignment]: property('assignment', 'assignment', copyBytes),
 };
 
 export function encodeClassicHead({
@@ -67,10 +62,12 @@ export function encodeClassicHead({
   protocolName,
   leaderId,
 }: ClassicHead): Uint8Array {
-  const writer = new WireWriter(128).varintField(1, phases.indexOf(phase)).varintField(2, generation);
-  writeText(writer, 3, protocolType);
-  writeText(writer, 4, protocolName);
-  return writeText(writer, 5, leaderId).finish();
+  const writer = new WireWriter(128);
+  writer.varintField(ClassicHeadField.phase, phases.indexOf(phase));
+  writer.varintField(ClassicHeadField.generation, generation);
+  writeText(writer, ClassicHeadField.protocolType, protocolType);
+  writeText(writer, ClassicHeadField.protocolName, protocolName);
+  return writeText(writer, ClassicHeadField.leaderId, leaderId).finish();
 }
 
 export function decodeClassicHead(reader: WireReader): ClassicHead {
@@ -79,12 +76,18 @@ export function decodeClassicHead(reader: WireReader): ClassicHead {
 }
 
 export function encodeClassicState(state: ClassicState): Uint8Array {
-  const writer = writeText(new WireWriter(512), 1, state.joinId).varintField(2, state.joinedGeneration);
-  writeText(writer, 3, state.clientHost).varintField(4, state.sessionTimeoutMs);
+  const writer = new WireWriter(512);
+  writeText(writer, ClassicMemberField.joinId, state.joinId);
+  writer.varintField(ClassicMemberField.joinedGeneration, state.joinedGeneration);
+  writeText(writer, ClassicMemberField.clientHost, state.clientHost);
+  writer.varintField(ClassicMemberField.sessionTimeoutMs, state.sessionTimeoutMs);
   for (const { name, metadata } of state.protocols) {
-    writer.bytesField(5, writeText(new WireWriter(), 1, name).bytesField(2, metadata).finish());
+    const start = writer.beginMessage(ClassicMemberField.protocols);
+    writeText(writer, ClassicProtocolField.name, name);
+    writer.bytesField(ClassicProtocolField.metadata, metadata);
+    writer.endMessage(start);
   }
-  return writer.bytesField(6, state.assignment).finish();
+  return writer.bytesField(ClassicMemberField.assignment, state.assignment).finish();
 }
 
 export function decodeClassicState(reader: WireReader): ClassicState {

@@ -1,18 +1,9 @@
 /**
  * A query's page token, which is also the cursor of StreamingService.Subscribe. It holds the offsets that remain in
  * each partition, so any gateway can continue from it. It grants no access, because the caller's rights are checked
- * again. The layout is a protobuf message:
- *
- *     1 CRC-32 of the scope
- *     2 a cursor with the low offsets
- *     3 a cursor with the high offsets, unless the scan follows
- *     4 the start time, as the offset of a cursor with one entry
- *     5 the end time in milliseconds, plus 1
- *
- * A gateway of version 0.2.0 ignores a cursor that it does not know, and rejects any other field. It can therefore
- * continue a query with a start time, but not one with an end time, for which it would return everything up to the high
- * offsets.
+ * again. Its layout is `fleetmq.storage.v1.PageToken`.
  */
+import { PageTokenField } from '@fleetmq/gen/internal';
 import { decodeCursor, encodeCursor } from '@fleetmq/metadata';
 import type { TimeRange } from '@fleetmq/query';
 import {
@@ -49,13 +40,18 @@ export function encodePageToken(scope: TokenScope, { ranges, times }: Remainder,
       ranges.map((range) => ({ topicId: range.topicId, partition: range.partition, nextOffset: range[side] })),
       checksum,
     );
-  const writer = new WireWriter().varintField(1, fingerprintOf(scope, checksum)).bytesField(2, cursorOf('low'));
-  if (!scope.follows) writer.bytesField(3, cursorOf('high'));
+  const writer = new WireWriter();
+  writer.varintField(PageTokenField.fingerprint, fingerprintOf(scope, checksum));
+  writer.bytesField(PageTokenField.lows, cursorOf('low'));
+  if (!scope.follows) writer.bytesField(PageTokenField.highs, cursorOf('high'));
   const [first] = ranges;
   if (times.fromMs !== undefined && first !== undefined) {
-    writer.bytesField(4, encodeCursor([{ topicId: first.topicId, partition: 0, nextOffset: times.fromMs }], checksum));
+    writer.bytesField(
+      PageTokenField.from,
+      encodeCursor([{ topicId: first.topicId, partition: 0, nextOffset: times.fromMs }], checksum),
+    );
   }
-  if (times.untilMs !== undefined) writer.varintField(5, times.untilMs + 1);
+  if (times.untilMs !== undefined) writer.varintField(PageTokenField.until, times.untilMs + 1);
   return writer.finish();
 }
 
@@ -70,14 +66,14 @@ export function decodePageToken(token: Uint8Array, name: string, scope: TokenSco
   const cursors = new Map<number, ReturnType<typeof decodeCursor>>();
   try {
     visitFields(new WireReader(token), (field, reader) => {
-      if (field === 1) fingerprint = readUint32(reader, name);
-      else if (field === 5) untilMs = readUint53(reader, name) - 1;
+      if (field === PageTokenField.fingerprint) fingerprint = readUint32(reader, name);
+      else if (field === PageTokenField.until) untilMs = readUint53(reader, name) - 1;
       else cursors.set(field, decodeCursor(readBytes(reader, name), checksum));
     });
   } catch {
     throw corrupt;
   }
-  const lows = cursors.get(2);
+  const lows = cursors.get(PageTokenField.lows);
   if (lows === undefined) throw corrupt;
   if (fingerprint !== fingerprintOf(scope, checksum)) {
     const cause = 'its topics, partitions, newest_first or follow were different, or a topic has been recreated';
@@ -85,12 +81,12 @@ export function decodePageToken(token: Uint8Array, name: string, scope: TokenSco
   }
   const ranges = lows.map(({ topicId, partition, nextOffset: low }, index) => {
     const topic = scope.topics.get(topicId);
-    const high = scope.follows ? Number.POSITIVE_INFINITY : cursors.get(3)?.[index]?.nextOffset;
+    const high = scope.follows ? Number.POSITIVE_INFINITY : cursors.get(PageTokenField.highs)?.[index]?.nextOffset;
     if (topic === undefined || high === undefined) throw corrupt;
     return { topic, topicId, partition, low, high };
   });
   if (new Set(ranges.map(({ topicId, partition }) => `${topicId}:${partition}`)).size < ranges.length) throw corrupt;
-  return { ranges, times: { fromMs: cursors.get(4)?.[0]?.nextOffset, untilMs } };
+  return { ranges, times: { fromMs: cursors.get(PageTokenField.from)?.[0]?.nextOffset, untilMs } };
 }
 
 function fingerprintOf({ topics, partitions, isBackward, follows }: TokenScope, checksum: Checksum): number {

@@ -5,6 +5,7 @@
  */
 
 import { type FetchBatchRequest, FetchBatchRequestSchema } from '@fleetmq/gen/client/consumer';
+import { FetchBatchResponseField } from '@fleetmq/gen/internal';
 import { type CursorEntry, decodeCursor, encodeCursor, type TopicImage } from '@fleetmq/metadata';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import type { RawMessage } from '@fleetmq/rpc';
@@ -19,7 +20,6 @@ import { type FetchContext, type FetchedResults, fetchPartitions, patienceMs } f
 
 /** The maximum number of topics in one call. */
 const topicsMax = 100;
-const cursorField = 4;
 const nothing: FetchedResults = { results: [], release: () => undefined };
 
 /** The reader's position in one partition. `nextOffset` is undefined until the start offset is resolved. */
@@ -56,7 +56,10 @@ export async function fetchBatch(
   const news = fetched.results.filter((result, index) => isNews(result, ready[index] as ReadPosition));
   const cursor = encodeCursor(cursorEntries(places), checksum);
   const results = joinAnswer([...refused, ...news], fetchLayout);
-  return { pieces: [...results, fieldHeader(cursorField, cursor.length), cursor], release: fetched.release };
+  return {
+    pieces: [...results, fieldHeader(FetchBatchResponseField.cursor, cursor.length), cursor],
+    release: fetched.release,
+  };
 }
 
 function readRequest(bytes: Uint8Array): FetchBatchRequest {

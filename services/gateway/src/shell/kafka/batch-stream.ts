@@ -1,6 +1,8 @@
 /** Writes a Kafka connection's batches on one ProduceStream, which keeps them in order per partition across failovers. */
+
 import { fromBinary } from '@bufbuild/protobuf';
 import { ProduceResponseSchema, ProducerService } from '@fleetmq/gen/client/producer';
+import { ProduceRequestField, ProduceResponseField } from '@fleetmq/gen/internal';
 import {
   concatBytes,
   DomainError,
@@ -134,10 +136,15 @@ function interrupted(): DomainError {
 
 /** Encodes a ProduceRequest. */
 function encodeRequest(write: BatchWrite, id: number): Uint8Array {
-  const writer = WireWriter.transient(160).bytesField(3, encodeTopicPartition(write)).varintField(5, write.acks);
-  writer.bytesField(7, encodeMs(write.timeoutMs)).varintField(9, id).varint64Field(10, write.producerId);
-  writer.varintField(18, Number(write.resumesSequence));
-  writeText(writer, 14, write.transactionalId).bytesHeader(17, write.batch.length);
+  const writer = WireWriter.transient(160);
+  writer.bytesField(ProduceRequestField.topicPartition, encodeTopicPartition(write));
+  writer.varintField(ProduceRequestField.acks, write.acks);
+  writer.bytesField(ProduceRequestField.timeout, encodeMs(write.timeoutMs));
+  writer.varintField(ProduceRequestField.correlationId, id);
+  writer.varint64Field(ProduceRequestField.producerId, write.producerId);
+  writer.varintField(ProduceRequestField.resumesSequence, Number(write.resumesSequence));
+  writeText(writer, ProduceRequestField.transactionalId, write.transactionalId);
+  writer.bytesHeader(ProduceRequestField.batch, write.batch.length);
   return concatBytes([writer.finish(), write.batch]);
 }
 
@@ -149,12 +156,12 @@ function decodeResponse(response: Uint8Array): { readonly id: number; readonly r
   let logStartOffset = 0;
   let id = 0;
   visitFields(new WireReader(response), (field, reader) => {
-    if (field === 1) code = readErrorCode(reader);
-    else if (field === 2) message = readErrorMessage(reader);
-    else if (field === 3) offset = readUint53(reader, 'offset');
-    else if (field === 5) appendTimeMs = readUint53(reader, 'log_append_time');
-    else if (field === 7) id = readUint53(reader, 'correlation_id');
-    else if (field === 12) logStartOffset = readUint53(reader, 'log_start_offset');
+    if (field === ProduceResponseField.errorCode) code = readErrorCode(reader);
+    else if (field === ProduceResponseField.errorMessage) message = readErrorMessage(reader);
+    else if (field === ProduceResponseField.offset) offset = readUint53(reader, 'offset');
+    else if (field === ProduceResponseField.logAppendTime) appendTimeMs = readUint53(reader, 'log_append_time');
+    else if (field === ProduceResponseField.correlationId) id = readUint53(reader, 'correlation_id');
+    else if (field === ProduceResponseField.logStartOffset) logStartOffset = readUint53(reader, 'log_start_offset');
   });
   if (code === 'SCHEMA_VIOLATION') {
     return { id, result: new InvalidRecords(message, fromBinary(ProduceResponseSchema, response).recordErrors) };

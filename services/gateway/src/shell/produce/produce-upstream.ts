@@ -5,6 +5,7 @@
  */
 
 import { ProducerService } from '@fleetmq/gen/client/producer';
+import { ProduceRequestField, ProduceResponseField } from '@fleetmq/gen/internal';
 import type { LaneTransport, RawBidiCall } from '@fleetmq/rpc';
 import { DomainError, fieldTag, isDomainError, WireWriter, wireVarint } from '@fleetmq/shared';
 import { BusyMap, type ProduceResult, produceRequests, produceResponses } from '@fleetmq/shared/internal';
@@ -20,9 +21,6 @@ export interface ProduceUpstreamOptions<Ticket> {
   /** Called when the stream has ended. The requests that were in flight get no response. */
   readonly onEnd: (error: DomainError) => void;
 }
-
-const requestNumberField = 9;
-const answerNumberField = 7;
 
 export class ProduceUpstream<Ticket> {
   readonly leader: Leader;
@@ -55,7 +53,7 @@ export class ProduceUpstream<Ticket> {
     let number = correlationId;
     while (this.#underWay.has(number)) number = this.#next++;
     this.#underWay.set(number, { correlationId, ticket });
-    if (number !== correlationId) overrides.push(numberField(requestNumberField, number));
+    if (number !== correlationId) overrides.push(numberField(ProduceRequestField.correlationId, number));
     try {
       const pieces = [request, ...overrides];
       const isUnchanged = summary !== undefined && overrides.length === 0;
@@ -116,7 +114,7 @@ export class ProduceUpstream<Ticket> {
 }
 
 function withCorrelationId(response: Uint8Array, id: bigint): Uint8Array {
-  const field = numberField(answerNumberField, id);
+  const field = numberField(ProduceResponseField.correlationId, id);
   return WireWriter.transient(response.length + field.length)
     .raw(response)
     .raw(field)

@@ -1,6 +1,8 @@
 /** Fetches batches for a scan through the gateway's ordinary fetch path, which follows leaders and checks ACLs. */
+
 import type { IsolationLevel } from '@fleetmq/gen/client/consumer';
 import { CompressionType } from '@fleetmq/gen/common/types';
+import { FetchPartitionResponseField } from '@fleetmq/gen/internal';
 import { DomainError, isDomainError, readBytes, visitFields, WireReader } from '@fleetmq/shared';
 import type { FetchRange } from '../../domain/query/partition-scan.ts';
 import { fetchParamsOf, summarize } from '../../wire/fetch.ts';
@@ -50,7 +52,7 @@ function batchesOf(result: Uint8Array): Uint8Array | DomainError {
   let start: number | undefined;
   let end = 0;
   visitFields(new WireReader(result), (field, reader, fieldStart) => {
-    if (field !== 6) return;
+    if (field !== FetchPartitionResponseField.batches) return;
     readBytes(reader, 'batches');
     start ??= fieldStart;
     end = reader.position;

@@ -15,6 +15,7 @@ import {
   type SubscribeRequest,
   SubscribeRequestSchema,
 } from '@fleetmq/gen/client/consumer';
+import { FetchResponseField } from '@fleetmq/gen/internal';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
 import { isThrottled, rightsOf } from '@fleetmq/security/gate';
@@ -69,7 +70,6 @@ const retryBackoff = { baseMs: 20, maxMs: 300 };
 const unsharedMs = 10_000;
 /** A member that takes longer over one response of a leader closes its upstreams, which the leaders would otherwise reset as stalled. */
 const heldMaxMs = 10_000;
-const cursorField = 4;
 
 export class Subscription implements Disposable {
   readonly #upstreams: Upstreams;
@@ -423,7 +423,7 @@ export class Subscription implements Disposable {
 
   #cursorFields(): readonly Uint8Array[] {
     const cursor = this.#state.cursor();
-    return [fieldHeader(cursorField, cursor.length), cursor];
+    return [fieldHeader(FetchResponseField.cursor, cursor.length), cursor];
   }
 
   /**

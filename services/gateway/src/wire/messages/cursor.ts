@@ -6,15 +6,18 @@
  *
  * Numbers are varints, texts are protobuf fields with number 1, and the checksum is little-endian.
  */
+
 import { base64Encode } from '@bufbuild/protobuf/wire';
 import { cursorEntriesMax } from '@fleetmq/metadata';
 import { type Checksum, readText, type WireReader, WireWriter } from '@fleetmq/shared';
+import { inlineTextField } from '@fleetmq/shared/internal';
 import type { Position, PullCursor } from '../../domain/messages/cursor.ts';
 import { cursorVersions, decodeCursor } from './cursor-frame.ts';
 
 export function encodePullCursor(cursor: PullCursor, checksum: Checksum): string {
   const writer = WireWriter.transient(256 + 8 * cursor.positions.length).varint(cursorVersions.Pull);
-  for (const text of [cursor.topic, cursor.topicId, cursor.group, cursor.memberId]) writer.textField(1, text);
+  for (const text of [cursor.topic, cursor.topicId, cursor.group, cursor.memberId])
+    writer.textField(inlineTextField, text);
   for (const number of [cursor.memberEpoch, cursor.timeoutMs, cursor.lateCount, cursor.turn]) writer.varint(number);
   for (const { partition, offset = -1, hasMoved } of cursor.positions)
     writer.varint(2 * partition + Number(hasMoved)).varint(offset + 1);

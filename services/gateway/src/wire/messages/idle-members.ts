@@ -1,4 +1,5 @@
 /** Encodes a KeepMembersRequest. A member is encoded once, because it is sent in every round of its wait. */
+import { IdleMemberField, KeepMembersRequestField } from '@fleetmq/gen/internal';
 import { WireWriter } from '@fleetmq/shared';
 
 export interface IdleMemberName {
@@ -10,10 +11,12 @@ export interface IdleMemberName {
 
 /** Returns one entry of `members`. A request is any number of these in a row. */
 export function encodeIdleMember(member: IdleMemberName, coordinatorPartition: number): Uint8Array {
-  const writer = WireWriter.transient(128).textField(1, member.groupId).textField(2, member.memberId);
-  writer.varintField(3, member.memberEpoch).varintField(4, member.partitionCount);
-  const bytes = writer.varintField(5, coordinatorPartition).finish();
-  return WireWriter.transient(bytes.length + 8)
-    .bytesField(2, bytes)
-    .finish();
+  const writer = WireWriter.transient(128);
+  const start = writer.beginMessage(KeepMembersRequestField.members);
+  writer.textField(IdleMemberField.groupId, member.groupId);
+  writer.textField(IdleMemberField.memberId, member.memberId);
+  writer.varintField(IdleMemberField.memberEpoch, member.memberEpoch);
+  writer.varintField(IdleMemberField.partitionCount, member.partitionCount);
+  writer.varintField(IdleMemberField.coordinatorPartition, coordinatorPartition);
+  return writer.endMessage(start).finish();
 }

@@ -1,4 +1,5 @@
 /** Encodes stored records as PulledMessages. Stubs reject a string that is not UTF-8, so such bytes get another field. */
+import { PulledMessageField, PullResponseField, RawHeaderField } from '@fleetmq/gen/internal';
 import {
   type OpenBatch,
   type RecordHeader,
@@ -65,7 +66,7 @@ function* recordsOf(batches: readonly Uint8Array[], { open, from }: RunRequest):
 }
 
 function writeMessage(writer: WireWriter, record: RecordView, request: RunRequest): WireWriter {
-  const start = writer.beginMessage(1);
+  const start = writer.beginMessage(PullResponseField.messages);
   return writeMessageFields(writer, record, request).endMessage(start);
 }
 
@@ -76,19 +77,22 @@ export function writeMessageFields(
   { partition, asText }: Pick<RunRequest, 'partition' | 'asText'>,
 ): WireWriter {
   const { key, value, headers } = record;
-  if (key !== undefined) writer.bytesField(key.length > 0 && isText(key) ? 1 : 5, key);
-  if (value === undefined) writer.varintField(6, 1);
-  else writer.bytesField(asText && isText(value) ? 2 : 3, value);
+  if (key !== undefined)
+    writer.bytesField(key.length > 0 && isText(key) ? PulledMessageField.key : PulledMessageField.rawKey, key);
+  if (value === undefined) writer.varintField(PulledMessageField.tombstone, 1);
+  else writer.bytesField(asText && isText(value) ? PulledMessageField.text : PulledMessageField.data, value);
   if (headers.length > 0) writeHeaders(writer, headers);
-  writer.varintField(7, partition).varintField(8, record.offset);
-  return writer.bytesField(10, time.subarray(0, writeTimestamp(time, 0, record.timestampMs)));
+  writer.varintField(PulledMessageField.partition, partition).varintField(PulledMessageField.offset, record.offset);
+  return writer.bytesField(PulledMessageField.time, time.subarray(0, writeTimestamp(time, 0, record.timestampMs)));
 }
 
+/** An entry of a map has the same fields as a RawHeader. */
 function writeHeaders(writer: WireWriter, headers: readonly RecordHeader[]): void {
   const last = new Map(headers.map((header) => [header.key, header]));
   for (const header of headers) {
-    const start = writer.beginMessage(last.get(header.key) === header && isText(header.value) ? 4 : 9);
-    writer.textField(1, header.key).bytesField(2, header.value).endMessage(start);
+    const fitsMap = last.get(header.key) === header && isText(header.value);
+    const start = writer.beginMessage(fitsMap ? PulledMessageField.headers : PulledMessageField.rawHeaders);
+    writer.textField(RawHeaderField.name, header.key).bytesField(RawHeaderField.value, header.value).endMessage(start);
   }
 }
 

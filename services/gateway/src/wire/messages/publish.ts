@@ -1,12 +1,20 @@
 /** Reads a PublishRequest without copying or decoding its keys and values, and encodes the messages that follow from it. */
+
 import { DurationSchema } from '@bufbuild/protobuf/wkt';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
+import {
+  MessageField,
+  ProduceBatchRequestField,
+  PublishRequestField,
+  PublishResponseField,
+  RawHeaderField,
+  ReceiptField,
+} from '@fleetmq/gen/internal';
 import { compareText } from '@fleetmq/metadata';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import type { RecordHeader } from '@fleetmq/record';
 import {
   encodeMs,
-  encodeTopicPartition,
   type FieldTable,
   jobIdBytesMax,
   property,
@@ -30,18 +38,19 @@ import {
   type Receipt,
 } from '../../domain/messages/publish.ts';
 import { decodeRequest } from '../decode-request.ts';
+import { writeProduceEntry } from '../entries.ts';
 
 const messagesMax = 10_000;
 const empty: Uint8Array = new Uint8Array(0);
 
 const requestFields: FieldTable<Omit<Publication, 'messages'> & { messages: WireReader[] }> = {
-  1: property('topic', 'topic', text(249)),
-  2(reader, { messages }) {
+  [PublishRequestField.topic]: property('topic', 'topic', text(249)),
+  [PublishRequestField.messages](reader, { messages }) {
     if (messages.length === messagesMax) throw invalid(`a request may have at most ${messagesMax} messages`);
     messages.push(atMessage(messages.length, () => readMessage(reader, 'messages')));
   },
-  3: property('idempotencyKey', 'idempotency_key', text(200)),
-  4: property('clientId', 'client_id', text(249)),
+  [PublishRequestField.idempotencyKey]: property('idempotencyKey', 'idempotency_key', text(200)),
+  [PublishRequestField.clientId]: property('clientId', 'client_id', text(249)),
 };
 
 /** Throws INVALID_REQUEST. */
@@ -77,26 +86,26 @@ interface MessageFields {
 
 /** An entry of a map has the same fields as a RawHeader. */
 const headerFields: FieldTable<RecordHeader> = {
-  1: property('key', "a header's name", text(32_767)),
-  2: property('value', "a header's value", readBytes),
+  [RawHeaderField.name]: property('key', "a header's name", text(32_767)),
+  [RawHeaderField.value]: property('value', "a header's value", readBytes),
 };
 
 export const readHeader = (reader: WireReader): RecordHeader =>
   readFields(readMessage(reader, 'headers'), headerFields, { key: '', value: empty });
 
 const messageFields: FieldTable<MessageFields> = {
-  1: property('key', 'key', readBytes),
-  2: property('text', 'text', readBytes),
-  3: property('data', 'data', readBytes),
-  4: (reader, { headers }) => headers.push(readHeader(reader)),
-  5: property('rawKey', 'raw_key', readBytes),
-  6: property('tombstone', 'tombstone', readBool),
-  7: property('jobId', 'job_id', text(jobIdBytesMax)),
-  8: property('delayMs', 'delay', (reader, name) =>
+  [MessageField.key]: property('key', 'key', readBytes),
+  [MessageField.text]: property('text', 'text', readBytes),
+  [MessageField.data]: property('data', 'data', readBytes),
+  [MessageField.headers]: (reader, { headers }) => headers.push(readHeader(reader)),
+  [MessageField.rawKey]: property('rawKey', 'raw_key', readBytes),
+  [MessageField.tombstone]: property('tombstone', 'tombstone', readBool),
+  [MessageField.jobId]: property('jobId', 'job_id', text(jobIdBytesMax)),
+  [MessageField.delay]: property('delayMs', 'delay', (reader, name) =>
     Math.ceil(durationFromProto(decodeRequest(DurationSchema, readBytes(reader, name)), name) ?? 0),
   ),
-  9: (reader, { rawHeaders }) => rawHeaders.push(readHeader(reader)),
-  10: property('intendedMs', 'intended_time', readTimestampMs),
+  [MessageField.rawHeaders]: (reader, { rawHeaders }) => rawHeaders.push(readHeader(reader)),
+  [MessageField.intendedTime]: property('intendedMs', 'intended_time', readTimestampMs),
 };
 
 function readNewMessage(reader: WireReader): NewMessage {
@@ -131,17 +140,10 @@ function readNewMessage(reader: WireReader): NewMessage {
 /** Encodes a ProduceBatchRequest. */
 export function encodeProduceBatch({ topic, clientId }: Publication, batches: readonly PlannedBatch[]): Uint8Array {
   const size = batches.reduce((sum, { bytes }) => sum + bytes.length + topic.length + 32, 512);
-  const writer = writeText(WireWriter.transient(size), 2, clientId).varintField(4, AcknowledgmentLevel.ACK_ALL);
-  for (const { partition, bytes } of batches) {
-    const head = WireWriter.transient(topic.length + 48)
-      .bytesField(1, encodeTopicPartition({ topic, partition }))
-      .bytesHeader(2, bytes.length)
-      .finish();
-    writer
-      .bytesHeader(3, head.length + bytes.length)
-      .raw(head)
-      .raw(bytes);
-  }
+  const writer = WireWriter.transient(size);
+  writeText(writer, ProduceBatchRequestField.clientId, clientId);
+  writer.varintField(ProduceBatchRequestField.acks, AcknowledgmentLevel.ACK_ALL);
+  for (const { partition, bytes } of batches) writeProduceEntry(writer, { topic, partition }, bytes);
   return writer.finish();
 }
 
@@ -149,9 +151,9 @@ export function encodeProduceBatch({ topic, clientId }: Publication, batches: re
 export function encodeReceipts(receipts: readonly Receipt[], hasTimes = false): Uint8Array {
   const writer = WireWriter.transient(16 * receipts.length + 16);
   for (const { partition, offset, appendTimeMs } of receipts) {
-    const start = writer.beginMessage(1);
-    writer.varintField(1, partition).varintField(2, offset);
-    if (hasTimes) writer.bytesField(3, encodeMs(appendTimeMs));
+    const start = writer.beginMessage(PublishResponseField.receipts);
+    writer.varintField(ReceiptField.partition, partition).varintField(ReceiptField.offset, offset);
+    if (hasTimes) writer.bytesField(ReceiptField.time, encodeMs(appendTimeMs));
     writer.endMessage(start);
   }
   return writer.finish();

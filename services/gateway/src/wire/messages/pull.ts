@@ -1,7 +1,9 @@
 /** Reads a PullRequest and applies its defaults, and encodes a PullResponse. */
+
 import { create } from '@bufbuild/protobuf';
 import { OffsetBoundary, type StartPosition, StartPositionSchema } from '@fleetmq/gen/client/consumer';
 import { type PullRequest, PullRequestSchema, Start } from '@fleetmq/gen/fleetmq/v1/fleetmq';
+import { PullResponseField } from '@fleetmq/gen/internal';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import { type Checksum, WireWriter, writeBool } from '@fleetmq/shared';
 import type { PullCursor } from '../../domain/messages/cursor.ts';
@@ -79,9 +81,10 @@ function startOf({ start, startTime }: PullRequest): StartPosition | undefined {
 }
 
 export function encodePulled({ pieces, cursor, hasRejoined, warnings }: Pulled, checksum: Checksum): Uint8Array[] {
-  const writer = writeBool(WireWriter.transient(512), 3, hasRejoined);
-  if (cursor !== undefined) writer.textField(2, encodePullCursor(cursor, checksum));
-  for (const warning of warnings.slice(0, warningsMax)) writer.textField(4, warning);
-  if (warnings.length > warningsMax) writer.textField(4, `and ${warnings.length - warningsMax} more warnings`);
+  const writer = writeBool(WireWriter.transient(512), PullResponseField.rejoined, hasRejoined);
+  if (cursor !== undefined) writer.textField(PullResponseField.cursor, encodePullCursor(cursor, checksum));
+  for (const warning of warnings.slice(0, warningsMax)) writer.textField(PullResponseField.warnings, warning);
+  if (warnings.length > warningsMax)
+    writer.textField(PullResponseField.warnings, `and ${warnings.length - warningsMax} more warnings`);
   return [...pieces, writer.finish()];
 }

@@ -6,14 +6,16 @@
  *
  * Numbers are varints, texts are protobuf fields with number 1, and the checksum is little-endian. No Pull cursor has this version.
  */
+
 import { base64Encode } from '@bufbuild/protobuf/wire';
 import { type Checksum, jobsPerCallMax, readText, type WireReader, WireWriter } from '@fleetmq/shared';
+import { inlineTextField } from '@fleetmq/shared/internal';
 import { type CursorJob, extensionsMax, requestIdRange, type WorkCursor } from '../../domain/messages/work.ts';
 import { cursorVersions, decodeCursor } from './cursor-frame.ts';
 
 export function encodeWorkCursor(cursor: WorkCursor, checksum: Checksum): string {
   const writer = WireWriter.transient(256 + 8 * cursor.jobs.length).varint(cursorVersions.Work);
-  for (const text of [cursor.queue, cursor.topicId, cursor.workerId]) writer.textField(1, text);
+  for (const text of [cursor.queue, cursor.topicId, cursor.workerId]) writer.textField(inlineTextField, text);
   writer.varint(cursor.requestId).varint(cursor.leaseEndMs).varint(cursor.extensions);
   for (const { partition, offset, isCancelled = false } of cursor.jobs)
     writer.varint(2 * partition + Number(isCancelled)).varint(offset);

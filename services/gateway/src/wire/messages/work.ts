@@ -1,4 +1,5 @@
 /** Reads a WorkRequest and applies its defaults, converts its reports for PollJobs, and encodes a WorkResponse. */
+
 import { create, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import { type Duration, timestampMs } from '@bufbuild/protobuf/wkt';
 import { type Job, JobOutcome, type JobReportSchema } from '@fleetmq/gen/client/queue';
@@ -11,6 +12,7 @@ import {
   WorkRequestSchema,
   WorkResponseSchema,
 } from '@fleetmq/gen/fleetmq/v1/fleetmq';
+import { WorkJobField, WorkResponseField } from '@fleetmq/gen/internal';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import { type Checksum, jobDelayHeader, jobIdHeader, jobsPerCallMax, toOffset, WireWriter } from '@fleetmq/shared';
 import { jobProgressBytesMax, longJobDelayMaxMs, scopedIdHeader } from '@fleetmq/shared/internal';
@@ -159,11 +161,11 @@ function writeJob(writer: WireWriter, job: Job, asText: boolean): void {
     offset: toOffset(job.offset),
     timestampMs: addTime === undefined ? 0 : timestampMs(addTime),
   };
-  const start = writer.beginMessage(1);
+  const start = writer.beginMessage(WorkResponseField.jobs);
   writeMessageFields(writer, message, { partition, asText });
-  writer.textField(11, refOf(job));
-  writer.textField(12, decoder.decode(headers.findLast(({ key }) => key === jobIdHeader)?.value));
-  writer.varintField(13, job.attempt).textField(14, job.error).endMessage(start);
+  writer.textField(WorkJobField.ref, refOf(job));
+  writer.textField(WorkJobField.jobId, decoder.decode(headers.findLast(({ key }) => key === jobIdHeader)?.value));
+  writer.varintField(WorkJobField.attempt, job.attempt).textField(WorkJobField.lastError, job.error).endMessage(start);
 }
 
 /** A worker that copied these to a new job would have it dropped as a duplicate, or delayed. */

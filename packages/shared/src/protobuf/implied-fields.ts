@@ -1,0 +1,10 @@
+/** The only field numbers that cannot be generated, because no message in proto/ declares them. */
+
+/** Protobuf encodes each entry of a map as a message with these fields. */
+export const mapEntryField = { key: 1, value: 2 } as const;
+
+/** Some of our binary formats are not protobuf, but write their texts as fields, which all have this number. */
+export const inlineTextField = 1;
+
+/** google.rpc.Status, which is the content of the trailer `grpc-status-details-bin`. */
+export const statusField = { code: 1, message: 2, details: 3 } as const;
