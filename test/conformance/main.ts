@@ -1,4 +1,4 @@
-/** `npm run conformance [-- SUITE ...]` runs outside Kafka clients and their tests against FleetMQ. */
+/** `npm run conformance [-- SUITE ...]` runs outside Kafka and RPC clients and their tests against FleetMQ. */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -30,6 +30,10 @@ async function runSuite(name: string, suite: Suite, options: SuiteContext['optio
       } catch (error) {
         fail(test, error);
       }
+    },
+    countPassed(count, description) {
+      counts.passed += count;
+      console.log(`  passed   ${count} ${description}`);
     },
     skip(test, reason) {
       counts.skipped++;

@@ -22,6 +22,8 @@ export interface SuiteContext {
   startCluster(options?: TestFleetOptions): Promise<{ fleet: TestFleet; address: string }>;
   /** Counts one test, which fails if `body` throws. The suite continues either way. */
   check(name: string, body: () => unknown): Promise<void>;
+  /** Counts tests that an outside runner has passed, and that are too many to list. */
+  countPassed(count: number, description: string): void;
   /** Counts a test that is not run, because it needs something that FleetMQ leaves out. */
   skip(name: string, reason: string): void;
 }
