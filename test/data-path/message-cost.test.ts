@@ -9,9 +9,11 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { fleetmq } from '../deploy/testing/command.ts';
 
 const limits = {
-  record: { calls: 2_200, promises: 57 },
-  chat: { calls: 2_400, promises: 66 },
-  job: { calls: 6_200, promises: 122 },
+  record: { calls: 1_950, promises: 55 },
+  chat: { calls: 2_100, promises: 63 },
+  job: { calls: 5_550, promises: 122 },
+  /** One request with a batch for each of 100 partitions. */
+  spread: { calls: 96_000, promises: 85 },
 };
 const messagesPerRound = 50;
 const probe = new URL('./testing/message-cost-probe.mjs', import.meta.url).href;
@@ -24,10 +26,12 @@ test('one message at a time costs the server few calls and promises', { skip }, 
   const { url, pid } = await server.ready();
   await using client = await connect({ url });
   for (const topic of ['events', 'chat']) await client.admin.createTopic(topic, { partitions: 12 });
+  await client.admin.createTopic('wide', { partitions: 100 });
   await client.admin.queues.create('mail');
   const producer = client.producer();
   const events = client.consumer({ topic: 'events', group: 'g', from: 'earliest' })[Symbol.asyncIterator]();
   const chat = client.consumer({ topic: 'chat', onlyKeys: ['room'], from: 'earliest' })[Symbol.asyncIterator]();
+  const wide = client.consumer({ topic: 'wide', from: 'earliest' })[Symbol.asyncIterator]();
   const mail = client.queue('mail');
   let onJob: () => void;
   mail.work(() => onJob(), { concurrency: 16 });
@@ -36,6 +40,11 @@ test('one message at a time costs the server few calls and promises', { skip }, 
     record: (n) => Promise.all([events.next(), producer.send('events', value, { key: `k${n}` })]),
     chat: () => Promise.all([chat.next(), producer.send('chat', value, { key: 'room' })]),
     job: () => Promise.all([new Promise((resolve) => (onJob = resolve)), mail.add(value)]),
+    async spread() {
+      const partitions = Array.from({ length: 100 }, (_, partition) => partition);
+      await Promise.all(partitions.map((partition) => producer.send('wide', value, { partition })));
+      for (const _ of partitions) await wide.next();
+    },
   };
 
   const reports = () => [...server.stderr().matchAll(/^counted: (\d+) calls, (\d+) promises$/gm)];
@@ -66,4 +75,5 @@ test('one message at a time costs the server few calls and promises', { skip }, 
   }
   await events.return();
   await chat.return();
+  await wide.return();
 });

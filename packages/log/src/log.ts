@@ -9,13 +9,12 @@ import {
   type EndOfTransaction,
   FrameCursor,
   frameSize,
-  joinFrame,
   markerBatch,
   noCodecs,
   sealFrame,
   type ValidatedBatch,
 } from '@fleetmq/record';
-import { isErasureMarker } from '@fleetmq/record/internal';
+import { isErasureMarker, sealInto } from '@fleetmq/record/internal';
 import { type BufferPool, DomainError, type LeaderEpoch, type Lease, type Offset, toOffset } from '@fleetmq/shared';
 import { type LogConfig, logConfig } from './config.ts';
 import type { EpochEnd, EpochEntry } from './epochs.ts';
@@ -156,16 +155,20 @@ export class Log implements PartitionLog {
     const lastOffsetDelta = Math.max(0, batch.recordCount - 1);
     const endOffset = toOffset(baseOffset + lastOffsetDelta + 1);
     const { bytes, recordCount, bytesCrc, usesAppendTime } = batch;
-    const sealed = sealFrame(
-      { bytes, recordCount, lastOffsetDelta, bytesCrc, usesAppendTime },
-      { baseOffset, leaderEpoch, appendTimeMs },
-      parts.segments.folder.checksum,
-    );
+    const sealable = { bytes, recordCount, lastOffsetDelta, bytesCrc, usesAppendTime };
+    const fields = { baseOffset, leaderEpoch, appendTimeMs };
+    const { checksum } = parts.segments.folder;
     const timeMs = usesAppendTime ? appendTimeMs : frameTime(batch.maxTimestampMs, appendTimeMs);
     const packed = this.#state.options.tailMemory?.takeForFrame(byteLength);
-    if (packed === undefined) lease?.retain();
-    const pieces =
-      packed === undefined ? [sealed.head, sealed.body, sealed.trailer] : [joinFrame(sealed, packed.bytes)];
+    let pieces: Uint8Array[];
+    if (packed === undefined) {
+      const { head, body, trailer } = sealFrame(sealable, fields, checksum);
+      pieces = [head, body, trailer];
+      lease?.retain();
+    } else {
+      sealInto(packed.bytes, sealable, fields, checksum);
+      pieces = [packed.bytes];
+    }
     this.#state.queue({
       baseOffset,
       endOffset,

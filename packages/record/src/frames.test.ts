@@ -14,6 +14,7 @@ import {
   splitFrames,
   validateProduced,
 } from './index.ts';
+import { sealInto } from './seal.ts';
 
 function frameOf(baseOffset: number, values: readonly string[], leaderEpoch = 1): Uint8Array {
   const builder = new BatchBuilder();
@@ -90,4 +91,22 @@ test('malicious lengths are refused without reading out of bounds', () => {
     (e: DomainError) => e.code === 'CORRUPT_BATCH',
   );
   assert.equal(error, undefined);
+});
+
+test('a frame that is sealed in place has the same bytes as one that is sealed in pieces', () => {
+  const fields = fc.record({
+    baseOffset: fc.maxSafeNat(),
+    leaderEpoch: fc.nat(2 ** 32 - 1),
+    appendTimeMs: fc.maxSafeNat(),
+  });
+  const content = fc.uint8Array({ maxLength: 300, size: 'max' });
+  fc.assert(
+    fc.property(content, fields, fc.boolean(), fc.boolean(), (bytes, leader, usesAppendTime, knowsCrc) => {
+      const bytesCrc = knowsCrc ? tableChecksum.crc32(bytes) : undefined;
+      const batch = { bytes, recordCount: 3, usesAppendTime, bytesCrc };
+      const target = new Uint8Array(frameSize(bytes.length, usesAppendTime)).fill(0xff);
+      sealInto(target, batch, leader, tableChecksum);
+      assert.deepEqual(target, joinFrame(sealFrame(batch, leader, tableChecksum)));
+    }),
+  );
 });

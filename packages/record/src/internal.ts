@@ -8,5 +8,6 @@ export { decodeText, emptyHeader } from './header.ts';
 export { type CheckedImport, checkImportedBatch, digestStoredBatch, type ImportedBatch } from './imported.ts';
 export { asTransactional, transactionalIdsOf, withBaseSequence } from './producer-fields.ts';
 export { hasSameRecords } from './same-records.ts';
+export { sealInto } from './seal.ts';
 export { type SingleRecord, singleRecordsOf } from './single-records.ts';
 export { BatchSlices } from './slices.ts';

@@ -76,29 +76,37 @@ export interface MeasuredBatch extends Pick<SealableBatch, 'recordCount'> {
 
 /** Builds the head that precedes a batch's bytes and the trailer that follows them. */
 export function frameEnds(batch: MeasuredBatch, fields: LeaderFields, checksum: Checksum): Omit<SealedFrame, 'body'> {
-  const { recordCount } = batch;
-  const lastOffsetDelta = batch.lastOffsetDelta ?? recordCount - 1;
-  assert(
-    recordCount >= 0 && lastOffsetDelta >= Math.max(0, recordCount - 1),
-    () => `no extent: ${recordCount} records, ${lastOffsetDelta}`,
-  );
-  assert(fields.leaderEpoch >= 0 && fields.leaderEpoch <= 0xffff_ffff, () => `leader epoch ${fields.leaderEpoch}`);
-  assert(
-    Number.isSafeInteger(fields.appendTimeMs) && fields.appendTimeMs >= 0,
-    () => `append time ${fields.appendTimeMs}`,
-  );
   const content = batch.byteLength + trailerBytes;
   const headBytes = 1 + varintSize(content);
-  assert(headBytes + content <= frameBytesMax, () => `a frame of ${content} bytes is over ${frameBytesMax}`);
-
+  assertFrameSize(headBytes + content);
   const ends = endsMemory.take(headBytes + trailerBytes);
   ends[0] = frameTag;
   writeVarint(ends, 1, content);
   const trailer = ends.subarray(headBytes);
-  writeTrailer(trailer, fields, recordCount, lastOffsetDelta);
+  writeTrailer(trailer, 0, batch, fields);
   const crc = checksum.crc32(trailer.subarray(0, trailerBytes - checksumBytes), batch.bytesCrc);
   writeUint32(trailer, trailerBytes - checksumBytes, crc);
   return { head: ends.subarray(0, headBytes), trailer, byteLength: headBytes + content };
+}
+
+/** Writes what `joinFrame(sealFrame(...))` returns into `target`, which must have the frame's size, without any pieces in between. */
+export function sealInto(target: Uint8Array, batch: SealableBatch, fields: LeaderFields, checksum: Checksum): void {
+  const { bytes, usesAppendTime } = batch;
+  const content = bytes.length + (usesAppendTime ? usesAppendTimeField.length : 0) + trailerBytes;
+  assertFrameSize(target.length);
+  target[0] = frameTag;
+  const start = writeVarint(target, 1, content);
+  assert(start + content === target.length, 'a frame must fill its memory');
+  target.set(bytes, start);
+  if (usesAppendTime) target.set(usesAppendTimeField, start + bytes.length);
+  writeTrailer(target, target.length - trailerBytes, batch, fields);
+  const end = target.length - checksumBytes;
+  const unchecked = batch.bytesCrc === undefined ? start : start + bytes.length;
+  writeUint32(target, end, checksum.crc32(target.subarray(unchecked, end), batch.bytesCrc));
+}
+
+function assertFrameSize(byteLength: number): void {
+  assert(byteLength <= frameBytesMax, 'a frame must not exceed frameBytesMax');
 }
 
 /** Copies a frame into contiguous memory of its length, which is allocated by default. */
@@ -110,22 +118,34 @@ export function joinFrame(frame: SealedFrame, bytes: Uint8Array = new Uint8Array
 }
 
 /** Writes the whole trailer except for the checksum's value. */
-function writeTrailer(target: Uint8Array, fields: LeaderFields, recordCount: number, lastOffsetDelta: number): void {
-  target[0] = trailerTag.baseOffset;
-  writePaddedVarint(target, 1, fields.baseOffset, 8);
-  target[9] = trailerTag.lastOffsetDelta;
-  writePaddedVarint(target, 10, lastOffsetDelta, 5);
-  target[15] = trailerTag.recordCount;
-  writePaddedVarint(target, 16, recordCount, 5);
-  target[21] = trailerTag.leaderEpoch.low;
-  target[22] = trailerTag.leaderEpoch.high;
-  writeUint32(target, 23, fields.leaderEpoch);
-  target[27] = trailerTag.appendTimeMs.low;
-  target[28] = trailerTag.appendTimeMs.high;
-  writeUint32(target, 29, fields.appendTimeMs % 2 ** 32);
-  writeUint32(target, 33, Math.floor(fields.appendTimeMs / 2 ** 32));
-  target[37] = trailerTag.batchChecksum.low;
-  target[38] = trailerTag.batchChecksum.high;
+function writeTrailer(
+  target: Uint8Array,
+  at: number,
+  batch: Pick<MeasuredBatch, 'recordCount'> & Partial<Pick<MeasuredBatch, 'lastOffsetDelta'>>,
+  { baseOffset, leaderEpoch, appendTimeMs }: LeaderFields,
+): void {
+  const { recordCount, lastOffsetDelta = recordCount - 1 } = batch;
+  assert(
+    recordCount >= 0 && lastOffsetDelta >= Math.max(0, recordCount - 1),
+    'a frame needs an offset for each record',
+  );
+  assert(leaderEpoch >= 0 && leaderEpoch <= 0xffff_ffff, 'a leader epoch must fit 32 bits');
+  assert(Number.isSafeInteger(appendTimeMs) && appendTimeMs >= 0, 'an append time must be a whole number from 0');
+  target[at] = trailerTag.baseOffset;
+  writePaddedVarint(target, at + 1, baseOffset, 8);
+  target[at + 9] = trailerTag.lastOffsetDelta;
+  writePaddedVarint(target, at + 10, lastOffsetDelta, 5);
+  target[at + 15] = trailerTag.recordCount;
+  writePaddedVarint(target, at + 16, recordCount, 5);
+  target[at + 21] = trailerTag.leaderEpoch.low;
+  target[at + 22] = trailerTag.leaderEpoch.high;
+  writeUint32(target, at + 23, leaderEpoch);
+  target[at + 27] = trailerTag.appendTimeMs.low;
+  target[at + 28] = trailerTag.appendTimeMs.high;
+  writeUint32(target, at + 29, appendTimeMs >>> 0);
+  writeUint32(target, at + 33, Math.floor(appendTimeMs / 2 ** 32));
+  target[at + 37] = trailerTag.batchChecksum.low;
+  target[at + 38] = trailerTag.batchChecksum.high;
 }
 
 function writeUint32(target: Uint8Array, at: number, value: number): void {

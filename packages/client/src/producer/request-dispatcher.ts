@@ -182,13 +182,16 @@ export class RequestDispatcher {
     trace: CallTrace | undefined,
     isRenewed: boolean,
   ): void {
+    const { onFailed, onWritten, ports } = this.#options;
+    if (result.errorCode === 0) {
+      if (wasDenied(part)) ports.denials?.noteAllowed();
+      onWritten(part, { baseOffset: Number(result.offset), timestampMs: Number(result.logAppendTimeMs) });
+      return;
+    }
     const mayRetry = isRenewed && isDenied(result) && !wasDenied(part);
-    const error = errorOfResult(mayRetry ? { ...result, retriable: true } : result, nameOf(part));
-    if (error === undefined && wasDenied(part)) this.#options.ports.denials?.noteAllowed();
-    if (error !== undefined) trace?.fail(error);
-    const { onFailed, onWritten } = this.#options;
-    if (error !== undefined) onFailed(part, error, request);
-    else onWritten(part, { baseOffset: Number(result.offset), timestampMs: Number(result.logAppendTimeMs) });
+    const error = errorOfResult(mayRetry ? { ...result, retriable: true } : result, nameOf(part)) as DomainError;
+    trace?.fail(error);
+    onFailed(part, error, request);
   }
 
   #headOf(request: CarriedRequest): ProduceHead {

@@ -5,6 +5,7 @@
 import { type Disk, type DiskFile, WireWriter } from '@fleetmq/shared';
 import { Serial } from '../gate.ts';
 import { syncOrFail } from '../segment.ts';
+import { encodePath } from './format.ts';
 
 /** Bytes and their position in a file. */
 export interface Extent {
@@ -14,6 +15,7 @@ export interface Extent {
 
 export class Backlog {
   readonly path: string;
+  readonly encodedPath: Uint8Array;
   /** The newest generation that has an entry for this file. */
   generation = 0;
   /** The position after the last byte that recovery would replay. */
@@ -31,6 +33,7 @@ export class Backlog {
 
   constructor(path: string) {
     this.path = path;
+    this.encodedPath = encodePath(path);
   }
 
   get length(): number {

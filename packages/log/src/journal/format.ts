@@ -70,11 +70,20 @@ export function decodeState(bytes: Uint8Array | undefined, checksum: Checksum): 
   });
 }
 
+/** An entry whose path is the result of `encodePath`, which a file with many entries needs only once. */
+export interface BlockContent extends Omit<Entry, 'path'> {
+  readonly encodedPath: Uint8Array;
+}
+
+export function encodePath(path: string): Uint8Array {
+  return new WireWriter(path.length + 4).textField(inlineTextField, path).finish();
+}
+
 /** The result is a view of `memory` if it fits there. */
-export function encodeBlock(entries: readonly Entry[], context: BlockContext, memory: Uint8Array): Uint8Array {
+export function encodeBlock(entries: readonly BlockContent[], context: BlockContext, memory: Uint8Array): Uint8Array {
   const writer = new WireWriter(memory).raw(context.salt).fixed32(context.generation).fixed32(0);
-  for (const { path, position, buffers, length } of entries) {
-    writer.textField(inlineTextField, path).varint(position).varint(length);
+  for (const { encodedPath, position, buffers, length } of entries) {
+    writer.raw(encodedPath).varint(position).varint(length);
     for (const buffer of buffers) writer.raw(buffer);
   }
   const bytes = writer.finish();

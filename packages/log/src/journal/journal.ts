@@ -27,6 +27,7 @@ import { corruptLog, isOutOfRoom } from '../files.ts';
 import { Serial } from '../gate.ts';
 import { type Backlog, Backlogs, writeDurably } from './backlog.ts';
 import {
+  type BlockContent,
   dataPath,
   decodeState,
   type Entry,
@@ -66,7 +67,7 @@ export interface JournalWriter {
   onJournaled(outcome: boolean | DomainError): void;
 }
 
-interface BlockEntry extends Entry {
+interface BlockEntry extends BlockContent {
   readonly writer: JournalWriter;
   readonly backlog: Backlog;
 }
@@ -323,7 +324,7 @@ export class Journal {
       }
       const { path, position, buffers, length } = entry;
       const backlog = this.backlogs.note(path, this.#current.number);
-      entries.push({ path, position, buffers, length, writer, backlog });
+      entries.push({ encodedPath: backlog.encodedPath, position, buffers, length, writer, backlog });
       bytes += length;
       if (bytes >= blockBytes) break;
     }

@@ -208,7 +208,7 @@ export class ProducerTable {
     const stored: StoredBatch = { baseSequence, recordCount, baseOffset, appendTimeMs };
     this.restore(batch.producerId, {
       producerEpoch: batch.producerEpoch,
-      batches: isControl ? batches : [...batches.slice(1 - batchesKept), stored],
+      batches: isControl ? batches : withNewest(batches, stored),
       lastAppendTimeMs: appendTimeMs,
     });
     this.#evict(at);
@@ -273,6 +273,15 @@ export class ProducerTable {
     const goesOn = batch.baseSequence === nextSequence(state) || !isExpired(state, { appendTimeMs }, this.#aging);
     return goesOn ? state.batches : [];
   }
+}
+
+/** Returns a new list, because callers may hold the old one. It is allocated once, at its exact size. */
+function withNewest(batches: readonly StoredBatch[], newest: StoredBatch): StoredBatch[] {
+  const count = Math.min(batches.length, batchesKept - 1);
+  const kept = new Array<StoredBatch>(count + 1);
+  for (let index = 0; index < count; index++) kept[index] = batches[batches.length - count + index] as StoredBatch;
+  kept[count] = newest;
+  return kept;
 }
 
 /** Whether the batch's sequence numbers follow those that the state remembers. */

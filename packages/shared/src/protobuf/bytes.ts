@@ -220,7 +220,7 @@ export function writeVarint(target: Uint8Array, position: number, value: number)
 export function writePaddedVarint(target: Uint8Array, position: number, value: number, width: number): number {
   let rest = value;
   for (let i = 0; i < width - 1; i++) {
-    target[position + i] = (rest % 128) | 0x80;
+    target[position + i] = rest | 0x80;
     rest = Math.floor(rest / 128);
   }
   if (rest >= 128) throw new RangeError(`${value} does not fit a varint of ${width} bytes`);

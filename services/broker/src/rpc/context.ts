@@ -54,6 +54,7 @@ export interface RpcContext {
   readonly listener: ListenerName;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly later: (run: () => void) => void;
   readonly checksum: Checksum;
   /** The pool that holds large requests. */
   readonly buffers: BufferPool;

@@ -37,33 +37,28 @@ export function producerRoutes(context: RpcContext): ServiceRoutes {
         return produceOne(context, ask, call, (outcome) => encodeAppendResponse(outcome, ask.records.entries));
       },
       produceBatch(request: Uint8Array, call: RawContext) {
-        const ask = decodeProduceBatch(request, assertEntryCount);
-        const { entries, acks, customAckCount, timeoutMs, transactionalId, clientId, trustsSequence } = ask;
-        const outcomes = new Array<ProduceOutcome>(entries.length);
-        const [callMs, rights, span] = [call.deadlineMs, rightsOf(call), spanOf(call)];
+        const params = decodeProduceBatch(request, assertEntryCount);
+        const { entries, acks, customAckCount, timeoutMs, transactionalId, clientId, trustsSequence } = params;
+        const ask = {
+          acks,
+          customAckCount,
+          timeoutMs,
+          transactionalId,
+          clientId,
+          trustsSequence,
+          callMs: call.deadlineMs,
+          listener,
+          rights: rightsOf(call),
+          span: spanOf(call),
+        };
         const lease = buffers.leaseOf(request);
-        let missing = entries.length;
         return new Promise<Uint8Array>((resolve) => {
-          entries.forEach(({ target, batch }, index) => {
-            const tell = (outcome: ProduceOutcome): void => {
-              outcomes[index] = outcome;
-              if (--missing === 0) resolve(encodeProduceBatchAnswer(entries, outcomes));
-            };
-            const command = {
-              target,
-              acks,
-              customAckCount,
-              timeoutMs,
-              transactionalId,
-              clientId,
-              trustsSequence,
-              callMs,
-              listener,
-              rights,
-              span,
-            };
-            producer.appendBatch(command, batch, tell, lease);
-          });
+          producer.appendBatches(
+            ask,
+            entries,
+            (outcomes) => resolve(encodeProduceBatchAnswer(entries, outcomes)),
+            lease,
+          );
           // From here on, only the logs use the batches.
           lease?.release();
         });

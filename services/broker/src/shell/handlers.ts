@@ -156,9 +156,9 @@ function writeObservers(
 ): Pick<ProducerOptions, 'onWaited' | 'onProduced' | 'onWrite' | 'onRefused'> {
   return {
     onWaited: (durationMs) => metrics.writeSeconds.observe(durationMs / 1_000),
-    onProduced(topic, records, bytes) {
+    onProduced({ topic, batches, records, bytes }) {
       metrics.traffic.onProduced(topic, records, bytes);
-      metrics.batchesIn.add();
+      metrics.batchesIn.add(batches);
     },
     onWrite(error) {
       metrics.onWrite(error?.code ?? 'OK');

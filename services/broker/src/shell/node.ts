@@ -97,6 +97,8 @@ export interface BrokerNode extends Omit<Core, 'follow' | 'beginStop'>, ClientAc
   readonly config: BrokerConfig;
   readonly clock: Clock;
   readonly timers: Timers;
+  /** Runs a function once the event loop has read its sockets, and sent what was written. */
+  readonly later: (run: () => void) => void;
   readonly random: Random;
   readonly checksum: Checksum;
   /** The pool that holds large requests. */
@@ -179,6 +181,7 @@ export async function createBrokerNode(
     config,
     clock,
     timers,
+    later: ports.later ?? ((run) => timers.after(0, run)),
     random,
     checksum,
     buffers,

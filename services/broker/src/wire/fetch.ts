@@ -19,7 +19,6 @@ import {
 import { UnreadableFrameError } from '@fleetmq/record';
 import {
   DomainError,
-  encodeTopicPartition,
   type FieldTable,
   type Lease,
   noTopicPartition,
@@ -50,6 +49,7 @@ import {
   headFields,
   type PartitionSummary,
   type SummarizedMessage,
+  writeTopicPartition,
 } from '@fleetmq/shared/internal';
 
 const cursorBytesMax = 256 * 1024;
@@ -377,7 +377,7 @@ const errorFields = brokerErrorFieldsOf(FetchPartitionResponseField);
 function encodePartitionHeader(partition: PartitionAnswer): Uint8Array {
   const { target, error } = partition;
   const writer = new WireWriter(headerMemory);
-  writer.bytesField(FetchPartitionResponseField.topicPartition, encodeTopicPartition(target));
+  writeTopicPartition(writer, FetchPartitionResponseField.topicPartition, target);
   if (error !== undefined) writeError(writer, error, errorFields);
   if (error instanceof UnreadableFrameError)
     writer.varintField(FetchPartitionResponseField.resumeOffset, error.resumeOffset);

@@ -10,7 +10,6 @@ import {
   ProduceRequestField,
   ProduceResponseField,
   RecordErrorField,
-  TopicPartitionField,
 } from '@fleetmq/gen/internal';
 import {
   DomainError,
@@ -45,6 +44,7 @@ import {
   type SummarizedMessage,
   transactionalIdBytesMax,
   viewAt,
+  writeTopicPartition,
 } from '@fleetmq/shared/internal';
 import type { AppendCondition } from '../domain/append-condition.ts';
 import { findLooseRecords, type LooseRecords } from '../domain/produce.ts';
@@ -147,10 +147,12 @@ const noBatch: Uint8Array = new Uint8Array(0);
 function readEntry(reader: WireReader): ProduceBatchEntry {
   let target = noTopicPartition;
   let batch = noBatch;
-  visitFields(readMessage(reader, 'partitions'), (field, value) => {
-    if (field === ProducePartitionDataField.topicPartition) target = readTopicPartition(value);
-    else if (field === ProducePartitionDataField.batch) batch = readBytes(value, 'batch');
-  });
+  for (const entry = readMessage(reader, 'partitions'); !entry.done; ) {
+    const field = entry.next();
+    if (field === ProducePartitionDataField.topicPartition) target = readTopicPartition(entry);
+    else if (field === ProducePartitionDataField.batch) batch = readBytes(entry, 'batch');
+    else entry.skip(entry.wireType);
+  }
   return { target, batch };
 }
 
@@ -223,10 +225,7 @@ export function encodeProduceBatchAnswer(
 }
 
 function writePartitionOutcome(writer: WireWriter, target: TopicPartitionName, outcome: ProduceOutcome): void {
-  const start = writer.beginMessage(ProducePartitionResponseField.topicPartition);
-  writeText(writer, TopicPartitionField.topic, target.topic);
-  writer.varintField(TopicPartitionField.partition, target.partition);
-  writer.endMessage(start);
+  writeTopicPartition(writer, ProducePartitionResponseField.topicPartition, target);
   if (isError(outcome)) {
     writeError(writer, outcome, partitionErrorFields);
     writeRecordErrors(writer, outcome);

@@ -11,6 +11,7 @@ import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { DomainError, WireWriter } from '@fleetmq/shared';
 import fc from 'fast-check';
 import {
+  countSuccesses,
   errorResult,
   fetchLayout,
   joinAnswer,
@@ -203,4 +204,17 @@ describe('merged responses', () => {
     const { error } = splitAnswer(toBinary(FetchResponseSchema, answer), fetchLayout);
     assert.deepEqual([error?.code, error?.message], ['LIMIT_EXCEEDED', 'full']);
   });
+});
+
+test('a response counts as successful only if neither it nor any result has an error', () => {
+  const count = (response) =>
+    countSuccesses(
+      toBinary(ProduceBatchResponseSchema, create(ProduceBatchResponseSchema, response)),
+      produceBatchLayout,
+    );
+  const written = { topicPartition: { topic: 'a', partition: 2 }, offset: 5n };
+  const refused = { ...written, errorCode: ErrorCode.NOT_LEADER, errorMessage: 'moved' };
+  assert.equal(count({ partitions: [written, {}, written] }), 3);
+  assert.equal(count({ partitions: [written, refused] }), undefined);
+  assert.equal(count({ errorCode: ErrorCode.NOT_AVAILABLE, partitions: [written] }), undefined);
 });

@@ -7,6 +7,7 @@
  * drop, and each entry has exactly one result.
  */
 import {
+  FetchPartitionField,
   FetchPartitionResponseField,
   FetchRequestField,
   FetchResponseField,
@@ -29,6 +30,7 @@ import {
   readBytes,
   readErrorCode,
   readErrorMessage,
+  readMessage,
   readTopicPartition,
   type TopicPartitionName,
   visitFields,
@@ -100,9 +102,7 @@ export function splitRequest(request: Uint8Array, layout: CallLayout, options: S
     if (field === FetchRequestField.version) readVersion(reader);
     else if (field === layout.entries) {
       if (entries.length === entriesMax) throw tooMany(entries.length + 1, entriesMax);
-      const content = readBytes(reader, 'partitions');
-      const { topic, partition } = targetOf(content);
-      entries.push({ topic, partition, content, field: request.subarray(start, reader.position) });
+      entries.push(new RequestEntry(start, readMessage(reader, 'partitions')));
       cut(start, reader.position);
     } else if (take !== undefined) {
       const value = reader.position;
@@ -120,13 +120,37 @@ function tooMany(count: number, max: number): DomainError {
   return new DomainError('INVALID_REQUEST', `${text}; 1 to ${max} are allowed`);
 }
 
-/** Returns the topic and partition of an entry or result. The topic is empty if the message has none. */
-function targetOf(message: Uint8Array): TopicPartitionName {
-  let target = noTopicPartition;
-  visitFields(new WireReader(message), (field, reader) => {
-    if (field === FetchPartitionResponseField.topicPartition) target = readTopicPartition(reader);
-  });
-  return target;
+/** It makes views only on demand, because a request that goes to one leader is forwarded whole. */
+class RequestEntry implements Entry {
+  readonly topic: string;
+  readonly partition: number;
+  readonly #request: Uint8Array;
+  readonly #fieldStart: number;
+  readonly #start: number;
+  readonly #end: number;
+
+  /** `reader` covers the entry's message. The topic is empty if that names none. */
+  constructor(fieldStart: number, reader: WireReader) {
+    this.#request = reader.bytes;
+    this.#fieldStart = fieldStart;
+    this.#start = reader.position;
+    this.#end = reader.end;
+    let target = noTopicPartition;
+    while (!reader.done) {
+      if (reader.next() === FetchPartitionField.topicPartition) target = readTopicPartition(reader);
+      else reader.skip(reader.wireType);
+    }
+    this.topic = target.topic;
+    this.partition = target.partition;
+  }
+
+  get content(): Uint8Array {
+    return this.#request.subarray(this.#start, this.#end);
+  }
+
+  get field(): Uint8Array {
+    return this.#request.subarray(this.#fieldStart, this.#end);
+  }
 }
 
 /** Assembles a request for some of the entries. `extra` holds new values for fields that `splitRequest` removed. */
@@ -164,6 +188,18 @@ export function splitAnswer(answer: Uint8Array, layout: CallLayout): SplitAnswer
     else if (field === FetchResponseField.errorMessage) message = readErrorMessage(reader);
   });
   return { error: code === undefined ? undefined : new DomainError(code, message), results };
+}
+
+/** Returns the number of results in a response, or undefined if it or one of them may have an error. */
+export function countSuccesses(answer: Uint8Array, layout: CallLayout): number | undefined {
+  let count = 0;
+  for (const reader = new WireReader(answer); !reader.done; count++) {
+    if (reader.next() !== layout.results) return undefined;
+    for (const result = readMessage(reader, 'partitions'); !result.done; result.skip(result.wireType)) {
+      if (result.next() === layout.error.code) return undefined;
+    }
+  }
+  return count;
 }
 
 export function readResult(content: Uint8Array, { error }: CallLayout): Result {

@@ -203,7 +203,8 @@ export class Fetcher {
       // The response's first batch is returned whatever its size, or the reader could never get past it.
       const mustFit = bytes > 0;
       const wanted = ask.maxBytes === 0 ? left : Math.min(left, ask.maxBytes);
-      const answer = await this.read(ask, mustFit ? wanted : Math.max(1, wanted), context, mustFit);
+      const reading = this.read(ask, mustFit ? wanted : Math.max(1, wanted), context, mustFit);
+      const answer = reading instanceof Promise ? await reading : reading;
       const isSent = context.endsWhenFull !== true || isNews(answer);
       if (isSent) left = Math.max(0, left - answer.batches.length - partitionOverhead(ask.target));
       bytes += answer.batches.length;
@@ -223,23 +224,21 @@ export class Fetcher {
    * Reads one partition and reports errors in the result. With `maxBytes` 0, it returns only the watermarks. A first
    * batch that is larger than `maxBytes` is returned whole, unless `mustFit` leaves it for the next response.
    */
-  async read(
+  read(
     ask: FetchPartitionParams,
     maxBytes: number,
     context: ReadContext,
     mustFit: boolean,
-  ): Promise<PartitionAnswer> {
+  ): PartitionAnswer | Promise<PartitionAnswer> {
     try {
       context.rights.require('READ', 'topic', ask.target.topic, ask.target.partition);
       this.#options.assertServing();
       const replica = this.#options.partitions.leading(ask.target.topic, ask.target.partition, context.listener);
       assertSameTopic(ask.target.topic, ask.topicId, replica.topicId);
       const answer = this.#readReplica(replica, ask, maxBytes, context, mustFit);
-      return answer instanceof Promise ? await answer : answer;
+      return answer instanceof Promise ? answer.catch((error) => answerToFailure(ask, error)) : answer;
     } catch (error) {
-      // Overload is not specific to a partition, so the whole pass must be retried.
-      if (!isDomainError(error) || error.code === 'LIMIT_EXCEEDED') throw error;
-      return failedAnswer(ask, error);
+      return answerToFailure(ask, error);
     }
   }
 
@@ -551,4 +550,10 @@ export function isNews({ error, batches }: PartitionAnswer): boolean {
 function hasChanged(replica: Replica | undefined, { highWatermark }: PartitionAnswer): boolean {
   const leader = replica?.state.leader;
   return leader === undefined || leader.highWatermark > highWatermark;
+}
+
+/** Overload is not specific to a partition, so it is thrown, and the whole pass must be retried. */
+function answerToFailure(ask: FetchPartitionParams, error: unknown): PartitionAnswer {
+  if (!isDomainError(error) || error.code === 'LIMIT_EXCEEDED') throw error;
+  return failedAnswer(ask, error);
 }

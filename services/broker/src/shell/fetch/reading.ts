@@ -32,7 +32,13 @@ import {
 import type { EndCheck } from './end-check.ts';
 import { type Fetcher, failedAnswer, isNews } from './fetcher.ts';
 import type { ReaderAdmission } from './reader-admission.ts';
-import { askOf, cursorEntry, runSubscription, type SubscriptionStart } from './subscription.ts';
+import {
+  askOf,
+  cursorEntry,
+  runSubscription,
+  type SubscriptionOptions,
+  type SubscriptionStart,
+} from './subscription.ts';
 
 export interface ReadingOptions {
   readonly fetcher: Fetcher;
@@ -42,6 +48,7 @@ export interface ReadingOptions {
   readonly checksum: Checksum;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly later: SubscriptionOptions['later'];
   readonly bounds: FetchBounds;
   /** Throws NOT_AVAILABLE before this broker has caught up with the metadata. */
   readonly assertServing: () => void;
@@ -115,7 +122,8 @@ export class Reading {
 
   /** Serves a Subscribe call for explicitly listed partitions. */
   async *subscribe(request: SubscribeRequest, call: ReadingCall): AsyncGenerator<RawMessage, void> {
-    const { fetcher, readerAdmission, listener, checksum, clock, timers, bounds, onSent, holderOf } = this.#options;
+    const { fetcher, readerAdmission, listener, checksum, clock, timers, later, bounds, onSent, holderOf } =
+      this.#options;
     const failed: PartitionAnswer[] = [];
     const isCommittedOnly = readsCommitted(request.isolationLevel);
     const known = this.#knownPlaces(request.cursor);
@@ -131,7 +139,7 @@ export class Reading {
     const context = { listener, rights, isCommittedOnly, acceptedCodecs, holder: holderOf(call) };
     const signals = [call.signal, call.draining];
     const giveUp = (): void => call.giveUp?.(notTaken());
-    const rest = { fetcher, readerAdmission, checksum, clock, timers, signals, onSent, context, giveUp };
+    const rest = { fetcher, readerAdmission, checksum, clock, timers, later, signals, onSent, context, giveUp };
     yield* runSubscription({ ...rest, starts, maxBytes, heartbeatMs, maxAgeMs, isThrottled: () => isThrottled(call) });
   }
 

@@ -43,6 +43,8 @@ export interface SubscriptionOptions {
   readonly checksum: Checksum;
   readonly clock: Clock;
   readonly timers: Timers;
+  /** See `BrokerNode.later`. */
+  readonly later: (run: () => void) => void;
   readonly starts: readonly SubscriptionStart[];
   readonly maxBytes: number;
   readonly heartbeatMs: number;
@@ -118,6 +120,8 @@ export async function* runSubscription(options: SubscriptionOptions): AsyncGener
       leavePlace();
       waiting.wakeAt(Math.min(endMs, heartbeatAtMs));
       await partitions.changed.wait();
+      // The writers' acknowledgments leave first, so that they can prepare their next request during this pass.
+      if (partitions.ready.size > 1) await new Promise<void>(options.later);
     }
   }
 }

@@ -69,12 +69,17 @@ export class TrafficMeter {
 
   /** Must be called before the batches are released. It reads only the frames' trailers. */
   onSent(answers: readonly Pick<PartitionAnswer, 'target' | 'batches'>[]): void {
-    for (const { target, batches } of answers) {
-      if (batches.length === 0) continue;
-      let records = 0;
+    let records = 0;
+    let bytes = 0;
+    answers.forEach(({ target, batches }, index) => {
       for (const cursor = new FrameCursor(batches); cursor.next() === 'frame'; ) records += cursor.trailer.recordCount;
-      this.onConsumed(target.topic, records, batches.length);
-    }
+      bytes += batches.length;
+      // Consecutive partitions of one topic are counted together.
+      if (bytes === 0 || answers[index + 1]?.target.topic === target.topic) return;
+      this.onConsumed(target.topic, records, bytes);
+      records = 0;
+      bytes = 0;
+    });
   }
 
   onConsumed(topic: string, records: number, bytes: number): void {

@@ -26,6 +26,7 @@ export class DurabilityWaiters {
   tell(end: number): void {
     let told = 0;
     while (told < this.#waiters.length && (this.#waiters[told] as Waiter).endOffset <= end) told++;
+    if (told === 0) return;
     for (const { done } of this.#waiters.splice(0, told)) done(undefined);
   }
 

@@ -28,6 +28,7 @@ import { Acknowledgments } from '../produce/acknowledgments.ts';
 import { needsRestart, restartLog } from '../tiering/restart-log.ts';
 import { DurabilityWaiters, type TellDurable } from './durability-waiters.ts';
 import { LogJobs } from './log-jobs.ts';
+import { ParkedReaders } from './parked-readers.ts';
 import { PendingBytes } from './pending-bytes.ts';
 
 /** See RetainJobsRequest. */
@@ -79,6 +80,7 @@ export class Replica {
   readonly topicId: string;
   readonly topic: string;
   readonly partition: number;
+  readonly name: string;
   readonly state: PartitionState;
   readonly acks: Acknowledgments;
   readonly #options: ReplicaOptions;
@@ -107,7 +109,7 @@ export class Replica {
   #rebuildPermit: RebuildPermit | undefined;
   readonly #exposure = new Exposure();
   readonly #pending: PendingBytes;
-  #readers = new Set<() => void>();
+  readonly #readers = new ParkedReaders();
   #startWaiters = new Set<() => void>();
   readonly #followerAcks = new DurabilityWaiters();
   readonly #jobs = new LogJobs();
@@ -117,6 +119,7 @@ export class Replica {
     this.topicId = options.topicId;
     this.topic = options.topic;
     this.partition = options.partition;
+    this.name = formatTopicPartition(options.topic, options.partition);
     this.config = options.config;
     this.replicationFactor = options.replicationFactor;
     this.state = new PartitionState(options.localId, options.highWatermark);
@@ -128,10 +131,6 @@ export class Replica {
       onWaiting: (deadlineMs) => listener.onAckWaiting(deadlineMs),
     });
     this.#pending = new PendingBytes(options.pendingBudget, options.monotonicMs);
-  }
-
-  get name(): string {
-    return formatTopicPartition(this.topic, this.partition);
   }
 
   get uncleanElection(): UncleanElection | undefined {
@@ -335,7 +334,7 @@ export class Replica {
 
   /** Called after old records were deleted, so that the followers delete them too, and a queue drops their jobs. */
   onLogStartMoved(): void {
-    if (this.config.isQueue) this.#wakeReaders();
+    if (this.config.isQueue) this.#readers.wakeAll();
     this.#options.listener.onProgress(this);
   }
 
@@ -353,7 +352,7 @@ export class Replica {
     if (leader === undefined) return;
     const hasAdvanced = leader.onLocalDurable(end);
     this.acks.advance();
-    if (hasAdvanced) this.#wakeReaders();
+    if (hasAdvanced) this.#readers.wakeAll();
     this.#options.listener.onProgress(this);
   }
 
@@ -474,8 +473,7 @@ export class Replica {
 
   /** Calls `wake` at the next change that may concern readers. Returns a function that cancels this. */
   onReadable(wake: () => void): () => void {
-    this.#readers.add(wake);
-    return () => this.#readers.delete(wake);
+    return this.#readers.add(wake);
   }
 
   /** Calls `wake` whenever a follower confirms something or the role changes. Returns a function that cancels this. */
@@ -526,7 +524,7 @@ export class Replica {
     if (change.hwMoved) this.#onWatermark();
     this.acks.checkInsync();
     this.acks.advance();
-    if (change.newEpoch || change.before !== change.after) this.#wakeReaders();
+    if (change.newEpoch || change.before !== change.after) this.#readers.wakeAll();
     this.#wakeStartWaiters();
     if (this.state.role === 'leader') this.#options.listener.onProgress(this);
   }
@@ -538,15 +536,8 @@ export class Replica {
 
   #onWatermark(): void {
     this.acks.advance();
-    this.#wakeReaders();
+    this.#readers.wakeAll();
     this.#options.listener.onProgress(this);
-  }
-
-  #wakeReaders(): void {
-    if (this.#readers.size === 0) return;
-    const readers = this.#readers;
-    this.#readers = new Set();
-    for (const wake of readers) wake();
   }
 
   #wakeStartWaiters(): void {

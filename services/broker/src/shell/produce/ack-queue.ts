@@ -18,14 +18,9 @@ export interface AckWaiter {
   readonly done: (error: DomainError | undefined) => void;
 }
 
-interface Entry {
-  readonly waiter: AckWaiter;
-  isOver: boolean;
-}
-
 interface RuleQueue {
   readonly rule: AckRule;
-  readonly entries: Ring<Entry>;
+  readonly entries: Ring<AckWaiter>;
 }
 
 export class AckQueue {
@@ -50,7 +45,7 @@ export class AckQueue {
 
   /** Returns false if the queue is full. */
   add(rule: AckRule, waiter: AckWaiter): boolean {
-    if (!this.#queueOf(rule).entries.push({ waiter, isOver: false })) return false;
+    if (!this.#queueOf(rule).entries.push(waiter)) return false;
     this.#size++;
     return true;
   }
@@ -61,7 +56,7 @@ export class AckQueue {
     for (const { rule, entries } of this.#queues) {
       if (entries.size === 0) continue;
       const point = ackPoint(rule);
-      for (let head = entries.peek(); head !== undefined && head.waiter.endOffset <= point; head = entries.peek()) {
+      for (let head = entries.peek(); head !== undefined && head.endOffset <= point; head = entries.peek()) {
         entries.shift();
         this.#tell(head, undefined);
       }
@@ -74,11 +69,13 @@ export class AckQueue {
     if (this.#size === 0) return nextMs;
     for (const { entries } of this.#queues) {
       for (let i = 0, count = entries.size; i < count; i++) {
-        const entry = entries.shift() as Entry;
-        if (!entry.isOver && nowMs >= entry.waiter.deadlineMs) this.#tell(entry, error(entry.waiter));
-        if (entry.isOver) continue;
-        entries.push(entry);
-        nextMs = Math.min(nextMs, entry.waiter.deadlineMs);
+        const waiter = entries.shift() as AckWaiter;
+        if (nowMs >= waiter.deadlineMs) {
+          this.#tell(waiter, error(waiter));
+          continue;
+        }
+        entries.push(waiter);
+        nextMs = Math.min(nextMs, waiter.deadlineMs);
       }
     }
     return nextMs;
@@ -89,18 +86,17 @@ export class AckQueue {
     if (this.#size === 0) return;
     for (const { rule, entries } of this.#queues) {
       for (let i = 0, count = entries.size; i < count; i++) {
-        const entry = entries.shift() as Entry;
-        if (!entry.isOver && choose(rule, entry.waiter)) this.#tell(entry, error);
-        if (!entry.isOver) entries.push(entry);
+        const waiter = entries.shift() as AckWaiter;
+        if (choose(rule, waiter)) this.#tell(waiter, error);
+        else entries.push(waiter);
       }
     }
   }
 
-  #tell(entry: Entry, error: DomainError | undefined): void {
-    if (entry.isOver) return;
-    entry.isOver = true;
+  /** The waiter must have left its queue. */
+  #tell(waiter: AckWaiter, error: DomainError | undefined): void {
     this.#size--;
-    entry.waiter.done(error);
+    waiter.done(error);
   }
 
   #queueOf(rule: AckRule): RuleQueue {

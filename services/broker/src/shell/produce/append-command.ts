@@ -7,9 +7,8 @@ import type { AppendCondition } from '../../domain/append-condition.ts';
 import type { SequencedRequest } from '../../domain/sequencing.ts';
 import type { ProduceOutcome } from '../../wire/produce.ts';
 
-/** The parameters of an append. */
-export interface AppendCommand extends SequencedRequest {
-  readonly target: TopicPartitionName;
+/** The parameters that the batches of one request share. */
+export interface AppendRequest extends SequencedRequest {
   readonly acks: number;
   readonly customAckCount: number;
   readonly timeoutMs: number | undefined;
@@ -42,6 +41,11 @@ export interface AppendCommand extends SequencedRequest {
   readonly clientId?: string | undefined;
   /** Present once the batch has waited for the `Sequencer`. */
   readonly comparison?: Comparison;
+}
+
+/** A request with one batch. */
+export interface AppendCommand extends AppendRequest {
+  readonly target: TopicPartitionName;
 }
 
 export type TellOutcome = (outcome: ProduceOutcome) => void;

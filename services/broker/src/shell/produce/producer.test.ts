@@ -40,7 +40,7 @@ function outcomesOf(
     bulkWrites: { mustWait: () => false },
     namedTransactions: { concerns: () => false },
     sequencer: { number: ({ batch }) => batch },
-    verification: { admit: () => true },
+    verification: { concerns: () => false },
   } as unknown as ProducerOptions);
   const builder = new BatchBuilder();
   builder.append(undefined, new Uint8Array(1));

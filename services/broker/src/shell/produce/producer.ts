@@ -1,6 +1,6 @@
 /**
- * Handles one produced batch: finds the partition, validates the request, appends the batch and waits for
- * acknowledgments. Before the append, a batch may wait for verification, for a transaction's coordinator or for a
+ * Handles produce requests. For each batch, it finds the partition, validates the batch, appends it and waits for
+ * acknowledgments. The clock is read, and the traffic counted, once for all batches that need not wait. Before the append, a batch may wait for verification, for a transaction's coordinator or for a
  * comparison with an earlier batch, and any refusal means that nothing was written. After the append, an error claims only what is certain: the write was rolled
  * back, too few replicas are in sync, or the outcome is unknown (P5).
  *
@@ -17,6 +17,7 @@ import {
 } from '@fleetmq/record';
 import { asTransactional, type Erasure, erasureBatch } from '@fleetmq/record/internal';
 import {
+  assert,
   type Checksum,
   type Clock,
   DomainError,
@@ -46,13 +47,13 @@ import {
 } from '../../domain/produce.ts';
 import { RecordTimes } from '../../domain/record-times.ts';
 import { assertChangeable } from '../../domain/topics.ts';
-import type { ProduceOutcome, ProduceParams } from '../../wire/produce.ts';
+import type { ProduceBatchEntry, ProduceOutcome, ProduceParams } from '../../wire/produce.ts';
 import type { ByteBudget } from '../byte-budget.ts';
 import type { Enlister } from '../coordinators/enlister.ts';
 import type { DiskHeadroom } from '../disk-headroom.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
-import type { AppendCommand, TellOutcome } from './append-command.ts';
+import type { AppendCommand, AppendRequest, TellOutcome } from './append-command.ts';
 import type { AppendConditions, ConditionalAppend } from './append-conditions.ts';
 import { traceAppend } from './append-events.ts';
 import type { BulkWrites } from './bulk-writes.ts';
@@ -60,6 +61,7 @@ import type { NamedTransactions, NamingWrite } from './named-transactions.ts';
 import type { SchemaEnforcer } from './schema-enforcer.ts';
 import type { SequencedWrite, Sequencer } from './sequencer.ts';
 import type { VerificationQueue } from './verification-queue.ts';
+import { RequestOutcomes, type TellOutcomes, Write, type WriteObserver } from './write.ts';
 
 /** The process's memory budget never refuses a write of this size, such as a commit or a job's outcome. */
 const smallWriteBytes = 64 * 1024;
@@ -77,7 +79,7 @@ export interface ProducerOptions {
   readonly enlister: Pick<Enlister, 'enlistPartition'>;
   readonly namedTransactions: Pick<NamedTransactions, 'admit' | 'concerns' | 'isEnabled'>;
   readonly sequencer: Pick<Sequencer, 'number' | 'confirmRetry'>;
-  readonly verification: Pick<VerificationQueue, 'admit'>;
+  readonly verification: Pick<VerificationQueue, 'admit' | 'concerns'>;
   readonly bulkWrites: BulkWrites;
   readonly conditions: Pick<AppendConditions, 'admit'>;
   readonly schemas: Pick<SchemaEnforcer, 'check'>;
@@ -85,13 +87,23 @@ export interface ProducerOptions {
   readonly batchLimits: BatchLimits;
   /** Throws NOT_AVAILABLE while this broker is catching up or fenced, and SHUTTING_DOWN while it is stopping. */
   readonly assertServing: () => void;
-  readonly onProduced: (topic: string, records: number, bytes: number) => void;
+  readonly onProduced: (produced: Produced) => void;
   /** Receives how long a client's batch waited for its acknowledgments. */
   readonly onWaited?: (durationMs: number) => void;
   readonly onRefused: (error: DomainError, topic: string) => void;
-  /** Receives the result of every batch, whether it was refused, acknowledged or failed after the append. */
-  readonly onWrite: (error: DomainError | undefined) => void;
+  readonly onWrite: WriteObserver['onWrite'];
 }
+
+/** What consecutive batches of one topic have added. */
+interface Produced {
+  readonly topic: string;
+  batches: number;
+  records: number;
+  bytes: number;
+}
+
+/** A prebuilt batch, or the request whose unbatched records make one. */
+type Content = Uint8Array | ProduceParams;
 
 const schemaRefusals: ReadonlySet<ErrorName> = new Set(['SCHEMA_VIOLATION', 'SCHEMA_NOT_FOUND']);
 
@@ -100,31 +112,51 @@ export class Producer {
   readonly #options: ProducerOptions;
   /** The source of append times. */
   readonly #wall: BoundedWall;
-  /** The time of the current step, which `#begin` reads. */
+  readonly #observer: WriteObserver;
+  /** The time of the current step. */
   #now: WallReading;
+  /** What the current step has appended and not yet counted. */
+  #produced: Produced | undefined;
+  /** The limits of the previous batch, which are usually those of the next. */
+  #limits: BatchLimits;
 
   constructor(options: ProducerOptions) {
+    const { clock, onWrite, onWaited } = options;
     this.#options = options;
-    this.#wall = new BoundedWall(options.clock);
+    this.#wall = new BoundedWall(clock);
+    this.#observer = { onWrite, onWaited: (appendedMs) => onWaited?.(clock.monotonicMs() - appendedMs) };
     this.#now = this.#wall.now();
+    this.#limits = options.batchLimits;
+  }
+
+  /** Appends prebuilt batches unchanged, and reports their outcomes in the same order. `lease` covers their memory. */
+  appendBatches(ask: AppendRequest, entries: readonly ProduceBatchEntry[], tell: TellOutcomes, lease?: Lease): void {
+    const request = new RequestOutcomes(entries.length, this.#observer, tell);
+    const nowMs = this.#beginStep();
+    entries.forEach(({ target, batch }, index) => {
+      const write = new Write(request, index, target, ask, nowMs);
+      write.lease = lease;
+      this.#accept(write, batch, batch.length, lease);
+    });
+    this.#countProduced();
+  }
+
+  appendBatch(ask: AppendCommand, batch: Uint8Array, tell: TellOutcome, lease?: Lease): void {
+    this.appendBatches(ask, [{ target: ask.target, batch }], firstTo(tell), lease);
   }
 
   /** Appends the request's batch, or one built from its unbatched records. `lease` covers the request's memory. */
   appendRecords(
-    ask: ProduceParams,
-    context: Pick<AppendCommand, 'callMs' | 'listener' | 'rights' | 'span' | 'isTranscoded'>,
+    params: ProduceParams,
+    context: Pick<AppendRequest, 'callMs' | 'listener' | 'rights' | 'span' | 'isTranscoded'>,
     tell: TellOutcome,
     lease?: Lease,
   ): void {
-    const batchOf = (replica: Replica): UncheckedBatch => {
-      const { maxMessageBytes } = replica.config;
-      if (ask.records.bytes > maxMessageBytes) throw tooLarge(ask.records.bytes, maxMessageBytes);
-      return buildLooseBatch(ask.request, ask.records, ask, this.#now.latestMs);
-    };
     // Spreading two objects takes V8's slow path, which is noticeable when each request has one record.
-    const { target, acks, customAckCount, timeoutMs, transactionalId, condition, isRetry } = ask;
-    const { callMs, listener, rights, span, isTranscoded } = context;
-    const command = {
+    const { target, acks, customAckCount, timeoutMs, transactionalId, condition, isRetry, batch } = params;
+    const { callMs, listener, rights, span } = context;
+    const isTranscoded = batch !== undefined && context.isTranscoded;
+    const ask = {
       target,
       acks,
       customAckCount,
@@ -136,43 +168,19 @@ export class Producer {
       span,
       condition,
       // An Append is never part of a transaction.
-      clientId: condition === undefined ? ask.clientId : undefined,
-      isUnbatched: ask.batch === undefined,
+      clientId: condition === undefined ? params.clientId : undefined,
+      isUnbatched: batch === undefined,
       isRetry,
+      isTranscoded,
+      trustsSequence: isTranscoded,
+      resumesSequence: isTranscoded && params.resumesSequence,
     };
-    if (ask.batch !== undefined)
-      this.appendBatch(
-        {
-          ...command,
-          isTranscoded,
-          trustsSequence: isTranscoded,
-          resumesSequence: isTranscoded && ask.resumesSequence,
-        },
-        ask.batch,
-        tell,
-        lease,
-      );
-    else if (this.#options.bulkWrites.mustWait(target, ask.records.bytes))
-      this.#defer(command, ask.records.bytes, lease, (late) => this.#submit(late, batchOf, tell));
-    else this.#submit(command, batchOf, tell);
-  }
-
-  /** Appends a prebuilt batch unchanged. `lease` covers the memory that holds it. */
-  appendBatch(ask: AppendCommand, batch: Uint8Array, tell: TellOutcome, lease?: Lease): void {
-    const batchOf = (): UncheckedBatch => ({ bytes: batch });
-    if (ask.isOwn !== true && this.#options.bulkWrites.mustWait(ask.target, batch.length))
-      this.#defer(ask, batch.length, lease, (late) => this.#submit(late, batchOf, tell, lease));
-    else this.#submit(ask, batchOf, tell, lease);
-  }
-
-  /** Submits a write as bulk work, with the time that its call has left by then. */
-  #defer(ask: AppendCommand, bytes: number, lease: Lease | undefined, submit: (ask: AppendCommand) => void): void {
-    const later = this.#afterWait(ask);
-    lease?.retain();
-    this.#options.bulkWrites.add(ask.target, bytes, () => {
-      submit(later());
-      lease?.release();
-    });
+    if (batch !== undefined) {
+      this.appendBatch(ask, batch, tell, lease);
+      return;
+    }
+    this.#accept(this.#onlyWrite(ask, tell), params, params.records.bytes, lease);
+    this.#countProduced();
   }
 
   /** Writes a transaction's end marker to a partition, unless it is already there. It is acknowledged as ACK_ALL. */
@@ -191,120 +199,137 @@ export class Producer {
     tell: TellOutcome,
   ): void {
     const whole = { ...ask, acks: ackLevel.all, customAckCount: 0, callMs: undefined, listener: 'internal' } as const;
+    const write = this.#onlyWrite(whole, tell);
     try {
-      const replica = this.#begin(whole);
+      const replica = this.#replicaOf(write);
       const leader = leaderOf(replica);
       const rule = this.#ruleOf(replica, leader, whole);
       const stamp = { leaderEpoch: leader.leaderEpoch as LeaderEpoch, appendTimeMs: this.#now.latestMs };
-      this.#answer(replica, rule, whole, append(replica.openLog(), stamp), tell);
+      this.#answer(write, replica, rule, append(replica.openLog(), stamp));
     } catch (error) {
-      this.#refuse(ask, error, tell);
+      this.#refuse(write, error);
     }
   }
 
-  #submit(ask: AppendCommand, batchOf: (replica: Replica) => UncheckedBatch, tell: TellOutcome, lease?: Lease): void {
-    const { clock, verification, schemas, namedTransactions } = this.#options;
+  /** Begins a step with a request that has one batch. */
+  #onlyWrite(ask: AppendCommand, tell: TellOutcome): Write {
+    return new Write(new RequestOutcomes(1, this.#observer, firstTo(tell)), 0, ask.target, ask, this.#beginStep());
+  }
+
+  /** Reads the clock for everything that follows without a wait, and returns the monotonic time. */
+  #beginStep(): number {
+    this.#now = this.#wall.now();
+    return this.#now.monotonicMs;
+  }
+
+  /** `lease` covers the content. */
+  #accept(write: Write, content: Content, bytes: number, lease: Lease | undefined): void {
+    if (write.ask.isOwn !== true && this.#options.bulkWrites.mustWait(write.target, bytes))
+      this.#defer(write, content, bytes, lease);
+    else this.#submit(write, content);
+  }
+
+  #defer(write: Write, content: Content, bytes: number, lease: Lease | undefined): void {
+    lease?.retain();
+    this.#options.bulkWrites.add(write.target, bytes, () => {
+      this.#submitAgain(write, content);
+      lease?.release();
+    });
+  }
+
+  #submit(write: Write, content: Content): void {
+    const { verification, namedTransactions } = this.#options;
+    const { ask, target } = write;
     try {
-      ask.rights?.require('WRITE', 'topic', ask.target.topic, ask.target.partition);
+      ask.rights?.require('WRITE', 'topic', target.topic, target.partition);
       if (ask.transactionalId) ask.rights?.require('WRITE', 'transactional_id', ask.transactionalId);
-      const replica = this.#begin(ask);
+      const replica = this.#replicaOf(write);
       // A job's ID and key affect the jobs of every partition.
       if (replica.config.isQueue) ask.rights?.require('WRITE', 'topic', replica.topic);
       const rule = this.#ruleOf(replica, leaderOf(replica), ask);
-      const batch = this.#validate(replica, ask, batchOf(replica));
-      if (namedTransactions.concerns(batch) && !this.#admitNamed(replica, ask, batch, tell, lease)) return;
-      const receivedMs = this.#now.monotonicMs;
-      const proceed = (refusal: DomainError | undefined): void => {
-        const callMs = ask.callMs === undefined ? undefined : ask.callMs - (clock.monotonicMs() - receivedMs);
-        if (refusal === undefined) this.#resume({ ...ask, callMs }, batch, tell, lease);
-        else if (!schemaRefusals.has(refusal.code)) this.#refuse(ask, refusal, tell);
-        else this.#resume({ ...ask, callMs, violation: refusal }, batch, tell, lease);
-      };
-      const check = replica.config.enforcesSchema ? () => schemas.check(replica.topicId, batch) : undefined;
-      if (verification.admit(replica.name, batch, lease, proceed, check))
-        this.#append(replica, rule, ask, batch, tell, lease);
+      const batch = this.#validate(replica, ask, this.#batchOf(replica, content));
+      if (namedTransactions.concerns(batch) && !this.#admitNamed(write, replica, batch)) return;
+      const needsVerifying = replica.config.enforcesSchema || verification.concerns(replica.name, batch);
+      if (needsVerifying && !this.#admitVerified(write, replica, batch)) return;
+      this.#append(write, replica, rule, batch);
     } catch (error) {
-      this.#refuse(ask, error, tell);
+      this.#refuse(write, error);
     }
   }
 
+  /** Submits a batch that has waited, in a step of its own. */
+  #submitAgain(write: Write, content: Content): void {
+    this.#beginStep();
+    this.#submit(write, content);
+    this.#countProduced();
+  }
+
+  /** Appends a batch that has waited, during which the partition's leader or ISR may have changed. */
+  #resume(write: Write, batch: ValidatedBatch, findings: Partial<AppendRequest> = {}): void {
+    this.#beginStep();
+    write.ask = { ...write.ask, ...findings };
+    try {
+      const replica = this.#replicaOf(write);
+      this.#append(write, replica, this.#ruleOf(replica, leaderOf(replica), write.ask), batch);
+    } catch (error) {
+      this.#refuse(write, error);
+    }
+    this.#countProduced();
+  }
+
+  #batchOf({ config: { maxMessageBytes } }: Replica, content: Content): UncheckedBatch {
+    if (content instanceof Uint8Array) return { bytes: content };
+    if (content.records.bytes > maxMessageBytes) throw tooLarge(content.records.bytes, maxMessageBytes);
+    return buildLooseBatch(content.request, content.records, content, this.#now.latestMs);
+  }
+
+  /** Returns false if the batch waits for its verification, or behind one that does. */
+  #admitVerified(write: Write, replica: Replica, batch: ValidatedBatch): boolean {
+    const { verification, schemas } = this.#options;
+    const proceed = (refusal: DomainError | undefined): void => {
+      if (refusal === undefined) this.#resume(write, batch);
+      else if (schemaRefusals.has(refusal.code)) this.#resume(write, batch, { violation: refusal });
+      else this.#refuse(write, refusal);
+    };
+    const check = replica.config.enforcesSchema ? () => schemas.check(replica.topicId, batch) : undefined;
+    return verification.admit(replica.name, batch, write.lease, proceed, check);
+  }
+
   /** Returns false if the batch waits for the transaction that its records may name. It is then submitted again. */
-  #admitNamed(replica: Replica, ask: AppendCommand, batch: ValidatedBatch, tell: TellOutcome, lease?: Lease): boolean {
+  #admitNamed(write: Write, replica: Replica, batch: ValidatedBatch): boolean {
+    const { ask, lease } = write;
     const { clientId, rights } = ask;
     if (clientId === undefined) return true;
-    const later = this.#afterWait({ ...ask, clientId: undefined });
     const proceed: NamingWrite['proceed'] = (found) => {
-      if (isDomainError(found)) return this.#refuse(ask, found, tell);
-      if (found === undefined) return this.#submit(later(), () => ({ bytes: batch.bytes }), tell, lease);
+      if (isDomainError(found)) return this.#refuse(write, found);
+      write.ask = { ...ask, clientId: undefined };
+      if (found === undefined) return this.#submitAgain(write, batch.bytes);
       // A batch's own epoch stays, so that it fences a late write.
       const isAnonymous = batch.producerId === 0n;
-      const bytes = asTransactional(batch, isAnonymous ? found : batch);
-      this.#submit({ ...later(), transactionalId: found.transactionalId, isAnonymous }, () => ({ bytes }), tell);
+      write.ask = { ...write.ask, transactionalId: found.transactionalId, isAnonymous };
+      // The batch is copied.
+      write.lease = undefined;
+      this.#submitAgain(write, asTransactional(batch, isAnonymous ? found : batch));
     };
     return this.#options.namedTransactions.admit({ partition: replica.name, batch, lease, rights, clientId, proceed });
   }
 
-  /** Returns a function that gives the command with the time that its call has left by then. */
-  #afterWait(ask: AppendCommand): () => AppendCommand {
-    const { clock } = this.#options;
-    const sinceMs = clock.monotonicMs();
-    return () => ({
-      ...ask,
-      callMs: ask.callMs === undefined ? undefined : ask.callMs - (clock.monotonicMs() - sinceMs),
-    });
-  }
-
-  /** Appends a batch that has waited, during which the partition's leader or ISR may have changed. */
-  #resume(ask: AppendCommand, batch: ValidatedBatch, tell: TellOutcome, lease: Lease | undefined): void {
-    try {
-      const replica = this.#begin(ask);
-      this.#append(replica, this.#ruleOf(replica, leaderOf(replica), ask), ask, batch, tell, lease);
-    } catch (error) {
-      this.#refuse(ask, error, tell);
-    }
-  }
-
-  #refuse({ target }: Pick<AppendCommand, 'target'>, error: unknown, tell: TellOutcome): void {
+  #refuse(write: Write, error: unknown): void {
     if (!isDomainError(error)) throw error;
-    this.#options.onRefused(error, target.topic);
-    this.#report(error, tell);
+    this.#options.onRefused(error, write.target.topic);
+    if (error.code === 'PRODUCER_FENCED' && write.explainFencing !== undefined) write.explainFencing(error);
+    else write.report(error);
   }
 
-  /** A closure in `#append` itself would make every call of it allocate a context. */
-  #continuations(
-    ask: AppendCommand,
-    batch: ValidatedBatch,
-    tell: TellOutcome,
-  ): Pick<ConditionalAppend, 'refuse' | 'retry'> {
-    // An Append's batch is a copy, so it needs no lease.
-    return {
-      refuse: (error) => this.#refuse(ask, error, tell),
-      retry: () => this.#resume(ask, batch, tell, undefined),
-    };
-  }
-
-  #report(outcome: ProduceOutcome, tell: TellOutcome): void {
-    this.#options.onWrite(isDomainError(outcome) ? outcome : undefined);
-    tell(outcome);
-  }
-
-  /** Starts a step of an append, and returns the replica. */
-  #begin({ target: { topic, partition }, listener, isOwn }: AppendCommand): Replica {
-    this.#now = this.#wall.now();
+  #replicaOf({ target, ask }: Write): Replica {
     this.#options.assertServing();
-    const replica = this.#options.partitions.leading(topic, partition, listener);
-    if (isOwn !== true) assertChangeable(replica.topic);
+    const replica = this.#options.partitions.leading(target.topic, target.partition, ask.listener);
+    if (ask.isOwn !== true) assertChangeable(replica.topic);
     return replica;
   }
 
-  #append(
-    replica: Replica,
-    rule: AckRule,
-    ask: AppendCommand,
-    received: ValidatedBatch,
-    tell: TellOutcome,
-    lease: Lease | undefined,
-  ): void {
+  #append(write: Write, replica: Replica, rule: AckRule, received: ValidatedBatch): void {
+    const { ask } = write;
     const leader = leaderOf(replica);
     const log = replica.openLog();
     const appendTimeMs = this.#now.latestMs;
@@ -313,12 +338,11 @@ export class Producer {
     // the new topic.
     const isEnlisted = ask.enlistedTopicId === replica.topicId;
     if (received.attributes !== 0 && !isEnlisted && log.opensTransaction(received, appendTimeMs)) {
-      this.#enlist(replica, ask, received, tell, lease);
+      this.#enlist(write, replica, received);
       return;
     }
     const { sequencer } = this.#options;
-    const batch =
-      received.attributes === 0 ? received : sequencer.number(this.#sequenced(replica, ask, received, tell, lease));
+    const batch = received.attributes === 0 ? received : sequencer.number(this.#sequenced(write, replica, received));
     if (batch === undefined) return;
     this.#options.headroom?.admit(ask.isOwn === true ? 'internal' : 'producer', batch.bytes.length);
     const ledMs = this.#now.monotonicMs - Math.max(leader.sinceMs, this.#wall.jumpedAtMs);
@@ -326,72 +350,77 @@ export class Producer {
     const stamp = { leaderEpoch: leader.leaderEpoch as LeaderEpoch, appendTimeMs, ledMs, resumesSequence };
     if (violation !== undefined && log.findDuplicate(batch, stamp) === undefined) throw violation;
     if (condition !== undefined) {
-      const { bounds, conditions } = this.#options;
-      const deadlineMs = this.#now.monotonicMs + ackTimeoutMs(ask.timeoutMs, ask.callMs, bounds);
       const duplicate = log.findDuplicate(batch, stamp);
+      const deadlineMs = this.#deadlineOf(write);
       const append = { condition, replica, duplicate, rule, deadlineMs, batchBytes: batch.bytes.length };
-      if (!conditions.admit({ ...append, ...this.#continuations(ask, batch, tell) })) return;
+      if (!this.#options.conditions.admit({ ...append, ...this.#continuations(write, batch) })) return;
     }
-    const appended = log.appendAsLeader(batch, stamp, lease);
-    if (appended.kind === 'appended') this.#options.onProduced(replica.topic, batch.recordCount, batch.bytes.length);
-    else if (!sequencer.confirmRetry(this.#sequenced(replica, ask, batch, tell, lease), appended.baseOffset)) return;
-    this.#answer(replica, rule, ask, appended, tell);
+    const appended = log.appendAsLeader(batch, stamp, write.lease);
+    if (appended.kind === 'appended') this.#noteProduced(replica.topic, batch);
+    else if (!sequencer.confirmRetry(this.#sequenced(write, replica, batch), appended.baseOffset)) return;
+    this.#answer(write, replica, rule, appended);
   }
 
-  #sequenced(
-    replica: Replica,
-    ask: AppendCommand,
-    batch: ValidatedBatch,
-    tell: TellOutcome,
-    lease?: Lease,
-  ): SequencedWrite {
-    const later = this.#afterWait(ask);
+  /** A closure in `#append` itself would make every call of it allocate a context. */
+  #continuations(write: Write, batch: ValidatedBatch): Pick<ConditionalAppend, 'refuse' | 'retry'> {
+    assert(write.lease === undefined, "an Append's batch is a copy, so it can wait without a lease");
+    return { refuse: (error) => this.#refuse(write, error), retry: () => this.#resume(write, batch) };
+  }
+
+  #sequenced(write: Write, replica: Replica, batch: ValidatedBatch): SequencedWrite {
     const proceed: SequencedWrite['proceed'] = (comparison) => {
-      if (isDomainError(comparison)) this.#refuse(ask, comparison, tell);
-      else this.#resume({ ...later(), comparison }, batch, tell, lease);
+      if (isDomainError(comparison)) this.#refuse(write, comparison);
+      else this.#resume(write, batch, { comparison });
     };
     return {
       partition: replica.name,
       log: replica.openLog(),
       leaderEpoch: leaderOf(replica).leaderEpoch,
-      ask,
+      ask: write.ask,
       batch,
-      lease,
+      lease: write.lease,
       proceed,
     };
   }
 
   /** A transaction's first batch waits until the partition is enlisted. Later batches wait too, to preserve order. */
-  #enlist(
-    replica: Replica,
-    ask: AppendCommand,
-    batch: ValidatedBatch,
-    tell: TellOutcome,
-    lease: Lease | undefined,
-  ): void {
-    const { transactionalId = '' } = ask;
+  #enlist(write: Write, replica: Replica, batch: ValidatedBatch): void {
+    const { enlister } = this.#options;
+    const { transactionalId = '' } = write.ask;
     const { producerId, producerEpoch, bytes } = batch;
     const caller = { transactionalId, producerId, producerEpoch };
     // The log knows that the epoch is over, but not why. Ask the coordinator again, because it may have ended the
     // transaction since the first call.
-    const tellWhy: TellOutcome = (outcome) => {
-      const isFenced = isDomainError(outcome) && outcome.code === 'PRODUCER_FENCED';
-      if (!isFenced) return tell(outcome);
-      this.#options.enlister.enlistPartition(caller, replica, 0, (reason) =>
-        this.#refuse(ask, reason ?? outcome, tell),
-      );
+    const explainFencing = (fenced: DomainError): void => {
+      write.explainFencing = undefined;
+      enlister.enlistPartition(caller, replica, 0, (reason) => this.#refuse(write, reason ?? fenced));
     };
-    const enlisted = { ...ask, enlistedTopicId: replica.topicId };
+    const { lease } = write;
     lease?.retain();
-    this.#options.enlister.enlistPartition(caller, replica, bytes.length, (refusal) => {
-      if (refusal === undefined) this.#resume(enlisted, batch, tellWhy, lease);
-      else this.#refuse(ask, refusal, tell);
+    enlister.enlistPartition(caller, replica, bytes.length, (refusal) => {
+      if (refusal === undefined) {
+        write.explainFencing = explainFencing;
+        this.#resume(write, batch, { enlistedTopicId: replica.topicId });
+      } else this.#refuse(write, refusal);
       lease?.release();
     });
   }
 
+  #noteProduced(topic: string, { recordCount, bytes }: ValidatedBatch): void {
+    if (this.#produced?.topic !== topic) this.#countProduced();
+    this.#produced ??= { topic, batches: 0, records: 0, bytes: 0 };
+    this.#produced.batches++;
+    this.#produced.records += recordCount;
+    this.#produced.bytes += bytes.length;
+  }
+
+  #countProduced(): void {
+    if (this.#produced !== undefined) this.#options.onProduced(this.#produced);
+    this.#produced = undefined;
+  }
+
   /** Returns the request's ack rule, and throws if the rule cannot be met now. */
-  #ruleOf(replica: Replica, leader: LeaderState, ask: AppendCommand): AckRule {
+  #ruleOf(replica: Replica, leader: LeaderState, ask: AppendRequest): AckRule {
     // Followers may have confirmed the rolled-back offsets, so new records there would count as confirmed too (P6).
     if (replica.isSpoilt) {
       const cause = replica.lastRollback;
@@ -410,40 +439,39 @@ export class Producer {
     });
   }
 
-  #answer(replica: Replica, rule: AckRule, ask: AppendCommand, appended: AppendOutcome, tell: TellOutcome): void {
-    const { clock, bounds, localId } = this.#options;
+  #answer(write: Write, replica: Replica, rule: AckRule, appended: AppendOutcome): void {
     const outcome = {
       offset: appended.baseOffset,
       appendTimeMs: appended.appendTimeMs,
       logStartOffset: replica.startOffset,
-      leaderId: localId,
+      leaderId: this.#options.localId,
       isDuplicate: appended.kind === 'duplicate',
     };
-    const onAcknowledged = ask.span && traceAppend(ask.span, replica, rule, appended);
+    const { span } = write.ask;
+    write.onAcknowledged = span && traceAppend(span, replica, rule, appended);
     replica.onAppended();
     if (rule.kind === 'none') {
-      this.#report(outcome, tell);
+      write.report(outcome);
       return;
     }
-    const timeoutMs = ackTimeoutMs(ask.timeoutMs, ask.callMs, bounds);
-    const appendedMs = this.#now.monotonicMs;
-    replica.acks.wait(rule, {
-      endOffset: appended.endOffset,
-      deadlineMs: appendedMs + timeoutMs,
-      done: (error) => {
-        if (ask.rights !== undefined) this.#options.onWaited?.(clock.monotonicMs() - appendedMs);
-        if (error === undefined) onAcknowledged?.();
-        this.#report(error ?? outcome, tell);
-      },
-    });
+    write.endOffset = appended.endOffset;
+    write.deadlineMs = this.#deadlineOf(write);
+    write.noteAppended(outcome, this.#now.monotonicMs);
+    replica.acks.wait(rule, write);
   }
 
-  #validate(replica: Replica, ask: AppendCommand, { bytes, header }: UncheckedBatch): ValidatedBatch {
-    const { batchLimits, checksum } = this.#options;
+  #deadlineOf(write: Write): number {
+    const nowMs = this.#now.monotonicMs;
+    return nowMs + ackTimeoutMs(write.ask.timeoutMs, write.callMsAt(nowMs), this.#options.bounds);
+  }
+
+  #validate(replica: Replica, ask: AppendRequest, { bytes, header }: UncheckedBatch): ValidatedBatch {
     const { config } = replica;
     const batchBytesMax = ask.isTranscoded ? storedInflationLimits.inflatedBytesMax : config.maxMessageBytes;
     const allowsTransactionalKey = Boolean(ask.transactionalId) && this.#options.namedTransactions.isEnabled;
-    const batch = validateProduced(bytes, { ...batchLimits, batchBytesMax, allowsTransactionalKey }, checksum, header);
+    if (this.#limits.batchBytesMax !== batchBytesMax || this.#limits.allowsTransactionalKey !== allowsTransactionalKey)
+      this.#limits = { ...this.#limits, batchBytesMax, allowsTransactionalKey };
+    const batch = validateProduced(bytes, this.#limits, this.#options.checksum, header);
     if (batch.continuedEpochs !== 0 && !ask.isTranscoded) {
       throw new DomainError('INVALID_REQUEST', "continued_epochs is reserved for a gateway's Kafka clients");
     }
@@ -453,7 +481,7 @@ export class Producer {
     return batch;
   }
 
-  #checkTimestamp(timestampMs: number, bounds: TimestampBounds, { isOwn }: AppendCommand): void {
+  #checkTimestamp(timestampMs: number, bounds: TimestampBounds, { isOwn }: AppendRequest): void {
     const readings = this.#now;
     const nowMs = readings.monotonicMs;
     if (isOwn !== true) this.recordTimes.onBatch(timestampMs, readings, nowMs);
@@ -474,6 +502,10 @@ export class Producer {
     const text = `the broker's write buffer is full (${pendingBudget.bytes} bytes pending; see limits.pending-bytes)`;
     throw new LimitExceeded(text, { ...refusal, setting: 'limits.pending-bytes' });
   }
+}
+
+function firstTo(tell: TellOutcome): TellOutcomes {
+  return (outcomes) => tell(outcomes[0] as ProduceOutcome);
 }
 
 function leaderOf({ state, name }: Replica): LeaderState {

@@ -31,7 +31,7 @@ import {
   sequenceRuleOf,
   undecidableSequence,
 } from '../../domain/sequencing.ts';
-import type { AppendCommand, Comparison } from './append-command.ts';
+import type { AppendRequest, Comparison } from './append-command.ts';
 import { WaitingBatches } from './waiting-batches.ts';
 
 export interface SequencerOptions {
@@ -45,7 +45,7 @@ export interface SequencedWrite {
   readonly partition: string;
   readonly log: PartitionLog;
   readonly leaderEpoch: number;
-  readonly ask: AppendCommand;
+  readonly ask: AppendRequest;
   readonly batch: ValidatedBatch;
   readonly lease: Lease | undefined;
   /** Called after a wait. It must append the batch again with the comparison, or refuse it with the error. */

@@ -41,6 +41,11 @@ export class VerificationQueue {
     this.#options = options;
   }
 
+  /** Whether a batch needs `admit` even without a check of its records. */
+  concerns(partition: string, { compressed }: ValidatedBatch): boolean {
+    return compressed !== undefined || this.#waiting.has(partition);
+  }
+
   /**
    * Returns true if the batch may be appended at once. Otherwise it retains `lease` and calls `proceed` later, in the
    * order of the calls for that partition. Throws the errors of `verifyCompressed` that it finds at once, and

@@ -10,6 +10,7 @@ import type { Leader } from '../../domain/locate.ts';
 import type { ProduceHead } from '../../domain/produce-pipeline.ts';
 import {
   type CallLayout,
+  countSuccesses,
   type Entry,
   errorResult,
   joinAnswer,
@@ -40,6 +41,9 @@ import type { ProduceMultiplexer } from './produce-multiplexer.ts';
 const deadlineDefaultMs = 60_000;
 /** A broker returns TIMEOUT itself when the request's timeout expires, so the gateway waits this much longer for it. */
 const graceMs = 1_000;
+
+/** Stands for each result of a response that is forwarded whole. */
+const written: PartOutcome = { code: 'OK', message: '', content: new Uint8Array(0) };
 
 type CallContext = Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'values'>;
 
@@ -110,18 +114,24 @@ export async function produceBatch(
   const { signal } = context;
   const deadlineMs = budgetMs(context.deadlineMs, deadlineDefaultMs);
   let unanswered = 0;
+  /** Set if one leader has written every batch. */
+  let wholeAnswer: Uint8Array | undefined;
   const results = await callLeaders(upstreams, {
     parts: ask.entries,
     denial: (topic, partition) => rightsOf(context).denial('WRITE', 'topic', topic, partition),
     isWrite: true,
     isSafe: isSafeEntry,
     async send(leader, entries, options) {
-      const message = joinRequest(ask.common, entries);
+      const isWhole = entries.length === ask.entries.length;
+      const message = isWhole ? request : joinRequest(ask.common, entries);
       const { produceBatch: method } = ProducerService.method;
       unanswered++;
       const answer = await upstreams.transportTo(leader).rawUnary(method, message, { ...options, headers });
       unanswered--;
-      return outcomesOf(answer, entries, produceBatchLayout);
+      if (!isWhole || countSuccesses(answer, produceBatchLayout) !== entries.length)
+        return outcomesOf(answer, entries, produceBatchLayout);
+      wholeAnswer = answer;
+      return entries.map(() => written);
     },
     refuse: (entry, error) => errorResult(entry, error, produceBatchLayout),
     retryMs: Math.min(deadlineMs, ask.timeoutMs),
@@ -130,8 +140,8 @@ export async function produceBatch(
   });
   // A socket may still be sending the bytes of an attempt that failed.
   if (unanswered === 0) upstreams.leaseOf(request)?.release();
-  for (const result of results) upstreams.countWrite(readResult(result, produceBatchLayout));
-  return joinAnswer(results, produceBatchLayout);
+  for (const result of results) upstreams.countWrite(wholeAnswer ? written : readResult(result, produceBatchLayout));
+  return wholeAnswer ? [wholeAnswer] : joinAnswer(results, produceBatchLayout);
 }
 
 /**

@@ -168,9 +168,11 @@ class CallRun<Part extends TopicPartitionName> {
     const isLeft = (): boolean =>
       (failsFast && this.#upstreams.isFenced(leader)) ||
       !parts.some((part) => isLedBy(this.#upstreams.locate(part), leader));
+    // Judging a part may mean parsing it, so all but the first are judged only once the leader is gone.
+    const mayAbandon = (): boolean => isLeft() && parts.every(isSafe);
     let outcomes: readonly PartOutcome[];
     try {
-      outcomes = await (parts.every(isSafe) ? untilLeft(this.#upstreams, signal, isLeft, send) : send(signal));
+      outcomes = await (isSafe(parts[0] as Part) ? untilLeft(this.#upstreams, signal, mayAbandon, send) : send(signal));
       assert(outcomes.length === parts.length, 'every part must have a result');
     } catch (thrown) {
       if (!isDomainError(thrown) || signal.aborted || (failsWhole && isRefusedWhole(thrown))) throw thrown;
