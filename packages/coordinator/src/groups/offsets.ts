@@ -1,7 +1,7 @@
 /**
  * Committed offsets. While a group has members, only a partition's owner may commit for it, with an epoch no older than
  * its assignment (KIP-1251). An offset never decreases within one assignment, so a commit that was delayed in transit
- * is harmless.
+ * is harmless. The retry of a commit that is stored succeeds, even if the partition has been released since.
  */
 import { assertSameTopic, DomainError, formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
 import { isNewPartition, withoutBaselines, withoutGroup } from './baselines.ts';
@@ -45,12 +45,17 @@ export function decideCommit(
     if (seen.has(key)) throw new DomainError('INVALID_REQUEST', `${key} is listed twice`);
     seen.add(key);
     try {
+      // A revoked partition is released as soon as its last commit is stored, which may be before the member has the response.
+      const isReleased = member !== undefined && !member.held.has(key) && transaction === undefined;
+      const stored = group.offsets.get(key);
+      if (isReleased && stored !== undefined && isSameCommit(stored, wanted, memberEpoch, topics))
+        return answerOf(stored);
       const held = member && heldBy(member, key, memberEpoch);
       const { topicId } = existingTopic(topics, wanted);
       if (wanted.metadata.length > metadataMax) throw longMetadata(wanted);
       const value = { ...wanted, topicId, memberEpoch: ownEpoch, committedAtMs: wallMs };
       const staged = transaction && { ...value, ...transaction };
-      const before = staged === undefined ? group.offsets.get(key) : stagedBefore(group, staged);
+      const before = staged === undefined ? stored : stagedBefore(group, staged);
       if (before?.topicId === topicId && isAhead(before, wanted, held)) return answerOf(before);
       room.take(value, before);
       if (staged === undefined) records.push({ kind: 'offset', groupId, target, value });
@@ -201,6 +206,17 @@ function answerOf({ topic, partition, offset, kafkaOffset, metadata, topicId }: 
 /** Whether the same owner has already committed a higher offset, which means that this commit was delayed. */
 function isAhead(known: CommittedOffset, wanted: OffsetToCommit, held: HeldPartition | undefined): boolean {
   return held !== undefined && known.memberEpoch >= held.sinceEpoch && known.offset > wanted.offset;
+}
+
+/** No two members ever have the same epoch, so it shows whose commit is stored. */
+function isSameCommit(
+  stored: CommittedOffset,
+  wanted: OffsetToCommit,
+  memberEpoch: number,
+  topics: TopicsView,
+): boolean {
+  const isSameValue = stored.offset === wanted.offset && stored.metadata === wanted.metadata;
+  return isSameValue && stored.memberEpoch === memberEpoch && stored.topicId === topics(wanted.topic)?.topicId;
 }
 
 function heldBy({ held, memberId }: Member, key: string, memberEpoch: number): HeldPartition {
