@@ -1,20 +1,16 @@
 /**
- * Handles produce requests. For each batch, it finds the partition, validates the batch, appends it and waits for
- * acknowledgments. The clock is read, and the traffic counted, once for all batches that need not wait. Before the append, a batch may wait for verification, for a transaction's coordinator or for a
- * comparison with an earlier batch, and any refusal means that nothing was written. After the append, an error claims only what is certain: the write was rolled
- * back, too few replicas are in sync, or the outcome is unknown (P5).
+ * Handles produce requests. For each batch, it finds the partition, checks the batch, appends it and waits for
+ * acknowledgments. The clock is read, and the traffic counted, once for all batches that need not wait.
+ *
+ * Before the append, a batch may wait for verification, for a transaction's coordinator or for a comparison with an earlier
+ * batch, and any refusal means that nothing was written. After the append, an error claims only what is certain: the write
+ * was rolled back, too few replicas are in sync, or the outcome is unknown (P5).
  *
  * The outcome goes to a callback instead of a promise. It is reported exactly once, possibly before the method returns.
  */
 
 import type { AppendOutcome, LeaderStamp, PartitionLog } from '@fleetmq/log';
-import {
-  type BatchLimits,
-  type EndOfTransaction,
-  storedInflationLimits,
-  type ValidatedBatch,
-  validateProduced,
-} from '@fleetmq/record';
+import { type BatchLimits, type EndOfTransaction, type ValidatedBatch } from '@fleetmq/record';
 import { asTransactional, type Erasure, erasureBatch } from '@fleetmq/record/internal';
 import {
   assert,
@@ -36,15 +32,7 @@ import {
 import { BoundedWall, type WallReading } from '../../domain/bounded-wall.ts';
 import { type AckRule, ackLevel, ackLevelOf, ackRule } from '../../domain/custom-acks.ts';
 import type { LeaderState } from '../../domain/leader.ts';
-import {
-  ackTimeoutMs,
-  assertPartOfTransaction,
-  assertTimestamp,
-  buildLooseBatch,
-  type ProduceBounds,
-  type TimestampBounds,
-  type UncheckedBatch,
-} from '../../domain/produce.ts';
+import { ackTimeoutMs, type ProduceBounds } from '../../domain/produce.ts';
 import { RecordTimes } from '../../domain/record-times.ts';
 import { assertChangeable } from '../../domain/topics.ts';
 import type { ProduceBatchEntry, ProduceOutcome, ProduceParams } from '../../wire/produce.ts';
@@ -56,6 +44,7 @@ import type { Replica } from '../partitions/replica.ts';
 import type { AppendCommand, AppendRequest, TellOutcome } from './append-command.ts';
 import type { AppendConditions, ConditionalAppend } from './append-conditions.ts';
 import { traceAppend } from './append-events.ts';
+import { BatchChecks, type Content } from './batch-checks.ts';
 import type { BulkWrites } from './bulk-writes.ts';
 import type { NamedTransactions, NamingWrite } from './named-transactions.ts';
 import type { SchemaEnforcer } from './schema-enforcer.ts';
@@ -102,9 +91,6 @@ interface Produced {
   bytes: number;
 }
 
-/** A prebuilt batch, or the request whose unbatched records make one. */
-type Content = Uint8Array | ProduceParams;
-
 const schemaRefusals: ReadonlySet<ErrorName> = new Set(['SCHEMA_VIOLATION', 'SCHEMA_NOT_FOUND']);
 
 export class Producer {
@@ -112,21 +98,20 @@ export class Producer {
   readonly #options: ProducerOptions;
   /** The source of append times. */
   readonly #wall: BoundedWall;
+  readonly #checks: BatchChecks;
   readonly #observer: WriteObserver;
   /** The time of the current step. */
   #now: WallReading;
   /** What the current step has appended and not yet counted. */
   #produced: Produced | undefined;
-  /** The limits of the previous batch, which are usually those of the next. */
-  #limits: BatchLimits;
 
   constructor(options: ProducerOptions) {
     const { clock, onWrite, onWaited } = options;
     this.#options = options;
+    this.#checks = new BatchChecks(options, this.recordTimes);
     this.#wall = new BoundedWall(clock);
     this.#observer = { onWrite, onWaited: (appendedMs) => onWaited?.(clock.monotonicMs() - appendedMs) };
     this.#now = this.#wall.now();
-    this.#limits = options.batchLimits;
   }
 
   /** Appends prebuilt batches unchanged, and reports their outcomes in the same order. `lease` covers their memory. */
@@ -247,7 +232,7 @@ export class Producer {
       // A job's ID and key affect the jobs of every partition.
       if (replica.config.isQueue) ask.rights?.require('WRITE', 'topic', replica.topic);
       const rule = this.#ruleOf(replica, leaderOf(replica), ask);
-      const batch = this.#validate(replica, ask, this.#batchOf(replica, content));
+      const batch = this.#checks.validate(content, replica.config, ask, this.#now);
       if (namedTransactions.concerns(batch) && !this.#admitNamed(write, replica, batch)) return;
       const needsVerifying = replica.config.enforcesSchema || verification.concerns(replica.name, batch);
       if (needsVerifying && !this.#admitVerified(write, replica, batch)) return;
@@ -275,12 +260,6 @@ export class Producer {
       this.#refuse(write, error);
     }
     this.#countProduced();
-  }
-
-  #batchOf({ config: { maxMessageBytes } }: Replica, content: Content): UncheckedBatch {
-    if (content instanceof Uint8Array) return { bytes: content };
-    if (content.records.bytes > maxMessageBytes) throw tooLarge(content.records.bytes, maxMessageBytes);
-    return buildLooseBatch(content.request, content.records, content, this.#now.latestMs);
   }
 
   /** Returns false if the batch waits for its verification, or behind one that does. */
@@ -465,34 +444,6 @@ export class Producer {
     return nowMs + ackTimeoutMs(write.ask.timeoutMs, write.callMsAt(nowMs), this.#options.bounds);
   }
 
-  #validate(replica: Replica, ask: AppendRequest, { bytes, header }: UncheckedBatch): ValidatedBatch {
-    const { config } = replica;
-    const batchBytesMax = ask.isTranscoded ? storedInflationLimits.inflatedBytesMax : config.maxMessageBytes;
-    const allowsTransactionalKey = Boolean(ask.transactionalId) && this.#options.namedTransactions.isEnabled;
-    if (this.#limits.batchBytesMax !== batchBytesMax || this.#limits.allowsTransactionalKey !== allowsTransactionalKey)
-      this.#limits = { ...this.#limits, batchBytesMax, allowsTransactionalKey };
-    const batch = validateProduced(bytes, this.#limits, this.#options.checksum, header);
-    if (batch.continuedEpochs !== 0 && !ask.isTranscoded) {
-      throw new DomainError('INVALID_REQUEST', "continued_epochs is reserved for a gateway's Kafka clients");
-    }
-    assertPartOfTransaction(ask.transactionalId ?? '', batch.attributes);
-    if (config.usesAppendTime) return { ...batch, usesAppendTime: true };
-    this.#checkTimestamp(batch.maxTimestampMs, config, ask);
-    return batch;
-  }
-
-  #checkTimestamp(timestampMs: number, bounds: TimestampBounds, { isOwn }: AppendRequest): void {
-    const readings = this.#now;
-    const nowMs = readings.monotonicMs;
-    if (isOwn !== true) this.recordTimes.onBatch(timestampMs, readings, nowMs);
-    try {
-      assertTimestamp(timestampMs, readings, bounds);
-    } catch (error) {
-      this.recordTimes.onRefused(timestampMs, readings, nowMs);
-      throw error;
-    }
-  }
-
   #assertRoom(bytes: number): void {
     const { pendingBudget, pendingShare, localId } = this.#options;
     const fits = pendingBudget.fits(bytes);
@@ -511,8 +462,4 @@ function firstTo(tell: TellOutcome): TellOutcomes {
 function leaderOf({ state, name }: Replica): LeaderState {
   if (state.leader !== undefined) return state.leader;
   throw new DomainError('NOT_AVAILABLE', `a leader change is in progress for ${name}`);
-}
-
-function tooLarge(bytes: number, bytesMax: number): DomainError {
-  return new DomainError('RECORD_TOO_LARGE', `records of ${bytes} bytes exceed max.message.bytes (${bytesMax})`);
 }
