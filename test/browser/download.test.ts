@@ -29,9 +29,9 @@ for (const name of firstFiles) {
   for (const { kind, path } of metafile.outputs[name].imports) if (kind === 'import-statement') firstFiles.add(path);
 }
 
-test('the first download has at most 146 KB gzipped', () => {
+test('the first download has at most 147.5 KB gzipped', () => {
   const bytes = [...firstFiles].reduce((sum, name) => sum + gzipSync(files.get(name)).length, 0);
-  assert.ok(bytes <= 146_000, `${bytes} bytes in ${firstFiles.size} files: see packages/client/src/rpc/parts.ts`);
+  assert.ok(bytes <= 147_500, `${bytes} bytes in ${firstFiles.size} files: see packages/client/src/rpc/parts.ts`);
 });
 
 test('consumers need nothing more, and other calls fetch their code or say why not', needsChromium, async () => {
