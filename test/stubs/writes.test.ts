@@ -90,6 +90,19 @@ describe('a used sequence number', () => {
     });
   }
 
+  test('is still a retry if five new batches follow it in the same request', async () => {
+    const topicPartition = await createPartition();
+    const { producerId } = await rpc.InitTransaction({});
+    const partitions = [0, 1, 2, 3, 4, 5, 6].map((baseSequence) => ({
+      topicPartition,
+      batch: { producerId, baseSequence, records: [original] },
+    }));
+    await rpc.ProduceBatch({ acks, partitions: partitions.slice(0, 2) });
+    const response = await rpc.ProduceBatch({ acks, partitions });
+    const stored = [2, 3, 4, 5, 6].map((offset) => `stored at ${offset}`);
+    assert.deepEqual(response.partitions.map(outcomeOf), ['duplicate of 0', 'duplicate of 1', ...stored]);
+  });
+
   test('from before the last five batches is a retry by its key, and without one is reported as stored', async () => {
     const topicPartition = await createPartition();
     const { producerId } = await rpc.InitTransaction({});

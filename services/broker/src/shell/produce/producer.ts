@@ -334,9 +334,14 @@ export class Producer {
       const append = { condition, replica, duplicate, rule, deadlineMs, batchBytes: batch.bytes.length };
       if (!this.#options.conditions.admit({ ...append, ...this.#continuations(write, batch) })) return;
     }
-    const appended = log.appendAsLeader(batch, stamp, write.lease);
+    const { duplicate } = write;
+    const isKnown = duplicate?.log === log && duplicate.leaderEpoch === leader.leaderEpoch;
+    const appended = isKnown ? duplicate.outcome : log.appendAsLeader(batch, stamp, write.lease);
     if (appended.kind === 'appended') this.#noteProduced(replica.topic, batch);
-    else if (!sequencer.confirmRetry(this.#sequenced(write, replica, batch), appended.baseOffset)) return;
+    else {
+      write.duplicate = { log, leaderEpoch: leader.leaderEpoch, outcome: appended };
+      if (!sequencer.confirmRetry(this.#sequenced(write, replica, batch), appended.baseOffset)) return;
+    }
     this.#answer(write, replica, rule, appended);
   }
 

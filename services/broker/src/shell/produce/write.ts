@@ -4,6 +4,7 @@
  *
  * Invariant: each write is reported exactly once, and its request is reported after the last of them.
  */
+import type { AppendOutcome, PartitionLog } from '@fleetmq/log';
 import { assert, type DomainError, isDomainError, type Lease, type TopicPartitionName } from '@fleetmq/shared';
 import type { ProduceOutcome } from '../../wire/produce.ts';
 import type { AckWaiter } from './ack-queue.ts';
@@ -53,6 +54,8 @@ export class Write implements AckWaiter {
   onAcknowledged: (() => void) | undefined;
   /** If this is set, it reports PRODUCER_FENCED, or a more precise error. */
   explainFencing: ((error: DomainError) => void) | undefined;
+  /** The log's verdict that this is a retry. Later batches can push the original out of its history while the two are compared. */
+  duplicate: { readonly log: PartitionLog; readonly leaderEpoch: number; readonly outcome: AppendOutcome } | undefined;
   readonly #request: RequestOutcomes;
   readonly #index: number;
   #appended: ProduceOutcome | undefined;
