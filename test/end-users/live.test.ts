@@ -341,3 +341,26 @@ test('after a long outage, a view loads its newest records instead of the whole 
   await shows(view, ['newest']);
   assert.ok(readCount < 5_000, `it has read ${readCount} records`);
 });
+
+test('a view and a presence recover from a token function that fails at first', async () => {
+  const scope = ['messages', 'presence'].map((resourceName) => ({
+    operation: 'ALL',
+    resourceType: 'key',
+    resourceName,
+    key: 'lobby',
+  }));
+  let failure = new Error('HTTP 502');
+  async function token() {
+    if (failure !== undefined) throw failure;
+    return (await backend.createToken({ subject: 'lee', scope })).token;
+  }
+  const page = await pageOf('lee', [], { auth: { token }, ping: false });
+  const view = page.view({ topic: 'messages', onlyKeys: ['lobby'] });
+  const presence = page.presence('presence', 'lobby');
+  presence.set('here');
+  view.subscribe(() => undefined);
+  await waitFor('both errors', () => [view, presence].every((store) => /502/.test(store.snapshot().error?.message)));
+  failure = undefined;
+  await shows(view, []);
+  await shows(presence, [{ subject: 'lee', state: 'here' }], ({ members }) => members);
+});

@@ -4,9 +4,9 @@
  * rotation in progress, and is retriable for a grace period, which starts again after a time offline. An end user's page
  * has no such limit, because its backend may serve an error page for any length of time.
  */
-import { DomainError, type ErrorName, isDomainError } from '@fleetmq/shared';
+import { type DomainError, type ErrorName, isDomainError } from '@fleetmq/shared';
 import { checkValue, show } from '../options/check-options.ts';
-import { asRetriable } from '../rpc/errors.ts';
+import { asRetriable, SecretFunctionError } from '../rpc/errors.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import { propertyOf } from '../values/thrown.ts';
@@ -85,7 +85,7 @@ export class SecretFunction {
       const message = propertyOf(cause, 'message') ?? cause;
       const text = `${name} failed: ${typeof message === 'string' ? message : show(cause)}`;
       const retriable = this.#hasProvided || ports.network?.isOffline === true;
-      throw new DomainError('UNAUTHENTICATED', text, { retriable, cause });
+      throw new SecretFunctionError('UNAUTHENTICATED', text, { retriable, cause });
     });
     try {
       return await withDeadline(provided, name, ports.timers, { timeoutMs, signal });

@@ -1,6 +1,6 @@
 /** Repeats a view's or a presence's session after each failure that can pass, and reports that failure meanwhile. */
-import type { ErrorName } from '@fleetmq/shared';
-import { toClientError } from '../rpc/errors.ts';
+import { type ErrorName, isDomainError } from '@fleetmq/shared';
+import { SecretFunctionError, toClientError } from '../rpc/errors.ts';
 import { sleep } from '../rpc/retry.ts';
 import { withSignal } from '../rpc/signals.ts';
 import type { LiveStatus, Run } from './run.ts';
@@ -19,7 +19,13 @@ const pauseMinMs = 500;
 const pauseMaxMs = 10_000;
 
 export function isPermanent(thrown: unknown): boolean {
-  return permanentCodes.includes(toClientError(thrown).code);
+  const error = toClientError(thrown);
+  return permanentCodes.includes(error.code) && !error.retriable && !isFromSecretFunction(error);
+}
+
+/** A call fails at once if the function has never succeeded, but nobody would repeat a view as they repeat a call. */
+function isFromSecretFunction(error: unknown): boolean {
+  return error instanceof SecretFunctionError || (isDomainError(error) && isFromSecretFunction(error.cause));
 }
 
 /** A session's signal also aborts when it has failed, which ends its other calls. Rejects with a permanent error. */

@@ -8,7 +8,7 @@ import type { Part } from '../rpc/parts.ts';
 import type * as code from './part.ts';
 import type { LiveDeps, LiveStatus, Run } from './run.ts';
 
-const livePart: Part<typeof code> = { name: 'live', import: () => import('./part.ts') };
+export const livePart: Part<typeof code> = { name: 'live', import: () => import('./part.ts') };
 
 export abstract class LiveStore<Snapshot extends LiveStatus> implements AsyncDisposable {
   readonly #deps: LiveDeps;
@@ -89,14 +89,15 @@ export abstract class LiveStore<Snapshot extends LiveStatus> implements AsyncDis
     const publish = (change: Partial<Snapshot>): void => {
       if (!signal.aborted) this.publish(change);
     };
+    const report = (thrown: unknown): void => publish({ status: 'error', error: toClientError(thrown) } as Snapshot);
     let disown: (() => void) | undefined;
     try {
       disown = this.#deps.own(() => this.close());
-      this.download = this.#deps.parts.loadWhenOnline(livePart, signal, Number.POSITIVE_INFINITY);
+      this.download = this.#deps.parts.loadWhenOnline(livePart, signal, Number.POSITIVE_INFINITY, report);
       const part = await this.download;
       if (!signal.aborted) await this.run(part, { ...this.#deps, signal, snapshot: this.snapshot, publish });
     } catch (thrown) {
-      publish({ status: 'error', error: toClientError(thrown) } as Snapshot);
+      report(thrown);
     }
     disown?.();
   }

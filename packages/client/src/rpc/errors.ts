@@ -123,3 +123,6 @@ export function withOutcome(error: DomainError, outcomeUnknown: boolean): Domain
 export function otherUser(expected: string): DomainError {
   return new DomainError('UNAUTHENTICATED', `the token now belongs to another user than ${expected}`);
 }
+
+/** The application's token or password function has thrown, so the cluster has refused nothing. */
+export class SecretFunctionError extends DomainError {}

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { adminPart } from '../admin/on-demand.ts';
+import { livePart } from '../live/store.ts';
 import { loadPart } from '../load/on-demand.ts';
 import { producerPart } from '../producer/on-demand.ts';
 import { queryPart } from '../query/on-demand.ts';
@@ -43,6 +44,13 @@ test('a failed download is retried', async (t) => {
   await using client = await connect({ url: cluster.url });
   assert.equal((await client.producer().send('t', 'v')).offset, 0);
   assert.equal((await client.admin.listTopics()).length, 2);
+});
+
+test('a view reports code that does not load while the cluster responds', async (t) => {
+  t.mock.method(livePart, 'import', () => Promise.reject(new TypeError('not found')));
+  await using client = await connect({ url: cluster.url, timeoutMs: 500 });
+  const expected = { code: 'NOT_AVAILABLE', message: /cannot load the client's live code .*reload the page/ };
+  await assert.rejects(client.view({ topic: 't', onlyKeys: ['k'] }).load(), expected);
 });
 
 test('timeouts, signals and close() end the wait for code that never arrives', async (t) => {

@@ -62,19 +62,29 @@ export class Parts {
     return this.loaded(part) as Code;
   }
 
-  /** Like `load`, for a feed or a worker, which waits for the network. A dead one shows only when a call fails. */
+  /**
+   * Like `load`, for a feed or a worker, which waits for the network. A dead one shows only when a call fails.
+   * `onMissing` receives each failure to load while the cluster responds, as after a deployment has replaced the file.
+   */
   async loadWhenOnline<Code extends object>(
     part: Part<Code>,
     signal: AbortSignal,
     unavailableTimeoutMs?: number,
+    onMissing?: (error: unknown) => void,
   ): Promise<Code> {
-    return (
-      this.loaded(part) ??
-      (await keepOpening(this.#ports, unavailableTimeoutMs, signal, async () => {
-        if (this.#ports.network?.hasOwnTimeout === false) await this.#ping?.({ signal });
+    const open = async (): Promise<Code> => {
+      if (this.#ports.network?.hasOwnTimeout === false) await this.#ping?.({ signal });
+      try {
         return await this.load(part, { signal });
-      }))
-    );
+      } catch (error) {
+        if (onMissing !== undefined) {
+          await this.#ping?.({ signal });
+          onMissing(error);
+        }
+        throw error;
+      }
+    };
+    return this.loaded(part) ?? (await keepOpening(this.#ports, unavailableTimeoutMs, signal, open));
   }
 
   /**
