@@ -115,7 +115,7 @@ const entries = {
     severity: 'error',
     concerns: 'nodes',
     meaning: 'Partitions have no leader.',
-    remedy: 'bring back a broker that has an in-sync replica',
+    remedy: 'bring back a broker that has an in-sync replica, or wait if one has just started and is opening its logs',
     runbook: 'the-last-in-sync-replica-is-lost',
   },
   PARTITIONS_UNDER_REPLICATED: {

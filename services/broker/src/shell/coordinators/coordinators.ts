@@ -267,6 +267,7 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
   /** Only logs the error. The next round retries, and a discarded coordinator can no longer make decisions. */
   #onFailure(partition: number, error: unknown): void {
     if (!isDomainError(error)) throw error;
+    if (error.code === 'SHUTTING_DOWN') return;
     // While the broker refuses writes, every partition fails in every round for the same reason.
     const nowMs = this.#options.clock.monotonicMs();
     if (error.message === this.#logged?.reason && nowMs - this.#logged.atMs < 60_000) return;
