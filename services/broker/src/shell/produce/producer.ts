@@ -10,7 +10,7 @@
  */
 
 import type { AppendOutcome, LeaderStamp, PartitionLog } from '@fleetmq/log';
-import { type BatchLimits, type EndOfTransaction, type ValidatedBatch } from '@fleetmq/record';
+import type { BatchLimits, EndOfTransaction, ValidatedBatch } from '@fleetmq/record';
 import { asTransactional, type Erasure, erasureBatch } from '@fleetmq/record/internal';
 import {
   assert,
