@@ -24,7 +24,21 @@ export {
   inflateFrames,
   UnreadableFrameError,
 } from './inflate.ts';
-export * from './layout.ts';
+export {
+  attribute,
+  batchField,
+  batchMagic,
+  checksumBytes,
+  codecId,
+  frameBytesMax,
+  frameBytesMin,
+  frameTag,
+  looseRecordTag,
+  recordField,
+  recordTag,
+  sequenceModulus,
+  trailerBytes,
+} from './layout.ts';
 export {
   type BatchLimits,
   corruptBatch,

@@ -80,9 +80,9 @@ export class Replica {
   readonly topicId: string;
   readonly topic: string;
   readonly partition: number;
-  readonly name: string;
   readonly state: PartitionState;
   readonly acks: Acknowledgments;
+  readonly #name: string;
   readonly #options: ReplicaOptions;
   config: TopicConfig;
   replicationFactor: number;
@@ -119,7 +119,7 @@ export class Replica {
     this.topicId = options.topicId;
     this.topic = options.topic;
     this.partition = options.partition;
-    this.name = formatTopicPartition(options.topic, options.partition);
+    this.#name = formatTopicPartition(options.topic, options.partition);
     this.config = options.config;
     this.replicationFactor = options.replicationFactor;
     this.state = new PartitionState(options.localId, options.highWatermark);
@@ -131,6 +131,10 @@ export class Replica {
       onWaiting: (deadlineMs) => listener.onAckWaiting(deadlineMs),
     });
     this.#pending = new PendingBytes(options.pendingBudget, options.monotonicMs);
+  }
+
+  get name(): string {
+    return this.#name;
   }
 
   get uncleanElection(): UncleanElection | undefined {
