@@ -31,7 +31,7 @@ export * from './portable.ts';
 export { equalBytes } from './protobuf/equal-bytes.ts';
 export * from './protobuf/error-fields.ts';
 export * from './protobuf/implied-fields.ts';
-export * from './protobuf/topic-partition-field.ts';
+export { writeTopicPartition } from './protobuf/topic-partition-field.ts';
 export * from './queues/job-options.ts';
 export * from './queues/wait-session.ts';
 export type { FileRole } from './storage-guard/guarded-disk.ts';

@@ -9,6 +9,7 @@ import { DomainError, type ErrorName, errorName } from '../errors/errors.ts';
 import { toResultError } from '../errors/statuses.ts';
 import { type WireReader, WireWriter, wireBytes, wireVarint } from './bytes.ts';
 import { assertWireType, readMessage, readText, readUint32, visitFields, writeBool, writeText } from './fields.ts';
+import { type TopicPartitionName, writeTopicPartitionFields } from './topic-partition-field.ts';
 
 /** Reads a google.protobuf.Duration as milliseconds, rounded up. A negative duration becomes 0. */
 export function readDurationMs(reader: WireReader, name: string): number {
@@ -52,11 +53,7 @@ export function encodeMs(milliseconds: number): Uint8Array {
   return writer.finish();
 }
 
-/** The fields of a rustmq.common.TopicPartition. */
-export interface TopicPartitionName {
-  readonly topic: string;
-  readonly partition: number;
-}
+export type { TopicPartitionName };
 
 /** The default value of an absent TopicPartition. */
 export const noTopicPartition: TopicPartitionName = { topic: '', partition: 0 };
@@ -93,8 +90,7 @@ function readTopic(reader: WireReader): string {
 
 export function encodeTopicPartition(name: TopicPartitionName): Uint8Array {
   const writer = WireWriter.transient(name.topic.length + 32);
-  writeText(writer, TopicPartitionField.topic, name.topic);
-  writer.varintField(TopicPartitionField.partition, name.partition);
+  writeTopicPartitionFields(writer, name);
   return writer.finish();
 }
 

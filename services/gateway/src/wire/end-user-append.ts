@@ -5,7 +5,6 @@
 import { AppendRequestField, HeaderField, RecordField } from '@fleetmq/gen/internal';
 import { defaultBatchLimits, type RecordHeader } from '@fleetmq/record';
 import {
-  encodeTopicPartition,
   type FieldTable,
   property,
   readBytes,
@@ -20,6 +19,7 @@ import {
   WireWriter,
   writeText,
 } from '@fleetmq/shared';
+import { writeTopicPartition } from '@fleetmq/shared/internal';
 import { invalid } from '../domain/messages/publish.ts';
 import { readHeader } from './messages/publish.ts';
 
@@ -92,7 +92,7 @@ export function readEndUserAppend(request: Uint8Array): EndUserAppend {
 
 export function encodeEndUserAppend(target: TopicPartitionName, append: EndUserAppend): Uint8Array {
   const writer = WireWriter.transient(1_024);
-  writer.bytesField(AppendRequestField.topicPartition, encodeTopicPartition(target));
+  writeTopicPartition(writer, AppendRequestField.topicPartition, target);
   for (const bytes of append.copied.values()) writer.raw(bytes);
   for (const { key, value, headers } of append.records) {
     const record = WireWriter.transient(128 + (value?.length ?? 0));

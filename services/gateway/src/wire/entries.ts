@@ -24,7 +24,6 @@ import {
   DomainError,
   type ErrorFields,
   type ErrorName,
-  encodeTopicPartition,
   type FieldVisitor,
   noTopicPartition,
   readBytes,
@@ -38,7 +37,7 @@ import {
   WireWriter,
   writeError,
 } from '@fleetmq/shared';
-import { errorFieldsOf } from '@fleetmq/shared/internal';
+import { errorFieldsOf, writeTopicPartition } from '@fleetmq/shared/internal';
 
 /** The field numbers in which multi-partition calls differ. The version, the partition and a response's error are where Fetch has them. */
 export interface CallLayout {
@@ -215,7 +214,7 @@ export function readResult(content: Uint8Array, { error }: CallLayout): Result {
 /** Encodes the result of an entry that failed in the gateway, with the layout's field numbers. */
 export function errorResult(entry: TopicPartitionName, error: DomainError, layout: CallLayout): Uint8Array {
   const writer = WireWriter.transient(128);
-  writer.bytesField(FetchPartitionResponseField.topicPartition, encodeTopicPartition(entry));
+  writeTopicPartition(writer, FetchPartitionResponseField.topicPartition, entry);
   return writeError(writer, error, layout.error).finish();
 }
 
@@ -234,7 +233,7 @@ export function joinAnswer(results: readonly Uint8Array[], layout: CallLayout): 
 /** Writes one entry of a ProduceBatchRequest, and copies its batch. */
 export function writeProduceEntry(writer: WireWriter, target: TopicPartitionName, batch: Uint8Array): void {
   const head = WireWriter.transient(target.topic.length + 48);
-  head.bytesField(ProducePartitionDataField.topicPartition, encodeTopicPartition(target));
+  writeTopicPartition(head, ProducePartitionDataField.topicPartition, target);
   head.bytesHeader(ProducePartitionDataField.batch, batch.length);
   writer.bytesHeader(ProduceBatchRequestField.partitions, head.length + batch.length);
   writer.raw(head.finish()).raw(batch);

@@ -11,7 +11,6 @@ import {
   DomainError,
   type ErrorName,
   encodeMs,
-  encodeTopicPartition,
   readBytes,
   readDurationMs,
   readErrorCode,
@@ -24,6 +23,7 @@ import {
   WireReader,
   WireWriter,
 } from '@fleetmq/shared';
+import { writeTopicPartition } from '@fleetmq/shared/internal';
 import { type Entry, fetchLayout, type SplitRequest, splitRequest } from './entries.ts';
 
 export interface FetchBounds {
@@ -101,7 +101,7 @@ export function fetchParamsOf(
   const entries = wanted.partitions.map((each): Entry => {
     const { topic, partition } = each;
     const writer = new WireWriter(32 + topic.length);
-    writer.bytesField(FetchPartitionField.topicPartition, encodeTopicPartition(each));
+    writeTopicPartition(writer, FetchPartitionField.topicPartition, each);
     writer.varintField(FetchPartitionField.fetchOffset, each.offset);
     writer.varintField(FetchPartitionField.partitionMaxBytes, each.maxBytes ?? 0);
     const content = writer.finish();

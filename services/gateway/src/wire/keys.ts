@@ -16,8 +16,8 @@ import {
 import type { TopicImage } from '@fleetmq/metadata';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import { openBatch, viewRecords } from '@fleetmq/record';
-import { DomainError, encodeTopicPartition, toSafeInteger, WireReader, WireWriter } from '@fleetmq/shared';
-import { fromLatin1, type KeySelection, toLatin1 } from '@fleetmq/shared/internal';
+import { DomainError, toSafeInteger, WireReader, WireWriter } from '@fleetmq/shared';
+import { fromLatin1, type KeySelection, toLatin1, writeTopicPartition } from '@fleetmq/shared/internal';
 import type { PlacedRecord } from '../domain/keys/newest.ts';
 import { decodeRequest } from './decode-request.ts';
 import { fetchLayout, fieldHeader } from './entries.ts';
@@ -214,7 +214,7 @@ export function encodeHistory(page: HistoryPage): Uint8Array {
   const writer = new WireWriter(1_024);
   for (const { partition, frames } of runsOf(page.records)) {
     const start = writer.beginMessage(fetchLayout.results);
-    writer.bytesField(FetchPartitionResponseField.topicPartition, encodeTopicPartition({ topic, partition }));
+    writeTopicPartition(writer, FetchPartitionResponseField.topicPartition, { topic, partition });
     for (const frame of frames) writer.raw(frame);
     writer.endMessage(start);
   }

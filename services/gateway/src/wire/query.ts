@@ -9,7 +9,8 @@ import {
   RecordEventField,
 } from '@fleetmq/gen/internal';
 import { EventSchema, QueryResponseSchema } from '@fleetmq/gen/streaming/stream';
-import { concatBytes, encodeTopicPartition, type TopicPartitionName, WireWriter } from '@fleetmq/shared';
+import { concatBytes, type TopicPartitionName, WireWriter } from '@fleetmq/shared';
+import { writeTopicPartition } from '@fleetmq/shared/internal';
 import { fieldHeader } from './entries.ts';
 
 export type QueryResponseInit = MessageInitShape<typeof QueryResponseSchema>;
@@ -55,6 +56,7 @@ function positionWriter(
   source: TopicPartitionName,
   offset: number,
 ): WireWriter {
-  const writer = new WireWriter().bytesField(field.topicPartition, encodeTopicPartition(source));
+  const writer = new WireWriter();
+  writeTopicPartition(writer, field.topicPartition, source);
   return writer.varintField(field.offset, offset);
 }

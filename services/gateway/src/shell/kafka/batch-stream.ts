@@ -8,7 +8,6 @@ import {
   DomainError,
   type ErrorName,
   encodeMs,
-  encodeTopicPartition,
   InvalidRecords,
   readErrorCode,
   readErrorMessage,
@@ -22,6 +21,7 @@ import {
   whenAborted,
   writeText,
 } from '@fleetmq/shared';
+import { writeTopicPartition } from '@fleetmq/shared/internal';
 import { produceStream } from '../produce/produce-stream.ts';
 import type { KafkaSession } from './session.ts';
 
@@ -137,7 +137,7 @@ function interrupted(): DomainError {
 /** Encodes a ProduceRequest. */
 function encodeRequest(write: BatchWrite, id: number): Uint8Array {
   const writer = WireWriter.transient(160);
-  writer.bytesField(ProduceRequestField.topicPartition, encodeTopicPartition(write));
+  writeTopicPartition(writer, ProduceRequestField.topicPartition, write);
   writer.varintField(ProduceRequestField.acks, write.acks);
   writer.bytesField(ProduceRequestField.timeout, encodeMs(write.timeoutMs));
   writer.varintField(ProduceRequestField.correlationId, id);
