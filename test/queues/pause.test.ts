@@ -4,6 +4,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { codec, connect } from '@fleetmq/client/node';
 import { startFleetProcesses } from '@fleetmq/shared/runtime/fleet';
 import { waitFor } from '@fleetmq/shared/testing/wait';
@@ -27,7 +28,11 @@ test('a pause repeats neither a job that ends during it, nor one that runs for m
   const ends = { short: Promise.withResolvers(), long: Promise.withResolvers(), timer: Promise.withResolvers() };
   const runs = [];
   let losses = 0;
-  const handler = ({ value }) => runs.push(value) && ends[value].promise;
+  const handler = async ({ value, signal }) => {
+    await sleep(1, undefined, { signal });
+    runs.push(value);
+    await ends[value].promise;
+  };
   queue.work(handler, { concurrency: 8, onError: () => losses++ });
   await queue.addMany([{ value: 'short' }, { value: 'long' }]);
   await waitFor('both jobs', () => runs.length === 2);

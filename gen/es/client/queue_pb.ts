@@ -2353,7 +2353,7 @@ export const QueueService: GenService<{
    * Settles finished jobs, extends the leases of running ones and leases more, waiting for them if necessary. The
    * response is sent after all of that is committed. fleetmq.v1.MessageService.Work is simpler for most workers.
    *
-   * Retry a failed request unchanged. Stop a job if its report is refused, or if a whole lease has passed since you sent the
+   * Retry a failed request unchanged, or with max_jobs 0. Stop a job if its report is refused, or if a whole lease has passed since you sent the
    * request that last leased or extended it. To shut down, send stop_waiting until your waiting request has returned, and
    * report the jobs that you will not run as RELEASED.
    *

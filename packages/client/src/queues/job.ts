@@ -30,7 +30,7 @@ export interface Job<Key = string, Value = Uint8Array> {
   readonly lastError: string | undefined;
   /**
    * Aborts when the handler should stop: the worker has lost the job's lease, `close` has timed out, or the worker has
-   * been aborted or has failed. The job then runs again, whether the handler returns or throws, and that is not a
+   * been aborted or has failed. If the handler throws or may have noticed that, the job runs again, and that is not a
    * failure. It also aborts when the job is cancelled or exceeds the worker's `timeoutMs`.
    */
   readonly signal: AbortSignal;

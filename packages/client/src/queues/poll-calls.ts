@@ -118,10 +118,12 @@ export class PollCalls {
         return await this.#coordinator.call({ timeoutMs, signal }, async (channel, call) => {
           const sentAtMs = clock.monotonicMs();
           const isRetry = tries++ > 0;
-          const waitsLong = poll.maxWaitMs > 0 && this.#isIdle && sentAtMs >= this.#waitsLongFromMs;
+          const mayLease = poll.mayLease?.() ?? true;
+          const waitsLong = mayLease && poll.maxWaitMs > 0 && this.#isIdle && sentAtMs >= this.#waitsLongFromMs;
+          const bytes = mayLease ? request : this.#encode({ ...poll, maxJobs: 0 });
           const response = await (waitsLong
             ? this.#waitLong(poll, channel)
-            : channel.rawUnary(QueueService.method.pollJobs, request, call));
+            : channel.rawUnary(QueueService.method.pollJobs, bytes, call));
           const polled = decode(response, queue);
           // A gateway notices a frozen coordinator, and one that names itself also reports how long a request has waited.
           this.#isIdle =

@@ -437,3 +437,30 @@ test('stopping interrupts a lingering report, and waits for its confirmation', a
   await worker.respond(2);
   assert.deepEqual(worker.ends, [undefined]);
 });
+
+test('after an abort, a job completes only if its handler has not noticed that', async () => {
+  const worker = await start(3);
+  await worker.respond(1, [1, 2, 3]);
+  const signals = [1, 2, 3].map((offset) => worker.running.get(offset).abort.signal);
+  await worker.time.pass(30_000);
+  assert.equal(signals[1].aborted, true);
+  await assert.rejects(worker.running.get(3).store('late'));
+  await worker.finish('completed', 1, 2, 3);
+  assert.equal(worker.sent().at(-1), '1 completed, 2 released, 3 released, take 0');
+});
+
+test('no try requests jobs while a report is late, or for a while beside a handler that may still complete', async () => {
+  const worker = await start(2);
+  await worker.respond(1, [7]);
+  const { mayLease } = worker.calls[1].request;
+  await worker.time.pass(13_999);
+  assert.equal(mayLease(), true);
+  await worker.time.pass(1);
+  assert.equal(mayLease(), false);
+  await worker.respond(2);
+  await worker.respond(3, [], { refusedReports: [0] });
+  await worker.time.pass(4_999);
+  assert.deepEqual(worker.sent(), ['wait 2', 'wait 1', '7 running, take 0']);
+  await worker.time.pass(1);
+  assert.deepEqual(worker.sent(), ['wait 1']);
+});

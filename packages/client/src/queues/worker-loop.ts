@@ -5,8 +5,9 @@
  * Every slot is free, reserved by a request in flight, or held by a job until its last report is sent. The worker
  * therefore never holds more jobs than it can run and prefetch. A lease is counted from when its request was sent, so it expires
  * here before it does at the coordinator, unless that presumes the worker dead. After that no handler starts, and a
- * running one is signalled. If it does not use its signal, the worker still tries to keep the job, because a coordinator that was
- * paused or has restarted grants fresh leases.
+ * running one is signalled. If it does not notice that, the worker still tries to keep the job, because a coordinator that was
+ * paused or has restarted grants fresh leases, and any other accepts a completion until it leases the job again. So that the worker does
+ * not cause that itself, it requests no jobs while such a completion may be about to arrive.
  *
  * A job's last report is sent only after its new values are stored, and no job starts while a report that holds the queue is on its way.
  */
@@ -14,8 +15,9 @@
 import { type Clock, DomainError, jobsPerCallMax, type Offset, type Timer, type Timers } from '@fleetmq/shared';
 import { BusySet } from '@fleetmq/shared/internal';
 import type { Later } from '../producer/budget.ts';
-import { LazyAbortController } from '../rpc/signals.ts';
+import type { LazyAbortController } from '../rpc/signals.ts';
 import { JobProgress } from './job-progress.ts';
+import { JobAbortController } from './job-signal.ts';
 import { JobValue } from './job-value.ts';
 
 export interface JobPlace {
@@ -50,6 +52,8 @@ export interface Poll {
   readonly stopsWaiting: boolean;
   /** Whether a request with reports may wait a moment for the next job. */
   readonly mayLinger?: boolean;
+  /** Consulted before each try. If it is false, the try must only fetch what earlier ones have leased. */
+  readonly mayLease?: () => boolean;
 }
 
 export interface Polled<Job> {
@@ -95,7 +99,7 @@ export interface WorkerPorts<Job> {
 interface Lease<Job> {
   readonly job: Job;
   readonly requestId: number;
-  readonly abort: LazyAbortController;
+  readonly abort: JobAbortController;
   /**
    * A job is unconfirmed, and does not start, while too little of its lease is known to remain. It is then ready until
    * another handler may run, which is at once unless the job was prefetched.
@@ -128,6 +132,10 @@ const reportSizeMax = 100_000;
 const pauseMs = 100;
 /** How long `stop` waits for a waiting request, which may never return if the cluster is down. */
 const stopWaitMs = 2_000;
+/** A report is late after this time, or half a lease. A coordinator presumes a worker dead after 5 s by default. */
+const lateMs = 4_000;
+/** How long a job that has lost its lease keeps the worker from requesting others. Its handler may be retrying a call after the same outage. */
+const graceMs = 5_000;
 
 const released: Outcome = { outcome: 'released' };
 
@@ -149,7 +157,9 @@ export class WorkerLoop<Job extends JobPlace> {
   /** The reports that hold the queue, and are not confirmed yet. */
   #holds = 0;
   #lastRequestId = 0;
-  #reportCalls = 0;
+  /** For each request with reports that is in flight, the time at which it is late. */
+  readonly #reportCalls: number[] = [];
+  #graceEndMs = Number.NEGATIVE_INFINITY;
   #calledAtMs = 0;
   #heartbeatMs: number | undefined;
   #isWaiting = false;
@@ -173,7 +183,7 @@ export class WorkerLoop<Job extends JobPlace> {
 
   /** Whether every job that it has leased is finished and reported. */
   get isSettled(): boolean {
-    return this.#leases.size === 0 && this.#reports.length === 0 && this.#reportCalls === 0;
+    return this.#leases.size === 0 && this.#reports.length === 0 && this.#reportCalls.length === 0;
   }
 
   /**
@@ -224,7 +234,7 @@ export class WorkerLoop<Job extends JobPlace> {
 
   #step(): void {
     if (this.#isEnded) return;
-    while (this.#reports.length > 0 && this.#reportCalls < reportCallsMax) this.#sendReports();
+    while (this.#reports.length > 0 && this.#reportCalls.length < reportCallsMax) this.#sendReports();
     const nowMs = this.#ports.clock.monotonicMs();
     if (this.#stoppedAtMs !== undefined) this.#stepStopping(nowMs, this.#stoppedAtMs + stopWaitMs);
     else if (this.#freeSlots < 0) this.#interruptWait(nowMs);
@@ -236,7 +246,7 @@ export class WorkerLoop<Job extends JobPlace> {
 
   /** A heartbeat extends one lease, because a consume quota does not delay reports. */
   #beat(nowMs: number): void {
-    if (this.#heartbeatMs === undefined || this.#reportCalls > 0) return;
+    if (this.#heartbeatMs === undefined || this.#reportCalls.length > 0) return;
     for (const lease of this.#leases) {
       if (!isWanted(lease) || lease.isExtending) continue;
       if (this.#isPast(this.#calledAtMs + this.#heartbeatMs, nowMs)) this.#extend(lease);
@@ -260,6 +270,7 @@ export class WorkerLoop<Job extends JobPlace> {
   }
 
   #wait(nowMs: number): void {
+    if (!this.#mayLease()) return;
     this.#isWaiting = true;
     this.#call([], { maxJobs: this.#takeSlots(), maxWaitMs: waitMs, stopsWaiting: false }, ({ jobs }) => {
       this.#isWaiting = false;
@@ -278,13 +289,15 @@ export class WorkerLoop<Job extends JobPlace> {
       size += error.length + stack.length + progress.length + (result?.length ?? 0) + (value?.length ?? 0);
       if (outcome !== 'running') this.#freeSlots++;
     }
-    this.#reportCalls++;
     const reports = this.#reports.splice(0, count);
-    const maxJobs = this.#takeSlots();
+    const { durationMs } = (reports[0] as LeaseReport<Job>).lease;
+    const lateAtMs = this.#ports.clock.monotonicMs() + Math.min(lateMs, durationMs / 2 || lateMs);
+    this.#reportCalls.push(lateAtMs);
+    const maxJobs = this.#mayLease() ? this.#takeSlots() : 0;
     const mayLinger = maxJobs > 0 && this.#isIdleAfter(reports);
     if (mayLinger) this.#isWaiting = true;
     this.#call(reports, { maxJobs, maxWaitMs: 0, stopsWaiting: false, mayLinger }, () => {
-      this.#reportCalls--;
+      this.#reportCalls.splice(this.#reportCalls.indexOf(lateAtMs), 1);
       if (mayLinger) this.#isWaiting = false;
     });
   }
@@ -292,9 +305,16 @@ export class WorkerLoop<Job extends JobPlace> {
   /** Whether the worker's next request could only be one that waits, and nothing awaits the confirmation of these reports. */
   #isIdleAfter(reports: readonly LeaseReport<Job>[]): boolean {
     const hasOtherWork = this.#leases.size > 0 || this.#reports.length > 0 || this.#freeSlots > 0;
-    if (hasOtherWork || this.#isWaiting || this.#reportCalls > 1) return false;
+    if (hasOtherWork || this.#isWaiting || this.#reportCalls.length > 1) return false;
     return reports.every(({ outcome, onConfirmed }) => outcome === 'completed' && onConfirmed === undefined);
   }
+
+  /** False while a request for jobs could lease one that this worker has finished, or is about to finish. */
+  readonly #mayLease = (): boolean => {
+    const nowMs = this.#ports.clock.monotonicMs();
+    if (this.#reportCalls.some((lateAtMs) => nowMs >= lateAtMs)) return false;
+    return this.#isPast(this.#graceEndMs, nowMs) || ![...this.#leases].some(mayCompleteLate);
+  };
 
   #takeSlots(): number {
     if (this.#stoppedAtMs !== undefined || this.#freeSlots <= 0) return 0;
@@ -311,7 +331,7 @@ export class WorkerLoop<Job extends JobPlace> {
     const requestId = (this.#lastRequestId % 0xffff_ffff) + 1;
     this.#lastRequestId = requestId;
     this.#calledAtMs = this.#ports.clock.monotonicMs();
-    this.#ports.poll({ requestId, reports, ...wanted }).then(
+    this.#ports.poll({ requestId, reports, mayLease: this.#mayLease, ...wanted }).then(
       (polled) => {
         if (this.#isEnded) return;
         onResponse(polled);
@@ -370,7 +390,7 @@ export class WorkerLoop<Job extends JobPlace> {
     const lease: Lease<Job> = {
       job,
       requestId,
-      abort: new LazyAbortController(),
+      abort: new JobAbortController(),
       state: 'unconfirmed',
       loss: undefined,
       isRevoked: false,
@@ -420,10 +440,14 @@ export class WorkerLoop<Job extends JobPlace> {
     lease.state = 'running';
     this.#freeHandlers--;
     const report = (progress: string): Promise<void> => this.#report(lease, progress);
-    const store = (value: Uint8Array): Promise<void> => this.#store(lease, value);
+    const store = (value: Uint8Array): Promise<void> =>
+      this.#store(lease, value).catch((reason: unknown) => {
+        lease.abort.notice();
+        throw reason;
+      });
     void this.#ports.run(lease.job, lease.abort, report, store).then((outcome) => {
       lease.hasReturned = true;
-      // A handler that has used its signal may have returned early, without doing the job.
+      // A handler that has noticed the abort may have returned early, without doing the job.
       const { isAborted, isSeenAborted } = lease.abort;
       const isCutShort = outcome.outcome === 'completed' ? isSeenAborted : isAborted && !outcome.isTimeout;
       const finish = (): void => {
@@ -482,6 +506,7 @@ export class WorkerLoop<Job extends JobPlace> {
   /** A running job keeps its slot until its handler returns or, if cancelled, until its lease ends. */
   #lose(lease: Lease<Job>, why: Loss): void {
     if (why !== 'expired') lease.isRevoked = true;
+    if (why === 'refused' || !lease.loss) this.#graceEndMs = this.#ports.clock.monotonicMs() + graceMs;
     if (lease.loss) return;
     lease.loss = why;
     if (lease.state === 'unconfirmed' || lease.state === 'ready') {
@@ -527,6 +552,10 @@ export class WorkerLoop<Job extends JobPlace> {
     this.#alarmAtMs = atMs;
     this.#alarm = timers.after(Math.max(0, Math.ceil(atMs - clock.monotonicMs())), () => this.#review());
   }
+}
+
+function mayCompleteLate({ loss, abort }: Lease<unknown>): boolean {
+  return loss !== undefined && loss !== 'cancelled' && !abort.isSeenAborted;
 }
 
 /** Whether to extend the lease: it is held, or it may be, and its handler's result would still count. */

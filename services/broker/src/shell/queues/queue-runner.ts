@@ -91,6 +91,8 @@ export class QueueRunner implements Disposable {
     this.queue = new Queue(table, options.limits, this.#readMoment(), (event, job) => {
       this.events[event]++;
       this.watches.notify(job);
+      // The worker may be cut off. A lease to its waiting poll would not reach it, and would make its completion count no longer.
+      if (event === 'expired') this.#waiters.endOf(table.get(job)?.lease?.workerId);
     });
     this.#silence = new WorkerSilence(this.queue, options.clock.monotonicMs());
     this.#waiters = new WaitingPolls(topic.name, options.timers);

@@ -61,6 +61,10 @@ export class WaitingPolls implements Iterable<Waiter> {
     }
   }
 
+  endOf(workerId: string | undefined): void {
+    for (const { poll, end } of this.#waiters) if (poll.workerId === workerId) end([]);
+  }
+
   /** Throws LIMIT_EXCEEDED. */
   wait(poll: Poll, poller: Poller, waitMs: number): Promise<readonly JobView[]> {
     if (this.isFull) {
