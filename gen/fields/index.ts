@@ -594,6 +594,7 @@ export const PollJobsResponseField = {
   hasJobUpdates: 12 as Field<12, 'varint'>,
   coordinatorId: 13 as Field<13, 'varint'>,
   waited: 14 as Field<14, 'bytes'>,
+  run: 15 as Field<15, 'varint'>,
 } as const;
 
 /** rustmq.client.ProduceBatchRequest */

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { globSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { type Client, codec, NonRetriableError } from '@fleetmq/client/node';
+import { type Client, codec, NonRetriableError, PostponeError } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { restore, startBackedUp, storeDirectory } from './cluster.ts';
 
@@ -163,4 +163,28 @@ test('a state that is too large for the plan is read from the backup, and restor
   assert.partialDeepStrictEqual(await client.queue('copy').job('id-5'), { stack: '5'.padEnd(3_000, '.') });
   const plans = globSync(join(data.path, '**/*.plan'));
   assert.ok(plans.length > 0 && plans.every((path) => statSync(path).size < 10_000), `${plans}`);
+});
+
+test("a job's run has a greater number after each restore, although the lost cluster ran it after its backup", async () => {
+  using store = storeDirectory();
+  const runs = [0];
+  let clusterId: string | undefined;
+  while (runs.length <= 15) {
+    await using fleet = await startBackedUp(store.path);
+    const { client } = fleet;
+    if (clusterId !== undefined) await restore(client, { clusterId });
+    else await client.admin.queues.create('jobs').then(() => client.queue('jobs').add('repeats'));
+    ({ clusterId } = await client.ping());
+    await client.admin.backup.sync();
+    const countMax = runs.length + 5;
+    client.queue('jobs').work(({ run }) => {
+      if (runs.length < countMax) runs.push(run);
+      throw new PostponeError('again', { delayMs: 10 });
+    });
+    await waitFor('five runs', () => runs.length === countMax);
+  }
+  assert.deepEqual(
+    runs,
+    [...new Set(runs)].sort((a, b) => a - b),
+  );
 });

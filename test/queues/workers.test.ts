@@ -1,7 +1,7 @@
 /** Rate limits, postponing, timeouts and events, and how workers share jobs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PostponeError } from '@fleetmq/client/node';
+import { NonRetriableError, PostponeError } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { numbered, startQueue } from './testing/start-queue.ts';
 
@@ -133,4 +133,29 @@ test('a job that ends after its lease does not run again if no other worker has 
   end.resolve();
   await idle();
   assert.equal(runs, 1);
+});
+
+test('every run has a greater number, although the attempt repeats', async (t) => {
+  const { client, queue, describe, idle, restart } = await startQueue(t);
+  await queue.add(1);
+  const runs = [];
+  const aborting = new AbortController();
+  const steps = [
+    () => Promise.reject(new PostponeError('later', { delayMs: 0 })),
+    () => Promise.reject(new NonRetriableError('dead')),
+    () => Promise.reject(aborting.abort()),
+    () => undefined,
+  ];
+  const handler = ({ attempt, run }) => steps[runs.push({ attempt, run }) - 1]();
+  const worker = queue.work(handler, { signal: aborting.signal });
+  await waitFor('the dead job', async () => (await describe()).dead === 1);
+  await client.admin.queues.retry('q', 'dead');
+  await worker.done;
+  await restart();
+  queue.work(handler, { onError() {} });
+  await idle();
+  assert.deepEqual(
+    runs.map(({ attempt, run }, index) => [attempt, run > (runs[index - 1]?.run ?? 0)]),
+    steps.map(() => [1, true]),
+  );
 });

@@ -24,6 +24,11 @@ export interface Job<Key = string, Value = Uint8Array> {
   readonly offset: Offset;
   /** The number of this attempt, starting at 1. Attempts whose lease expired count too, but postponed ones do not. */
   readonly attempt: number;
+  /**
+   * Identifies this run of the job. Unlike `attempt`, it is greater for every later run, but it skips numbers, and other jobs may
+   * share it. Undefined if the cluster is older than release 0.8.0.
+   */
+  readonly run?: number | undefined;
   /** When the job was appended, in milliseconds since 1970-01-01 UTC. */
   readonly addedAtMs: number;
   /** Describes the last failure, if there was one. */

@@ -20,6 +20,7 @@ export interface LeasedJob extends JobPlace {
   readonly value: Uint8Array | undefined;
   readonly headers: readonly RecordHeader[];
   readonly attempt: number;
+  readonly run: number | undefined;
   readonly addedAtMs: number;
   readonly error: string;
   readonly keepsResult: boolean;
@@ -210,6 +211,7 @@ function decode(bytes: Uint8Array, queue: string): Decoded {
       value: record?.value,
       headers: record?.headers.map(({ key, value }) => ({ key, value })) ?? [],
       attempt,
+      run: Number(response.run) || undefined,
       addedAtMs: addTime === undefined ? 0 : durationMs(addTime),
       error,
       keepsResult: keepsResults,

@@ -202,6 +202,7 @@ class DecodedJob implements RunningJob<unknown, unknown> {
   readonly attempt: number;
   readonly addedAtMs: number;
   readonly lastError: string | undefined;
+  readonly #run: number | undefined;
   readonly #abort: LazyAbortController;
   readonly #updateProgress: RunningJob['updateProgress'];
   readonly #serde: Serde<unknown>;
@@ -225,6 +226,7 @@ class DecodedJob implements RunningJob<unknown, unknown> {
     this.attempt = job.attempt;
     this.addedAtMs = job.addedAtMs;
     this.lastError = job.error === '' ? undefined : job.error;
+    this.#run = job.run;
     this.#abort = abort;
     this.#updateProgress = updateProgress;
     this.#serde = serdes.value;
@@ -243,6 +245,10 @@ class DecodedJob implements RunningJob<unknown, unknown> {
       await this.#store(bytes);
       this.value = decoded;
     };
+  }
+
+  get run(): number | undefined {
+    return this.#run;
   }
 
   get schedule(): Job['schedule'] {

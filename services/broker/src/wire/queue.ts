@@ -60,6 +60,7 @@ export interface JobView<Position extends JobPosition = Job>
 /** See PollJobsResponse. */
 export interface Polled {
   readonly jobs: readonly JobView[];
+  readonly run?: number;
   readonly leaseMs: number;
   readonly refusedReports: readonly number[];
   readonly deadReports: readonly number[];
@@ -254,6 +255,8 @@ export function pollResponse(polled: Polled, { heartbeatMs = 0, coordinatorId = 
   writer.varintField(PollJobsResponseField.hasJobUpdates, Number(polled.hasJobUpdates === true));
   writer.varintField(PollJobsResponseField.coordinatorId, coordinatorId);
   if (waitedMs > 0) writeTime(writer, PollJobsResponseField.waited, waitedMs);
+  if (jobs.length === 0) return writer.finish();
+  writer.varintField(PollJobsResponseField.run, polled.run ?? 0);
   return writer.finish();
 }
 

@@ -42,6 +42,7 @@ export interface TrackedJob extends JobSpec {
 
 interface Grant {
   readonly attempt: number;
+  readonly run: number;
   readonly expiredLeases: number;
   /** When the request that returned this lease was sent. */
   readonly requestedMs: number;
@@ -267,12 +268,14 @@ export class JobLedger {
     if (first !== job) this.fail('no duplicate job runs', job, `${first.name} has run with the same ID`);
   }
 
-  #judgeRerun({ job, attempt, requestedMs }: TrackedLease): void {
+  #judgeRerun({ job, attempt, run, requestedMs }: TrackedLease): void {
     if (job.completionConfirmedMs <= requestedMs) {
       this.fail('no job runs after its completion was confirmed', job, `that was at ${job.completionConfirmedMs} ms`);
     }
     if (job.cancelConfirmedMs <= requestedMs)
       this.fail('no cancelled job starts', job, `it was cancelled at ${job.cancelConfirmedMs} ms`);
+    const earlier = job.leases.find((each) => each.receivedMs <= requestedMs && each.run >= run);
+    if (earlier !== undefined) this.fail('a later run has a greater number', job, `run ${run} follows ${earlier.run}`);
     // A retry resets the attempts, and a late duplicate of that request may cut any later backoff short.
     if (job.diedWallMs !== never || job.isWoken) return;
     for (const { attempt: before, receivedMs, settlement, confirmedMs } of job.leases) {

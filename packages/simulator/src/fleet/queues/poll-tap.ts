@@ -87,6 +87,7 @@ export class PollTap {
       const position = { partition: job.partition, offset: Number(job.offset) };
       const lease = this.#ledger.leased(this.#ledger.jobOf(job.record?.value), position, {
         attempt: job.attempt,
+        run: Number(response.run),
         expiredLeases: job.expiredLeases,
         requestedMs: sentMs,
         firstTryWallMs: this.#firstTries[requestId] as number,

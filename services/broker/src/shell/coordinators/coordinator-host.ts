@@ -125,6 +125,11 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
     return this.#options.leaderEpoch;
   }
 
+  /** The offset after the last record that has been applied, which may not be committed yet. */
+  get endOffset(): number {
+    return this.#endOffset;
+  }
+
   /** The current state. It may not be committed yet, so it must not be used for responses. */
   get coordinator(): Machine {
     return this.#coordinator;

@@ -48,6 +48,7 @@ export interface QueueRunnerOptions
   readonly hasJobOptions: () => boolean;
   readonly hasJobUpdates: () => boolean;
   readonly hasChangeRecords: () => boolean;
+  readonly firstRun: () => number;
   readonly removalLagMs: (topic: TopicImage) => number | undefined;
 }
 
@@ -317,8 +318,10 @@ export class QueueRunner implements Disposable {
       cancelled = this.#cancelledOf(workerId);
       this.#polledAtMs = this.#options.clock.monotonicMs();
     }
+    let run = 0;
+    if (jobs.length > 0) run = await this.#commitLeases();
     // A fruitless wait reveals nothing, so an idle worker causes no write.
-    if (!waits || jobs.length > 0 || cancelled.length > 0) await this.commit();
+    else if (!waits || cancelled.length > 0) await this.commit();
     else if (reports.length === 0) this.#stopping.signal.throwIfAborted();
     for (const job of cancelled) this.#announced.add(job);
     if (jobs.length > 0 && this.#settings.rateLimit) this.queue.rate.onDelivered(this.#options.wall.latestMs());
@@ -327,6 +330,7 @@ export class QueueRunner implements Disposable {
     const { leaseMs, keepResultsMs, isPaused, rateLimit, runningLimit } = this.#settings;
     return {
       jobs,
+      run,
       leaseMs,
       refusedReports,
       deadReports,
@@ -336,6 +340,17 @@ export class QueueRunner implements Disposable {
       hasJobUpdates: this.#levels.hasJobUpdates,
       allowsPrefetch: !isPaused && !this.queue.isHeld && !rateLimit && !runningLimit,
     };
+  }
+
+  /**
+   * Returns the number of the leases' run, which is where the state log ends once it has them. Any coordinator that leases one of those
+   * jobs again appends after that. The end must be read at once, because what is appended later may be lost, or may be such a lease.
+   */
+  async #commitLeases(): Promise<number> {
+    const committed = this.commit();
+    const run = this.#options.firstRun() + this.host.endOffset;
+    await committed;
+    return run;
   }
 
   /** Copies an unfinished job, which may change before the response is sent. */

@@ -34,6 +34,7 @@ import {
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { DomainError, isDomainError, queuesTopic, Semaphore, type TopicId } from '@fleetmq/shared';
 import type { MemoryBudget } from '@fleetmq/shared/internal';
+import { timeOfRestore } from '../../domain/backup/names.ts';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { queueStepDelayMs, removalLagMs } from '../../domain/removal-lag.ts';
 import { locateTopic } from '../../domain/topics.ts';
@@ -63,6 +64,8 @@ const loadsMax = 16;
 const replaysMax = 2;
 /** How often a coordinator whose workers only wait confirms that it has not been replaced. */
 const confirmMs = 10_000;
+/** A restored cluster has a new state log, so it numbers its runs from the time of the restore. No log grows by this many records per millisecond. */
+const runsPerMs = 1_000;
 
 export class Queues implements Disposable {
   readonly coordinators: Coordinators<QueueCoordinator, QueueRecord>;
@@ -95,6 +98,7 @@ export class Queues implements Disposable {
       hasJobOptions: () => hasLevel(options.watch.image.cluster.features, jobOptionsLevel),
       hasJobUpdates: () => hasLevel(options.watch.image.cluster.features, jobUpdatesLevel),
       hasChangeRecords: () => hasLevel(options.watch.image.cluster.features, jobChangesLevel),
+      firstRun: () => runsPerMs * (timeOfRestore(options.watch.image.cluster.origin?.restoreId ?? '') ?? 0),
       removalLagMs: (topic) => this.#removalLagMs(topic),
       wall: new BoundedWall(options.clock),
       cache: this.#memory.records,
