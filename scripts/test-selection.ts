@@ -73,7 +73,7 @@ export const extendedTests: readonly string[] = [
   'test/messages/{access,idle,work-access}',
   'test/metrics/{label-limits,usage}',
   'test/query/{events,query-access}',
-  'test/queues/{admin,control,copies,costs,idle,linger,order,outages,pause,progress,security}',
+  'test/queues/{admin,control,copies,costs,idle,linger,order,outages,pause,progress,security,writes}',
   'test/records/{bad-records,codecs}',
   'test/security/{call-stream,login,oidc,partitions,password-rotation,rotation,trusted-proxies}',
   'test/storage/{journal,maintenance}',

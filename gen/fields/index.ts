@@ -595,6 +595,8 @@ export const PollJobsResponseField = {
   coordinatorId: 13 as Field<13, 'varint'>,
   waited: 14 as Field<14, 'bytes'>,
   run: 15 as Field<15, 'varint'>,
+  streamTopic: 16 as Field<16, 'bytes'>,
+  queueTopicId: 17 as Field<17, 'bytes'>,
 } as const;
 
 /** rustmq.client.ProduceBatchRequest */

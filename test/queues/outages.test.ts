@@ -14,17 +14,23 @@ const leaseMs = 2_000;
 async function startJobs(t, names) {
   const started = await startQueue(t, { leaseMs, keepResultsMs: 600_000 });
   await started.client.admin.createTopic('answers');
+  await started.client.admin.queues.configure('q', { streamTopic: 'answers' });
   const relay = await startRelay(t, started.fleet.url);
   const client = await connect({ url: relay.url });
   const producer = client.producer();
   const gates = Object.fromEntries(names.map((name) => [name, Promise.withResolvers()]));
   const runs = [];
   let losses = 0;
-  const handler = async ({ key, signal }) => {
+  const handler = async ({ key, signal, write }) => {
     await sleep(1, undefined, { signal });
     if (runs.push(key) > names.length) return 'repeated';
     await gates[key].promise;
     if (key === 'sends') await producer.send('answers', 'the answer');
+    if (key === 'writes') {
+      // As after `fetch`, a listener remains. The abort comes after the handler has returned, while its chunk waits.
+      signal.addEventListener('abort', () => {});
+      void write('the answer');
+    }
     return key === 'stops' && signal.aborted ? 'cut short' : 'first';
   };
   const onError = ({ name }) => name === 'LeaseLostError' && losses++;
@@ -57,15 +63,16 @@ const outages = {
 
 for (const [name, { begin, end }] of Object.entries(outages)) {
   test(`${name} repeats only the job whose handler has noticed it`, async (t) => {
-    await using jobs = await startJobs(t, ['early', 'late', 'sends', 'stops']);
+    await using jobs = await startJobs(t, ['early', 'late', 'sends', 'writes', 'stops']);
     await begin(jobs);
     jobs.finish('early');
     jobs.finish('sends');
-    await jobs.lose(3);
+    jobs.finish('writes');
+    await jobs.lose(4);
     jobs.finish('late');
     jobs.finish('stops');
     await end(jobs);
-    assert.deepEqual(await jobs.results(), ['first', 'first', 'first', 'repeated']);
+    assert.deepEqual(await jobs.results(), ['first', 'first', 'first', 'first', 'repeated']);
   });
 }
 

@@ -102,3 +102,12 @@ test('a session reveals nothing of a forbidden queue, or to another user', async
   assert.equal(await responseTo('outsider', 'READ topic other'), undefined);
   assert.match(Buffer.from(await responseTo('insider', 'READ topic private')).toString(), /secret/);
 });
+
+test('a worker without WRITE on the stream topic fails its job with advice', async () => {
+  await fleet.client.admin.createTopic('tokens');
+  await queues.create('streamed', { streamTopic: 'tokens', attempts: 1, keepResultsMs: 600_000 });
+  await using client = await connectAs('mute', 'READ topic streamed');
+  await using _worker = client.queue('streamed').work((job) => void job.write('x'), { onError() {} });
+  const queue = fleet.client.queue('streamed');
+  await assert.rejects(queue.result(await queue.add('x')), /cannot write to tokens, .*needs WRITE on that topic/);
+});

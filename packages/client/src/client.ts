@@ -464,15 +464,15 @@ export class Client implements AsyncDisposable {
    * await emails.add({ to: 'a@example.com' }, { delayMs: 60_000 });
    * await using worker = emails.work((job) => send(job.value), { concurrency: 64 });
    */
-  queue<Key = string, Value = unknown, Result = unknown>(
+  queue<Key = string, Value = unknown, Result = unknown, Chunk = string>(
     name: string,
-    options: QueueOptions<Key, Value, Result> & { readonly value: Serde<Value> },
-  ): Queue<Key, Value, Value, Result>;
+    options: QueueOptions<Key, Value, Result, Chunk> & { readonly value: Serde<Value> },
+  ): Queue<Key, Value, Value, Result, Chunk>;
   /** Returns a job queue without a codec for values: `add` takes strings or bytes, and handlers get bytes. */
-  queue<Key = string, Result = unknown>(
+  queue<Key = string, Result = unknown, Chunk = string>(
     name: string,
-    options?: QueueOptions<Key, Uint8Array, Result>,
-  ): Queue<Key, Uint8Array, Plain, Result>;
+    options?: QueueOptions<Key, Uint8Array, Result, Chunk>,
+  ): Queue<Key, Uint8Array, Plain, Result, Chunk>;
   queue(name: string, options: QueueOptions<unknown, unknown> = {}): Queue<unknown, unknown> {
     return new Queue(name, options, {
       ...this.#childDeps,

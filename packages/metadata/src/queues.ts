@@ -11,12 +11,13 @@ export interface QueueConfig {
   readonly rateLimit: { readonly max: number; readonly perMs: number } | undefined;
   readonly keepResultsMs: number;
   readonly isPaused: boolean;
-  /** These five are absent unless they are in use. */
+  /** These six are absent unless they are in use. */
   readonly keepDeadMs?: number;
   readonly keepDeadCount?: number;
   readonly priorityLevels?: number;
   readonly runningLimit?: number;
   readonly order?: 'added';
+  readonly streamTopic?: string;
 }
 
 /** The `config` values must already have been validated. */
@@ -27,6 +28,7 @@ export function effectiveQueueConfig({ config }: Pick<TopicImage, 'config'>): Qu
   const keepDeadCount = Number(text('queue.dead.max'));
   const priorityLevels = Number(text('queue.priority.levels'));
   const runningLimit = Number(text('queue.running.max'));
+  const streamTopic = text('queue.stream.topic');
   return {
     attempts: Number(text('queue.attempts')),
     backoffMs: Number(text('queue.backoff.ms')),
@@ -41,5 +43,6 @@ export function effectiveQueueConfig({ config }: Pick<TopicImage, 'config'>): Qu
     ...(priorityLevels > 1 && { priorityLevels }),
     ...(runningLimit > 0 && { runningLimit }),
     ...(text('queue.order') === 'added' && { order: 'added' }),
+    ...(streamTopic !== '' && { streamTopic }),
   };
 }

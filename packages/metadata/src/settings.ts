@@ -12,6 +12,7 @@
 import {
   DomainError,
   isDomainError,
+  isTopicName,
   jobDelayMaxMs,
   parseByteSize,
   parseCount,
@@ -25,6 +26,7 @@ import {
   hasLevel,
   jobOptionsLevel,
   jobOrderLevel,
+  jobStreamsLevel,
   jobUpdatesLevel,
   kafkaParityLevel,
   queuesLevel,
@@ -56,6 +58,8 @@ interface IntegerSetting {
 interface ChoiceSetting {
   readonly kind: 'choice';
   readonly choices: readonly string[];
+  /** Whether the name of any topic but an internal one is a choice too. */
+  readonly namesTopic?: boolean;
 }
 
 export type TopicSetting = (IntegerSetting | ChoiceSetting) & {
@@ -331,6 +335,14 @@ export const topicSettings = {
     description:
       'Whether due jobs start by their due times, or in the order of adding. Jobs that were already read keep their turns.',
   },
+  'queue.stream.topic': {
+    kind: 'choice',
+    choices: [''],
+    namesTopic: true,
+    defaultValue: '',
+    level: jobStreamsLevel.level,
+    description: 'The topic to which running jobs write their output in chunks. Empty means none.',
+  },
   'queue.paused': {
     kind: 'choice',
     choices: ['false', 'true'],
@@ -595,7 +607,14 @@ function normalizeValue(name: string, value: string): string {
   }
   if (!isTopicSettingName(name)) throw unknownTopicSetting(name);
   const setting: TopicSetting = topicSettings[name];
-  return setting.kind === 'choice' ? parseChoice(name, value, setting) : String(parseInteger(name, value, setting));
+  if (setting.kind !== 'choice') return String(parseInteger(name, value, setting));
+  return setting.namesTopic ? parseTopicName(name, value.trim()) : parseChoice(name, value, setting);
+}
+
+function parseTopicName(name: string, value: string): string {
+  if (isInternalTopic(value)) throw invalid(name, value, 'is an internal topic');
+  if (value === '' || isTopicName(value)) return value;
+  throw invalid(name, value, 'is not a valid topic name: use 1 to 249 characters from A-Z a-z 0-9 . _ -');
 }
 
 /** A choice of several words is a list, in any order and with or without the brackets that Kafka's tools require. */

@@ -7,7 +7,7 @@ import { type Client, codec, connect, DomainError, type Queue } from '@fleetmq/c
 import { Logger } from '@nestjs/common';
 import { check, type FleetMQOptions, isObject, type RegisterQueueOptions } from './options.ts';
 
-export type AnyQueue = Queue<unknown, unknown>;
+export type AnyQueue = Queue<unknown, unknown, unknown, unknown, unknown>;
 
 export const logger: Logger = new Logger('FleetMQ');
 

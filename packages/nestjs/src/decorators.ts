@@ -4,9 +4,9 @@ import { Inject } from '@nestjs/common';
 import { check, checkQueueName, isObject } from './options.ts';
 
 /** The methods of a `@Processor` class. The optional ones receive the events of `worker.on`. */
-export interface JobProcessor<Value = unknown, Key = string> {
+export interface JobProcessor<Value = unknown, Key = string, Chunk = string | Uint8Array> {
   /** The handler, as for `queue.work`. */
-  process(job: RunningJob<Key, Value>): unknown;
+  process(job: RunningJob<Key, Value, Chunk>): unknown;
   onActive?(job: Job<Key, Value>): unknown;
   onCompleted?(job: Job<Key, Value>, result: unknown): unknown;
   onFailed?(job: Job<Key, Value>, error: unknown): unknown;

@@ -28,7 +28,7 @@ export interface FleetMQAsyncOptions extends Pick<ModuleMetadata, 'imports'>, Pi
 }
 
 /** The codecs of `client.queue`, of which `value` defaults to JSON here. */
-export interface RegisterQueueOptions extends Omit<QueueOptions<unknown, unknown>, 'producer'> {
+export interface RegisterQueueOptions extends Omit<QueueOptions<unknown, unknown, unknown, unknown>, 'producer'> {
   /** Creates the queue at startup, with these settings, unless it exists. An existing queue keeps its settings. */
   readonly create?: boolean | CreateQueueOptions | undefined;
 }

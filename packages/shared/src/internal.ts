@@ -33,6 +33,7 @@ export * from './protobuf/error-fields.ts';
 export * from './protobuf/implied-fields.ts';
 export { writeTopicPartition } from './protobuf/topic-partition-field.ts';
 export * from './queues/job-options.ts';
+export * from './queues/job-stream.ts';
 export * from './queues/wait-session.ts';
 export type { FileRole } from './storage-guard/guarded-disk.ts';
 export { GuardedFile } from './storage-guard/guarded-file.ts';

@@ -211,6 +211,8 @@ test('jobs get priorities and their own options, and their progress and completi
     await queue('config', 'videos', '--keep-dead', 'unlimited', '--running-limit', 'none'),
     /keep-dead +unlimited\n.*\nrunning-limit +none/,
   );
+  assert.match(await queue('config', 'videos', '--stream-topic', 'Frames'), /stream-topic +Frames/);
+  assert.match(await queue('config', 'videos', '--stream-topic', 'none'), /stream-topic +none/);
 });
 
 test('jobs are retried by ID, listed when completed, held and drained', async () => {

@@ -52,12 +52,13 @@ interface SettingOptions extends CommonOptions {
   readonly order?: 'due' | 'added';
   readonly priorityLevels?: number;
   readonly runningLimit?: number | false;
+  readonly streamTopic?: string;
   readonly config?: readonly Pair[];
 }
 
 /** Holds only the settings that were given. */
 function settingsIn(options: SettingOptions): ConfigureQueueOptions {
-  const settings = {
+  const settings: ConfigureQueueOptions = {
     attempts: options.attempts,
     backoffMs: options.backoff,
     maxBackoffMs: options.maxBackoff,
@@ -70,7 +71,8 @@ function settingsIn(options: SettingOptions): ConfigureQueueOptions {
     priorityLevels: options.priorityLevels,
     runningLimit: options.runningLimit,
     order: options.order,
-    config: options.config && Object.fromEntries(options.config),
+    streamTopic: options.streamTopic === 'none' ? false : options.streamTopic,
+    ...(options.config && { config: Object.fromEntries(options.config) }),
   };
   return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined));
 }
@@ -148,6 +150,7 @@ function settingsTable({ settings }: QueueDescription): Block {
     ['running-limit', String(settings.runningLimit ?? 'none')],
     ['keep-dead-count', String(settings.keepDeadCount ?? 'unlimited')],
     ['order', settings.order ?? 'due'],
+    ['stream-topic', settings.streamTopic ?? 'none'],
   ];
   return table(rows, [
     { title: 'SETTING', value: ([name]) => name },

@@ -222,5 +222,6 @@ function withSettings(command: Command, { showDefaults }: { readonly showDefault
         'added',
       ]),
     )
+    .option('--stream-topic <topic>', help('the topic to which jobs write their output in chunks, or none', 'none'))
     .option('-c, --config <name=value>', 'another topic setting (repeatable)', repeatable(collectSetting));
 }

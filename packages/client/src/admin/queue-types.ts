@@ -43,6 +43,8 @@ interface QueueFeatures {
    * queue has already read keep their turns.
    */
   readonly order?: 'due' | 'added' | undefined;
+  /** The topic to which `job.write` writes, which you create yourself. Queues may share one. `false` removes the setting. */
+  readonly streamTopic?: string | false | undefined;
 }
 
 export interface CreateQueueOptions extends QueueSettings, QueueFeatures, CreateTopicOptions {}
@@ -99,6 +101,7 @@ export interface QueueDescription {
     readonly keepDeadCount?: number;
     readonly priorityLevels?: number;
     readonly runningLimit?: number;
+    readonly streamTopic?: string;
     readonly order?: 'added';
   };
 }

@@ -76,6 +76,7 @@ export function queueOf(name: string, response: DescribeQueueResponse): QueueDes
       ...(response.priorityLevels > 0 && { priorityLevels: response.priorityLevels }),
       ...(response.runningMax > 0 && { runningLimit: response.runningMax }),
       ...(response.startsInOrderAdded && { order: 'added' }),
+      ...(response.streamTopic !== '' && { streamTopic: response.streamTopic }),
     },
   };
 }

@@ -59,13 +59,14 @@ interface TopicCalls {
 const newerSettings = [
   { setting: 'queue.dead.max', valid: '0', option: 'keepDeadCount', release: '0.6.0' },
   { setting: 'queue.order', valid: 'due', option: 'order', release: '0.7.0' },
+  { setting: 'queue.stream.topic', valid: '', option: 'streamTopic', release: '0.8.0' },
 ];
 
 /** Each topic setting, with the option that stands for it and its value. */
 function settingsOf(
   options: ConfigureQueueOptions,
 ): [name: string, option: string, value: number | string | undefined][] {
-  const { rateLimit, keepDeadMs, keepDeadCount, runningLimit } = options;
+  const { rateLimit, keepDeadMs, keepDeadCount, runningLimit, streamTopic } = options;
   return [
     ['queue.attempts', 'attempts', options.attempts],
     ['queue.backoff.ms', 'backoffMs', options.backoffMs],
@@ -78,6 +79,7 @@ function settingsOf(
     ['queue.priority.levels', 'priorityLevels', options.priorityLevels],
     ['queue.running.max', 'runningLimit', runningLimit === false ? 0 : runningLimit],
     ['queue.order', 'order', options.order],
+    ['queue.stream.topic', 'streamTopic', streamTopic === false ? '' : streamTopic],
     ['queue.rate.max', 'rateLimit', rateLimit === false ? 0 : rateLimit?.max],
     ['queue.rate.ms', 'rateLimit', rateLimit === false ? undefined : rateLimit?.perMs],
   ];
@@ -98,6 +100,7 @@ const settingRules = {
   keepDeadCount: keepRule,
   priorityLevels: wholeRule,
   order: is.oneOf('due', 'added'),
+  streamTopic: is.rule("a topic's name, or false", (value) => value === false || typeof value === 'string'),
   runningLimit: is.rule(`${wholeRule.expected}, or false`, (value) => value === false || wholeRule.accepts(value)),
   rateLimit: is.rule('{ max, perMs } with whole numbers above 0, or false', (value) => {
     const { max, perMs } = value as RateLimit;
@@ -105,7 +108,16 @@ const settingRules = {
   }),
   config: objectRule,
 };
-const added = ['rateLimit', 'keepResultsMs', 'keepDeadMs', 'keepDeadCount', 'priorityLevels', 'runningLimit', 'order'];
+const added = [
+  'rateLimit',
+  'keepResultsMs',
+  'keepDeadMs',
+  'keepDeadCount',
+  'priorityLevels',
+  'runningLimit',
+  'order',
+  'streamTopic',
+];
 const warnings = {
   limiter: 'use rateLimit',
   defaultJobOptions: 'use attempts, backoffMs, deduplicationMs, keepDeadMs and keepResultsMs',

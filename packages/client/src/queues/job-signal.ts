@@ -17,9 +17,11 @@ export class JobAbortController extends LazyAbortController {
   #signal: AbortSignal | undefined;
   #propertyCount = 0;
   #isNoticed = false;
+  #verdict: boolean | undefined;
 
   /** Whether it is aborted and the handler may have noticed. */
   override get isSeenAborted(): boolean {
+    if (this.#verdict !== undefined) return this.#verdict;
     if (!this.isAborted || this.#signal === undefined) return false;
     if (this.#isNoticed) return true;
     JobAbortController.#showsEveryUse ??= JobAbortController.#probe();
@@ -46,6 +48,11 @@ export class JobAbortController extends LazyAbortController {
   /** Call this when the handler gets the signal's reason in another way. */
   notice(): void {
     this.#isNoticed = true;
+  }
+
+  /** Call this when the handler has returned, after which nothing can cut it short. */
+  onReturned(): void {
+    this.#verdict = this.isSeenAborted;
   }
 
   /** Tries each way of learning about an abort. A use begins before the abort, and returns what follows it. */

@@ -27,8 +27,9 @@ export interface JobStatus<Key = string, Value = Uint8Array, Result = unknown>
   readonly result: Result | undefined;
 }
 
-export interface QueueSerdes<Key, Value, Result> extends Serdes<Key, Value> {
+export interface QueueSerdes<Key, Value, Result, Chunk = unknown> extends Serdes<Key, Value> {
   readonly result: Serde<Result>;
+  readonly chunk: Serde<Chunk>;
 }
 
 /** Throws what the codecs throw. */

@@ -42,7 +42,7 @@ export interface Job<Key = string, Value = Uint8Array> {
 }
 
 /** A job while its handler runs. */
-export interface RunningJob<Key = string, Value = Uint8Array> extends Job<Key, Value> {
+export interface RunningJob<Key = string, Value = Uint8Array, Chunk = string | Uint8Array> extends Job<Key, Value> {
   /**
    * Publishes any JSON value of up to 4 KiB as the `progress` of `queue.job()`, until this attempt ends. It resolves once the
    * cluster has this or a later value, or the lease is lost. It never rejects: an invalid value goes to the worker's `onError`.
@@ -58,6 +58,17 @@ export interface RunningJob<Key = string, Value = Uint8Array> extends Job<Key, V
    * await job.updateValue({ ...job.value, step: 'uploaded' });
    */
   updateValue(value: Value): Promise<void>;
+  /**
+   * Appends a chunk to this run's output in the queue's `streamTopic`, and resolves once the cluster has stored it. You need not
+   * await it: chunks stay in order, and the job's outcome is reported only after all are stored. If a write fails, so do the later
+   * ones and the attempt.
+   *
+   * @throws INVALID_CONFIG if the queue has no `streamTopic`, and otherwise what `producer.send` throws.
+   * @throws STALE_EPOCH or CANCELLED if the run has ended, or the cluster has revoked its lease.
+   * @example
+   * for await (const token of tokens) void job.write(token);
+   */
+  write(chunk: Chunk): Promise<void>;
 }
 
 /** When a job should run. Give at most one of the two. */

@@ -21,6 +21,8 @@ export interface LeasedJob extends JobPlace {
   readonly headers: readonly RecordHeader[];
   readonly attempt: number;
   readonly run: number | undefined;
+  /** Present if the queue has a stream topic. */
+  readonly stream: { readonly topic: string; readonly queueTopicId: string } | undefined;
   readonly addedAtMs: number;
   readonly error: string;
   readonly keepsResult: boolean;
@@ -203,6 +205,9 @@ function decode(bytes: Uint8Array, queue: string): Decoded {
   const response = checkBody(fromBinary(PollJobsResponseSchema, bytes), `queue ${queue}`);
   const { jobs, lease, refusedReports, deadReports, cancelledJobs, keepsResults, hasLongDelays, heartbeatInterval } =
     response;
+  const stream = response.streamTopic
+    ? { topic: response.streamTopic, queueTopicId: response.queueTopicId }
+    : undefined;
   return {
     jobs: jobs.map(({ partition, offset, record, attempt, addTime, error }) => ({
       partition,
@@ -212,6 +217,7 @@ function decode(bytes: Uint8Array, queue: string): Decoded {
       headers: record?.headers.map(({ key, value }) => ({ key, value })) ?? [],
       attempt,
       run: Number(response.run) || undefined,
+      stream,
       addedAtMs: addTime === undefined ? 0 : durationMs(addTime),
       error,
       keepsResult: keepsResults,

@@ -54,13 +54,15 @@ import {
 } from './schedules.ts';
 import { Worker, type WorkerDeps, type WorkOptions } from './worker.ts';
 
-export interface QueueOptions<Key, Value, Result = unknown> {
+export interface QueueOptions<Key, Value, Result = unknown, Chunk = string> {
   /** The codec for keys. Default `codec.string`. */
   readonly key?: Serde<Key> | undefined;
   /** The codec for values. By default `add` takes strings or bytes, and handlers get bytes. */
   readonly value?: Serde<Value> | undefined;
   /** The codec for what handlers return, if the queue has `keepResultsMs`. Default: JSON, or undefined. */
   readonly result?: Serde<Result> | undefined;
+  /** The codec for what handlers pass to `job.write`. By default that takes strings or bytes, and readers get strings. */
+  readonly chunk?: Serde<Chunk> | undefined;
   /**
    * Writes the jobs, for example with its own `deliveryTimeoutMs`. The queue's codecs apply. Default: a producer that all
    * queues of the client share.
@@ -82,7 +84,7 @@ const producerRule = is.rule('the result of client.producer()', (value) => value
 const jobOrQueue = 'pass it to add(), or set it for all jobs with admin.queues.create() or configure()';
 const queueSettings: CheckSettings = {
   hints: { ...hints, attempts: jobOrQueue, backoff: jobOrQueue, priority: 'pass it to add()' },
-  added: ['result', 'producer'],
+  added: ['result', 'producer', 'chunk'],
   warnings: {
     rateLimit: queueSetting,
     keepResultsMs: queueSetting,
@@ -91,6 +93,7 @@ const queueSettings: CheckSettings = {
     priorityLevels: queueSetting,
     runningLimit: queueSetting,
     order: queueSetting,
+    streamTopic: queueSetting,
   },
   // It may be meant for work().
   shared: ['signal'],
@@ -104,33 +107,37 @@ const defaultResultSerde: Serde<unknown> = {
   decode: (bytes) => (bytes.length === 0 ? undefined : json.decode(bytes)),
 };
 
+const defaultChunkSerde: Serde<string> = { encode: plainSerde.encode, decode: codec.string.decode };
+
 /**
  * Adds jobs to a queue and runs workers for it. Create one with `client.queue()`. It holds no resources. `Input` is
  * what `add` accepts, which differs from `Value` only without a codec.
  */
-export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unknown> {
+export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unknown, Chunk = string> {
   readonly name: string;
-  readonly #serdes: QueueSerdes<Key, Value, Result>;
+  readonly #serdes: QueueSerdes<Key, Value, Result, Chunk>;
   readonly #deps: QueueDeps;
   readonly #producer: AddOptions['transaction'];
   #calls: JobCalls<Key, Value, Result> | undefined;
 
-  constructor(name: string, options: QueueOptions<Key, Value, Result>, deps: QueueDeps) {
+  constructor(name: string, options: QueueOptions<Key, Value, Result, Chunk>, deps: QueueDeps) {
     checkArgument('the name', name, queueNameRule);
     const rules = {
       key: producerRules.key,
       value: producerRules.value,
       result: producerRules.value,
+      chunk: producerRules.value,
       producer: producerRule,
     };
     const {
       key = codec.string,
       value = plainSerde,
       result = defaultResultSerde,
+      chunk = defaultChunkSerde,
       producer,
     } = checkOptions(deps, 'queue()', options, rules, queueSettings);
     this.name = name;
-    this.#serdes = { key, value, result } as QueueSerdes<Key, Value, Result>;
+    this.#serdes = { key, value, result, chunk } as QueueSerdes<Key, Value, Result, Chunk>;
     this.#deps = deps;
     this.#producer = producer;
   }
@@ -195,7 +202,10 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    * await using worker = emails.work((job) => send(job.value, job.signal), { concurrency: 64 });
    * await worker.done;
    */
-  work(handler: (job: RunningJob<Key, Value>) => unknown, options: WorkOptions = {}): Worker<Key, Value> {
+  work(
+    handler: (job: RunningJob<Key, Value, Chunk | (string extends Chunk ? Uint8Array : never)>) => unknown,
+    options: WorkOptions = {},
+  ): Worker<Key, Value> {
     checkArgument('handler', handler, is.function);
     const task = {
       queue: this.name,

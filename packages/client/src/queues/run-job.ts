@@ -26,12 +26,13 @@ import {
 } from '@fleetmq/shared/internal';
 import type { Emitter } from '../consumer/emitter.ts';
 import { NonRetriableError } from '../consumer/non-retriable-error.ts';
-import type { Serdes } from '../consumer/record.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 import type { LazyAbortController } from '../rpc/signals.ts';
 import { encodeText, headerText, isBytes, type Serde } from '../values/serde.ts';
 import { describeThrown, propertyOf } from '../values/thrown.ts';
 import { delayOf, type Job, PostponeError, RetryLaterError, type RunningJob } from './job.ts';
+import type { QueueSerdes } from './job-status.ts';
+import type { JobWriter, RunWrites } from './job-writes.ts';
 import type { LeasedJob } from './poll-calls.ts';
 import { needsJobUpdates } from './run-options.ts';
 import type { Outcome, WorkerPorts } from './worker-loop.ts';
@@ -39,7 +40,7 @@ import type { Outcome, WorkerPorts } from './worker-loop.ts';
 /** What a worker is to do. */
 export interface Task {
   readonly queue: string;
-  readonly serdes: Serdes<unknown, unknown> & { readonly result: Serde<unknown> };
+  readonly serdes: QueueSerdes<unknown, unknown, unknown>;
   readonly handler: (job: Job<unknown, unknown>) => unknown;
 }
 
@@ -78,11 +79,12 @@ export function jobRunner(
   { queue, serdes, handler }: Task,
   { clock, timers, random, tracing }: ClientPorts,
   { timeoutMs, jitter, events, onError }: RunOptions,
+  writer: JobWriter,
 ): WorkerPorts<LeasedJob>['run'] {
   const traced = tracing?.handler((_record, job: Job<unknown, unknown>) => handler(job));
   const warn = ({ partition, offset }: LeasedJob, text: string, cause?: unknown): void =>
     onError(new DomainError('INVALID_REQUEST', `job ${partition}:${offset} of queue ${queue} ${text}`, { cause }));
-  return async (leased, abort, report, store) => {
+  return async (leased, abort, report, store, assertHeld) => {
     const updateProgress = async (value: unknown): Promise<void> => {
       try {
         await report(progressOf(value));
@@ -90,25 +92,24 @@ export function jobRunner(
         warn(leased, `has an invalid progress, which is ignored: ${describeThrown(thrown)}`);
       }
     };
+    let writes: RunWrites | undefined;
+    const write = (chunk: unknown): Promise<void> => {
+      // Without a stream topic, this start fails with advice.
+      writes ??= writer.start(leased, assertHeld);
+      return writes.write(chunk);
+    };
     let job: Job<unknown, unknown>;
     try {
-      job = new DecodedJob(leased, serdes, abort, updateProgress, store);
+      job = new DecodedJob(leased, serdes, abort, updateProgress, store, write);
     } catch (thrown) {
       const { message, cause } = thrown as Error;
       warn(leased, `is dead: ${message}`, cause);
       return { outcome: 'rejected', error: boundText(message) };
     }
+    if (leased.stream !== undefined) writes = writer.start(leased, assertHeld);
     if (events.hasListeners('active')) events.emit('active', job).catch(onError);
     const timeout = timeoutMs === undefined ? undefined : startTimeout(timeoutMs, timers, abort);
-    try {
-      const running = traced === undefined ? handler(job) : traced({ ...leased, topic: queue }, job);
-      const value: unknown = await (timeout === undefined ? running : Promise.race([timeout.expired, running]));
-      if (value instanceof PostponeError) throw value;
-      const outcome = leased.keepsResult ? resultOf(value, serdes.result) : completed;
-      if (outcome.error !== undefined) warn(leased, `has completed, but its result is not kept: ${outcome.error}`);
-      if (!events.hasListeners('completed')) return outcome;
-      return { ...outcome, onConfirmed: () => void events.emit('completed', job, value).catch(onError) };
-    } catch (thrown) {
+    const fail = (thrown: unknown): Outcome => {
       const failure = failureOf(thrown, clock.wallMs(), leased.hasLongDelays, (text) => warn(leased, text));
       const isHoldRefused = failure.holdsQueue === true && !leased.hasUpdates;
       if (isHoldRefused)
@@ -128,9 +129,27 @@ export function jobRunner(
         isTimeout: timeout?.hasExpired,
         onConfirmed,
       };
-    } finally {
-      timeout?.timer.cancel();
+    };
+    let outcome: Outcome;
+    try {
+      const running = traced === undefined ? handler(job) : traced({ ...leased, topic: queue }, job);
+      const value: unknown = await (timeout === undefined ? running : Promise.race([timeout.expired, running]));
+      if (value instanceof PostponeError) throw value;
+      outcome = leased.keepsResult ? resultOf(value, serdes.result) : completed;
+      if (outcome.error !== undefined) warn(leased, `has completed, but its result is not kept: ${outcome.error}`);
+      if (events.hasListeners('completed'))
+        outcome = { ...outcome, onConfirmed: () => void events.emit('completed', job, value).catch(onError) };
+    } catch (thrown) {
+      outcome = fail(thrown);
     }
+    timeout?.timer.cancel();
+    if (writes === undefined) return outcome;
+    writes.end();
+    const afterWrites = writes.written.then(
+      () => outcome,
+      (error: unknown) => (outcome.outcome === 'completed' ? fail(error) : outcome),
+    );
+    return { ...outcome, afterWrites };
   };
 }
 
@@ -166,8 +185,10 @@ function progressOf(value: unknown): string {
   const text: string | undefined = JSON.stringify(value);
   if (text === undefined) throw new Error('it is not a JSON value');
   const bytes = encodeText(text).length;
-  if (bytes > jobProgressBytesMax) throw new Error(`it has ${bytes} bytes, and the limit is ${jobProgressBytesMax}`);
-  return text;
+  if (bytes <= jobProgressBytesMax) return text;
+  throw new Error(
+    `it has ${bytes} bytes, and the limit is ${jobProgressBytesMax}: stream longer output with job.write()`,
+  );
 }
 
 type Store = (value: Uint8Array) => Promise<void>;
@@ -192,7 +213,7 @@ function encodeUpdate(serde: Serde<unknown>, value: unknown): { bytes: Uint8Arra
 }
 
 /** A class, because an object literal with a getter is slow to create. */
-class DecodedJob implements RunningJob<unknown, unknown> {
+class DecodedJob implements RunningJob<unknown, unknown, unknown> {
   value: unknown;
   readonly key: unknown;
   readonly headers: Job['headers'];
@@ -208,6 +229,7 @@ class DecodedJob implements RunningJob<unknown, unknown> {
   readonly #serde: Serde<unknown>;
   /** Undefined if the cluster cannot store a value. */
   readonly #store: Store | undefined;
+  readonly #write: RunWrites['write'];
 
   constructor(
     job: LeasedJob,
@@ -215,6 +237,7 @@ class DecodedJob implements RunningJob<unknown, unknown> {
     abort: LazyAbortController,
     updateProgress: RunningJob['updateProgress'],
     store: Store,
+    write: RunWrites['write'],
   ) {
     if (job.value === undefined) throw new Error('its record has no value');
     this.value = decode(serdes.value, job.value, 'value');
@@ -231,6 +254,7 @@ class DecodedJob implements RunningJob<unknown, unknown> {
     this.#updateProgress = updateProgress;
     this.#serde = serdes.value;
     this.#store = job.hasUpdates ? store : undefined;
+    this.#write = write;
   }
 
   /** A getter, so that a handler can destructure it, and can still clone the job. */
@@ -245,6 +269,10 @@ class DecodedJob implements RunningJob<unknown, unknown> {
       await this.#store(bytes);
       this.value = decoded;
     };
+  }
+
+  get write(): RunWrites['write'] {
+    return this.#write;
   }
 
   get run(): number | undefined {

@@ -9,7 +9,7 @@
  * paused or has restarted grants fresh leases, and any other accepts a completion until it leases the job again. So that the worker does
  * not cause that itself, it requests no jobs while such a completion may be about to arrive.
  *
- * A job's last report is sent only after its new values are stored, and no job starts while a report that holds the queue is on its way.
+ * A job's last report is sent only after its new values and its chunks are stored, and no job starts while a report that holds the queue is on its way.
  */
 
 import { type Clock, DomainError, jobsPerCallMax, type Offset, type Timer, type Timers } from '@fleetmq/shared';
@@ -38,6 +38,8 @@ export interface Outcome {
   /** The attempt counts although its signal has aborted. */
   readonly isTimeout?: boolean | undefined;
   readonly onConfirmed?: (isDead: boolean) => void;
+  /** If the run has written chunks: the outcome to report instead, once they are stored or have failed. It never rejects. */
+  readonly afterWrites?: Promise<Outcome>;
 }
 
 export interface Report extends Outcome {
@@ -82,13 +84,14 @@ export interface WorkerPorts<Job> {
   poll(request: Poll): Promise<Polled<Job>>;
   /**
    * Runs the handler, and never rejects. `report` resolves when the progress has been sent, or no longer can be. `store` resolves
-   * when the value is stored, and rejects if it no longer can be.
+   * when the value is stored, and rejects if it no longer can be. `assertHeld` throws once the lease is revoked.
    */
   run(
     job: Job,
     abort: LazyAbortController,
     report: (progress: string) => Promise<void>,
     store: (value: Uint8Array) => Promise<void>,
+    assertHeld: () => void,
   ): Promise<Outcome>;
   /** Announces a lost lease, and returns the reason for the job's signal. */
   onLost(job: Job, why: Loss): unknown;
@@ -445,10 +448,15 @@ export class WorkerLoop<Job extends JobPlace> {
         lease.abort.notice();
         throw reason;
       });
-    void this.#ports.run(lease.job, lease.abort, report, store).then((outcome) => {
+    const assertHeld = (): void => {
+      if (lease.isRevoked) throw lease.failure;
+    };
+    void this.#ports.run(lease.job, lease.abort, report, store, assertHeld).then(async (returned) => {
       lease.hasReturned = true;
+      lease.abort.onReturned();
       // A handler that has noticed the abort may have returned early, without doing the job.
       const { isAborted, isSeenAborted } = lease.abort;
+      const outcome = returned.afterWrites === undefined ? returned : await returned.afterWrites;
       const isCutShort = outcome.outcome === 'completed' ? isSeenAborted : isAborted && !outcome.isTimeout;
       const finish = (): void => {
         if (lease.state === 'running') this.#finish(lease, isCutShort ? released : outcome);

@@ -8,6 +8,7 @@ import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkCloseBounds } from '../options/call-bounds.ts';
 import { type CheckSettings, checkOptions, is, type Rules, timerMsMax } from '../options/check-options.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
+import { Producer } from '../producer/producer.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import { sharedAbortController } from '../rpc/signals.ts';
@@ -45,10 +46,7 @@ export interface WorkOptions {
   readonly closeTimeoutMs?: number | undefined;
 }
 
-export type WorkerDeps = Pick<
-  ProducerDeps,
-  'metadata' | 'clientId' | 'ports' | 'parts' | 'later' | 'onClosed' | 'isStrict'
->;
+export type WorkerDeps = ProducerDeps;
 
 const workRules: Rules<WorkOptions> = {
   concurrency: is.integer(1, 10_000),
@@ -128,6 +126,7 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
         timeoutMs,
         jitter,
         events: this.#events,
+        producerClass: Producer,
         signal: ending.signal,
       };
       this.#loop = startWorker(task, { ...settings, onError: report, onEnd }, deps);

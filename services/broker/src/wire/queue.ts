@@ -61,6 +61,7 @@ export interface JobView<Position extends JobPosition = Job>
 export interface Polled {
   readonly jobs: readonly JobView[];
   readonly run?: number;
+  readonly stream?: { readonly topic: string; readonly queueTopicId: string } | undefined;
   readonly leaseMs: number;
   readonly refusedReports: readonly number[];
   readonly deadReports: readonly number[];
@@ -231,6 +232,7 @@ export function descriptionToProto(description: QueueDescription): DescribeQueue
     ...(settings.keepDeadCount !== undefined && { deadMax: settings.keepDeadCount }),
     startsInOrderAdded: settings.order === 'added',
     ...(description.heldUntilMs !== undefined && { heldUntil: timestampFromMs(description.heldUntilMs) }),
+    streamTopic: settings.streamTopic ?? '',
     priorityLevels: settings.priorityLevels ?? 0,
     runningMax: settings.runningLimit ?? 0,
     completedJobs: BigInt(description.completedCount),
@@ -257,6 +259,10 @@ export function pollResponse(polled: Polled, { heartbeatMs = 0, coordinatorId = 
   if (waitedMs > 0) writeTime(writer, PollJobsResponseField.waited, waitedMs);
   if (jobs.length === 0) return writer.finish();
   writer.varintField(PollJobsResponseField.run, polled.run ?? 0);
+  if (polled.stream !== undefined) {
+    writeText(writer, PollJobsResponseField.streamTopic, polled.stream.topic);
+    writeText(writer, PollJobsResponseField.queueTopicId, polled.stream.queueTopicId);
+  }
   return writer.finish();
 }
 

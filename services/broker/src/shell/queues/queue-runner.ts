@@ -327,10 +327,11 @@ export class QueueRunner implements Disposable {
     if (jobs.length > 0 && this.#settings.rateLimit) this.queue.rate.onDelivered(this.#options.wall.latestMs());
     if (jobs.some(({ job, record }) => record === undefined || this.queue.values.get(job)))
       jobs = await this.withRecords(jobs);
-    const { leaseMs, keepResultsMs, isPaused, rateLimit, runningLimit } = this.#settings;
+    const { leaseMs, keepResultsMs, isPaused, rateLimit, runningLimit, streamTopic } = this.#settings;
     return {
       jobs,
       run,
+      stream: streamTopic === undefined ? undefined : { topic: streamTopic, queueTopicId: this.#topic.topicId },
       leaseMs,
       refusedReports,
       deadReports,

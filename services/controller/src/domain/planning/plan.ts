@@ -87,6 +87,7 @@ export function planCreateTopic(view: MetadataView, plan: CreateTopicPlan, limit
   validateTopicConfig(config, assignments[0]?.length ?? 0);
   // A restore must not fail because a cluster-wide default has changed since the topic was created.
   if (restoreId === undefined) assertNoConflict(config, view.cluster);
+  if (restoreId === undefined) assertStreamTopic(view, name, config);
   return {
     kind: 'create-topic',
     name,
@@ -167,7 +168,20 @@ export function planAlterConfig(
     .reduce((least, each) => Math.min(least, replicationFactorOf(each)), Infinity);
   validateTopicConfig(config, fewest);
   assertNoConflict(config, view.cluster, topic.config);
+  assertStreamTopic(view, topic.name, set);
   return { kind: 'alter-config', topicId: topic.topicId, set, remove };
+}
+
+/** The stream topic need not exist yet. */
+function assertStreamTopic(view: MetadataView, queue: string, config: ReadonlyMap<string, string>): void {
+  const name = config.get('queue.stream.topic');
+  if (!name) return;
+  const refusal = (why: string): DomainError =>
+    new DomainError('INVALID_CONFIG', `queue.stream.topic = "${name}" ${why}: use a topic with cleanup.policy=delete`);
+  const topic = view.topicByName(name);
+  if (name === queue || (topic !== undefined && isQueue(topic))) throw refusal('is a queue');
+  if (topic !== undefined && effectiveTopicConfig(topic, view.cluster, 1).compacts)
+    throw refusal("is compacted, which would keep only a run's last chunk");
 }
 
 /** A setting that another release has stored can be removed even if this release does not know it. */
