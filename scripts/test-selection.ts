@@ -60,7 +60,7 @@ export const extendedTests: readonly string[] = [
   'scripts/test-file',
   'services/controller/src/{moves,shell/metadata/security-maintenance}',
   'services/gateway/src/{membership,stalled-member}',
-  'test/backup/{backup-frees-disk,erase,erased,queues}',
+  'test/backup/{backup-frees-disk,erase,erased,left-out,queues}',
   'test/client/proxy-outages',
   'test/console/schemas',
   'test/contract/lag-and-size',

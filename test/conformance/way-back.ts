@@ -15,6 +15,7 @@ const refused = {
   'retention.granularity': 'segment',
   'flush.policy': 'unsafe-interval',
   'flush.interval.ms': '500',
+  'backup.enable': 'false',
   erasable: 'true',
   'schema.compatibility': 'backward',
   'schema.enforce': 'false',

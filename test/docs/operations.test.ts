@@ -82,10 +82,13 @@ describe('the manual', () => {
       const documented = rows.map(([name = '', value = '']) => `${namesIn(name)} ${namesIn(value)}`);
       await using client = await connect({ url: fleet.url });
       const { config: defaults } = await client.admin.clusterConfig.describe();
-      // The settings of queues, erasable and schema.enforce have no cluster-wide defaults.
+      // The settings of queues, backup.enable, erasable and schema.enforce have no cluster-wide defaults.
       await client.admin.queues.create('jobs');
       const { config: ofQueue } = await client.admin.describeTopic('jobs');
-      const config = [...defaults, ...ofQueue.filter(({ name }) => /^(queue\.|erasable|schema\.enforce)/.test(name))];
+      const config = [
+        ...defaults,
+        ...ofQueue.filter(({ name }) => /^(queue\.|backup\.enable|erasable|schema\.enforce)/.test(name)),
+      ];
       assert.deepEqual(documented.sort(), config.map(({ name, value }) => `${name} ${value}`).sort());
     });
 

@@ -41,7 +41,7 @@ export const features = {
       'Pull in groups, tokens for end users, ACLs for certificate subjects and more operations, the setting retention.granularity, millions of producers per partition, restores that open tiered topics early, and jobs with priorities and other options',
       'tokens whose keys come from a table, revoking the tokens of a subject, erasing records, queues that keep parked jobs on disk and let workers update jobs, keeping a previous password, extend in Pull, imports from Kafka, and cheaper idle groups',
       'the setting queue.order, intended_time in Publish, SCRAM-SHA-512, servers that join by invitation, late records and compaction in imports, and queues that store only what has changed and keep results on disk',
-      'records that name their transaction in transactional_id, idempotency keys in transactions, invitations that end with their creator or the CA, removing deleted records from the segments that stay, and the setting queue.stream.topic',
+      'records that name their transaction in transactional_id, idempotency keys in transactions, invitations that end with their creator or the CA, removing deleted records from the segments that stay, and the settings queue.stream.topic and backup.enable',
     ],
   },
 } as const satisfies Record<string, Feature>;
@@ -181,6 +181,9 @@ export const trimmedRecordsLevel = { name: 'metadata.version', level: 23 } as co
 
 /** The level of `queue.stream.topic`, which an older broker would ignore. */
 export const jobStreamsLevel = { name: 'metadata.version', level: 23 } as const;
+
+/** The level of `backup.enable`, which an older broker would ignore. */
+export const backupExclusionLevel = { name: 'metadata.version', level: 23 } as const;
 
 /** The highest supported level of each feature, sorted by name. A node advertises these to the controllers. */
 export const supportedFeatures: FeatureLevels = new Map(

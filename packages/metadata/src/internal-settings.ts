@@ -22,6 +22,7 @@ const limits = new Map<string, Limit>([
   ['flush.policy', { only: 'fsync', risk: 'a power failure could undo commits and completed jobs' }],
   ['schema.enforce', { only: 'false', risk: refusedWrites }],
   ['erasable', { only: 'false', risk: "the coordinators' state could be erased" }],
+  ['backup.enable', { only: 'true', risk: "a restore would lack the coordinators' state" }],
   ['max.message.bytes', { only: String(3 * 1024 * 1024), risk: refusedWrites }],
   ['message.timestamp.before.max.ms', timestampLimit],
   ['message.timestamp.after.max.ms', timestampLimit],

@@ -35,5 +35,6 @@ export {
   segmentSettingAt,
 } from './retention-granularity.ts';
 export * from './servers.ts';
+export { isBackedUp } from './settings.ts';
 export { isOfRevokedSubject } from './subject-revocations.ts';
 export { authorityOf, copyOrigin } from './values.ts';

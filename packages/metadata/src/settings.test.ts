@@ -76,7 +76,7 @@ describe('topic settings', () => {
     ['flush.policy', 'never', /one of "fsync", "unsafe-interval", "unsafe-os-cache"/],
     ['retention.msec', '1', /there is no setting retention.msec.*retention\.ms\b/],
     ['compresion.type', 'lz4', /there is no setting compresion.type.*compression.type/],
-    ['colour', '1', /expected one of cleanup.policy, delete/],
+    ['colour', '1', /expected one of backup.enable, cleanup.policy, delete/],
     ['compression.type', 'brotli', /must be producer, uncompressed/],
     ['min.cleanable.dirty.ratio', '1.5', /from 0 to 1/],
     ['min.cleanable.dirty.ratio', '', /from 0 to 1/],

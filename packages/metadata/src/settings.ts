@@ -22,6 +22,7 @@ import {
 import { jobAttemptsMax, jobPriorityLevelsMax, longJobDelayMaxMs } from '@fleetmq/shared/internal';
 import {
   applicationsLevel,
+  backupExclusionLevel,
   erasureLevel,
   hasLevel,
   jobOptionsLevel,
@@ -114,6 +115,14 @@ export const topicSettings = {
     level: erasureLevel.level,
     description:
       'If true, records can be erased by key. It cannot be turned off again, and does not apply to queues or with tiered storage.',
+  },
+  'backup.enable': {
+    kind: 'choice',
+    choices: ['true', 'false'],
+    defaultValue: 'true',
+    level: backupExclusionLevel.level,
+    description:
+      "If false, the backup leaves out the topic's records, and a restore creates the topic empty. That is refused for queues and with tiered storage.",
   },
   'retention.ms': {
     kind: 'duration',
@@ -414,9 +423,14 @@ export function isQueue({ config }: Pick<TopicImage, 'config'>): boolean {
   return config.get('cleanup.policy') === 'queue';
 }
 
+/** Whether the backup takes the records of a topic with these settings of its own. */
+export function isBackedUp({ config }: Pick<TopicImage, 'config'>): boolean {
+  return config.get('backup.enable') !== 'false';
+}
+
 /** Whether a setting of ordinary topics has no cluster-wide default. */
 function isPerTopic(name: string): boolean {
-  return name === 'schema.enforce' || name === 'erasable';
+  return name === 'schema.enforce' || name === 'erasable' || name === 'backup.enable';
 }
 
 /** Whether only a queue can have this setting. Such settings have no cluster-wide default. */
@@ -450,13 +464,19 @@ export function validateClusterConfig(config: ReadonlyMap<string, string>): void
 }
 
 /**
- * Throws INVALID_CONFIG if a topic's own settings are invalid, or its min.insync.replicas exceeds its replication
- * factor.
+ * Throws INVALID_CONFIG if a topic's own settings are invalid or do not apply to its kind, or its min.insync.replicas exceeds its
+ * replication factor.
  */
 export function validateTopicConfig(config: ReadonlyMap<string, string>, replicationFactor: number): void {
   const normal = normalizeTopicConfig(config);
   for (const [name, value] of isQueue({ config: normal }) ? [] : normal) {
     if (isOfQueue(name)) throw invalid(name, value, 'applies only to a queue, which has cleanup.policy=queue');
+  }
+  if (!isBackedUp({ config: normal })) {
+    if (isQueue({ config: normal }))
+      throw invalid('backup.enable', 'false', "does not apply to a queue, because the backup has its jobs' state");
+    if (isTiered(normal))
+      throw invalid('backup.enable', 'false', 'conflicts with remote.storage.enable=true, which needs the backup');
   }
   const minInsync = normal.get('min.insync.replicas');
   if (minInsync !== undefined && Number(minInsync) > replicationFactor) {

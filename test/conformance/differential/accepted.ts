@@ -87,7 +87,7 @@ export const accepted: Readonly<Record<string, readonly Rule[]>> = {
     ['descriptions/defaults', /\[file.delete.delay.ms\].value$/, '100', '60000'],
     [
       'descriptions/defaults',
-      /\[(erasable|flush.interval.ms|flush.policy|retention.granularity|schema.compatibility|schema.enforce)\]$/,
+      /\[(backup.enable|erasable|flush.interval.ms|flush.policy|retention.granularity|schema.compatibility|schema.enforce)\]$/,
       'absent',
       'NONE',
     ],

@@ -65,6 +65,7 @@ function formatStatus(status: BackupStatus, health: string): Block[] {
     lag: `${formatDuration(lagMs)} (uploads every ${formatDuration(intervalMs)})`,
     retention: formatDuration(retentionMs),
     coordinator: `broker ${status.coordinatorId}`,
+    ...(status.excludedTopics && { 'left out': `${listOf(status.excludedTopics)} (backup.enable=false)` }),
     ...(status.unrestored && { 'next step': restoreAdvice }),
     ...(status.sharesDisk && { warning: 'the store is on the same file system as the data: is its disk mounted?' }),
   };

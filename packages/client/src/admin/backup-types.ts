@@ -39,6 +39,8 @@ export interface BackupStatus {
   readonly blockedRestoreIds: readonly string[];
   /** Whether the problem is that the store does not match the cluster's data, which `resume` overrides. */
   readonly isHeld?: boolean;
+  /** Up to 1,000 topics whose records are left out because of `backup.enable=false`. Absent if there are none. */
+  readonly excludedTopics?: readonly string[];
   /** Why expired objects cannot be deleted. */
   readonly expiryProblem?: string | undefined;
   /** Describes the backups that ended when this cluster began, and from which it was not restored. */

@@ -73,6 +73,7 @@ export class Backup {
       unrestored: response.unrestored || undefined,
       isEmpty: response.empty,
       sharesDisk: response.sharesDisk,
+      ...(response.excludedTopics.length > 0 && { excludedTopics: response.excludedTopics }),
     };
   }
 

@@ -3,6 +3,7 @@ import type { MessageInitShape } from '@bufbuild/protobuf';
 import { type Timestamp, timestampFromMs, timestampMs } from '@bufbuild/protobuf/wkt';
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import { BackupService, type GetBackupStatusResponseSchema } from '@fleetmq/gen/client/backup';
+import { isBackedUp } from '@fleetmq/metadata/internal';
 import { durationToProto } from '@fleetmq/metadata/wire';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { type BrokerId, DomainError } from '@fleetmq/shared';
@@ -16,6 +17,7 @@ import type { RpcContext } from './context.ts';
 import { getErasureStatus, listDiskHolders } from './erasure-status.ts';
 
 const laggingMax = 20;
+const excludedMax = 1_000;
 const progressMs = 200;
 
 export function backupRoutes(context: RpcContext): ServiceRoutes {
@@ -102,6 +104,7 @@ async function statusOf({
   backup,
   config,
   localId,
+  image,
   assertServing,
 }: RpcContext): Promise<MessageInitShape<typeof GetBackupStatusResponseSchema>> {
   const { coordinator, restores } = backup;
@@ -116,6 +119,7 @@ async function statusOf({
     blockedRestoreIds: [...restores.blocked],
   };
   if (url === undefined) return restoreUrl === '' ? {} : restoring;
+  const excluded = image.topics().flatMap((topic) => (isBackedUp(topic) ? [] : topic.name));
   return {
     url,
     ...restoring,
@@ -131,6 +135,7 @@ async function statusOf({
     unrestored: backup.identity.unrestored,
     empty: facts.isEmpty ?? false,
     sharesDisk: backup.sharesDisk,
+    excludedTopics: excluded.sort().slice(0, excludedMax),
   };
 }
 

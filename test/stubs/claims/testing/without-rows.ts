@@ -28,6 +28,7 @@ export const withoutRows = [
   { field: 'ListConditionsResponse.conditions', quote: 'at most 100 of each code, and 1,000 in all' },
   { field: 'DescribeClusterResponse.failed_replicas', quote: 'At most 10,000.' },
   { field: 'GetBackupStatusResponse.lagging_partitions', quote: 'Up to 20' },
+  { field: 'GetBackupStatusResponse.excluded_topics', quote: 'Up to 1,000' },
   { field: 'RestoreSummary.problems', quote: 'up to 1,000 entries' },
   { field: 'GetRestoreResponse.problems', quote: 'At most 1,000 entries.' },
   { field: 'ImportBatch.end_offset', quote: 'At most 2^31 - 1 above base_offset.' },

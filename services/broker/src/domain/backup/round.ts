@@ -11,6 +11,7 @@
  * This rule needs no controller, so the backup continues while the controllers are down.
  */
 import type { MetadataSnapshotImage } from '@fleetmq/metadata';
+import { isBackedUp } from '@fleetmq/metadata/internal';
 import { emptyPosition, keyOf, type Position } from './position.ts';
 
 export interface Watermark {
@@ -64,8 +65,8 @@ export interface Settlement {
 }
 
 /**
- * Returns a task for each partition. It leaves out those that are being restored, and those known to have nothing to
- * back up yet.
+ * Returns a task for each partition. It leaves out those that are being restored or have `backup.enable=false`, and those
+ * known to have nothing to back up yet. A partition without a task loses its position, so its next upload starts a new series.
  */
 export function planRound(
   metadata: MetadataSnapshotImage,
@@ -74,9 +75,11 @@ export function planRound(
   second: Reading,
 ): Task[] {
   const doubt = doubtAbout(metadata, first) ?? doubtAbout(metadata, second);
-  const restoring = new Set(metadata.topics.flatMap(({ topicId, restoreId }) => (restoreId ? [topicId] : [])));
+  const leftOut = new Set(
+    metadata.topics.flatMap((topic) => (topic.restoreId || !isBackedUp(topic) ? topic.topicId : [])),
+  );
   return metadata.partitions.flatMap((partition): Task[] => {
-    if (restoring.has(partition.topicId)) return [];
+    if (leftOut.has(partition.topicId)) return [];
     const { leaderId, leaderEpoch } = partition;
     const key = keyOf(partition);
     const position = positions.get(key) ?? emptyPosition(partition);

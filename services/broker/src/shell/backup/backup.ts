@@ -5,7 +5,7 @@
 
 import type { RestorePlan } from '@fleetmq/gen/broker/archive';
 import { backupCoordinatorOf, backupHistoryLevel, backupLevel, hasLevel, requireLevel } from '@fleetmq/metadata';
-import { removalLevel } from '@fleetmq/metadata/internal';
+import { isBackedUp, removalLevel } from '@fleetmq/metadata/internal';
 import type { ControllerCalls, MetadataWatch } from '@fleetmq/metadata/link';
 import {
   type Checksum,
@@ -17,6 +17,7 @@ import {
   type Offset,
   type Random,
   type Timers,
+  type TopicId,
 } from '@fleetmq/shared';
 import { type BackupFacts, isBackupBehind, SupervisedTask } from '@fleetmq/shared/internal';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
@@ -387,7 +388,12 @@ export class Backup implements AsyncDisposable {
    * it.
    */
   removableEnd(replica: Replica): number {
-    return this.#isActive ? this.uploader.archivedOffset(replica) : Number.POSITIVE_INFINITY;
+    if (!this.#isActive) return Number.POSITIVE_INFINITY;
+    const topic = this.#options.watch.image.topicById(replica.topicId as TopicId);
+    if (topic === undefined || isBackedUp(topic)) return this.uploader.archivedOffset(replica);
+    // The setting may be back before a round has seen it, and the log may then have lost records that its series lacks.
+    this.uploader.compareAgain(replica);
+    return Number.POSITIVE_INFINITY;
   }
 
   async upload(request: UploadRequest, callSignal: AbortSignal): Promise<UploadResult[]> {

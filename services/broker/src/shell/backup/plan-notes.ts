@@ -3,10 +3,12 @@
  * change what is restored.
  */
 import { effectiveTopicConfig, isTiered } from '@fleetmq/metadata';
+import { isBackedUp } from '@fleetmq/metadata/internal';
 import type { Range } from '../../domain/backup/position.ts';
 import { type ClusterBackup, formatTime, type Stores } from './catalog.ts';
 import type { NamedSource } from './cut-finder.ts';
 import { listed, type TopicDraft } from './plan-request.ts';
+import { imageOf } from './plan-settings.ts';
 import type { ChosenPoints } from './restore-points.ts';
 
 const staleMs = 3_600_000;
@@ -25,6 +27,23 @@ export function warnOfMisdated({ before, after }: ChosenPoints, notes: string[])
   const [from, to] = [formatTime(before.timeMs), formatTime(after.timeMs)];
   notes.push(
     `Records written between ${from} and ${to} were dated by a clock that was ahead, so the restore cannot end exactly at the requested time. Those with impossible times are included. A restore to either of these two times is exact.`,
+  );
+}
+
+export function warnOfExclusion(
+  topics: readonly TopicDraft[],
+  { before, laterTopics = [] }: ChosenPoints,
+  notes: string[],
+): void {
+  const empty = topics.filter(({ source }) => !isBackedUp(source)).map(({ name }) => name);
+  if (empty.length > 0)
+    notes.push(`These topics had backup.enable=false, so they are restored without records: ${listed(empty)}.`);
+  const laterIds = new Set(laterTopics.map(imageOf).flatMap((topic) => (isBackedUp(topic) ? [] : topic.topicId)));
+  const ended = topics.filter(({ source }) => isBackedUp(source) && laterIds.has(source.topicId));
+  if (before === undefined || ended.length === 0) return;
+  const names = listed(ended.map(({ name }) => name));
+  notes.push(
+    `These topics got backup.enable=false around that time, so they lack all that was written after ${formatTime(before.timeMs)}, including by transactions: ${names}.`,
   );
 }
 

@@ -6,14 +6,21 @@ import { create } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { type RestorePlan, RestorePlanSchema } from '@fleetmq/gen/broker/archive';
 import { compareText, hasLevel, isQueue, type TopicImage } from '@fleetmq/metadata';
-import { jobUpdatesLevel } from '@fleetmq/metadata/internal';
+import { isBackedUp, jobUpdatesLevel } from '@fleetmq/metadata/internal';
 import { topicStateMessage } from '@fleetmq/metadata/wire';
 import { randomId } from '@fleetmq/shared';
 import { keyOf, type Range } from '../../domain/backup/position.ts';
 import { rangeToProto } from '../../wire/backup/positions.ts';
 import { chooseBackup, summarizeBackup } from './catalog.ts';
 import { findCut } from './cut-finder.ts';
-import { warnOfChanges, warnOfLag, warnOfMisdated, warnOfRetention, warnOfTiering } from './plan-notes.ts';
+import {
+  warnOfChanges,
+  warnOfExclusion,
+  warnOfLag,
+  warnOfMisdated,
+  warnOfRetention,
+  warnOfTiering,
+} from './plan-notes.ts';
 import { offsetsOf } from './plan-offsets.ts';
 import { addLagging, addMissing, chooseBorrowed, sourcesOf, withCopies, withinRetention } from './plan-ranges.ts';
 import { checkRequest, type PlannerOptions, type RestoreRequest, type TopicDraft } from './plan-request.ts';
@@ -33,11 +40,9 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
   const archived = [...points.metadata.topics, ...points.newTopics].filter(
     ({ state }) => isWhole || state?.internal || state?.name === request.topic,
   );
-  const sources = await withCopies(
-    archived.flatMap((topic) => sourcesOf(imageOf(topic), points)),
-    backup,
-    signal,
-  );
+  const backedUp = archived.map(imageOf).filter(isBackedUp);
+  const stored = backedUp.flatMap((topic) => sourcesOf(topic, points));
+  const sources = await withCopies(stored, backup, signal);
   const problems = new Problems();
   const reader = { ...backup, signal };
   // Below this `metadata.version`, a broker of an older release may take over the restore. It would not follow a
@@ -68,6 +73,7 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
   const borrowed = await chooseBorrowed(topics, options, notes, reader);
   await addMissing(topics, borrowed, problems, reader);
   addLagging(sources, problems);
+  warnOfExclusion(topics, points, notes);
   warnOfLag(sources, backup, points, notes);
   const offsets = offsetsOf(groups, topics, notes);
   const { security, clusterConfig } = isWhole

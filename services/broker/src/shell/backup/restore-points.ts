@@ -30,6 +30,8 @@ export interface ChosenPoints {
    * made before `timeMs`.
    */
   readonly hasLaterChanges: boolean;
+  /** The topics of `after`, if the restore ends before that point. */
+  readonly laterTopics?: readonly ArchiveTopic[];
 }
 
 /**
@@ -153,6 +155,7 @@ async function load(
     timeMs: wantedMs,
     metadata,
     hasLaterChanges,
+    laterTopics: later.topics,
     newTopics: later.topics.filter(({ state }) => !names.has(state?.name)),
   };
 }

@@ -89,6 +89,11 @@ export class Uploader {
     this.#requested.set(replica, offset);
   }
 
+  /** Makes the replica's next upload check that its log still continues its series. */
+  compareAgain({ log }: Replica): void {
+    if (log !== undefined) this.#verified.delete(log);
+  }
+
   setArchived(offsets: readonly (PartitionRef & { readonly offset: number })[]): void {
     this.#archived = new WeakMap();
     for (const { topicId, partition, offset } of offsets) {
