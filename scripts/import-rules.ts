@@ -53,6 +53,7 @@ const clientLayers = [
   ['admin', 'transactions'],
   ['history', 'load', 'query', 'queues', 'tables', 'tracing'],
   ['live', 'outbox'],
+  ['page'],
 ];
 const clientDirectories = clientLayers.flat();
 

@@ -27,7 +27,15 @@ export function completeCli(directory: string): void {
 
 /** `exports` cannot point into a node_modules directory, so these files forward to it. */
 function writeEntryPoints(target: string): void {
-  for (const name of ['client', 'client/node', 'client/web', 'client/tracing', 'client/outbox', 'testkit']) {
+  for (const name of [
+    'client',
+    'client/node',
+    'client/web',
+    'client/page',
+    'client/tracing',
+    'client/outbox',
+    'testkit',
+  ]) {
     const path = join(target, name);
     mkdirSync(dirname(path), { recursive: true });
     for (const extension of ['js', 'd.ts'])

@@ -210,6 +210,30 @@ export const TransactionalProducerField = {
   isInterrupted: 13 as Field<13, 'varint'>,
 } as const;
 
+/** fleetmq.v1.FeedUpdate */
+export const FeedUpdateField = {
+  feed: 1 as Field<1, 'varint'>,
+  cursor: 2 as Field<2, 'bytes'>,
+  messages: 3 as Field<3, 'bytes'>,
+  erasures: 4 as Field<4, 'bytes'>,
+  older: 5 as Field<5, 'bytes'>,
+  lag: 6 as Field<6, 'varint'>,
+  deniedKeys: 7 as Field<7, 'bytes'>,
+  reset: 8 as Field<8, 'varint'>,
+  members: 9 as Field<9, 'bytes'>,
+  left: 10 as Field<10, 'bytes'>,
+  outcome: 11 as Field<11, 'bytes'>,
+  error: 12 as Field<12, 'bytes'>,
+  warnings: 13 as Field<13, 'bytes'>,
+} as const;
+
+/** fleetmq.v1.HistoryResponse */
+export const MessageHistoryField = {
+  messages: 1 as Field<1, 'bytes'>,
+  older: 2 as Field<2, 'bytes'>,
+  newer: 3 as Field<3, 'bytes'>,
+} as const;
+
 /** fleetmq.v1.Job */
 export const WorkJobField = {
   key: 1 as Field<1, 'bytes'>,
@@ -226,6 +250,9 @@ export const WorkJobField = {
   jobId: 12 as Field<12, 'bytes'>,
   attempt: 13 as Field<13, 'varint'>,
   lastError: 14 as Field<14, 'bytes'>,
+  run: 15 as Field<15, 'varint'>,
+  streamTopic: 16 as Field<16, 'bytes'>,
+  streamKey: 17 as Field<17, 'bytes'>,
 } as const;
 
 /** fleetmq.v1.Message */
@@ -275,6 +302,7 @@ export const PulledMessageField = {
   offset: 8 as Field<8, 'varint'>,
   rawHeaders: 9 as Field<9, 'bytes'>,
   time: 10 as Field<10, 'bytes'>,
+  storeTime: 11 as Field<11, 'bytes'>,
 } as const;
 
 /** fleetmq.v1.RawHeader */
@@ -288,6 +316,11 @@ export const ReceiptField = {
   partition: 1 as Field<1, 'varint'>,
   offset: 2 as Field<2, 'varint'>,
   time: 3 as Field<3, 'bytes'>,
+} as const;
+
+/** fleetmq.v1.WatchResponse */
+export const WatchResponseField = {
+  updates: 1 as Field<1, 'bytes'>,
 } as const;
 
 /** fleetmq.v1.WorkResponse */

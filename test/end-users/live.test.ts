@@ -1,14 +1,19 @@
-/** Views and presence on a secured cluster, through a connection that the tests cut. */
+/** Views and presence on a secured cluster, through a connection that the tests cut. live-page.test.ts runs them with the page's client. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createConnection, createServer } from 'node:net';
 import { after, test } from 'node:test';
+import { setDefaultCACertificates } from 'node:tls';
 import { isDeepStrictEqual } from 'node:util';
 import { codec, connect } from '@fleetmq/client/node';
+import { connect as connectPage } from '@fleetmq/client/page';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import fc from 'fast-check';
 
+const isPage = import.meta.url.endsWith('?page');
+/** For what only the full client has: its own heartbeats, `logout` and an injected clock. */
+const fullClientTest = isPage ? () => undefined : test;
 const opened = new AsyncDisposableStack();
 after(() => opened.disposeAsync());
 const topics = {
@@ -18,6 +23,7 @@ const topics = {
 };
 const fleet = opened.use(await startFleet({ secure: true, brokers: 1, controllers: 1, topics }));
 const { client: backend } = fleet;
+setDefaultCACertificates([fleet.security.ca]);
 const json = { value: codec.json() };
 const members = await backend.table('members', json);
 const producer = backend.producer(json);
@@ -54,6 +60,7 @@ async function pageOf(subject, rooms, options = {}) {
   }));
   const { token } = await backend.createToken({ subject, scope });
   const url = `https://127.0.0.1:${proxy.address().port}`;
+  if (isPage) return opened.use(await connectPage({ url, auth: { token }, ...options }));
   return opened.use(await connect({ url, tls: { ca: fleet.security.ca }, auth: { token }, strict: true, ...options }));
 }
 
@@ -166,8 +173,13 @@ test("a view starts from a server's rendering, and only an author can edit", asy
 });
 
 test('a view reports a mistaken option, and waits for a missing topic', async () => {
-  await assert.rejects(backend.view({ topic: 'messages', onlyKeys: ['a'], limt: 1 }).load(), /limit/);
-  await using view = backend.view({ topic: 'late', onlyKeys: { prefix: 'a' }, perKey: true, limit: 1, ...json });
+  const { token } = await backend.createToken({
+    scope: [{ operation: 'READ', resourceType: 'topic', resourceName: '*' }],
+  });
+  const page = await pageOf('anyone', [], { auth: { token } });
+  await assert.rejects(page.view({ topic: 'messages', onlyKeys: ['a'], limt: 1 }).load(), /limit/);
+  await assert.rejects(page.view({ topic: 'messages', onlyKeys: [''] }).load(), { code: 'INVALID_REQUEST' });
+  await using view = page.view({ topic: 'late', onlyKeys: { prefix: 'a' }, perKey: true, limit: 1, ...json });
   view.subscribe(() => undefined);
   await waitFor('the error', () => view.snapshot().error?.code === 'TOPIC_NOT_FOUND');
   await backend.admin.createTopic('late');
@@ -175,7 +187,7 @@ test('a view reports a mistaken option, and waits for a missing topic', async ()
   await shows(view, [1, 2]);
 });
 
-test('presence lists each user once, under its own subject and whatever its clock says', async () => {
+fullClientTest('presence lists each user once, under its own subject and whatever its clock says', async () => {
   const names = ({ members }) => members.map(({ subject, state }) => `${subject} ${state}`);
   const clock = { wallMs: () => Date.now() + 600_000, monotonicMs: () => performance.now() };
   const gone = { tab: 'x', sequence: 1, ttlMs: 50_000, ageMs: 0 };
@@ -233,7 +245,7 @@ test('a state that is set after the last subscriber has gone does not enter the 
   await shows(other, [undefined], states);
 });
 
-test('a tab that was frozen loads the room again, instead of showing it as empty', async () => {
+fullClientTest('a tab that was frozen loads the room again, instead of showing it as empty', async () => {
   let frozenMs = 0;
   const clock = { wallMs: () => Date.now() + frozenMs, monotonicMs: () => performance.now() + frozenMs };
   const watcher = (await pageOf('fay', ['cold'], { clock })).presence('presence', 'cold');
@@ -280,7 +292,12 @@ test('after loadOlder, 1,000 new records push out nothing that the user is readi
   const range = (from, to) => Array.from({ length: to - from }, (_, at) => from + at);
   const post = (values) => Promise.all(values.map((value) => producer.send('messages', value, { key: 'back' })));
   await post(range(0, 10));
-  await using view = backend.view({ topic: 'messages', onlyKeys: ['back'], limit: 2, ...json });
+  await using view = (await pageOf('hugo', ['back'])).view({
+    topic: 'messages',
+    onlyKeys: ['back'],
+    limit: 2,
+    ...json,
+  });
   view.subscribe(() => undefined);
   await shows(view, [8, 9]);
   await view.loadOlder();
@@ -290,7 +307,7 @@ test('after loadOlder, 1,000 new records push out nothing that the user is readi
   await shows(view, range(7, 1_011));
 });
 
-test('a user who logs out leaves the room first', async () => {
+fullClientTest('a user who logs out leaves the room first', async () => {
   const page = await pageOf('ida', ['out']);
   const presence = page.presence('presence', 'out');
   presence.set();
@@ -301,24 +318,29 @@ test('a user who logs out leaves the room first', async () => {
 });
 
 test('a list of rooms loads only the rooms that are added, and stays live meanwhile', async (t) => {
-  const page = await pageOf('jo', ['old', 'gone', 'new']);
+  let beforeHistory = (_keys) => undefined;
+  const ownFetch = async (url, init) => {
+    if (url.endsWith('/History')) await beforeHistory(JSON.parse(init.body).keys);
+    return fetch(url, init);
+  };
+  const page = await pageOf('jo', ['old', 'gone', 'new'], isPage ? { fetch: ownFetch } : {});
   for (const key of ['new', 'gone', 'old']) await producer.send('messages', key, { key, partition: 0 });
   const view = page.view({ topic: 'messages', onlyKeys: ['old', 'gone'], perKey: true, limit: 1, ...json });
   view.subscribe(() => undefined);
   await shows(view, ['gone', 'old']);
   const released = Promise.withResolvers();
-  const history = page.history.bind(page);
-  const { mock } = t.mock.method(page, 'history', (options) => released.promise.then(() => history(options)));
+  const requested = [];
+  beforeHistory = (keys) => requested.push(keys) && released.promise;
+  const history = page.history?.bind(page);
+  if (history)
+    t.mock.method(page, 'history', (options) => beforeHistory(options.onlyKeys).then(() => history(options)));
   view.setKeys(['old', 'new']);
   await producer.send('messages', 'meanwhile', { key: 'old', partition: 0 });
   await waitFor('the message', () => view.snapshot().records[0].value === 'meanwhile');
   assert.equal(view.snapshot().status, 'loading');
   released.resolve();
   await shows(view, ['new', 'meanwhile']);
-  assert.deepEqual(
-    mock.calls.map((call) => call.arguments[0].onlyKeys),
-    [['new']],
-  );
+  assert.deepEqual(requested, [['new']]);
 
   await producer.send('messages', 'later', { key: 'later', partition: 0 });
   view.setKeys(['old', 'later']);

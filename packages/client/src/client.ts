@@ -17,8 +17,9 @@ import type {
   RevokeTokensOptions,
 } from './auth/calls.ts';
 import { denialRetries } from './auth/denial-retries.ts';
+import { assertEncrypted } from './auth/encryption.ts';
 import { authPart } from './auth/on-demand.ts';
-import { assertEncrypted, checkAuth, type PasswordAuth } from './auth/options.ts';
+import { checkAuth, type PasswordAuth } from './auth/options.ts';
 import { Session } from './auth/session.ts';
 import type { CreateTokenOptions } from './auth/token-scope.ts';
 import { type Child, type ChildKind, Children } from './children.ts';
@@ -29,9 +30,10 @@ import type { GroupConsumerOptions } from './consumer/groups/options.ts';
 import type { ConsumerOptions } from './consumer/options.ts';
 import { historyPart } from './history/on-demand.ts';
 import type { HistoryOptions, HistoryPage } from './history/options.ts';
+import { livePart } from './live/on-demand.ts';
 import { Presence } from './live/presence.ts';
 import type { PresenceOptions } from './live/presence-types.ts';
-import type { LiveDeps } from './live/run.ts';
+import type { LiveDeps } from './live/runners.ts';
 import { View } from './live/view.ts';
 import type { ViewOptions } from './live/view-types.ts';
 import { loadPart } from './load/on-demand.ts';
@@ -620,7 +622,11 @@ export class Client implements AsyncDisposable {
 
   get #liveDeps(): LiveDeps {
     const own: LiveDeps['own'] = (close) => this.#children.add('live', (disown) => ({ close, disown })).disown;
-    return { client: this, metadata: this.#metadata, parts: this.#parts, own };
+    const load: LiveDeps['load'] = async (signal, onMissing) => {
+      const { runnersOf } = await this.#parts.loadWhenOnline(livePart, signal, Number.POSITIVE_INFINITY, onMissing);
+      return runnersOf(this, this.#metadata);
+    };
+    return { ports: this.#ports, subject: () => this.#session.subject, load, own };
   }
 
   /** Creates something that is closed with the client, unless it is closed earlier. */

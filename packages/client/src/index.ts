@@ -11,6 +11,7 @@ export {
   partitionOfKey,
   toOffset,
 } from '@fleetmq/shared';
+export type { HistoryCursor } from '@fleetmq/shared/internal';
 export type { Access, Acl, AclDecision, AclListing, Acls, ListAclsOptions } from './admin/acls.ts';
 export { Admin } from './admin/admin.ts';
 export type { Backup } from './admin/backup.ts';
@@ -126,7 +127,6 @@ export { GroupConsumer } from './consumer/groups/group-consumer.ts';
 export type { GroupConsumerOptions } from './consumer/groups/options.ts';
 export type { RecordContext, RecordFailure, RetryPolicy, RunOptions } from './consumer/groups/run.ts';
 export type { TransactedPosition } from './consumer/groups/transacted.ts';
-export type { HistoryCursor } from './consumer/history-cursor.ts';
 export type { Last, OnlyKeys } from './consumer/keys.ts';
 export { NonRetriableError } from './consumer/non-retriable-error.ts';
 export type { ConsumerOptions } from './consumer/options.ts';
@@ -178,14 +178,15 @@ export type { QueryValidation } from './query/validate.ts';
 export {
   type Job,
   type JobDelay,
-  JobError,
   LeaseLostError,
   PostponeError,
   RetryLaterError,
   type RunningJob,
 } from './queues/job.ts';
+export { JobError } from './queues/job-error.ts';
 export type { AddOptions, JobOptions, JobReceipt, NewJob } from './queues/job-options.ts';
 export type { JobRef, JobStatus } from './queues/job-status.ts';
+export type { JobStreamEvent } from './queues/job-stream.ts';
 export type { Queue, QueueOptions } from './queues/queue.ts';
 export type { ResultOptions } from './queues/result-progress.ts';
 export type { WorkerEvents } from './queues/run-job.ts';

@@ -1,6 +1,7 @@
 /** For FleetMQ's own packages. These names may change in any release. */
 
 export { DeadlinePassed } from './call/call.ts';
+export { headerReader } from './call/routes.ts';
 export { piecesOf } from './lane/frames.ts';
 export { retireConnection, whenClosed } from './server/connection.ts';
 export { gatewayDirectoryRoutes } from './server/gateway-directory.ts';

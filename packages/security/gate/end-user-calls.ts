@@ -1,7 +1,7 @@
 /** What the handlers of end users' writes and job calls share, in gateways and in brokers. */
 import { type ContextValues, createContextValues } from '@connectrpc/connect';
 import type { Subject } from '@fleetmq/security';
-import { grantedKeys, hasKeys } from '@fleetmq/security/internal';
+import { grantedKeys, hasKeys, memberGrantsFor } from '@fleetmq/security/internal';
 import type { KeySelection } from '@fleetmq/shared/internal';
 import { admissionKey, type CallValues, rightsOf } from './admission.ts';
 
@@ -46,4 +46,12 @@ export function requireJobKeys(call: CallValues, operation: 'READ' | 'DELETE', q
     keys: new Set(grants.flatMap(({ keys }) => [...keys])),
     prefixes: grants.flatMap(({ prefixes }) => prefixes),
   };
+}
+
+/** Throws UNAUTHORIZED unless the caller may describe the topic, or has a key grant on it. */
+export function requireKeyedTopic(call: CallValues, topic: string): void {
+  const rights = rightsOf(call);
+  const endUser = rights.restriction?.subject.endUser;
+  const hasGrant = hasKeys(grantedKeys(endUser, 'READ', topic)) || memberGrantsFor(endUser, 'READ', topic).length > 0;
+  (hasGrant ? rights.ofCreator('DESCRIBE', topic) : rights).require('DESCRIBE', 'topic', topic);
 }

@@ -108,7 +108,8 @@ const clientRules = [
   }),
   ...rulesOf(ProducerService, {
     produce,
-    produceBatch: produce,
+    // A gateway writes the heartbeats of the pages that it has allowed to enter a room.
+    produceBatch: { ...produce, nodes: ['gateway'] },
     produceStream: produce,
     append: { ...produce, each: [['WRITE', 'topic']], endUsers: 'filter' },
     initTransaction: {
@@ -176,6 +177,10 @@ const clientRules = [
     work: { ...onQueue('READ'), traffic: 'consume' },
     createToken: ownTokens,
     revokeTokens: ownTokens,
+    watch: { ...readKeys, each: [...readTopics, ['WRITE', 'topic']] },
+    history: readKeys,
+    getJob: readKeys,
+    setPresence: { ...produce, each: [['WRITE', 'topic']], endUsers: 'filter' },
   }),
   ...rulesOf(QueueService, {
     pollJobs: { ...onQueue('READ'), traffic: 'consume' },

@@ -10,8 +10,20 @@ export { Ring } from './collections/ring.ts';
 export { multiplexedHeader, transcodedHeader } from './contract/multiplexed.ts';
 export * from './contract/trace-context.ts';
 export { apiVersion, assertMajor, readVersion } from './contract/version.ts';
+export * from './errors/catalogue.ts';
+export { type ErrorName, errorName, errorNumber, type StatusName } from './errors/codes.ts';
 export { ConnectionError, type ConnectionFault, connectionFaultOf } from './errors/connection-error.ts';
-export * from './errors/errors.ts';
+export {
+  boundText,
+  DomainError,
+  type DomainErrorOptions,
+  excerpt,
+  InvalidRecords,
+  isDomainError,
+  isGone,
+  OffsetConflictError,
+  type RecordError,
+} from './errors/errors.ts';
 export * from './errors/statuses.ts';
 export { withoutStack } from './errors/without-stack.ts';
 export { combineCrc32, tableChecksum, tableCrc } from './hashes/crc32.ts';

@@ -18,6 +18,8 @@ export * from './conditions/limit-log.ts';
 export * from './conditions/shortages.ts';
 export * from './conditions/supervised-task.ts';
 export * from './contract/end-users.ts';
+export * from './contract/history-cursor.ts';
+export * from './contract/roster.ts';
 export * from './contract/unchanged-keys.ts';
 export { recognizeAcrossCopies } from './errors/across-copies.ts';
 export * from './errors/foreign-error.ts';

@@ -79,7 +79,7 @@ async function openClientListener(
     onLimit: (error) => options.node.conditions.noteRefusal(error),
     async createHandler(parts) {
       const web = { allowsOrigin, extraHeaders: config.cors.headers, isReady: () => readiness.ready, logger };
-      return stack.use(await createWeb(parts, { ...web, console: consoleOptionsOf(config) })).handler;
+      return stack.use(await createWeb(parts, { ...web, services, console: consoleOptionsOf(config) })).handler;
     },
   });
 }

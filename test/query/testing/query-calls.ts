@@ -136,6 +136,7 @@ export async function startSecondGateway(fleet, query = {}) {
   const calls = dial(gateway.listeners.client.url);
   return {
     ...calls,
+    url: gateway.listeners.client.url,
     stop: gateway.stop,
     async [Symbol.asyncDispose]() {
       await calls[Symbol.asyncDispose]();

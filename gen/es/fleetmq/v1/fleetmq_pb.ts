@@ -2,7 +2,7 @@
 // @generated from file fleetmq/v1/fleetmq.proto (package fleetmq.v1, syntax proto3)
 /* eslint-disable */
 
-// Messages, jobs and tokens for any language. This file is self-contained: copy it, and generate stubs from it.
+// Messages, jobs, live pages and tokens for any language. This file is self-contained: copy it, and generate stubs from it.
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -14,7 +14,7 @@ import type { Message as Message$1, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file fleetmq/v1/fleetmq.proto.
  */
 export const file_fleetmq_v1_fleetmq: GenFile = /*@__PURE__*/
-  fileDesc("ChhmbGVldG1xL3YxL2ZsZWV0bXEucHJvdG8SCmZsZWV0bXEudjEicgoOUHVibGlzaFJlcXVlc3QSDQoFdG9waWMYASABKAkSJQoIbWVzc2FnZXMYAiADKAsyEy5mbGVldG1xLnYxLk1lc3NhZ2USFwoPaWRlbXBvdGVuY3lfa2V5GAMgASgJEhEKCWNsaWVudF9pZBgEIAEoCSLjAgoHTWVzc2FnZRILCgNrZXkYASABKAkSDAoEdGV4dBgCIAEoCRIMCgRkYXRhGAMgASgMEjEKB2hlYWRlcnMYBCADKAsyIC5mbGVldG1xLnYxLk1lc3NhZ2UuSGVhZGVyc0VudHJ5EhQKB3Jhd19rZXkYBSABKAxIAIgBARIRCgl0b21ic3RvbmUYBiABKAgSDgoGam9iX2lkGAcgASgJEigKBWRlbGF5GAggASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEioKC3Jhd19oZWFkZXJzGAkgAygLMhUuZmxlZXRtcS52MS5SYXdIZWFkZXISMQoNaW50ZW5kZWRfdGltZRgKIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAaLgoMSGVhZGVyc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAFCCgoIX3Jhd19rZXkiKAoJUmF3SGVhZGVyEgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAwiOAoPUHVibGlzaFJlc3BvbnNlEiUKCHJlY2VpcHRzGAEgAygLMhMuZmxlZXRtcS52MS5SZWNlaXB0IlYKB1JlY2VpcHQSEQoJcGFydGl0aW9uGAEgASgNEg4KBm9mZnNldBgCIAEoBBIoCgR0aW1lGAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCLGAgoLUHVsbFJlcXVlc3QSDQoFdG9waWMYASABKAkSDQoFZ3JvdXAYAiABKAkSDgoGY3Vyc29yGAMgASgJEiAKBXN0YXJ0GAQgASgOMhEuZmxlZXRtcS52MS5TdGFydBIUCgxtYXhfbWVzc2FnZXMYBSABKA0SJwoEd2FpdBgGIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhI1ChJwcm9jZXNzaW5nX3RpbWVvdXQYByABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDQoFbGVhdmUYCCABKAgSDwoHYXNfdGV4dBgJIAEoCBIuCgpzdGFydF90aW1lGAogASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCgljbGllbnRfaWQYCyABKAkSDgoGZXh0ZW5kGAwgASgIIm8KDFB1bGxSZXNwb25zZRIrCghtZXNzYWdlcxgBIAMoCzIZLmZsZWV0bXEudjEuUHVsbGVkTWVzc2FnZRIOCgZjdXJzb3IYAiABKAkSEAoIcmVqb2luZWQYAyABKAgSEAoId2FybmluZ3MYBCADKAkizwIKDVB1bGxlZE1lc3NhZ2USCwoDa2V5GAEgASgJEgwKBHRleHQYAiABKAkSDAoEZGF0YRgDIAEoDBI3CgdoZWFkZXJzGAQgAygLMiYuZmxlZXRtcS52MS5QdWxsZWRNZXNzYWdlLkhlYWRlcnNFbnRyeRIUCgdyYXdfa2V5GAUgASgMSACIAQESEQoJdG9tYnN0b25lGAYgASgIEhEKCXBhcnRpdGlvbhgHIAEoDRIOCgZvZmZzZXQYCCABKAQSKgoLcmF3X2hlYWRlcnMYCSADKAsyFS5mbGVldG1xLnYxLlJhd0hlYWRlchIoCgR0aW1lGAogASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBouCgxIZWFkZXJzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4AUIKCghfcmF3X2tleSLjAgoLV29ya1JlcXVlc3QSDQoFcXVldWUYASABKAkSDgoGY3Vyc29yGAIgASgJEhAKCG1heF9qb2JzGAMgASgNEicKBHdhaXQYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYXNfdGV4dBgFIAEoCBIOCgZleHRlbmQYBiABKAgSDQoFbGVhdmUYByABKAgSEQoJY2xpZW50X2lkGAggASgJEiUKBmZhaWxlZBgJIAMoCzIVLmZsZWV0bXEudjEuRmFpbGVkSm9iEisKCXBvc3Rwb25lZBgKIAMoCzIYLmZsZWV0bXEudjEuUG9zdHBvbmVkSm9iEhAKCHJlbGVhc2VkGAsgAygJEiYKB3Jlc3VsdHMYDCADKAsyFS5mbGVldG1xLnYxLkpvYlJlc3VsdBIpCghwcm9ncmVzcxgNIAMoCzIXLmZsZWV0bXEudjEuSm9iUHJvZ3Jlc3MicwoJRmFpbGVkSm9iEgsKA3JlZhgBIAEoCRINCgVlcnJvchgCIAEoCRIoCgVkZWxheRgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIRCglwZXJtYW5lbnQYBCABKAgSDQoFc3RhY2sYBSABKAkiaQoMUG9zdHBvbmVkSm9iEgsKA3JlZhgBIAEoCRIoCgVkZWxheRgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIOCgZyZWFzb24YAyABKAkSEgoKaG9sZF9xdWV1ZRgEIAEoCCI0CglKb2JSZXN1bHQSCwoDcmVmGAEgASgJEgwKBHRleHQYAiABKAkSDAoEZGF0YRgDIAEoDCJMCgtKb2JQcm9ncmVzcxILCgNyZWYYASABKAkSDAoEanNvbhgCIAEoCRIQCghuZXdfdGV4dBgDIAEoCRIQCghuZXdfZGF0YRgEIAEoDCKcAQoMV29ya1Jlc3BvbnNlEh0KBGpvYnMYASADKAsyDy5mbGVldG1xLnYxLkpvYhIOCgZjdXJzb3IYAiABKAkSKAoFbGVhc2UYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SIQoEbG9zdBgEIAMoCzITLmZsZWV0bXEudjEuTG9zdEpvYhIQCgh3YXJuaW5ncxgFIAMoCSL9AgoDSm9iEgsKA2tleRgBIAEoCRIMCgR0ZXh0GAIgASgJEgwKBGRhdGEYAyABKAwSLQoHaGVhZGVycxgEIAMoCzIcLmZsZWV0bXEudjEuSm9iLkhlYWRlcnNFbnRyeRIUCgdyYXdfa2V5GAUgASgMSACIAQESEQoJdG9tYnN0b25lGAYgASgIEhEKCXBhcnRpdGlvbhgHIAEoDRIOCgZvZmZzZXQYCCABKAQSKgoLcmF3X2hlYWRlcnMYCSADKAsyFS5mbGVldG1xLnYxLlJhd0hlYWRlchIoCgR0aW1lGAogASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBILCgNyZWYYCyABKAkSDgoGam9iX2lkGAwgASgJEg8KB2F0dGVtcHQYDSABKA0SEgoKbGFzdF9lcnJvchgOIAEoCRouCgxIZWFkZXJzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4AUIKCghfcmF3X2tleSIpCgdMb3N0Sm9iEgsKA3JlZhgBIAEoCRIRCgljYW5jZWxsZWQYAiABKAgieAoSQ3JlYXRlVG9rZW5SZXF1ZXN0Eg8KB3N1YmplY3QYASABKAkSJAoGZ3JhbnRzGAIgAygLMhQuZmxlZXRtcS52MS5LZXlHcmFudBIrCghsaWZldGltZRgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiKJAQoIS2V5R3JhbnQSEQoJb3BlcmF0aW9uGAEgASgJEg0KBXRvcGljGAIgASgJEgsKA2tleRgDIAEoCRISCgprZXlfcHJlZml4GAQgASgJEhEKCWtleXNfZnJvbRgFIAEoCRIVCg1rZXlfc2VwYXJhdG9yGAYgASgJEhAKCGFsbF9rZXlzGAcgASgIIlMKE0NyZWF0ZVRva2VuUmVzcG9uc2USDQoFdG9rZW4YASABKAkSLQoKZXhwaXJlc19pbhgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiImChNSZXZva2VUb2tlbnNSZXF1ZXN0Eg8KB3N1YmplY3QYASABKAkiFgoUUmV2b2tlVG9rZW5zUmVzcG9uc2UqRAoFU3RhcnQSFQoRU1RBUlRfVU5TUEVDSUZJRUQQABISCg5TVEFSVF9FQVJMSUVTVBABEhAKDFNUQVJUX0xBVEVTVBACMu0CCg5NZXNzYWdlU2VydmljZRJCCgdQdWJsaXNoEhouZmxlZXRtcS52MS5QdWJsaXNoUmVxdWVzdBobLmZsZWV0bXEudjEuUHVibGlzaFJlc3BvbnNlEjkKBFB1bGwSFy5mbGVldG1xLnYxLlB1bGxSZXF1ZXN0GhguZmxlZXRtcS52MS5QdWxsUmVzcG9uc2USOQoEV29yaxIXLmZsZWV0bXEudjEuV29ya1JlcXVlc3QaGC5mbGVldG1xLnYxLldvcmtSZXNwb25zZRJOCgtDcmVhdGVUb2tlbhIeLmZsZWV0bXEudjEuQ3JlYXRlVG9rZW5SZXF1ZXN0Gh8uZmxlZXRtcS52MS5DcmVhdGVUb2tlblJlc3BvbnNlElEKDFJldm9rZVRva2VucxIfLmZsZWV0bXEudjEuUmV2b2tlVG9rZW5zUmVxdWVzdBogLmZsZWV0bXEudjEuUmV2b2tlVG9rZW5zUmVzcG9uc2VCJkIMRmxlZXRtcVByb3RvUAFaFGZsZWV0bXEvdjE7ZmxlZXRtcXYxYgZwcm90bzM", [file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("ChhmbGVldG1xL3YxL2ZsZWV0bXEucHJvdG8SCmZsZWV0bXEudjEicgoOUHVibGlzaFJlcXVlc3QSDQoFdG9waWMYASABKAkSJQoIbWVzc2FnZXMYAiADKAsyEy5mbGVldG1xLnYxLk1lc3NhZ2USFwoPaWRlbXBvdGVuY3lfa2V5GAMgASgJEhEKCWNsaWVudF9pZBgEIAEoCSLjAgoHTWVzc2FnZRILCgNrZXkYASABKAkSDAoEdGV4dBgCIAEoCRIMCgRkYXRhGAMgASgMEjEKB2hlYWRlcnMYBCADKAsyIC5mbGVldG1xLnYxLk1lc3NhZ2UuSGVhZGVyc0VudHJ5EhQKB3Jhd19rZXkYBSABKAxIAIgBARIRCgl0b21ic3RvbmUYBiABKAgSDgoGam9iX2lkGAcgASgJEigKBWRlbGF5GAggASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEioKC3Jhd19oZWFkZXJzGAkgAygLMhUuZmxlZXRtcS52MS5SYXdIZWFkZXISMQoNaW50ZW5kZWRfdGltZRgKIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAaLgoMSGVhZGVyc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAFCCgoIX3Jhd19rZXkiKAoJUmF3SGVhZGVyEgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAwiOAoPUHVibGlzaFJlc3BvbnNlEiUKCHJlY2VpcHRzGAEgAygLMhMuZmxlZXRtcS52MS5SZWNlaXB0IlYKB1JlY2VpcHQSEQoJcGFydGl0aW9uGAEgASgNEg4KBm9mZnNldBgCIAEoBBIoCgR0aW1lGAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCLGAgoLUHVsbFJlcXVlc3QSDQoFdG9waWMYASABKAkSDQoFZ3JvdXAYAiABKAkSDgoGY3Vyc29yGAMgASgJEiAKBXN0YXJ0GAQgASgOMhEuZmxlZXRtcS52MS5TdGFydBIUCgxtYXhfbWVzc2FnZXMYBSABKA0SJwoEd2FpdBgGIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhI1ChJwcm9jZXNzaW5nX3RpbWVvdXQYByABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDQoFbGVhdmUYCCABKAgSDwoHYXNfdGV4dBgJIAEoCBIuCgpzdGFydF90aW1lGAogASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCgljbGllbnRfaWQYCyABKAkSDgoGZXh0ZW5kGAwgASgIIm8KDFB1bGxSZXNwb25zZRIrCghtZXNzYWdlcxgBIAMoCzIZLmZsZWV0bXEudjEuUHVsbGVkTWVzc2FnZRIOCgZjdXJzb3IYAiABKAkSEAoIcmVqb2luZWQYAyABKAgSEAoId2FybmluZ3MYBCADKAki/wIKDVB1bGxlZE1lc3NhZ2USCwoDa2V5GAEgASgJEgwKBHRleHQYAiABKAkSDAoEZGF0YRgDIAEoDBI3CgdoZWFkZXJzGAQgAygLMiYuZmxlZXRtcS52MS5QdWxsZWRNZXNzYWdlLkhlYWRlcnNFbnRyeRIUCgdyYXdfa2V5GAUgASgMSACIAQESEQoJdG9tYnN0b25lGAYgASgIEhEKCXBhcnRpdGlvbhgHIAEoDRIOCgZvZmZzZXQYCCABKAQSKgoLcmF3X2hlYWRlcnMYCSADKAsyFS5mbGVldG1xLnYxLlJhd0hlYWRlchIoCgR0aW1lGAogASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIuCgpzdG9yZV90aW1lGAsgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBouCgxIZWFkZXJzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4AUIKCghfcmF3X2tleSLjAgoLV29ya1JlcXVlc3QSDQoFcXVldWUYASABKAkSDgoGY3Vyc29yGAIgASgJEhAKCG1heF9qb2JzGAMgASgNEicKBHdhaXQYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYXNfdGV4dBgFIAEoCBIOCgZleHRlbmQYBiABKAgSDQoFbGVhdmUYByABKAgSEQoJY2xpZW50X2lkGAggASgJEiUKBmZhaWxlZBgJIAMoCzIVLmZsZWV0bXEudjEuRmFpbGVkSm9iEisKCXBvc3Rwb25lZBgKIAMoCzIYLmZsZWV0bXEudjEuUG9zdHBvbmVkSm9iEhAKCHJlbGVhc2VkGAsgAygJEiYKB3Jlc3VsdHMYDCADKAsyFS5mbGVldG1xLnYxLkpvYlJlc3VsdBIpCghwcm9ncmVzcxgNIAMoCzIXLmZsZWV0bXEudjEuSm9iUHJvZ3Jlc3MicwoJRmFpbGVkSm9iEgsKA3JlZhgBIAEoCRINCgVlcnJvchgCIAEoCRIoCgVkZWxheRgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIRCglwZXJtYW5lbnQYBCABKAgSDQoFc3RhY2sYBSABKAkiaQoMUG9zdHBvbmVkSm9iEgsKA3JlZhgBIAEoCRIoCgVkZWxheRgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIOCgZyZWFzb24YAyABKAkSEgoKaG9sZF9xdWV1ZRgEIAEoCCI0CglKb2JSZXN1bHQSCwoDcmVmGAEgASgJEgwKBHRleHQYAiABKAkSDAoEZGF0YRgDIAEoDCJMCgtKb2JQcm9ncmVzcxILCgNyZWYYASABKAkSDAoEanNvbhgCIAEoCRIQCghuZXdfdGV4dBgDIAEoCRIQCghuZXdfZGF0YRgEIAEoDCKcAQoMV29ya1Jlc3BvbnNlEh0KBGpvYnMYASADKAsyDy5mbGVldG1xLnYxLkpvYhIOCgZjdXJzb3IYAiABKAkSKAoFbGVhc2UYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SIQoEbG9zdBgEIAMoCzITLmZsZWV0bXEudjEuTG9zdEpvYhIQCgh3YXJuaW5ncxgFIAMoCSK0AwoDSm9iEgsKA2tleRgBIAEoCRIMCgR0ZXh0GAIgASgJEgwKBGRhdGEYAyABKAwSLQoHaGVhZGVycxgEIAMoCzIcLmZsZWV0bXEudjEuSm9iLkhlYWRlcnNFbnRyeRIUCgdyYXdfa2V5GAUgASgMSACIAQESEQoJdG9tYnN0b25lGAYgASgIEhEKCXBhcnRpdGlvbhgHIAEoDRIOCgZvZmZzZXQYCCABKAQSKgoLcmF3X2hlYWRlcnMYCSADKAsyFS5mbGVldG1xLnYxLlJhd0hlYWRlchIoCgR0aW1lGAogASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBILCgNyZWYYCyABKAkSDgoGam9iX2lkGAwgASgJEg8KB2F0dGVtcHQYDSABKA0SEgoKbGFzdF9lcnJvchgOIAEoCRILCgNydW4YDyABKAQSFAoMc3RyZWFtX3RvcGljGBAgASgJEhIKCnN0cmVhbV9rZXkYESABKAkaLgoMSGVhZGVyc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAFCCgoIX3Jhd19rZXkiKQoHTG9zdEpvYhILCgNyZWYYASABKAkSEQoJY2FuY2VsbGVkGAIgASgIIngKEkNyZWF0ZVRva2VuUmVxdWVzdBIPCgdzdWJqZWN0GAEgASgJEiQKBmdyYW50cxgCIAMoCzIULmZsZWV0bXEudjEuS2V5R3JhbnQSKwoIbGlmZXRpbWUYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iiQEKCEtleUdyYW50EhEKCW9wZXJhdGlvbhgBIAEoCRINCgV0b3BpYxgCIAEoCRILCgNrZXkYAyABKAkSEgoKa2V5X3ByZWZpeBgEIAEoCRIRCglrZXlzX2Zyb20YBSABKAkSFQoNa2V5X3NlcGFyYXRvchgGIAEoCRIQCghhbGxfa2V5cxgHIAEoCCJTChNDcmVhdGVUb2tlblJlc3BvbnNlEg0KBXRva2VuGAEgASgJEi0KCmV4cGlyZXNfaW4YAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iJgoTUmV2b2tlVG9rZW5zUmVxdWVzdBIPCgdzdWJqZWN0GAEgASgJIhYKFFJldm9rZVRva2Vuc1Jlc3BvbnNlIpcBCgxXYXRjaFJlcXVlc3QSHwoFZmVlZHMYASADKAsyEC5mbGVldG1xLnYxLkZlZWQSDwoHYXNfdGV4dBgCIAEoCBIZChFjb250aW51ZV9vbl9lcnJvchgDIAEoCBInCgR3YWl0GAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCWNsaWVudF9pZBgFIAEoCSKvAQoERmVlZBINCgV0b3BpYxgBIAEoCRIMCgRrZXlzGAIgAygJEhQKDGtleV9wcmVmaXhlcxgDIAMoCRIQCghhbGxfa2V5cxgEIAEoCBIiCgRyb29tGAUgASgLMhQuZmxlZXRtcS52MS5Sb29tRmVlZBIgCgNqb2IYBiABKAsyEy5mbGVldG1xLnYxLkpvYkZlZWQSDgoGY3Vyc29yGAcgASgJEgwKBGxhc3QYCCABKA0iOAoIUm9vbUZlZWQSDAoEbmFtZRgBIAEoCRIeCgVlbnRlchgCIAEoCzIPLmZsZWV0bXEudjEuVGFiImQKA1RhYhIKCgJpZBgBIAEoCRINCgVzdGF0ZRgCIAEoCRIxCg5zdGF0ZV9saWZldGltZRgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgdzdWJqZWN0GAQgASgJIjYKB0pvYkZlZWQSCwoDcmVmGAEgASgJEg4KBmpvYl9pZBgCIAEoCRIOCgZjaHVua3MYAyABKAgiOAoNV2F0Y2hSZXNwb25zZRInCgd1cGRhdGVzGAEgAygLMhYuZmxlZXRtcS52MS5GZWVkVXBkYXRlItECCgpGZWVkVXBkYXRlEgwKBGZlZWQYASABKA0SDgoGY3Vyc29yGAIgASgJEisKCG1lc3NhZ2VzGAMgAygLMhkuZmxlZXRtcS52MS5QdWxsZWRNZXNzYWdlEiUKCGVyYXN1cmVzGAQgAygLMhMuZmxlZXRtcS52MS5FcmFzdXJlEg0KBW9sZGVyGAUgASgJEgsKA2xhZxgGIAEoDRITCgtkZW5pZWRfa2V5cxgHIAMoCRINCgVyZXNldBgIIAEoCBIjCgdtZW1iZXJzGAkgAygLMhIuZmxlZXRtcS52MS5NZW1iZXISDAoEbGVmdBgKIAMoCRImCgdvdXRjb21lGAsgASgLMhUuZmxlZXRtcS52MS5Kb2JTdGF0dXMSJAoFZXJyb3IYDCABKAsyFS5mbGVldG1xLnYxLkZlZWRFcnJvchIQCgh3YXJuaW5ncxgNIAMoCSJRCgdFcmFzdXJlEgsKA2tleRgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SEwoLZnJvbV9vZmZzZXQYAyABKAQSEQoJdG9fb2Zmc2V0GAQgASgEIigKBk1lbWJlchIPCgdzdWJqZWN0GAEgASgJEg0KBXN0YXRlGAIgASgJIj0KCUZlZWRFcnJvchIMCgRjb2RlGAEgASgJEg8KB21lc3NhZ2UYAiABKAkSEQoJcmV0cmlhYmxlGAMgASgIIpcBCg5IaXN0b3J5UmVxdWVzdBINCgV0b3BpYxgBIAEoCRIMCgRrZXlzGAIgAygJEhQKDGtleV9wcmVmaXhlcxgDIAMoCRINCgVsaW1pdBgEIAEoDRIOCgZiZWZvcmUYBSABKAkSDwoHcGVyX2tleRgGIAEoCBIPCgdhc190ZXh0GAcgASgIEhEKCWNsaWVudF9pZBgIIAEoCSJcCg9IaXN0b3J5UmVzcG9uc2USKwoIbWVzc2FnZXMYASADKAsyGS5mbGVldG1xLnYxLlB1bGxlZE1lc3NhZ2USDQoFb2xkZXIYAiABKAkSDQoFbmV3ZXIYAyABKAkiiAEKDUdldEpvYlJlcXVlc3QSDQoFcXVldWUYASABKAkSCwoDcmVmGAIgASgJEg4KBmpvYl9pZBgDIAEoCRInCgR3YWl0GAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg8KB2FzX3RleHQYBSABKAgSEQoJY2xpZW50X2lkGAYgASgJIjQKDkdldEpvYlJlc3BvbnNlEiIKA2pvYhgBIAEoCzIVLmZsZWV0bXEudjEuSm9iU3RhdHVzIskBCglKb2JTdGF0dXMSCwoDcmVmGAEgASgJEiMKBXN0YXRlGAIgASgOMhQuZmxlZXRtcS52MS5Kb2JTdGF0ZRIPCgdhdHRlbXB0GAMgASgNEhAKCHByb2dyZXNzGAQgASgJEhIKCmhhc19yZXN1bHQYBSABKAgSDAoEdGV4dBgGIAEoCRIMCgRkYXRhGAcgASgMEg0KBWVycm9yGAggASgJEigKBHRpbWUYCSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wImIKElNldFByZXNlbmNlUmVxdWVzdBINCgV0b3BpYxgBIAEoCRIMCgRyb29tGAIgASgJEhwKA3RhYhgDIAEoCzIPLmZsZWV0bXEudjEuVGFiEhEKCWNsaWVudF9pZBgEIAEoCSIVChNTZXRQcmVzZW5jZVJlc3BvbnNlKkQKBVN0YXJ0EhUKEVNUQVJUX1VOU1BFQ0lGSUVEEAASEgoOU1RBUlRfRUFSTElFU1QQARIQCgxTVEFSVF9MQVRFU1QQAirHAQoISm9iU3RhdGUSGQoVSk9CX1NUQVRFX1VOU1BFQ0lGSUVEEAASFQoRSk9CX1NUQVRFX1dBSVRJTkcQARIVChFKT0JfU1RBVEVfREVMQVlFRBACEhUKEUpPQl9TVEFURV9SVU5OSU5HEAMSEgoOSk9CX1NUQVRFX0RFQUQQBBIXChNKT0JfU1RBVEVfQ09NUExFVEVEEAUSFwoTSk9CX1NUQVRFX0NBTkNFTExFRBAGEhUKEUpPQl9TVEFURV9VTktOT1dOEAcyggUKDk1lc3NhZ2VTZXJ2aWNlEkIKB1B1Ymxpc2gSGi5mbGVldG1xLnYxLlB1Ymxpc2hSZXF1ZXN0GhsuZmxlZXRtcS52MS5QdWJsaXNoUmVzcG9uc2USOQoEUHVsbBIXLmZsZWV0bXEudjEuUHVsbFJlcXVlc3QaGC5mbGVldG1xLnYxLlB1bGxSZXNwb25zZRI5CgRXb3JrEhcuZmxlZXRtcS52MS5Xb3JrUmVxdWVzdBoYLmZsZWV0bXEudjEuV29ya1Jlc3BvbnNlEk4KC0NyZWF0ZVRva2VuEh4uZmxlZXRtcS52MS5DcmVhdGVUb2tlblJlcXVlc3QaHy5mbGVldG1xLnYxLkNyZWF0ZVRva2VuUmVzcG9uc2USUQoMUmV2b2tlVG9rZW5zEh8uZmxlZXRtcS52MS5SZXZva2VUb2tlbnNSZXF1ZXN0GiAuZmxlZXRtcS52MS5SZXZva2VUb2tlbnNSZXNwb25zZRI+CgVXYXRjaBIYLmZsZWV0bXEudjEuV2F0Y2hSZXF1ZXN0GhkuZmxlZXRtcS52MS5XYXRjaFJlc3BvbnNlMAESQgoHSGlzdG9yeRIaLmZsZWV0bXEudjEuSGlzdG9yeVJlcXVlc3QaGy5mbGVldG1xLnYxLkhpc3RvcnlSZXNwb25zZRI/CgZHZXRKb2ISGS5mbGVldG1xLnYxLkdldEpvYlJlcXVlc3QaGi5mbGVldG1xLnYxLkdldEpvYlJlc3BvbnNlEk4KC1NldFByZXNlbmNlEh4uZmxlZXRtcS52MS5TZXRQcmVzZW5jZVJlcXVlc3QaHy5mbGVldG1xLnYxLlNldFByZXNlbmNlUmVzcG9uc2VCJkIMRmxlZXRtcVByb3RvUAFaFGZsZWV0bXEvdjE7ZmxlZXRtcXYxYgZwcm90bzM", [file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * The request of Publish. It may have up to 4 MiB.
@@ -379,7 +379,7 @@ export const PullResponseSchema: GenMessage<PullResponse> = /*@__PURE__*/
   messageDesc(file_fleetmq_v1_fleetmq, 6);
 
 /**
- * A message that Pull returns.
+ * A message that Pull, Watch or History returns.
  *
  * @generated from message fleetmq.v1.PulledMessage
  */
@@ -453,6 +453,13 @@ export type PulledMessage = Message$1<"fleetmq.v1.PulledMessage"> & {
    * @generated from field: google.protobuf.Timestamp time = 10;
    */
   time?: Timestamp | undefined;
+
+  /**
+   * Only in Watch and History: when it was stored, which orders the messages of different partitions.
+   *
+   * @generated from field: google.protobuf.Timestamp store_time = 11;
+   */
+  storeTime?: Timestamp | undefined;
 };
 
 /**
@@ -895,6 +902,27 @@ export type Job = Message$1<"fleetmq.v1.Job"> & {
    * @generated from field: string last_error = 14;
    */
   lastError: string;
+
+  /**
+   * Is greater for each later run of this job, including those that use no attempt. It is not consecutive.
+   *
+   * @generated from field: uint64 run = 15;
+   */
+  run: bigint;
+
+  /**
+   * If the queue sets queue.stream.topic: publish this run's chunks to this topic, one call at a time, before you complete it.
+   *
+   * @generated from field: string stream_topic = 16;
+   */
+  streamTopic: string;
+
+  /**
+   * The key for those chunks. A tombstone with it tells readers that the run has started, and is not a chunk.
+   *
+   * @generated from field: string stream_key = 17;
+   */
+  streamKey: string;
 };
 
 /**
@@ -1097,6 +1125,782 @@ export const RevokeTokensResponseSchema: GenMessage<RevokeTokensResponse> = /*@_
   messageDesc(file_fleetmq_v1_fleetmq, 20);
 
 /**
+ * The request of Watch.
+ *
+ * @generated from message fleetmq.v1.WatchRequest
+ */
+export type WatchRequest = Message$1<"fleetmq.v1.WatchRequest"> & {
+  /**
+   * At most 1,000 feeds. To change them, cancel the call and make another.
+   *
+   * @generated from field: repeated fleetmq.v1.Feed feeds = 1;
+   */
+  feeds: Feed[];
+
+  /**
+   * Returns each value that is valid UTF-8 in text instead of data, which JSON would encode as base64.
+   *
+   * @generated from field: bool as_text = 2;
+   */
+  asText: boolean;
+
+  /**
+   * Reports a feed's failure in its last update, and continues with the other feeds. A feed also continues without the
+   * keys whose membership has ended. By default, either one fails the call.
+   *
+   * @generated from field: bool continue_on_error = 3;
+   */
+  continueOnError: boolean;
+
+  /**
+   * Makes this a long poll, for a proxy that passes on only complete responses. It ends after this time, or shortly after
+   * its first news. It is reduced to 30 s. A call without feeds needs it, and always takes this long. Default: no long poll.
+   *
+   * @generated from field: google.protobuf.Duration wait = 4;
+   */
+  wait?: Duration | undefined;
+
+  /**
+   * Identifies the application in quotas. Optional, and at most 249 bytes.
+   *
+   * @generated from field: string client_id = 5;
+   */
+  clientId: string;
+};
+
+/**
+ * Describes the message fleetmq.v1.WatchRequest.
+ * Use `create(WatchRequestSchema)` to create a new message.
+ */
+export const WatchRequestSchema: GenMessage<WatchRequest> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 21);
+
+/**
+ * What to watch in one topic or queue. Set exactly one of: keys and key_prefixes, all_keys, room, job.
+ *
+ * @generated from message fleetmq.v1.Feed
+ */
+export type Feed = Message$1<"fleetmq.v1.Feed"> & {
+  /**
+   * The topic, or the queue of a job. It must exist.
+   *
+   * @generated from field: string topic = 1;
+   */
+  topic: string;
+
+  /**
+   * The keys to read. With key_prefixes, at most 5,000 of 1 to 1,024 bytes, and 256 KiB in total.
+   *
+   * @generated from field: repeated string keys = 2;
+   */
+  keys: string[];
+
+  /**
+   * Also reads every key that begins with one of these. At most 32.
+   *
+   * @generated from field: repeated string key_prefixes = 3;
+   */
+  keyPrefixes: string[];
+
+  /**
+   * Reads the whole topic.
+   *
+   * @generated from field: bool all_keys = 4;
+   */
+  allKeys: boolean;
+
+  /**
+   * Follows who is in a room. The topic must have no other use, must not be compacted, and must keep records for 150 s.
+   *
+   * @generated from field: fleetmq.v1.RoomFeed room = 5;
+   */
+  room?: RoomFeed | undefined;
+
+  /**
+   * Follows a job until it ends. The queue must set queue.results.ms.
+   *
+   * @generated from field: fleetmq.v1.JobFeed job = 6;
+   */
+  job?: JobFeed | undefined;
+
+  /**
+   * Where to continue: this feed's last cursor, or a History's newer. If retention has passed it, the feed fails with
+   * OUT_OF_RANGE. Default: at the next message, or at a job's first chunk.
+   *
+   * @generated from field: string cursor = 7;
+   */
+  cursor: string;
+
+  /**
+   * Without a cursor: begins with this many of the newest messages. At most 10,000. With keys, they end at about 1 MiB.
+   *
+   * @generated from field: uint32 last = 8;
+   */
+  last: number;
+};
+
+/**
+ * Describes the message fleetmq.v1.Feed.
+ * Use `create(FeedSchema)` to create a new message.
+ */
+export const FeedSchema: GenMessage<Feed> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 22);
+
+/**
+ * A room, which is one key of a topic.
+ *
+ * @generated from message fleetmq.v1.RoomFeed
+ */
+export type RoomFeed = Message$1<"fleetmq.v1.RoomFeed"> & {
+  /**
+   * The room's key, on which the caller needs READ.
+   *
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * Keeps the caller in the room until 5 s after the stream has ended. It needs WRITE on the key. Such a stream fails with
+   * UNAVAILABLE after about 5 minutes, because a proxy can hide that its caller has gone.
+   *
+   * @generated from field: fleetmq.v1.Tab enter = 2;
+   */
+  enter?: Tab | undefined;
+};
+
+/**
+ * Describes the message fleetmq.v1.RoomFeed.
+ * Use `create(RoomFeedSchema)` to create a new message.
+ */
+export const RoomFeedSchema: GenMessage<RoomFeed> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 23);
+
+/**
+ * One of a user's pages in a room.
+ *
+ * @generated from message fleetmq.v1.Tab
+ */
+export type Tab = Message$1<"fleetmq.v1.Tab"> & {
+  /**
+   * A random ID of at most 32 bytes, which stays the same when the page reconnects. SetPresence requires it. Default: a new one.
+   *
+   * @generated from field: string id = 1;
+   */
+  id: string;
+
+  /**
+   * Up to 1,000 characters of JSON. Default: no state. Watch uses it only if the tab is not in the room yet.
+   *
+   * @generated from field: string state = 2;
+   */
+  state: string;
+
+  /**
+   * How long the state lasts, as for typing. Default: until it is changed.
+   *
+   * @generated from field: google.protobuf.Duration state_lifetime = 3;
+   */
+  stateLifetime?: Duration | undefined;
+
+  /**
+   * Who this is, in 1 to 256 characters. It is required unless the caller's token has a subject, which then replaces it.
+   *
+   * @generated from field: string subject = 4;
+   */
+  subject: string;
+};
+
+/**
+ * Describes the message fleetmq.v1.Tab.
+ * Use `create(TabSchema)` to create a new message.
+ */
+export const TabSchema: GenMessage<Tab> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 24);
+
+/**
+ * A job to follow. Whoever may read its result may read its chunks.
+ *
+ * @generated from message fleetmq.v1.JobFeed
+ */
+export type JobFeed = Message$1<"fleetmq.v1.JobFeed"> & {
+  /**
+   * The job's receipt, as PARTITION:OFFSET. Set exactly one of ref and job_id.
+   *
+   * @generated from field: string ref = 1;
+   */
+  ref: string;
+
+  /**
+   * The ID that the job was published with. If a newer job replaces it, the feed follows that one.
+   *
+   * @generated from field: string job_id = 2;
+   */
+  jobId: string;
+
+  /**
+   * Also sends the chunks that its worker writes. The queue must set queue.stream.topic.
+   *
+   * @generated from field: bool chunks = 3;
+   */
+  chunks: boolean;
+};
+
+/**
+ * Describes the message fleetmq.v1.JobFeed.
+ * Use `create(JobFeedSchema)` to create a new message.
+ */
+export const JobFeedSchema: GenMessage<JobFeed> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 25);
+
+/**
+ * A response of Watch.
+ *
+ * @generated from message fleetmq.v1.WatchResponse
+ */
+export type WatchResponse = Message$1<"fleetmq.v1.WatchResponse"> & {
+  /**
+   * A response without updates is a heartbeat, which is sent at once and then every 20 s.
+   *
+   * @generated from field: repeated fleetmq.v1.FeedUpdate updates = 1;
+   */
+  updates: FeedUpdate[];
+};
+
+/**
+ * Describes the message fleetmq.v1.WatchResponse.
+ * Use `create(WatchResponseSchema)` to create a new message.
+ */
+export const WatchResponseSchema: GenMessage<WatchResponse> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 26);
+
+/**
+ * News of one feed. Each feed's first update shows that it has started, and may have only a cursor.
+ *
+ * @generated from message fleetmq.v1.FeedUpdate
+ */
+export type FeedUpdate = Message$1<"fleetmq.v1.FeedUpdate"> & {
+  /**
+   * The feed's index in the request, from 0.
+   *
+   * @generated from field: uint32 feed = 1;
+   */
+  feed: number;
+
+  /**
+   * Continues the feed after this update, without a gap or a duplicate.
+   *
+   * @generated from field: string cursor = 2;
+   */
+  cursor: string;
+
+  /**
+   * The next messages, in order within each partition, or a job's next chunks.
+   *
+   * @generated from field: repeated fleetmq.v1.PulledMessage messages = 3;
+   */
+  messages: PulledMessage[];
+
+  /**
+   * Messages to remove from the page. Apply these after messages.
+   *
+   * @generated from field: repeated fleetmq.v1.Erasure erasures = 4;
+   */
+  erasures: Erasure[];
+
+  /**
+   * In the first update of a feed with keys and last: History's before for the earlier messages. Empty if there are none.
+   *
+   * @generated from field: string older = 5;
+   */
+  older: string;
+
+  /**
+   * How many offsets the feed is still behind in a partition, at least. A page that is far behind can load History instead.
+   *
+   * @generated from field: uint32 lag = 6;
+   */
+  lag: number;
+
+  /**
+   * With continue_on_error: the keys that the caller may not read, or no longer.
+   *
+   * @generated from field: repeated string denied_keys = 7;
+   */
+  deniedKeys: string[];
+
+  /**
+   * Discard what this feed has sent before. A room's members are then complete, and a job's chunks belong to a new run.
+   *
+   * @generated from field: bool reset = 8;
+   */
+  reset: boolean;
+
+  /**
+   * The users who have entered the room, or whose state has changed.
+   *
+   * @generated from field: repeated fleetmq.v1.Member members = 9;
+   */
+  members: Member[];
+
+  /**
+   * The subjects of those who have left it.
+   *
+   * @generated from field: repeated string left = 10;
+   */
+  left: string[];
+
+  /**
+   * The job, which has ended. This is the feed's last update.
+   *
+   * @generated from field: fleetmq.v1.JobStatus outcome = 11;
+   */
+  outcome?: JobStatus | undefined;
+
+  /**
+   * With continue_on_error: why the feed has failed. This is its last update.
+   *
+   * @generated from field: fleetmq.v1.FeedError error = 12;
+   */
+  error?: FeedError | undefined;
+
+  /**
+   * Problems that did not stop the feed, such as an offline partition or a corrupt batch that it has skipped. Log them.
+   *
+   * @generated from field: repeated string warnings = 13;
+   */
+  warnings: string[];
+};
+
+/**
+ * Describes the message fleetmq.v1.FeedUpdate.
+ * Use `create(FeedUpdateSchema)` to create a new message.
+ */
+export const FeedUpdateSchema: GenMessage<FeedUpdate> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 27);
+
+/**
+ * The messages of one key in a range of offsets have been erased.
+ *
+ * @generated from message fleetmq.v1.Erasure
+ */
+export type Erasure = Message$1<"fleetmq.v1.Erasure"> & {
+  /**
+   * The key. Bytes that are not valid UTF-8 are replaced.
+   *
+   * @generated from field: string key = 1;
+   */
+  key: string;
+
+  /**
+   * The partition, from 0.
+   *
+   * @generated from field: uint32 partition = 2;
+   */
+  partition: number;
+
+  /**
+   * The first offset.
+   *
+   * @generated from field: uint64 from_offset = 3;
+   */
+  fromOffset: bigint;
+
+  /**
+   * The offset after the last one.
+   *
+   * @generated from field: uint64 to_offset = 4;
+   */
+  toOffset: bigint;
+};
+
+/**
+ * Describes the message fleetmq.v1.Erasure.
+ * Use `create(ErasureSchema)` to create a new message.
+ */
+export const ErasureSchema: GenMessage<Erasure> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 28);
+
+/**
+ * A user in a room, who is listed once for all its tabs.
+ *
+ * @generated from message fleetmq.v1.Member
+ */
+export type Member = Message$1<"fleetmq.v1.Member"> & {
+  /**
+   * The user.
+   *
+   * @generated from field: string subject = 1;
+   */
+  subject: string;
+
+  /**
+   * The JSON that any of its tabs has set last. Empty if there is none.
+   *
+   * @generated from field: string state = 2;
+   */
+  state: string;
+};
+
+/**
+ * Describes the message fleetmq.v1.Member.
+ * Use `create(MemberSchema)` to create a new message.
+ */
+export const MemberSchema: GenMessage<Member> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 29);
+
+/**
+ * Why a feed has failed.
+ *
+ * @generated from message fleetmq.v1.FeedError
+ */
+export type FeedError = Message$1<"fleetmq.v1.FeedError"> & {
+  /**
+   * The name of FleetMQ's error code, such as UNAUTHORIZED or TOPIC_NOT_FOUND.
+   *
+   * @generated from field: string code = 1;
+   */
+  code: string;
+
+  /**
+   * Describes the failure.
+   *
+   * @generated from field: string message = 2;
+   */
+  message: string;
+
+  /**
+   * Whether the same feed may succeed after a pause.
+   *
+   * @generated from field: bool retriable = 3;
+   */
+  retriable: boolean;
+};
+
+/**
+ * Describes the message fleetmq.v1.FeedError.
+ * Use `create(FeedErrorSchema)` to create a new message.
+ */
+export const FeedErrorSchema: GenMessage<FeedError> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 30);
+
+/**
+ * The request of History.
+ *
+ * @generated from message fleetmq.v1.HistoryRequest
+ */
+export type HistoryRequest = Message$1<"fleetmq.v1.HistoryRequest"> & {
+  /**
+   * The topic, which must exist and must not be a queue.
+   *
+   * @generated from field: string topic = 1;
+   */
+  topic: string;
+
+  /**
+   * The keys to read, with the limits of a Feed. Without keys and key_prefixes, the response has only newer.
+   *
+   * @generated from field: repeated string keys = 2;
+   */
+  keys: string[];
+
+  /**
+   * Also reads every key that begins with one of these.
+   *
+   * @generated from field: repeated string key_prefixes = 3;
+   */
+  keyPrefixes: string[];
+
+  /**
+   * The most messages to return. Default: 50. Maximum: 10,000. A response ends earlier at about 1 MiB.
+   *
+   * @generated from field: uint32 limit = 4;
+   */
+  limit: number;
+
+  /**
+   * The older of the previous page. Default: the newest messages.
+   *
+   * @generated from field: string before = 5;
+   */
+  before: string;
+
+  /**
+   * Applies the limit to each key in each partition, as for a list of rooms. Its older returns what did not fit.
+   *
+   * @generated from field: bool per_key = 6;
+   */
+  perKey: boolean;
+
+  /**
+   * Returns each value that is valid UTF-8 in text instead of data, which JSON would encode as base64.
+   *
+   * @generated from field: bool as_text = 7;
+   */
+  asText: boolean;
+
+  /**
+   * Identifies the application in quotas. Optional, and at most 249 bytes.
+   *
+   * @generated from field: string client_id = 8;
+   */
+  clientId: string;
+};
+
+/**
+ * Describes the message fleetmq.v1.HistoryRequest.
+ * Use `create(HistoryRequestSchema)` to create a new message.
+ */
+export const HistoryRequestSchema: GenMessage<HistoryRequest> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 31);
+
+/**
+ * The response of History.
+ *
+ * @generated from message fleetmq.v1.HistoryResponse
+ */
+export type HistoryResponse = Message$1<"fleetmq.v1.HistoryResponse"> & {
+  /**
+   * Oldest first, by store_time. With per_key, that holds only within each key and partition.
+   *
+   * @generated from field: repeated fleetmq.v1.PulledMessage messages = 1;
+   */
+  messages: PulledMessage[];
+
+  /**
+   * The before for the previous page. Empty if there is none.
+   *
+   * @generated from field: string older = 2;
+   */
+  older: string;
+
+  /**
+   * The cursor from which a Feed gets every later message.
+   *
+   * @generated from field: string newer = 3;
+   */
+  newer: string;
+};
+
+/**
+ * Describes the message fleetmq.v1.HistoryResponse.
+ * Use `create(HistoryResponseSchema)` to create a new message.
+ */
+export const HistoryResponseSchema: GenMessage<HistoryResponse> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 32);
+
+/**
+ * The request of GetJob.
+ *
+ * @generated from message fleetmq.v1.GetJobRequest
+ */
+export type GetJobRequest = Message$1<"fleetmq.v1.GetJobRequest"> & {
+  /**
+   * The queue, which must exist.
+   *
+   * @generated from field: string queue = 1;
+   */
+  queue: string;
+
+  /**
+   * The job's receipt, as PARTITION:OFFSET. Set exactly one of ref and job_id.
+   *
+   * @generated from field: string ref = 2;
+   */
+  ref: string;
+
+  /**
+   * The ID that the job was published with.
+   *
+   * @generated from field: string job_id = 3;
+   */
+  jobId: string;
+
+  /**
+   * How long to wait for the job to end, which needs queue.results.ms. It is reduced to 30 s, and to fit in the call's
+   * deadline. Default: 0.
+   *
+   * @generated from field: google.protobuf.Duration wait = 4;
+   */
+  wait?: Duration | undefined;
+
+  /**
+   * Returns a result that is valid UTF-8 in text instead of data.
+   *
+   * @generated from field: bool as_text = 5;
+   */
+  asText: boolean;
+
+  /**
+   * Identifies the application in quotas. Optional, and at most 249 bytes.
+   *
+   * @generated from field: string client_id = 6;
+   */
+  clientId: string;
+};
+
+/**
+ * Describes the message fleetmq.v1.GetJobRequest.
+ * Use `create(GetJobRequestSchema)` to create a new message.
+ */
+export const GetJobRequestSchema: GenMessage<GetJobRequest> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 33);
+
+/**
+ * The response of GetJob.
+ *
+ * @generated from message fleetmq.v1.GetJobResponse
+ */
+export type GetJobResponse = Message$1<"fleetmq.v1.GetJobResponse"> & {
+  /**
+   * The job, also if it is unknown.
+   *
+   * @generated from field: fleetmq.v1.JobStatus job = 1;
+   */
+  job?: JobStatus | undefined;
+};
+
+/**
+ * Describes the message fleetmq.v1.GetJobResponse.
+ * Use `create(GetJobResponseSchema)` to create a new message.
+ */
+export const GetJobResponseSchema: GenMessage<GetJobResponse> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 34);
+
+/**
+ * What has become of a job.
+ *
+ * @generated from message fleetmq.v1.JobStatus
+ */
+export type JobStatus = Message$1<"fleetmq.v1.JobStatus"> & {
+  /**
+   * PARTITION:OFFSET. For a job that was dropped as a duplicate, this is the original. Empty if the job is unknown.
+   *
+   * @generated from field: string ref = 1;
+   */
+  ref: string;
+
+  /**
+   * The job's state.
+   *
+   * @generated from field: fleetmq.v1.JobState state = 2;
+   */
+  state: JobState;
+
+  /**
+   * The number of attempts that have started.
+   *
+   * @generated from field: uint32 attempt = 3;
+   */
+  attempt: number;
+
+  /**
+   * The JSON that a running job has reported last. Empty if there is none.
+   *
+   * @generated from field: string progress = 4;
+   */
+  progress: string;
+
+  /**
+   * Whether the job has completed, and its result is kept.
+   *
+   * @generated from field: bool has_result = 5;
+   */
+  hasResult: boolean;
+
+  /**
+   * Only with as_text: the result, if it is valid UTF-8.
+   *
+   * @generated from field: string text = 6;
+   */
+  text: string;
+
+  /**
+   * The result, unless it is in text.
+   *
+   * @generated from field: bytes data = 7;
+   */
+  data: Uint8Array;
+
+  /**
+   * The error of the last failed attempt or, for a completed job, why its result could not be kept.
+   *
+   * @generated from field: string error = 8;
+   */
+  error: string;
+
+  /**
+   * When the job was added.
+   *
+   * @generated from field: google.protobuf.Timestamp time = 9;
+   */
+  time?: Timestamp | undefined;
+};
+
+/**
+ * Describes the message fleetmq.v1.JobStatus.
+ * Use `create(JobStatusSchema)` to create a new message.
+ */
+export const JobStatusSchema: GenMessage<JobStatus> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 35);
+
+/**
+ * The request of SetPresence.
+ *
+ * @generated from message fleetmq.v1.SetPresenceRequest
+ */
+export type SetPresenceRequest = Message$1<"fleetmq.v1.SetPresenceRequest"> & {
+  /**
+   * The topic of the room.
+   *
+   * @generated from field: string topic = 1;
+   */
+  topic: string;
+
+  /**
+   * The room's key.
+   *
+   * @generated from field: string room = 2;
+   */
+  room: string;
+
+  /**
+   * The tab, with its new state. Required.
+   *
+   * @generated from field: fleetmq.v1.Tab tab = 3;
+   */
+  tab?: Tab | undefined;
+
+  /**
+   * Identifies the application in quotas. Optional, and at most 249 bytes.
+   *
+   * @generated from field: string client_id = 4;
+   */
+  clientId: string;
+};
+
+/**
+ * Describes the message fleetmq.v1.SetPresenceRequest.
+ * Use `create(SetPresenceRequestSchema)` to create a new message.
+ */
+export const SetPresenceRequestSchema: GenMessage<SetPresenceRequest> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 36);
+
+/**
+ * The response of SetPresence.
+ *
+ * @generated from message fleetmq.v1.SetPresenceResponse
+ */
+export type SetPresenceResponse = Message$1<"fleetmq.v1.SetPresenceResponse"> & {
+};
+
+/**
+ * Describes the message fleetmq.v1.SetPresenceResponse.
+ * Use `create(SetPresenceResponseSchema)` to create a new message.
+ */
+export const SetPresenceResponseSchema: GenMessage<SetPresenceResponse> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 37);
+
+/**
  * Where a new reader or group starts.
  *
  * @generated from enum fleetmq.v1.Start
@@ -1136,6 +1940,82 @@ export type Start = (typeof Start)[keyof typeof Start] | UnknownEnum;
  */
 export const StartSchema: GenEnum<Start> = /*@__PURE__*/
   enumDesc(file_fleetmq_v1_fleetmq, 0);
+
+/**
+ * The states of a job. The last four mean that it has ended.
+ *
+ * @generated from enum fleetmq.v1.JobState
+ */
+export const JobState = {
+  /**
+   * Never returned.
+   *
+   * @generated from enum value: JOB_STATE_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED: 0,
+
+  /**
+   * It is due, and waits for a worker or for an earlier job with the same key.
+   *
+   * @generated from enum value: JOB_STATE_WAITING = 1;
+   */
+  WAITING: 1,
+
+  /**
+   * It waits for the end of its delay or backoff.
+   *
+   * @generated from enum value: JOB_STATE_DELAYED = 2;
+   */
+  DELAYED: 2,
+
+  /**
+   * A worker has leased it.
+   *
+   * @generated from enum value: JOB_STATE_RUNNING = 3;
+   */
+  RUNNING: 3,
+
+  /**
+   * It has used its attempts, or has failed permanently.
+   *
+   * @generated from enum value: JOB_STATE_DEAD = 4;
+   */
+  DEAD: 4,
+
+  /**
+   * Its handler has succeeded.
+   *
+   * @generated from enum value: JOB_STATE_COMPLETED = 5;
+   */
+  COMPLETED: 5,
+
+  /**
+   * It was cancelled or replaced.
+   *
+   * @generated from enum value: JOB_STATE_CANCELLED = 6;
+   */
+  CANCELLED: 6,
+
+  /**
+   * The queue has forgotten it, or never had it.
+   *
+   * @generated from enum value: JOB_STATE_UNKNOWN = 7;
+   */
+  UNKNOWN: 7,
+} as const;
+
+/**
+ * The states of a job. The last four mean that it has ended.
+ *
+ * @generated from enum fleetmq.v1.JobState
+ */
+export type JobState = (typeof JobState)[keyof typeof JobState] | UnknownEnum;
+
+/**
+ * Describes the enum fleetmq.v1.JobState.
+ */
+export const JobStateSchema: GenEnum<JobState> = /*@__PURE__*/
+  enumDesc(file_fleetmq_v1_fleetmq, 1);
 
 /**
  * Gateways serve these calls over gRPC, gRPC-Web and Connect. Every default is safe, and every failure is the call's
@@ -1201,6 +2081,49 @@ export const MessageService: GenService<{
     methodKind: "unary";
     input: typeof RevokeTokensRequestSchema;
     output: typeof RevokeTokensResponseSchema;
+  },
+  /**
+   * Streams a page's feeds: the messages of some keys, the members of a room, or a job's chunks and outcome. It reads only
+   * committed transactions. When it fails with UNAVAILABLE, or with UNAUTHENTICATED because the token has expired, call it
+   * again with each feed's last cursor. It ends with OK when all its feeds have ended, or as a long poll.
+   *
+   * @generated from rpc fleetmq.v1.MessageService.Watch
+   */
+  watch: {
+    methodKind: "server_streaming";
+    input: typeof WatchRequestSchema;
+    output: typeof WatchResponseSchema;
+  },
+  /**
+   * Returns the newest messages with some keys, or those before an earlier page. It costs what it returns.
+   *
+   * @generated from rpc fleetmq.v1.MessageService.History
+   */
+  history: {
+    methodKind: "unary";
+    input: typeof HistoryRequestSchema;
+    output: typeof HistoryResponseSchema;
+  },
+  /**
+   * Returns a job's state, progress and result, and can wait for its end.
+   *
+   * @generated from rpc fleetmq.v1.MessageService.GetJob
+   */
+  getJob: {
+    methodKind: "unary";
+    input: typeof GetJobRequestSchema;
+    output: typeof GetJobResponseSchema;
+  },
+  /**
+   * Changes the state of a tab that a Watch keeps in a room. It needs WRITE on the room's key. Send one call at a time.
+   * A tab that no Watch keeps there enters the room for 50 s.
+   *
+   * @generated from rpc fleetmq.v1.MessageService.SetPresence
+   */
+  setPresence: {
+    methodKind: "unary";
+    input: typeof SetPresenceRequestSchema;
+    output: typeof SetPresenceResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_fleetmq_v1_fleetmq, 0);

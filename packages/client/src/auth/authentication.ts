@@ -5,7 +5,7 @@
 import { DomainError, whenAborted } from '@fleetmq/shared';
 import type { ServerStreamCall } from '../rpc/channel.ts';
 import type { Handlers, Interceptor, UnaryRequest } from '../rpc/interceptor.ts';
-import { assertEncrypted } from './options.ts';
+import { assertEncrypted } from './encryption.ts';
 import type { Session, Token } from './session.ts';
 import { assertSubject } from './token-sources.ts';
 

@@ -1,5 +1,5 @@
 /** The credentials that a client can be given, and their validation. No message ever quotes a password or a token. */
-import { ConnectionError, DomainError } from '@fleetmq/shared';
+import { DomainError } from '@fleetmq/shared';
 import { type CheckMode, checkOptions, checkValue, is } from '../options/check-options.ts';
 
 /** A user's name and password. The client logs in with SCRAM-SHA-256, so the password itself is never sent. */
@@ -87,12 +87,4 @@ export function checkPasswordAuth(mode: CheckMode, call: string, auth: PasswordA
   checkValue('username', username, usernameRule);
   if (typeof password !== 'function') checkValue('password', password, passwordRule);
   return { username, password };
-}
-
-/** Throws INVALID_CONFIG if credentials sent to this base URL would cross a network unencrypted. */
-export function assertEncrypted(baseUrl: string): void {
-  const { protocol, hostname } = new URL(baseUrl);
-  if (protocol === 'https:' || /^(localhost|127(\.\d+){3}|\[::1\])$/.test(hostname)) return;
-  const text = `refusing to send credentials to ${baseUrl} without TLS: use https://, or set allowPlaintextAuth on a network that you trust`;
-  throw new ConnectionError('INVALID_CONFIG', 'tls-required', text);
 }

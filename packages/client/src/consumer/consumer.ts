@@ -9,7 +9,7 @@
  */
 
 import { type DomainError, formatTopicPartition, type Offset, type Timers } from '@fleetmq/shared';
-import { deferred } from '@fleetmq/shared/internal';
+import { deferred, isHistoryCursor } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkCloseBounds, checkReadBounds } from '../options/call-bounds.ts';
 import { type CheckMode, checkNoOptions, is, wholeNumber } from '../options/check-options.ts';
@@ -20,7 +20,6 @@ import { allowManyListeners } from '../rpc/signals.ts';
 import { codec, type Serde } from '../values/serde.ts';
 import { checkArgument, checkPartition, checkPartitions, checkPosition, notAssigned } from './arguments.ts';
 import type { Cut } from './cut.ts';
-import { isHistoryCursor } from './history-cursor.ts';
 import { nonEmptySelectionOf, selectionOf } from './keys.ts';
 import { NamedPartitions } from './named-partitions.ts';
 import { type ConsumerDeps, type ConsumerOptions, checkConsumerOptions, type ReaderOptions } from './options.ts';

@@ -3,9 +3,10 @@
  * later, or an explicit assignment. If `until` names an end, each partition gets an end offset.
  */
 import { formatTopicPartition, type Offset, type Timer } from '@fleetmq/shared';
+import { decodeHistoryCursor, isHistoryCursor } from '@fleetmq/shared/internal';
 import { cancelled, toClientError } from '../rpc/errors.ts';
 import { keepOpening, unavailableMsDefault } from '../rpc/outages.ts';
-import { cutIn, decodeHistoryCursor, isHistoryCursor } from './history-cursor.ts';
+import { cutIn } from './cut.ts';
 import { findLast, isLast, selectsNothing } from './keys.ts';
 import type { ConsumerDeps, ConsumerOptions } from './options.ts';
 import { type Assignment, originOf, resolveAssignment } from './plan.ts';

@@ -2,6 +2,7 @@
 
 import type { Codecs } from '@fleetmq/record';
 import { type Checksum, DomainError, formatTopicPartition } from '@fleetmq/shared';
+import { type HistoryCursor, isHistoryCursor } from '@fleetmq/shared/internal';
 import {
   type CheckMode,
   type CheckSettings,
@@ -21,7 +22,6 @@ import type { Serde } from '../values/serde.ts';
 import { checkArgument, checkPartitions, checkPosition, nonEmptyString } from './arguments.ts';
 import type { ConsumedErasure } from './erasure.ts';
 import type { FetcherOptions } from './fetcher.ts';
-import { type HistoryCursor, isHistoryCursor } from './history-cursor.ts';
 import { isLast, type Last, type OnlyKeys, onlyKeysRule, type Selection } from './keys.ts';
 import type { Until } from './progress.ts';
 import type { OnUnreadable } from './unreadable.ts';

@@ -1,9 +1,9 @@
 /** Resolves the topics and positions that the caller named into partitions and offsets. */
 
 import { DomainError, type Offset } from '@fleetmq/shared';
+import { decodeHistoryCursor, isHistoryCursor } from '@fleetmq/shared/internal';
 import type { Metadata } from '../rpc/metadata.ts';
 import { findOffsets, type Isolation, type PartitionRef, type Position } from '../rpc/offsets.ts';
-import { decodeHistoryCursor, isHistoryCursor } from './history-cursor.ts';
 import { isLast } from './keys.ts';
 import type { ConsumerDeps, ConsumerOptions } from './options.ts';
 

@@ -9,16 +9,16 @@ import {
 } from '@fleetmq/gen/client/keys';
 import { type OpenBatch, openBatch, viewRecords } from '@fleetmq/record';
 import { DomainError } from '@fleetmq/shared';
-import { mapConcurrently, toLatin1 } from '@fleetmq/shared/internal';
-import { type Cut, isBefore } from '../consumer/cut.ts';
 import {
-  cutIn,
   decodeHistoryCursor,
   encodeHistoryCursor,
   type HistoryCursor,
   type HistoryPosition,
   isHistoryCursor,
-} from '../consumer/history-cursor.ts';
+  mapConcurrently,
+  toLatin1,
+} from '@fleetmq/shared/internal';
+import { type Cut, cutIn, isBefore } from '../consumer/cut.ts';
 import { findCuts, type Selection, selectionOf, selectsNothing } from '../consumer/keys.ts';
 import type { ConsumerDeps } from '../consumer/options.ts';
 import { PartitionProgress } from '../consumer/progress.ts';

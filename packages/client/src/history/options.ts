@@ -1,6 +1,7 @@
 /** The options and the result of `client.history()`. */
+
+import { type HistoryCursor, isHistoryCursor } from '@fleetmq/shared/internal';
 import { nonEmptyString } from '../consumer/arguments.ts';
-import { type HistoryCursor, isHistoryCursor } from '../consumer/history-cursor.ts';
 import { type OnlyKeys, onlyKeysRule } from '../consumer/keys.ts';
 import { type ReaderOptions, readingRules } from '../consumer/options.ts';
 import type { ConsumedRecord } from '../consumer/record.ts';

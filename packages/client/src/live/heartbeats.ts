@@ -1,10 +1,8 @@
 /** Decides when a tab writes its presence, and what. All times are monotonic. Pure. */
 
+import { type Heartbeat, presenceHeartbeatMs, ttlMaxMs, visibleTtlMs } from '@fleetmq/shared/internal';
 import type { OwnState } from './presence-types.ts';
-import { type Heartbeat, ttlMaxMs } from './roster.ts';
 
-export const heartbeatMs = 20_000;
-const visibleTtlMs = 50_000;
 /** Changes that come faster than this share a write. */
 const gapMs = 250;
 const retryMs = 2_000;
@@ -30,7 +28,7 @@ export class Heartbeats {
   dueAtMs(own: OwnState): number {
     const last = this.#last;
     if (last === undefined || !isSameState(own, last.own)) return this.#notBeforeMs;
-    const times = [last.atMs + heartbeatMs];
+    const times = [last.atMs + presenceHeartbeatMs];
     if (own !== last.own && own.options.forMs !== undefined) times.push(last.own.atMs + own.options.forMs / 2);
     if (this.hiddenAtMs !== undefined && last.ttlMs < ttlMaxMs) times.push(this.hiddenAtMs + hiddenMs);
     if (this.hiddenAtMs === undefined && last.ttlMs === ttlMaxMs) times.push(0);

@@ -1,25 +1,35 @@
-/** Keeps a presence up to date: one loop follows the room's heartbeats, and another writes this tab's. Neither's failure ends the other. */
+/** Keeps the full client's presence up to date: one loop follows the room's heartbeats, and another writes this tab's. Neither's failure ends the other. */
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { erases } from '@fleetmq/record/internal';
 import { DomainError, pause, randomId, type Timer } from '@fleetmq/shared';
-import { subjectHeader } from '@fleetmq/shared/internal';
-import type { HistoryCursor } from '../consumer/history-cursor.ts';
+import type { HistoryCursor } from '@fleetmq/shared/internal';
+import {
+  type Heartbeat,
+  presenceHeartbeatMs,
+  Roster,
+  stateLengthMax,
+  subjectHeader,
+  ttlMaxMs,
+} from '@fleetmq/shared/internal';
 import { ConsumedRecord } from '../consumer/record.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkIfStrict, is } from '../options/check-options.ts';
 import { checkBody, toClientError } from '../rpc/errors.ts';
+import type { Metadata } from '../rpc/metadata.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 import { codec } from '../values/serde.ts';
-import { Heartbeats, heartbeatMs } from './heartbeats.ts';
+import type { RecordReader } from './consumer-source.ts';
+import { Heartbeats } from './heartbeats.ts';
 import type { OwnState, PresenceSnapshot, PresenceTarget } from './presence-types.ts';
-import { type Heartbeat, Roster, stateLengthMax, ttlMaxMs } from './roster.ts';
 import type { Run } from './run.ts';
 import { isPermanent, repeatSessions } from './sessions.ts';
 
 interface PageGlobals extends Partial<EventTarget> {
   readonly document?: { readonly hidden: boolean };
 }
+
+type ClientRun<State> = Run<PresenceSnapshot<State>> & { readonly client: RecordReader; readonly metadata: Metadata };
 
 const strict = { isStrict: true };
 /** History is read in growing pages, until one reaches back far enough. Anyone who is missed appears with the next heartbeat. */
@@ -33,19 +43,19 @@ export class PresenceRun<State> {
   wake: () => void = () => undefined;
   readonly #target: PresenceTarget;
   readonly #own: () => OwnState | undefined;
-  readonly #run: Run<PresenceSnapshot<State>>;
+  readonly #run: ClientRun<State>;
   readonly #ports: ClientPorts;
   readonly #heartbeats: Heartbeats;
   #writeError: DomainError | undefined;
   /** Publishes the roster. Undefined while no session has one. */
   #refresh: (() => void) | undefined;
 
-  constructor(target: PresenceTarget, own: () => OwnState | undefined, run: Run<PresenceSnapshot<State>>) {
+  constructor(target: PresenceTarget, own: () => OwnState | undefined, run: ClientRun<State>) {
     checkIfStrict(strict, 'presence()', target.options, { subject: is.string });
     this.#target = target;
     this.#own = own;
     this.#run = run;
-    this.#ports = run.metadata.ports;
+    this.#ports = run.ports;
     this.#heartbeats = new Heartbeats(randomId(this.#ports.random).slice(0, 12));
   }
 
@@ -79,7 +89,7 @@ export class PresenceRun<State> {
       refreshedAtMs = nowMs;
       const { members, untilMs } = roster.at(nowMs);
       timer?.cancel();
-      timer = timers.after(Math.min(untilMs - nowMs, heartbeatMs), refresh);
+      timer = timers.after(Math.min(untilMs - nowMs, presenceHeartbeatMs), refresh);
       this.#publish(members);
     };
     const feed = this.#run.client.consumer({

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Roster } from '@fleetmq/shared/internal';
 import { Heartbeats } from './heartbeats.ts';
-import { Roster } from './roster.ts';
 
 const own = (state, atMs, forMs) => ({ json: JSON.stringify(state), atMs, options: { forMs } });
 

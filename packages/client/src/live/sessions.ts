@@ -1,6 +1,6 @@
 /** Repeats a view's or a presence's session after each failure that can pass, and reports that failure meanwhile. */
 import { type ErrorName, isDomainError } from '@fleetmq/shared';
-import { SecretFunctionError, toClientError } from '../rpc/errors.ts';
+import { SecretFunctionError, toDomainError } from '../rpc/errors.ts';
 import { sleep } from '../rpc/retry.ts';
 import { withSignal } from '../rpc/signals.ts';
 import type { LiveStatus, Run } from './run.ts';
@@ -19,7 +19,7 @@ const pauseMinMs = 500;
 const pauseMaxMs = 10_000;
 
 export function isPermanent(thrown: unknown): boolean {
-  const error = toClientError(thrown);
+  const error = toDomainError(thrown);
   return permanentCodes.includes(error.code) && !error.retriable && !isFromSecretFunction(error);
 }
 
@@ -30,10 +30,10 @@ function isFromSecretFunction(error: unknown): boolean {
 
 /** A session's signal also aborts when it has failed, which ends its other calls. Rejects with a permanent error. */
 export async function repeatSessions(
-  { metadata, signal, publish }: Pick<Run<LiveStatus>, 'metadata' | 'signal' | 'publish'>,
+  { ports, signal, publish }: Pick<Run<LiveStatus>, 'ports' | 'signal' | 'publish'>,
   session: (signal: AbortSignal) => Promise<unknown>,
 ): Promise<void> {
-  const { clock, timers, random } = metadata.ports;
+  const { clock, timers, random } = ports;
   let pauseMs = pauseMinMs;
   while (!signal.aborted) {
     const startedAtMs = clock.monotonicMs();
@@ -41,7 +41,7 @@ export async function repeatSessions(
       await withSignal([signal], session);
     } catch (thrown) {
       if (isPermanent(thrown)) throw thrown;
-      publish({ status: 'error', error: toClientError(thrown) });
+      publish({ status: 'error', error: toDomainError(thrown) });
     }
     pauseMs = clock.monotonicMs() - startedAtMs > pauseMaxMs ? pauseMinMs : Math.min(2 * pauseMs, pauseMaxMs);
     await sleep(pauseMs * (0.5 + random.next() / 2), timers, signal);

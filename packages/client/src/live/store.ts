@@ -3,12 +3,9 @@
  * can be created during a rendering that is discarded or runs on a server.
  */
 import { DomainError } from '@fleetmq/shared';
-import { toClientError } from '../rpc/errors.ts';
-import type { Part } from '../rpc/parts.ts';
-import type * as code from './part.ts';
-import type { LiveDeps, LiveStatus, Run } from './run.ts';
-
-export const livePart: Part<typeof code> = { name: 'live', import: () => import('./part.ts') };
+import { toDomainError } from '../rpc/errors.ts';
+import type { LiveStatus, Run } from './run.ts';
+import type { LiveDeps, Runners } from './runners.ts';
 
 export abstract class LiveStore<Snapshot extends LiveStatus> implements AsyncDisposable {
   readonly #deps: LiveDeps;
@@ -17,7 +14,7 @@ export abstract class LiveStore<Snapshot extends LiveStatus> implements AsyncDis
   #running: AbortController | undefined;
   #ended: Promise<void> | undefined;
   /** The latest run's download of its code. The run starts before any other code that awaits this. */
-  protected download: Promise<typeof code> | undefined;
+  protected download: Promise<Runners> | undefined;
 
   constructor(deps: LiveDeps, snapshot: Snapshot) {
     this.#deps = deps;
@@ -59,7 +56,7 @@ export abstract class LiveStore<Snapshot extends LiveStatus> implements AsyncDis
   }
 
   /** Resolves once the run's signal has aborted and it has cleaned up. */
-  protected abstract run(part: typeof code, run: Run<Snapshot>): Promise<void>;
+  protected abstract run(runners: Runners, run: Run<Snapshot>): Promise<void>;
 
   protected get hasStarted(): boolean {
     return this.#ended !== undefined;
@@ -89,13 +86,14 @@ export abstract class LiveStore<Snapshot extends LiveStatus> implements AsyncDis
     const publish = (change: Partial<Snapshot>): void => {
       if (!signal.aborted) this.publish(change);
     };
-    const report = (thrown: unknown): void => publish({ status: 'error', error: toClientError(thrown) } as Snapshot);
+    const report = (thrown: unknown): void => publish({ status: 'error', error: toDomainError(thrown) } as Snapshot);
     let disown: (() => void) | undefined;
     try {
       disown = this.#deps.own(() => this.close());
-      this.download = this.#deps.parts.loadWhenOnline(livePart, signal, Number.POSITIVE_INFINITY, report);
-      const part = await this.download;
-      if (!signal.aborted) await this.run(part, { ...this.#deps, signal, snapshot: this.snapshot, publish });
+      this.download = this.#deps.load(signal, report);
+      const runners = await this.download;
+      if (!signal.aborted)
+        await this.run(runners, { ports: this.#deps.ports, signal, snapshot: this.snapshot, publish });
     } catch (thrown) {
       report(thrown);
     }

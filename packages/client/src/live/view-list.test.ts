@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { decodeHistoryCursor, encodeHistoryCursor } from '@fleetmq/shared/internal';
 import fc from 'fast-check';
-import { decodeHistoryCursor, encodeHistoryCursor } from '../consumer/history-cursor.ts';
 import { ViewList } from './view-list.ts';
 
 const keys = ['a', 'b', 'c'];

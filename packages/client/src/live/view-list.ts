@@ -3,13 +3,13 @@
  * No page can bring back a record that has been erased, or whose key has been lost, while the page was in flight.
  */
 import { erases } from '@fleetmq/record/internal';
-import type { ConsumedErasure } from '../consumer/erasure.ts';
 import {
   decodeHistoryCursor,
   encodeHistoryCursor,
   type HistoryCursor,
   type HistoryPosition,
-} from '../consumer/history-cursor.ts';
+} from '@fleetmq/shared/internal';
+import type { ConsumedErasure } from '../consumer/erasure.ts';
 import type { ViewKeys, ViewSnapshot } from './view-types.ts';
 import { type Entry, inHistoryOrder, recordOf, Window } from './window.ts';
 
@@ -22,11 +22,11 @@ export interface PageRequest {
 
 export interface Page<Value> {
   readonly entries: readonly Entry<Value>[];
-  readonly older?: HistoryCursor;
+  readonly older?: HistoryCursor | undefined;
   readonly newer: HistoryCursor;
 }
 
-type Erasure = Pick<ConsumedErasure<string>, 'key' | 'partition' | 'fromOffset' | 'toOffset'>;
+export type Erasure = Pick<ConsumedErasure<string>, 'key' | 'partition' | 'fromOffset' | 'toOffset'>;
 
 const pageMax = 10_000;
 /** A page has at least this many records after the first, so that a run of edits does not take one request each. */

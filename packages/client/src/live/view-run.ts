@@ -3,28 +3,26 @@
  * short. After a failure or a long outage, a new session loads as many records again, while the old ones stay visible.
  */
 import { pause } from '@fleetmq/shared';
-import type { HistoryCursor } from '../consumer/history-cursor.ts';
-import { onlyKeysRule, selectionOf } from '../consumer/keys.ts';
-import { readingRules } from '../consumer/options.ts';
-import { ConsumedRecord } from '../consumer/record.ts';
-import { checkArgument } from '../options/call-bounds.ts';
-import { checkOptions, is } from '../options/check-options.ts';
-import { toClientError } from '../rpc/errors.ts';
-import { codec, type Serde } from '../values/serde.ts';
+import type { HistoryCursor } from '@fleetmq/shared/internal';
+import { checkStrictly, is } from '../options/check-options.ts';
+import { toDomainError } from '../rpc/errors.ts';
+import { bytesSerde, type Serde } from '../values/serde.ts';
 import type { Run } from './run.ts';
 import { repeatSessions } from './sessions.ts';
 import { ViewFeed } from './view-feed.ts';
 import { type PageRequest, ViewList } from './view-list.ts';
+import type { SourceRecord, ViewSource } from './view-source.ts';
 import type { ViewKeys, ViewOptions, ViewSnapshot } from './view-types.ts';
 import type { Entry } from './window.ts';
 
+const codecRule = is.objectWith('a codec, such as codec.string', 'decode');
 const rules = {
   topic: is.string,
-  onlyKeys: onlyKeysRule,
+  onlyKeys: is.anything,
   limit: is.integer(1, 10_000),
   perKey: is.boolean,
-  key: readingRules.key,
-  value: readingRules.value,
+  key: codecRule,
+  value: codecRule,
   idOf: is.function,
   isEdit: is.function,
   initial: is.rule('a snapshot', (value) => Array.isArray(Object(value).records)),
@@ -32,6 +30,7 @@ const rules = {
 
 /** After a page was denied, the feed names the lost keys well within this time. */
 const deniedMs = 3_000;
+const noKeys: PageRequest = { onlyKeys: [], limit: 1, perKey: false };
 const idleMs = 3_600_000;
 /** After `loadOlder`, this many new records lengthen the list, instead of pushing out those that the user is reading. */
 const growthMax = 1_000;
@@ -41,6 +40,7 @@ const backlogMin = 200;
 export class ViewRun<Value> {
   #options: ViewOptions<Value>;
   readonly #run: Run<ViewSnapshot<Value>>;
+  readonly #source: ViewSource;
   readonly #limit: number;
   #capacity: number;
   #growthLeft = 0;
@@ -53,10 +53,10 @@ export class ViewRun<Value> {
   #older: Promise<void> | undefined;
   #onOlder: (() => void) | undefined;
 
-  constructor(given: ViewOptions<Value>, run: Run<ViewSnapshot<Value>>) {
-    const options = checkOptions({ isStrict: true }, 'view()', given, rules, { code: 'INVALID_REQUEST' });
-    checkArgument('onlyKeys', options.onlyKeys, onlyKeysRule);
-    selectionOf(options.onlyKeys, options.key);
+  constructor(given: ViewOptions<Value>, run: Run<ViewSnapshot<Value>>, source: ViewSource) {
+    const options = checkStrictly('view()', given, rules, { code: 'INVALID_REQUEST' });
+    source.check(options);
+    this.#source = source;
     this.#options = options;
     this.#run = run;
     this.#limit = options.limit ?? 50;
@@ -67,7 +67,7 @@ export class ViewRun<Value> {
     try {
       await repeatSessions(this.#run, (signal) => this.#session(signal).finally(() => this.#endSession()));
     } catch (thrown) {
-      const error = toClientError(thrown);
+      const error = toDomainError(thrown);
       if (error.code !== 'UNAUTHORIZED') throw error;
       const { onlyKeys } = this.#options;
       const deniedKeys = 'prefix' in onlyKeys ? [] : onlyKeys;
@@ -99,13 +99,13 @@ export class ViewRun<Value> {
   }
 
   async #session(signal: AbortSignal): Promise<void> {
-    const { topic, onlyKeys, perKey = false } = this.#options;
+    const { onlyKeys, perKey = false } = this.#options;
     const list = new ViewList<Value>(onlyKeys, perKey);
     this.#list = list;
     this.#phase = 'filling';
     const newer = await this.#readPage(list, list.nextRequest(this.#capacity) as PageRequest, signal);
     // Only a feed says which keys are lost, so it opens first if the page is denied.
-    const from = newer ?? (await this.#run.client.history({ topic, onlyKeys: [], signal })).newer;
+    const from = newer ?? (await this.#source.readPage(this.#options, noKeys, signal)).newer;
     if (newer === undefined) list.startAt(from);
     this.#feed = this.#createFeed(list, from);
     await Promise.race([this.#feed.follow(signal), this.#keepFilled(list, newer === undefined, signal)]);
@@ -124,7 +124,7 @@ export class ViewRun<Value> {
   }
 
   #createFeed(list: ViewList<Value>, from: HistoryCursor): ViewFeed {
-    return new ViewFeed(this.#run.client, this.#options, from, {
+    return new ViewFeed(this.#source, this.#options, from, {
       onRecords: (records) => {
         const entries = records.map((record) => this.#entryOf(record));
         if (this.#growthLeft > 0) this.#growFor(entries, list);
@@ -178,7 +178,7 @@ export class ViewRun<Value> {
   }
 
   async #awaitChange(timeoutMs: number, signal: AbortSignal): Promise<void> {
-    await pause(this.#run.metadata.ports.timers, timeoutMs, signal, (wake) => {
+    await pause(this.#run.ports.timers, timeoutMs, signal, (wake) => {
       this.#wake = wake;
       return () => {
         this.#wake = undefined;
@@ -192,13 +192,12 @@ export class ViewRun<Value> {
     request: PageRequest,
     signal: AbortSignal,
   ): Promise<HistoryCursor | undefined> {
-    const { topic, key = codec.string } = this.#options;
     try {
-      const { records, ...page } = await this.#run.client.history({ ...request, topic, key, signal });
+      const { records, ...page } = await this.#source.readPage(this.#options, request, signal);
       list.addPage(request, { ...page, entries: records.map((record) => this.#entryOf(record)) });
       return page.newer;
     } catch (thrown) {
-      if (toClientError(thrown).code === 'UNAUTHORIZED') return undefined;
+      if (toDomainError(thrown).code === 'UNAUTHORIZED') return undefined;
       throw thrown;
     }
   }
@@ -219,25 +218,24 @@ export class ViewRun<Value> {
     else if (!hasSameState) this.#run.publish(change);
   }
 
-  #entryOf(consumed: ConsumedRecord<string, Uint8Array>): Entry<Value> {
-    const { value: serde = codec.bytes as Serde<unknown> as Serde<Value>, idOf, isEdit } = this.#options;
-    const { partition, offset, timestampMs, subject, valueBytes } = consumed;
+  #entryOf(source: SourceRecord): Entry<Value> {
+    const { value: serde = bytesSerde as Serde<unknown> as Serde<Value>, idOf, isEdit } = this.#options;
+    const { key, bytes, partition, offset, timestampMs, appendTimeMs, subject } = source;
     const id = `${partition}:${offset}`;
-    const position = { key: consumed.key ?? '', partition, offset };
+    const position = { key, partition, offset };
     const invalid = {
       ...position,
-      timeMs: ConsumedRecord.appendTimeOf(consumed),
+      timeMs: appendTimeMs,
       record: undefined,
       identity: id,
       isEdit: false,
     };
-    if (valueBytes === undefined) return invalid;
+    if (bytes === undefined) return invalid;
     try {
-      // Without the copy, a value could keep its whole response in memory.
-      const value = serde.decode(Uint8Array.from(valueBytes));
+      const value = serde.decode(bytes);
       const record = { id, ...position, value, ...(subject && { subject }), timestampMs, replaces: [] };
       const name = idOf?.(record) ?? undefined;
-      const identity = name === undefined ? id : JSON.stringify([position.key, subject, name]);
+      const identity = name === undefined ? id : JSON.stringify([key, subject, name]);
       return { ...invalid, record, identity, isEdit: Boolean(isEdit?.(record)) };
     } catch {
       return invalid; // The snapshot counts it. Any member of a room can write any value.

@@ -1,15 +1,16 @@
 /** `client.view()`: a live, bounded list of the records of some keys. `view-run.ts` keeps it up to date. */
 
-import type * as code from './part.ts';
-import type { LiveDeps, Run } from './run.ts';
+import type { Run } from './run.ts';
+import type { LiveDeps, Runners } from './runners.ts';
 import { LiveStore } from './store.ts';
+import type { ViewRun } from './view-run.ts';
 import type { ViewKeys, ViewOptions, ViewRecord, ViewSnapshot } from './view-types.ts';
 
 const empty = { records: [], hasOlder: false, isLoadingOlder: false, deniedKeys: [], invalidCount: 0 };
 
 export class View<Value> extends LiveStore<ViewSnapshot<Value>> {
   #options: ViewOptions<Value>;
-  #run: code.ViewRun<Value> | undefined;
+  #run: ViewRun<Value> | undefined;
 
   constructor(options: ViewOptions<Value>, deps: LiveDeps) {
     super(deps, options.initial ?? { ...empty, status: 'loading' });
@@ -45,8 +46,8 @@ export class View<Value> extends LiveStore<ViewSnapshot<Value>> {
     }).finally(() => unsubscribe?.());
   }
 
-  protected run({ ViewRun }: typeof code, run: Run<ViewSnapshot<Value>>): Promise<void> {
-    this.#run = new ViewRun(this.#options, run);
+  protected run(runners: Runners, run: Run<ViewSnapshot<Value>>): Promise<void> {
+    this.#run = runners.view(this.#options, run);
     return this.#run.follow();
   }
 }

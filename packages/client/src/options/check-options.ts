@@ -111,16 +111,14 @@ export function checkOptions<Options extends object>(
   rules: NoInfer<Rules<Options>>,
   settings: CheckSettings = {},
 ): Options {
-  if (typeof options !== 'object' || options === null || Symbol.iterator in options || 'then' in options) {
-    throw new DomainError(settings.code ?? 'INVALID_CONFIG', `${call} was given ${show(options)}, expected an object`);
-  }
-  if (mode.isStrict) refuseUnknownKeys(call, options, Object.keys(rules), settings);
-  else checkKeys(call, options, rules, settings);
+  if (mode.isStrict) return checkStrictly(call, options, rules, settings, resemblanceOf);
+  requireObject(call, options, settings);
+  checkKeys(call, options, rules, settings);
   const checked: Record<string, unknown> = {};
   for (const [name, rule] of Object.entries<Rule>(rules)) {
     const value = (options as Record<string, unknown>)[name];
     if (value === undefined || value === null) continue;
-    if (!mode.isStrict && settings.added?.includes(name) && !rule.accepts(value)) {
+    if (settings.added?.includes(name) && !rule.accepts(value)) {
       warnOfIgnored(call, name, `expected ${rule.expected}`);
       continue;
     }
@@ -128,6 +126,31 @@ export function checkOptions<Options extends object>(
     checked[name] = value;
   }
   return checked as Options;
+}
+
+/** `checkOptions` in strict mode. Without `findSimilar`, which suggests an option for a misspelled one, it needs far less code. */
+export function checkStrictly<Options extends object>(
+  call: string,
+  options: Options,
+  rules: NoInfer<Rules<Options>>,
+  settings: CheckSettings = {},
+  findSimilar?: typeof resemblanceOf,
+): Options {
+  requireObject(call, options, settings);
+  refuseUnknownKeys(call, options, Object.keys(rules), settings, findSimilar);
+  const checked: Record<string, unknown> = {};
+  for (const [name, rule] of Object.entries<Rule>(rules)) {
+    const value = (options as Record<string, unknown>)[name];
+    if (value === undefined || value === null) continue;
+    checkValue(name, value, rule, settings.code);
+    checked[name] = value;
+  }
+  return checked as Options;
+}
+
+function requireObject(call: string, options: unknown, { code = 'INVALID_CONFIG' }: CheckSettings): void {
+  if (typeof options !== 'object' || options === null || Symbol.iterator in options || 'then' in options)
+    throw new DomainError(code, `${call} was given ${show(options)}, expected an object`);
 }
 
 /** A strict client's check for an object that a lenient one takes as it is. Mistakes are INVALID_REQUEST. */
@@ -145,12 +168,18 @@ export function checkNoOptions(mode: CheckMode, call: string, given: unknown): v
   checkIfStrict(mode, call, given ?? {}, {});
 }
 
-function refuseUnknownKeys(call: string, options: object, names: readonly string[], settings: CheckSettings): void {
+function refuseUnknownKeys(
+  call: string,
+  options: object,
+  names: readonly string[],
+  settings: CheckSettings,
+  findSimilar: typeof resemblanceOf | undefined,
+): void {
   const key = Object.keys(options).find((each) => !names.includes(each));
   if (key === undefined) return;
   const { code = 'INVALID_CONFIG', hints, warnings } = settings;
   const hint = new Map(Object.entries({ ...hints, ...warnings })).get(key);
-  const similar = resemblanceOf(key, names)?.option;
+  const similar = findSimilar?.(key, names)?.option;
   const expected = names.length === 0 ? 'it has no options' : `expected one of ${names.join(', ')}`;
   const advice = hint ?? (similar === undefined ? expected : `did you mean ${similar}?`);
   throw new DomainError(code, `${call} does not accept ${show(key)}: ${advice}`);

@@ -22,7 +22,7 @@ import {
 } from '../options/call-bounds.ts';
 import { is, show } from '../options/check-options.ts';
 import { toClientError } from '../rpc/errors.ts';
-import { JobError } from './job.ts';
+import { JobError } from './job-error.ts';
 import { type JobReceipt, jobRules } from './job-options.ts';
 import { errorOf, hasReplaced, type JobRef, type JobStatus, type QueueSerdes, statusOf } from './job-status.ts';
 import { type ResultOptions, withProgress } from './result-progress.ts';

@@ -8,7 +8,7 @@ import { finishedStates, jobOf } from '../admin/queue-wire.ts';
 import type { Serdes } from '../consumer/record.ts';
 import type { Serde } from '../values/serde.ts';
 import { headerText } from '../values/serde.ts';
-import { JobError } from './job.ts';
+import { type JobError, jobErrorOf } from './job-error.ts';
 
 /** A job's receipt or its `jobId`. The user that creates an end user's tokens finds its jobs by `{ subject, jobId }`. */
 export type JobRef = JobPosition | string | { readonly subject: string; readonly jobId: string };
@@ -53,13 +53,8 @@ export function statusOf<Key, Value, Result>(
 
 /** Explains why a job that has ended has no result. */
 export function errorOf(queue: string, { partition, offset, state, error, stack }: JobMessage): JobError {
-  const job = `job ${partition}:${offset} of queue ${queue}`;
-  const expired = "keepResultsMs has passed, or the queue's newer results have displaced it";
-  if (state === WireState.DEAD) return new JobError('dead', error, stack);
-  if (state === WireState.CANCELLED) return new JobError('cancelled', `${job} was cancelled`);
-  if (state === WireState.COMPLETED)
-    return new JobError('completed', `${job} has completed, but its result is not kept: ${error || expired}`);
-  return new JobError('unknown', `${job} is unknown: it was removed, its transaction aborted, ${expired}`);
+  const ended = state === WireState.DEAD ? 'dead' : (finishedStates[state] ?? 'unknown');
+  return jobErrorOf(`job ${partition}:${offset} of queue ${queue}`, ended, error, stack);
 }
 
 /** Whether a later job has taken a receipt's offset. A consumed record also has a `timestampMs`, but that is its producer's. */

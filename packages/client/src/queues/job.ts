@@ -124,21 +124,6 @@ export class PostponeError extends RetryLaterError {
 }
 recognizeAcrossCopies(PostponeError, 'PostponeError');
 
-/** `queue.result` rejects with this if the job has no result. The message of a dead job is its last error. */
-export class JobError extends Error {
-  override name = 'JobError';
-  /** A completed job's result could not be kept or has expired. An unknown job has been forgotten, or never existed. */
-  readonly state: 'dead' | 'cancelled' | 'completed' | 'unknown';
-
-  /** `stack` has the frames of the handler's error. */
-  constructor(state: JobError['state'], message: string, stack = '') {
-    super(message);
-    this.state = state;
-    if (stack !== '') this.stack = `JobError: ${message}\n${stack}`;
-  }
-}
-recognizeAcrossCopies(JobError, 'JobError');
-
 /**
  * A worker has lost the lease of a job that it was running, so the job may run again elsewhere. It is the reason of
  * `job.signal`, and is passed to `onError`. Its code is STALE_EPOCH.

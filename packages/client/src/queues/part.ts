@@ -1,4 +1,6 @@
 /** The queue code that is loaded on demand: see `rpc/parts.ts`. */
 
 export { JobCalls } from './job-calls.ts';
+export { eventsOf } from './job-stream.ts';
 export { startWorker } from './start-worker.ts';
+export { watchJob } from './watch-job.ts';

@@ -9,7 +9,7 @@ import { DomainError, jobDelayHeader, jobDelayMaxMs, jobIdHeader } from '@fleetm
 import type { QueueCall } from '../admin/queue-calls.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../options/call-bounds.ts';
-import { type CheckSettings, checkOptions, is } from '../options/check-options.ts';
+import { type CheckSettings, checkOptions, checkStrictly, is } from '../options/check-options.ts';
 import { producerRules } from '../producer/options.ts';
 import { Producer } from '../producer/producer.ts';
 import { jobSerdes, type ProducerRecord, withContext } from '../producer/record.ts';
@@ -19,7 +19,7 @@ import type { Parts } from '../rpc/parts.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import { dueTimeHeaderOf } from '../values/due-time.ts';
-import { codec, encodeText, plainSerde, type Serde } from '../values/serde.ts';
+import { codec, defaultResultSerde, encodeText, plainSerde, type Serde } from '../values/serde.ts';
 import { delayOf, type Job, type RunningJob } from './job.ts';
 import type { JobCalls } from './job-calls.ts';
 import {
@@ -40,6 +40,7 @@ import {
   withGiven,
 } from './job-options.ts';
 import type { JobRef, JobStatus, QueueSerdes } from './job-status.ts';
+import type { JobStreamEvent, WatchedJob } from './job-stream.ts';
 import { type QueueCode, queuePart } from './on-demand.ts';
 import type { ResultOptions } from './result-progress.ts';
 import type { ResultDeps } from './result-waiter.ts';
@@ -73,6 +74,7 @@ export interface QueueOptions<Key, Value, Result = unknown, Chunk = string> {
 export interface QueueDeps extends ResultDeps {
   readonly ports: ClientPorts;
   readonly parts: Parts;
+  readonly disconnecting?: AbortSignal;
   /** The producer that all queues of the client share. */
   producer(): Producer;
   /** Creates a worker that is closed with the client. */
@@ -98,13 +100,6 @@ const queueSettings: CheckSettings = {
   // It may be meant for work().
   shared: ['signal'],
   demands: { role: 'settings', advice },
-};
-const json = codec.json<unknown>();
-
-/** JSON, and no bytes for a handler that returns nothing. */
-const defaultResultSerde: Serde<unknown> = {
-  encode: (value) => (value === undefined ? new Uint8Array(0) : json.encode(value)),
-  decode: (bytes) => (bytes.length === 0 ? undefined : json.decode(bytes)),
 };
 
 const defaultChunkSerde: Serde<string> = { encode: plainSerde.encode, decode: codec.string.decode };
@@ -241,6 +236,26 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    */
   result(job: JobRef, options: ResultOptions = {}): Promise<Result> {
     return this.#deps.parts.call(queuePart, [job, options], (part, args) => this.#callsOf(part).result(...args));
+  }
+
+  /**
+   * Yields what a job's handler passes to `job.write`, from the start, and then its result. It continues through any outage, and
+   * needs a gateway.
+   *
+   * @throws What `result` throws, and INVALID_CONFIG unless the queue has a `streamTopic`.
+   * @example
+   * for await (const event of answers.stream(job)) {
+   *   if (event.type === 'chunk') text += event.chunk;
+   *   if (event.type === 'restart') text = '';
+   * }
+   */
+  async *stream(
+    job: WatchedJob,
+    options: Pick<CallBounds, 'signal'> = {},
+  ): AsyncGenerator<JobStreamEvent<Chunk, Result>, void> {
+    const { signal } = checkStrictly('stream()', options, { signal: is.signal }, { code: 'INVALID_REQUEST' });
+    const { eventsOf, watchJob } = await this.#deps.parts.load(queuePart, { signal });
+    yield* eventsOf(watchJob(this.#deps, this.name, job, signal), this.#serdes);
   }
 
   /**

@@ -53,6 +53,11 @@ export function toClientError(thrown: unknown): DomainError {
   });
 }
 
+/** For code whose calls have converted their errors already. Unlike `toClientError`, it does not need the Connect library. */
+export function toDomainError(cause: unknown): DomainError {
+  return isDomainError(cause) ? cause : new DomainError('UNKNOWN_ERROR', `unexpected failure: ${cause}`, { cause });
+}
+
 /** Converts a signal's abort reason to CANCELLED, unless it is already a DomainError. */
 export function cancelled(reason: unknown): DomainError {
   return isDomainError(reason)

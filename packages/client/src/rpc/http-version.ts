@@ -11,7 +11,7 @@ export function watchHttp1(origin: string): () => boolean {
   let isHttp1 = false;
   const note = (entries: readonly PerformanceEntry[]): void => {
     for (const { name, nextHopProtocol } of entries as readonly PerformanceResourceTiming[]) {
-      const isCall = name.startsWith(`${origin}/`) && name.includes('/rustmq.');
+      const isCall = name.startsWith(`${origin}/`) && /\/(rustmq|fleetmq\.v1)\./.test(name);
       if (isCall && nextHopProtocol) isHttp1 = nextHopProtocol.startsWith('http/1');
     }
   };

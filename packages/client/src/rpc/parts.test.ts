@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { adminPart } from '../admin/on-demand.ts';
-import { livePart } from '../live/store.ts';
+import { livePart } from '../live/on-demand.ts';
 import { loadPart } from '../load/on-demand.ts';
 import { producerPart } from '../producer/on-demand.ts';
 import { queryPart } from '../query/on-demand.ts';

@@ -11,7 +11,14 @@ import { toClientError } from './errors.ts';
 import { Feed, type FeedRequest } from './feed.ts';
 import type { Handlers } from './interceptor.ts';
 import { meaningOf, type ProbeDeps, probePath } from './stream-path.ts';
-import { type Form, type StreamAction, type StreamEvent, StreamState, type Surroundings } from './stream-state.ts';
+import {
+  type Form,
+  pollMs,
+  type StreamAction,
+  type StreamEvent,
+  StreamState,
+  type Surroundings,
+} from './stream-state.ts';
 
 export interface SharedStreamDeps extends Surroundings, ProbeDeps {
   /** Opens a stream within the browser's limits. */
@@ -24,8 +31,6 @@ const requestBytesMax = 512 * 1024;
 /** A reader with more unread bytes than this must take half of them within `catchUpMs`. */
 const unreadBytesMax = 2 * 1024 * 1024;
 const catchUpMs = 100;
-/** A short poll outlasts a consumer's default heartbeat, which shows that an outage is over. */
-const pollMs: Partial<Record<Form, number>> = { 'long-poll': 25_000, 'short-poll': 2500, 'turn-poll': 1000 };
 
 export class SharedStream {
   readonly #deps: SharedStreamDeps;

@@ -22,7 +22,7 @@ export interface ProbeDeps {
   readonly closing: AbortSignal;
 }
 
-const probeMs = 1500;
+export const probeMs = 1500;
 const timeoutMs = 15_000;
 
 /** OpenFeeds is `unserved` by gateways up to release 0.5.0, and may be `refused` by a proxy. */
@@ -57,17 +57,22 @@ export async function probePath(deps: ProbeDeps, current: Path, token?: string):
 async function probeOnce({ channel, ports: { clock } }: ProbeDeps, call: ServerStreamCall): Promise<Path | undefined> {
   const { openFeeds } = FeedService.method;
   const request = encodeRequest(openFeeds.input, { maxWaitMs: probeMs });
-  const sentAtMs = clock.monotonicMs();
-  let firstAtMs = sentAtMs;
   try {
-    for await (const _ of channel.rawServerStream(openFeeds, request, call)) {
-      firstAtMs = clock.monotonicMs();
-      if (firstAtMs - sentAtMs < probeMs / 2) return 'streaming';
-    }
-    return clock.monotonicMs() - firstAtMs < probeMs / 3 ? 'polling' : 'streaming';
+    return await timeProbe(clock, channel.rawServerStream(openFeeds, request, call));
   } catch (thrown) {
     const meaning = meaningOf(toClientError(thrown));
     if (meaning === 'closed') throw thrown;
     return meaning === 'unserved' ? 'separate' : undefined;
   }
+}
+
+/** Takes the responses of a call that lasts `probeMs`, and has not started yet. */
+export async function timeProbe(clock: ClientPorts['clock'], responses: AsyncIterable<unknown>): Promise<Path> {
+  const sentAtMs = clock.monotonicMs();
+  let firstAtMs = sentAtMs;
+  for await (const _ of responses) {
+    firstAtMs = clock.monotonicMs();
+    if (firstAtMs - sentAtMs < probeMs / 2) return 'streaming';
+  }
+  return clock.monotonicMs() - firstAtMs < probeMs / 3 ? 'polling' : 'streaming';
 }

@@ -31,10 +31,10 @@ export class StreamSlots {
     this.#ports = ports;
   }
 
-  async *run(
+  async *run<Message>(
     call: ServerStreamCall,
-    open: (signal: AbortSignal) => AsyncIterable<Uint8Array>,
-  ): AsyncGenerator<Uint8Array> {
+    open: (signal: AbortSignal) => AsyncIterable<Message>,
+  ): AsyncGenerator<Message> {
     const { signal, keepsSlot: isKept = false } = call;
     const { clock, timers, random } = this.#ports;
     const keptMax = this.#slots() - 1;

@@ -19,6 +19,9 @@ export type Path = 'streaming' | 'polling' | 'separate';
 /** A single feed is sent `alone`, as an ordinary call, which costs the gateway less. */
 export type Form = 'alone' | 'stream' | 'long-poll' | 'short-poll' | 'turn-poll';
 
+/** A short poll outlasts a consumer's default heartbeat, which shows that an outage is over. */
+export const pollMs: Partial<Record<Form, number>> = { 'long-poll': 25_000, 'short-poll': 2500, 'turn-poll': 1000 };
+
 interface Member {
   readonly hasResponded: boolean;
   readonly isRetry: boolean;

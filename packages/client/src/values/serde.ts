@@ -53,9 +53,9 @@ function encodeShortAscii(text: string): Uint8Array | undefined {
   return encoded;
 }
 
-const bytes: Serde<Uint8Array> = { encode: (value) => value, decode: (value) => value };
+export const bytesSerde: Serde<Uint8Array> = { encode: (value) => value, decode: (value) => value };
 
-const string: Serde<string> = {
+export const stringSerde: Serde<string> = {
   encode(value) {
     if (typeof value === 'string') return encodeText(value);
     throw new DomainError('INVALID_REQUEST', `codec.string was given ${show(value)}, expected a string`);
@@ -95,6 +95,10 @@ export function preferReceived(
   }
 }
 
+export function jsonSerde<Value>(): Serde<Value> {
+  return { ...json } as Serde<Value>;
+}
+
 function protobuf<Schema extends DescMessage>(schema: Schema): Serde<MessageShape<Schema>> {
   return {
     encode(value) {
@@ -124,7 +128,13 @@ export const codec: {
   readonly json: <Value>() => Serde<Value>;
   /** One binary protobuf message, given its Protobuf-ES schema. */
   readonly protobuf: <Schema extends DescMessage>(schema: Schema) => Serde<MessageShape<Schema>>;
-} = { bytes, string, json: <Value>() => ({ ...json }) as Serde<Value>, protobuf };
+} = { bytes: bytesSerde, string: stringSerde, json: jsonSerde, protobuf };
+
+/** For a job's result: JSON, and no bytes for a handler that returns nothing. */
+export const defaultResultSerde: Serde<unknown> = {
+  encode: (value) => (value === undefined ? new Uint8Array(0) : json.encode(value)),
+  decode: (bytes) => (bytes.length === 0 ? undefined : json.decode(bytes)),
+};
 
 /** What a producer accepts without a codec: bytes, or a string that is encoded as UTF-8. */
 export type Plain = Uint8Array | string;
@@ -160,5 +170,5 @@ export function headerBytes(
  */
 export function headerText(record: { readonly headers: readonly RecordHeader[] }, name: string): string | undefined {
   const bytes = headerBytes(record, name);
-  return bytes && codec.string.decode(bytes);
+  return bytes && stringSerde.decode(bytes);
 }

@@ -56,6 +56,8 @@ export interface ConnectParts {
   readonly serveUnary?: FastPath | undefined;
   /** The same for server streams. */
   readonly serveStream?: FastPath | undefined;
+  /** For a framework that serves calls in a further protocol itself. */
+  readonly environment?: CallEnvironment;
 }
 
 /** Requests may be compressed, as on the lane. */
@@ -80,6 +82,7 @@ export function connectParts({ services, environment, interceptors }: ConnectPar
   };
   return {
     routerOptions,
+    environment,
     serveUnary: interceptors.length === 0 ? unaryHandler(services, environment) : undefined,
     serveStream: interceptors.length === 0 ? serverStreamHandler(services, environment) : undefined,
     contextValues: (request) => createContextValues().set(connectionKey, connectionOf(request)),

@@ -1,8 +1,7 @@
 /**
  * Decides when a connection has reached its maximum age, so that its client reconnects and may reach a new server.
  *
- * The age must never fail a call. It ends only the subscriptions that also end with OK after their `max_age`, and whose callers
- * therefore resume them. Every other call runs to its own end.
+ * The age must never fail a call. It ends only the subscriptions whose contract makes their callers resume them. Every other call runs to its own end.
  * Source: https://github.com/grpc/proposal/blob/master/A9-server-side-conn-mgt.md
  */
 import type { DescMethod } from '@bufbuild/protobuf';
@@ -14,6 +13,7 @@ import { type PeerConnection, whenClosed } from './connection.ts';
 const jitterShare = 0.1;
 
 const resumedPaths: ReadonlySet<string> = new Set([
+  '/fleetmq.v1.MessageService/Watch',
   '/rustmq.client.ConsumerService/Subscribe',
   '/rustmq.client.FeedService/OpenFeeds',
   '/rustmq.client.KeyService/SubscribeKeys',

@@ -1,7 +1,8 @@
 /** Why this process could not open a connection, as data for callers that act on it or give their own advice. */
 
 import { recognizeAcrossCopies } from './across-copies.ts';
-import { DomainError, type DomainErrorOptions, type ErrorName } from './errors.ts';
+import { type ErrorName } from './codes.ts';
+import { DomainError, type DomainErrorOptions } from './errors.ts';
 
 export type ConnectionFault =
   /** None of the causes below is known, as when nothing listens at the address. */

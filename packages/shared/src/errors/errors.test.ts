@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { ErrorCodeSchema } from '@fleetmq/gen/common/errors';
-import { DomainError, type ErrorName, errorCatalogue, errorName, errorNumber, isDomainError } from './errors.ts';
+import { errorCatalogue } from './catalogue.ts';
+import { type ErrorName, errorName, errorNumber } from './codes.ts';
+import { DomainError, isDomainError } from './errors.ts';
 
 const names = Object.keys(errorCatalogue) as ErrorName[];
 const contract = readFileSync(new URL('../../../../proto/common/errors.proto', import.meta.url), 'utf8');

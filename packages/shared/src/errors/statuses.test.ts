@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import { Code } from '@connectrpc/connect';
 import { WireWriter } from '../protobuf/bytes.ts';
 import { writeError } from '../protobuf/common-fields.ts';
-import { DomainError, errorCatalogue } from './errors.ts';
+import { errorCatalogue } from './catalogue.ts';
+import { DomainError } from './errors.ts';
 import { errorNameOfStatus, fromErrorResponse, statusOf, toResultError } from './statuses.ts';
 
 test('error codes map to the gRPC status numbers', () => {

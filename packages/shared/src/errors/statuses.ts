@@ -3,15 +3,8 @@
  * server, a proxy or the transport), the error fields of a result, and `rustmq.common.ErrorResponse`. Errors are never
  * identified by their text. Statuses: https://grpc.io/docs/guides/status-codes
  */
-import {
-  boundText,
-  DomainError,
-  type ErrorName,
-  errorCatalogue,
-  errorName,
-  errorNumber,
-  type StatusName,
-} from './errors.ts';
+import { type ErrorName, errorCodes, errorName, errorNumber, type StatusName } from './codes.ts';
+import { boundText, DomainError } from './errors.ts';
 
 const statuses: Readonly<Record<StatusName, { readonly number: number; readonly means: ErrorName }>> = {
   canceled: { number: 1, means: 'CANCELLED' },
@@ -38,7 +31,7 @@ const namesByStatus: ReadonlyMap<number, ErrorName> = new Map(
 
 /** gRPC status number of a code. */
 export function statusOf(code: ErrorName): number {
-  return statuses[errorCatalogue[code].status].number;
+  return statuses[errorCodes[code].status].number;
 }
 
 /**

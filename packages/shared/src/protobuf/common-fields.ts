@@ -5,7 +5,8 @@
  */
 
 import { DurationField, TopicPartitionField } from '@fleetmq/gen/internal';
-import { DomainError, type ErrorName, errorName } from '../errors/errors.ts';
+import { type ErrorName, errorName } from '../errors/codes.ts';
+import { DomainError } from '../errors/errors.ts';
 import { toResultError } from '../errors/statuses.ts';
 import { type WireReader, WireWriter, wireBytes, wireVarint } from './bytes.ts';
 import { assertWireType, readMessage, readText, readUint32, visitFields, writeBool, writeText } from './fields.ts';

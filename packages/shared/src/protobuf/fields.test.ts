@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { DomainError, errorNumber } from '../errors/errors.ts';
+import { errorNumber } from '../errors/codes.ts';
+import { DomainError } from '../errors/errors.ts';
 import { fieldTag, WireReader, WireWriter, wireFixed32, wireVarint } from './bytes.ts';
 import {
   encodeMs,

@@ -2,13 +2,23 @@
 
 import { KeyService } from '@fleetmq/gen/client/keys';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
-import { heldAnswer, heldAnswers } from '../shell/answers.ts';
+import { isThrottled } from '@fleetmq/security/gate';
+import { type AnswerSource, heldAnswer, heldAnswers } from '../shell/answers.ts';
 import { findLast, readHistory } from '../shell/keys/history.ts';
-import { admitKeyRead } from '../shell/keys/key-calls.ts';
+import { admitKeyRead, type KeyCall } from '../shell/keys/key-calls.ts';
+import type { KeyFeeds } from '../shell/keys/key-feeds.ts';
 import { KeySubscription } from '../shell/keys/key-subscription.ts';
 import type { GatewayNode } from '../shell/node.ts';
 import { fetchBounds } from '../wire/fetch.ts';
-import { encodeHistory, encodeLast, readFindLast, readHistoryRequest, readSubscribeKeys } from '../wire/keys.ts';
+import {
+  encodeHistory,
+  encodeKeyUpdate,
+  encodeLast,
+  type KeySubscriptionRequest,
+  readFindLast,
+  readHistoryRequest,
+  readSubscribeKeys,
+} from '../wire/keys.ts';
 
 export function keyRoutes(node: GatewayNode): ServiceRoutes {
   const { answers, upstreams, keys, config } = node;
@@ -19,7 +29,7 @@ export function keyRoutes(node: GatewayNode): ServiceRoutes {
         heldAnswers(
           answers,
           context,
-          async () => new KeySubscription(keys, await admitKeyRead(node, readSubscribeKeys(request), context)),
+          async () => responsesOf(keys, await admitKeyRead(node, readSubscribeKeys(request), context)),
           (ms, signal) => upstreams.pause(ms, signal),
         ),
       async findLast(request: Uint8Array, context: RawContext) {
@@ -34,4 +44,16 @@ export function keyRoutes(node: GatewayNode): ServiceRoutes {
     },
     {},
   );
+}
+
+function responsesOf(keys: KeyFeeds, call: KeyCall<KeySubscriptionRequest>): AnswerSource {
+  const subscription = new KeySubscription(keys, call);
+  return {
+    async next() {
+      if (isThrottled(call.context) && !subscription.isOver) return [];
+      const update = await subscription.next();
+      return update && encodeKeyUpdate(update);
+    },
+    [Symbol.dispose]: () => subscription[Symbol.dispose](),
+  };
 }

@@ -1,4 +1,4 @@
-/** MessageService: the calls for any language, on top of the gateway's produce, fetch, group, queue and token calls. */
+/** MessageService: the calls for any language, on top of the gateway's produce, fetch, group, key, queue and token calls. */
 
 import { create } from '@bufbuild/protobuf';
 import type { ServiceImpl } from '@connectrpc/connect';
@@ -10,19 +10,31 @@ import { DomainError, isDomainError } from '@fleetmq/shared';
 import { inSlices } from '@fleetmq/shared/internal';
 import { heldAnswer } from '../shell/answers.ts';
 import { publishAs } from '../shell/end-users/writes.ts';
+import { untilDraining } from '../shell/messages/calls.ts';
 import { IdleMembers } from '../shell/messages/idle-members.ts';
 import { MessageReader } from '../shell/messages/message-reader.ts';
 import { publish } from '../shell/messages/publish.ts';
 import { PullCall } from '../shell/messages/pull.ts';
 import { WorkCall } from '../shell/messages/work.ts';
 import type { GatewayNode } from '../shell/node.ts';
+import type { ScopedLimits } from '../shell/scoped-limits.ts';
+import { feedCallOf } from '../shell/watch/feed-call.ts';
+import { getJob } from '../shell/watch/jobs.ts';
+import { readMessageHistory } from '../shell/watch/messages.ts';
+import { setPresence } from '../shell/watch/presence.ts';
+import { WatchCall } from '../shell/watch/watch.ts';
 import type { FetchBounds } from '../wire/fetch.ts';
 import { encodeReceipts, readPublish } from '../wire/messages/publish.ts';
 import { encodePulled, readPull } from '../wire/messages/pull.ts';
 import { readTokenRequest } from '../wire/messages/token.ts';
 import { encodeWorked, readWork } from '../wire/messages/work.ts';
+import { readGetJob, readHistoryQuery, readSetPresence, readWatch } from '../wire/watch/requests.ts';
+import { encodeJob, encodeMessageHistory } from '../wire/watch/responses.ts';
 
-export function messageRoutes(node: GatewayNode, bounds: FetchBounds): ServiceRoutes {
+/** The part of its deadline for which a GetJob may wait. It then looks the job up once more. */
+const waitShare = 0.9;
+
+export function messageRoutes(node: GatewayNode, bounds: FetchBounds, limits: ScopedLimits): ServiceRoutes {
   const { ports, upstreams, latest, answers, endUserWrites, memberships } = node;
   const reader = new MessageReader(node);
   const idleMembers = new IdleMembers(upstreams);
@@ -54,6 +66,27 @@ export function messageRoutes(node: GatewayNode, bounds: FetchBounds): ServiceRo
           const worked = await new WorkCall(deps, params, context).run().catch(rethrowForStubs);
           return encodeWorked(worked, params.asText, ports.checksum);
         }),
+      watch: (request: Uint8Array, context: RawContext) =>
+        new WatchCall(node, limits, readWatch(request), context).serve(),
+      history: (request: Uint8Array, context: RawContext) =>
+        heldAnswer(answers, context, bounds, async ({ bytesMax }) => {
+          const query = readHistoryQuery(request);
+          const reading = readMessageHistory(node, query, context, Math.min(bytesMax, bounds.bytesDefault));
+          return encodeMessageHistory(await reading.catch(rethrowForStubs), query.asText);
+        }),
+      getJob: (request: Uint8Array, context: RawContext) =>
+        heldAnswer(answers, context, bounds, async () => {
+          const query = readGetJob(request);
+          const waitMs = Math.min(query.waitMs, (context.deadlineMs ?? Number.POSITIVE_INFINITY) * waitShare);
+          const looking = untilDraining(context, ({ signal }) =>
+            getJob(feedCallOf(node, limits, context, { ...query, signal }), query, waitMs),
+          );
+          return encodeJob(await looking.catch(rethrowForStubs), query.asText);
+        }),
+      async setPresence(request: Uint8Array, context: RawContext) {
+        await setPresence(node, readSetPresence(request), context).catch(rethrowForStubs);
+        return [];
+      },
     },
     {
       async createToken(request, context) {

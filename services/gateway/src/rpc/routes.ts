@@ -39,6 +39,7 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
     serverVersion: releaseVersion,
     accessOf: topicAccessOf,
   } as const;
+  const scopedLimits = new ScopedLimits(config, node.limitLog, node.memoryBudget);
   const routes = [
     producerRoutes({ ...ports, ...node, partitionsMax, window }),
     consumerRoutes({
@@ -49,7 +50,7 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
       commitsStart: config.subscribe['commit-start'],
     }),
     keyRoutes(node),
-    messageRoutes(node, bounds),
+    messageRoutes(node, bounds, scopedLimits),
     typedRoutes(MetadataService, metadataRoutes({ ...metadata, gatewayClock: ports.clock })),
     queueRoutes({ ...ports, ...node, bounds }),
     monitoringRoutes(node.upstreams),
@@ -61,7 +62,6 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
     streamingRoutes(node),
     node.logins.routes,
   ];
-  const scopedLimits = new ScopedLimits(config, node.limitLog, node.memoryBudget);
   node.conditions.watch(() => scopedLimits.findings(node.conditions.node));
   const protect = (all: readonly ServiceRoutes[]): readonly ServiceRoutes[] =>
     protectClientRoutes(

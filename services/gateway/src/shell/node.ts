@@ -35,6 +35,7 @@ import { Memberships } from './rooms/memberships.ts';
 import { Reachability } from './routing/reachability.ts';
 import { Upstreams } from './routing/upstreams.ts';
 import { SharedUpstreams } from './subscribe/shared-upstream.ts';
+import { Rooms } from './watch/rooms.ts';
 
 export interface GatewayNodePorts extends Pick<ClientAccessDeps, 'deriveCredential'> {
   readonly clock: Clock;
@@ -90,6 +91,7 @@ export interface GatewayNode extends ClientAccess, AsyncDisposable {
   readonly followers: Followers;
   readonly keys: KeyFeeds;
   readonly memberships: Memberships;
+  readonly rooms: Rooms;
   readonly endUserWrites: CallShare;
   readonly endUserJobs: EndUserJobs;
   readonly loads: Loads;
@@ -130,6 +132,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
   const followers = new Followers(upstreams, logger);
   const keys = new KeyFeeds({ upstreams, followers, logger, limitLog, memoryBudget, config, later });
   const memberships = new Memberships({ keys, logger, limitLog, config });
+  const rooms = new Rooms({ ...ports, upstreams, keys, conditions });
   const loads = new Loads({ ...ports, upstreams, limitLog, memoryBudget, settings: config.load });
   const multiplexer = new ProduceMultiplexer(upstreams);
   const queries = new Queries({ ...ports, settings: config.query, upstreams, watch, gate, limitLog, memoryBudget });
@@ -160,6 +163,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     followers,
     keys,
     memberships,
+    rooms,
     endUserWrites: new CallShare(upstreams, limitLog, callsOf('endUserWrites', config.limits)),
     endUserJobs: new EndUserJobs({ upstreams, random, limitLog }, config.limits),
     loads,
@@ -167,6 +171,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     start: () => watch.start(),
     whenReady: (signal) => watch.waitForVersion(1, signal),
     async [Symbol.asyncDispose]() {
+      const closingRooms = rooms[Symbol.asyncDispose]();
       upstreams.stop();
       sampling[Symbol.dispose]();
       memberships[Symbol.dispose]();
@@ -174,7 +179,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
       loads[Symbol.dispose]();
       multiplexer[Symbol.dispose]();
       gate[Symbol.dispose]();
-      await Promise.all([reporter.stop(), watch.stop()]);
+      await Promise.all([closingRooms, reporter.stop(), watch.stop()]);
     },
   };
 }

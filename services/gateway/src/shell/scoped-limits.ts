@@ -8,6 +8,7 @@ import { FeedService } from '@fleetmq/gen/client/feeds';
 import { KeyService } from '@fleetmq/gen/client/keys';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { QueueService } from '@fleetmq/gen/client/queue';
+import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import type { GateCall, PeerConnection, ServiceRoutes } from '@fleetmq/rpc';
 import { retireConnection, whenClosed } from '@fleetmq/rpc/internal';
 import { callerOf, gateCallOf, type Handler, streamsResponses, wrapHandlers } from '@fleetmq/security/gate';
@@ -17,11 +18,13 @@ import type { GatewayConfig } from '../config.ts';
 import { CountLimit } from './count-limit.ts';
 import { isFeedKey } from './feeds/feed-stream.ts';
 
-/** These hold no call to a broker of their own. `SharedUpstreams` and `KeyFeeds` limit those that they share. */
+/** These hold no call to a broker of their own. `SharedUpstreams` and `KeyFeeds` limit those that they share, and the others use `admitBrokerCall`. */
 const sharingMethods = new Set<GateCall['method']>([
   ConsumerService.method.subscribe,
   KeyService.method.subscribeKeys,
   FeedService.method.openFeeds,
+  MessageService.method.watch,
+  MessageService.method.getJob,
   ...MetadataService.methods,
 ]);
 
@@ -34,7 +37,7 @@ export class ScopedLimits {
   readonly #counted = new WeakSet<PeerConnection>();
   readonly #connections: Readonly<Record<'scoped' | 'endUsers' | 'subject', CountLimit>>;
   readonly #calls: Readonly<Record<'scoped' | 'subject' | 'subjectStreams', CountLimit>>;
-  /** The calls on OpenFeeds streams. */
+  /** The feeds of OpenFeeds and Watch. */
   readonly #feeds: Readonly<Record<'scoped' | 'subject', CountLimit>>;
 
   constructor({ limits }: GatewayConfig, log: LimitLog, memoryBudget: MemoryBudget) {
@@ -82,16 +85,27 @@ export class ScopedLimits {
     );
   }
 
+  /** Counts one feed of a stream. Throws LIMIT_EXCEEDED. */
+  admitFeed(call: GateCall): Disposable {
+    using taken = new DisposableStack();
+    if (callerOf(call)?.scope === undefined) return taken;
+    taken.defer(this.#feeds.subject.take(subjectOwnerOf(call) ?? call.connection.address));
+    taken.defer(this.#feeds.scoped.take());
+    return taken.move();
+  }
+
+  /** Counts a call to a broker that the gateway makes for this caller. Throws LIMIT_EXCEEDED. */
+  admitBrokerCall(call: GateCall): Disposable | undefined {
+    return callerOf(call)?.scope === undefined ? undefined : { [Symbol.dispose]: this.#calls.scoped.take() };
+  }
+
   #admit(call: GateCall): Disposable {
     const caller = callerOf(call);
-    // Anonymous visitors may all have the same key grants, and so the same owner.
-    const owner = caller?.endUser?.subject ? ownerOf(caller) : undefined;
+    const owner = subjectOwnerOf(call);
     if (!this.#counted.has(call.connection)) this.#count(call.connection, caller?.endUser !== undefined, owner);
     using taken = new DisposableStack();
-    if (call.values.get(isFeedKey)) {
-      taken.defer(this.#feeds.subject.take(owner ?? call.connection.address));
-      taken.defer(this.#feeds.scoped.take());
-    } else if (owner !== undefined) {
+    if (call.values.get(isFeedKey)) taken.use(this.admitFeed(call));
+    else if (owner !== undefined) {
       // A page that leaks feeds can still write.
       const ownLimit = streamsResponses(call.method) ? this.#calls.subjectStreams : this.#calls.subject;
       taken.defer(ownLimit.take(owner));
@@ -116,6 +130,12 @@ export class ScopedLimits {
     this.#counted.add(connection);
     whenClosed(connection, () => taken.dispose());
   }
+}
+
+/** Anonymous visitors have none, because they may all have the same key grants, and so the same owner. */
+function subjectOwnerOf(call: GateCall): string | undefined {
+  const caller = callerOf(call);
+  return caller?.endUser?.subject ? ownerOf(caller) : undefined;
 }
 
 async function respondWithin(admit: () => Disposable, handle: () => unknown): Promise<unknown> {

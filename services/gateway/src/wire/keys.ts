@@ -15,12 +15,13 @@ import {
 } from '@fleetmq/gen/internal';
 import type { TopicImage } from '@fleetmq/metadata';
 import { durationFromProto } from '@fleetmq/metadata/wire';
-import { openBatch, viewRecords } from '@fleetmq/record';
-import { DomainError, toSafeInteger, WireReader, WireWriter } from '@fleetmq/shared';
+import { type OpenBatch, openBatch, UnreadableFrameError, viewRecords } from '@fleetmq/record';
+import { DomainError, type TopicPartitionName, toSafeInteger, WireReader, WireWriter } from '@fleetmq/shared';
 import { fromLatin1, type KeySelection, toLatin1, writeTopicPartition } from '@fleetmq/shared/internal';
 import type { PlacedRecord } from '../domain/keys/newest.ts';
 import { decodeRequest } from './decode-request.ts';
-import { fetchLayout, fieldHeader } from './entries.ts';
+import { errorResult, fetchLayout, fieldHeader, joinAnswer } from './entries.ts';
+import { withResumeOffset } from './fetch.ts';
 import type { LookupRange } from './key-lookup.ts';
 
 export interface KeyRead {
@@ -37,6 +38,35 @@ export interface KeySubscriptionRequest extends KeyRead {
   readonly partitions: readonly Readonly<Record<'partition' | 'offset' | 'awaitedOffset', number>>[];
   readonly heartbeatMs: number;
   readonly maxAgeMs: number;
+}
+
+/** What a subscription to keys has to report. */
+export interface KeyUpdate {
+  readonly partitions: readonly PartitionUpdate[];
+  /** Present in a heartbeat. */
+  readonly partitionCount?: number;
+  /** In the form of `toLatin1`. */
+  readonly deniedKeys?: readonly string[];
+}
+
+export type PartitionUpdate = PartitionProgress | PartitionFailure;
+
+interface PartitionProgress {
+  readonly log: TopicPartitionName;
+  /** The encoded TopicPartition. */
+  readonly place: Uint8Array;
+  /** Entries of `batches`, with one record or erasure marker each. */
+  readonly records: readonly Uint8Array[];
+  /** Every selected record before this offset has been reported. */
+  readonly position: number;
+  readonly end: number;
+}
+
+interface PartitionFailure {
+  readonly log: TopicPartitionName;
+  readonly failure: DomainError;
+  /** Whether the subscription has stopped reading this partition. */
+  readonly hasEnded: boolean;
 }
 
 export interface LastRequest extends KeyRead {
@@ -67,10 +97,10 @@ export interface HistoryPage extends Pick<HistoryRequest, 'endOffsets' | 'unfini
   readonly hasOlder: boolean;
 }
 
-const everyKey: KeySelection = { keys: new Set(), prefixes: [''] };
-const heartbeatMs = { min: 100, max: 30_000 };
-const historyLimit = { default: 50, max: 10_000 };
-const maxAgeMs = 30 * 60_000;
+export const everyKey: KeySelection = { keys: new Set(), prefixes: [''] };
+export const heartbeatMs = { min: 100, max: 30_000 };
+export const historyLimit = { default: 50, max: 10_000 };
+export const maxAgeMs = 30 * 60_000;
 
 /** Throws INVALID_REQUEST, as `readFindLast` does. */
 export function readSubscribeKeys(bytes: Uint8Array): KeySubscriptionRequest {
@@ -143,7 +173,7 @@ export function readHistoryRequest(bytes: Uint8Array): HistoryRequest {
   };
 }
 
-function readSelection({ keys, prefixes }: Pick<KeySelectionMessage, 'keys' | 'prefixes'>): KeySelection {
+export function readSelection({ keys, prefixes }: Pick<KeySelectionMessage, 'keys' | 'prefixes'>): KeySelection {
   checkCount(keys.length + prefixes.length, 1, 5_000, 'keys and prefixes');
   checkCount(prefixes.length, 0, 32, 'prefixes');
   const lengths = [...keys, ...prefixes].map(({ length }) => length);
@@ -164,38 +194,49 @@ function checkCommon(clientId: string, partitions: readonly number[]): void {
     throw new DomainError('INVALID_REQUEST', 'a partition is listed twice');
 }
 
-function checkCount(count: number, min: number, max: number, what: string): void {
+export function checkCount(count: number, min: number, max: number, what: string): void {
   if (count < min || count > max)
     throw new DomainError('INVALID_REQUEST', `expected ${min} to ${max} ${what}, got ${count}`);
 }
 
-/** Returns what precedes `recordBytes` of encoded records in one partition's result. `place` is its encoded TopicPartition. */
-export function encodeResultHead(
-  place: Uint8Array,
-  nextOffset: number,
-  end: number,
-  recordBytes: number,
-): Uint8Array[] {
-  const writer = WireWriter.transient(place.length + 24).bytesField(FetchPartitionResponseField.topicPartition, place);
-  writer.varintField(FetchPartitionResponseField.highWatermark, end);
-  writer.varintField(FetchPartitionResponseField.nextOffset, nextOffset);
-  const head = writer.finish();
-  return [fieldHeader(fetchLayout.results, head.length + recordBytes), head];
+/** Encodes a FetchResponse. */
+export function encodeKeyUpdate({ partitions, partitionCount, deniedKeys }: KeyUpdate): Uint8Array[] {
+  const pieces = partitions.flatMap((update) => ('failure' in update ? encodeFailure(update) : encodeProgress(update)));
+  if (deniedKeys !== undefined) pieces.push(encodeDeniedKeys(deniedKeys));
+  if (partitionCount !== undefined)
+    pieces.unshift(WireWriter.transient(8).varintField(FetchResponseField.partitionCount, partitionCount).finish());
+  return pieces;
 }
 
-export function encodePartitionCount(count: number): Uint8Array {
-  return WireWriter.transient(8).varintField(FetchResponseField.partitionCount, count).finish();
+function encodeProgress({ place, records, position, end }: PartitionProgress): Uint8Array[] {
+  const writer = WireWriter.transient(place.length + 24).bytesField(FetchPartitionResponseField.topicPartition, place);
+  writer.varintField(FetchPartitionResponseField.highWatermark, end);
+  writer.varintField(FetchPartitionResponseField.nextOffset, position);
+  const head = writer.finish();
+  const recordBytes = records.reduce((sum, { length }) => sum + length, 0);
+  return [fieldHeader(fetchLayout.results, head.length + recordBytes), head, ...records];
+}
+
+function encodeFailure({ log, failure }: PartitionFailure): readonly Uint8Array[] {
+  const result = errorResult(log, failure, fetchLayout);
+  const canSkip = failure instanceof UnreadableFrameError;
+  return joinAnswer([canSkip ? withResumeOffset(result, failure.resumeOffset) : result], fetchLayout);
+}
+
+/** Opens an entry of `batches`. */
+export function openFrame(frame: Uint8Array): OpenBatch {
+  const reader = new WireReader(frame);
+  reader.varint();
+  return openBatch(reader.view());
 }
 
 /** Whether the one record in an entry of `batches` has no value. */
 export function isTombstone(frame: Uint8Array): boolean {
-  const reader = new WireReader(frame);
-  reader.varint();
-  const [record] = viewRecords(openBatch(reader.view()));
+  const [record] = viewRecords(openFrame(frame));
   return record?.value === undefined;
 }
 
-export function encodeDeniedKeys(keys: readonly string[]): Uint8Array {
+function encodeDeniedKeys(keys: readonly string[]): Uint8Array {
   const writer = new WireWriter();
   for (const key of keys) writer.bytesField(FetchResponseField.deniedKeys, fromLatin1(key));
   return writer.finish();

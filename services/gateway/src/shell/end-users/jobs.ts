@@ -27,9 +27,9 @@ const longWaitMs = 10_000;
 const noJobs = new Uint8Array(0);
 
 export class EndUserJobs {
+  readonly watcher: JobWatcher;
   readonly #deps: JobWatcherDeps;
   readonly #share: CallShare;
-  readonly #watcher: JobWatcher;
   /** The newest request with each `waiter_id`, of which every end user has its own. */
   readonly #waiters = new Map<unknown, AbortController>();
   /** The waits whose jobs are known to have the caller's keys. Repeating one costs the coordinator nothing. */
@@ -41,7 +41,7 @@ export class EndUserJobs {
   constructor(deps: JobWatcherDeps, limits: GatewayConfig['limits']) {
     this.#deps = deps;
     this.#share = new CallShare(deps.upstreams, deps.limitLog, callsOf('endUserJobCalls', limits));
-    this.#watcher = new JobWatcher(deps, callsOf('endUserJobWaits', limits));
+    this.watcher = new JobWatcher(deps, callsOf('endUserJobWaits', limits));
   }
 
   serve(caller: Subject, method: DescMethod, request: Uint8Array, context: MessageContext): Promise<Uint8Array> {
@@ -82,7 +82,7 @@ export class EndUserJobs {
       if (response.length > 0 || leftMs < 1 || draining.aborted || replaced.signal.aborted) return response;
       let hasNews = false;
       await upstreams.pause(leftMs, signal, (wake) => {
-        const unwatch = this.#watcher.watch(queue, jobs, () => {
+        const unwatch = this.watcher.watch(queue, jobs, () => {
           hasNews = true;
           wake();
         });

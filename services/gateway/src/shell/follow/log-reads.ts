@@ -8,6 +8,7 @@ import {
   SubscribeRequestSchema,
 } from '@fleetmq/gen/client/consumer';
 import type { CompressionType } from '@fleetmq/gen/common/types';
+import type { TopicImage } from '@fleetmq/metadata';
 import { durationToProto } from '@fleetmq/metadata/wire';
 import { UnreadableFrameError } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
@@ -128,4 +129,12 @@ export async function findRanges(
   };
   const starts = await find(OffsetBoundary.EARLIEST);
   return (await find(OffsetBoundary.LATEST)).map((end, index) => ({ start: starts[index] as number, end }));
+}
+
+export function logsOf({ name, topicId, partitionCount }: TopicImage): Log[] {
+  return Array.from({ length: partitionCount }, (_, partition) => ({ topic: name, topicId, partition }));
+}
+
+export async function findEnds(upstreams: Upstreams, topic: TopicImage, signal: AbortSignal): Promise<number[]> {
+  return (await findRanges(upstreams, logsOf(topic), signal)).map(({ end }) => end);
 }

@@ -1,5 +1,5 @@
 /**
- * The HTTP side of the client listener: the RPCs that the lane does not serve, CORS, `/healthz` and the console. It is
+ * The HTTP side of the client listener: the RPCs that the lane does not serve, server-sent events, CORS, `/healthz` and the console. It is
  * a Fastify application with no socket of its own; the listener passes it both HTTP/1.1 and HTTP/2 requests.
  *
  * It never reads a body, because the RPC layer streams bodies under its own limits. Content types other than those of
@@ -8,13 +8,16 @@
 import { createServer } from 'node:http';
 import { Code, cors } from '@connectrpc/connect';
 import fastifyCors from '@fastify/cors';
-import { type ConnectParts, connectHandler, type NodeHandler } from '@fleetmq/rpc';
+import { type ConnectParts, connectHandler, type NodeHandler, type ServiceRoutes } from '@fleetmq/rpc';
 import { assert, type Logger } from '@fleetmq/shared';
 import { type FastifyInstance, fastify } from 'fastify';
 import { strictHeader } from '../../wire/strict.ts';
 import { addConsole, type ConsoleOptions } from './console.ts';
+import { addEventStream } from './event-stream.ts';
 
 export interface WebOptions {
+  /** They must be behind the gate already. */
+  readonly services: readonly ServiceRoutes[];
   readonly allowsOrigin: (origin: string) => boolean;
   /** Request headers that browsers may send in addition to the built-in ones. */
   readonly extraHeaders: readonly string[];
@@ -26,7 +29,7 @@ export interface WebOptions {
 
 /** How long a browser may cache a preflight response. */
 const preflightMaxAgeS = 7_200;
-const ownHeaders = ['authorization', strictHeader, 'traceparent', 'tracestate', 'baggage'];
+const ownHeaders = ['authorization', strictHeader, 'last-event-id', 'traceparent', 'tracestate', 'baggage'];
 
 export interface Web extends AsyncDisposable {
   readonly handler: NodeHandler;
@@ -54,6 +57,7 @@ export async function createWeb(parts: ConnectParts, options: WebOptions): Promi
     strictPreflight: true,
   });
   addRpcs(app, connectHandler(parts, options.logger));
+  addEventStream(app, parts, options.services);
   addWrongPaths(app);
   addHealth(app, options.isReady);
   if (options.console !== undefined) addConsole(app, options.console);

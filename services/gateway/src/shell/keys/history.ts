@@ -3,7 +3,7 @@ import { DomainError } from '@fleetmq/shared';
 import { NewestPage, type PlacedRecord } from '../../domain/keys/newest.ts';
 import type { Lookup, LookupRange } from '../../wire/key-lookup.ts';
 import type { HistoryPage, HistoryRequest, LastOffsets, LastRequest } from '../../wire/keys.ts';
-import { findRanges } from '../follow/log-reads.ts';
+import { findEnds } from '../follow/log-reads.ts';
 import { budgetMs } from '../routing/leader-calls.ts';
 import { findTime } from './find-time.ts';
 import type { KeyCall } from './key-calls.ts';
@@ -121,7 +121,8 @@ async function findNewest(
 /** Makes one lookup. The caller continues the ranges that it has not finished. */
 async function readPerKey(feeds: KeyFeeds, call: KeyCall<HistoryRequest>, bytesMax: number): Promise<HistoryPage> {
   const { request, topic, context } = call;
-  const endOffsets = request.endOffsets.length > 0 ? request.endOffsets : await findEnds(feeds, call);
+  const endOffsets =
+    request.endOffsets.length > 0 ? request.endOffsets : await findEnds(feeds.upstreams, topic, context.signal);
   const wanted = request.unfinished.length > 0 ? request.unfinished : endOffsets.map((_, partition) => ({ partition }));
   const ranges = wanted.map((range): LookupRange => ({ ...range, to: endOffsets[range.partition] }));
   const lookup = { ...lookupOf(call), order: 'newest-per-key', limit: request.limit, maxBytes: bytesMax } as const;
@@ -143,12 +144,6 @@ async function readPerKey(feeds: KeyFeeds, call: KeyCall<HistoryRequest>, bytesM
     if (found.continuation !== undefined) unfinished.push({ partition, continuation: found.continuation });
   }
   return { topic, records, startOffsets: [], endOffsets, hasOlder: false, unfinished };
-}
-
-async function findEnds({ upstreams }: KeyFeeds, { topic, context }: KeyCall<unknown>): Promise<number[]> {
-  const { name, topicId, partitionCount: length } = topic;
-  const logs = Array.from({ length }, (_, partition) => ({ topic: name, topicId, partition }));
-  return (await findRanges(upstreams, logs, context.signal)).map(({ end }) => end);
 }
 
 function lookupOf({ topic, request }: KeyCall<LastRequest | HistoryRequest>): Omit<Lookup, 'order'> {

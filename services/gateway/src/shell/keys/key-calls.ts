@@ -1,11 +1,13 @@
 /** Authorizes the calls of KeyService. The gateway reads for them on its own behalf, so no broker checks them again. */
 import type { TopicImage } from '@fleetmq/metadata';
-import type { RawContext } from '@fleetmq/rpc';
+import type { QuotaClient } from '@fleetmq/security';
 import { callerOf, rightsOf, userOf } from '@fleetmq/security/gate';
 import { ownerOf } from '@fleetmq/security/internal';
 import { DomainError } from '@fleetmq/shared';
+import type { KeySelection } from '@fleetmq/shared/internal';
 import { configOf } from '../../domain/topic-config.ts';
 import type { KeyRead } from '../../wire/keys.ts';
+import { type MessageContext, ownContext } from '../messages/calls.ts';
 import type { GatewayNode } from '../node.ts';
 import type { Membership } from '../rooms/memberships.ts';
 import type { Borrower } from './cached-blocks.ts';
@@ -14,7 +16,7 @@ export interface KeyCall<Request> extends Pick<Borrower, 'charge'> {
   /** Its selection has only keys that the caller may read. */
   readonly request: Request;
   readonly topic: TopicImage;
-  readonly context: RawContext;
+  readonly context: MessageContext;
   /** Present if the caller's token takes keys of this topic from a table. */
   readonly membership: Membership | undefined;
   /** Identifies an end user with a subject. */
@@ -26,7 +28,7 @@ export interface KeyCall<Request> extends Pick<Borrower, 'charge'> {
 export async function admitKeyRead<Request extends KeyRead>(
   { upstreams, gate, memberships }: GatewayNode,
   asked: Request,
-  context: RawContext,
+  context: MessageContext,
 ): Promise<KeyCall<Request>> {
   const { topic: name, clientId } = asked;
   const membership = await memberships.check(context, 'READ', name, asked.selection);
@@ -47,10 +49,21 @@ export async function admitKeyRead<Request extends KeyRead>(
   if (configOf(topic, upstreams.image.cluster).isQueue)
     throw new DomainError('INVALID_CONFIG', `${name} is a queue: follow its jobs by their receipts or IDs`);
   const caller = callerOf(context);
-  const client = { user: caller ? userOf(caller) : 'ANONYMOUS', subject: caller?.endUser?.subject, clientId };
+  const client = quotaClientOf(context, clientId);
   const charge = (bytes: number): number => gate.quotas.charge(client, 'consumeBytesPerSecond', bytes);
   const owner = caller?.endUser?.subject ? ownerOf(caller) : undefined;
   return { request, topic, context, membership, owner, deniedKeys, charge };
+}
+
+export function quotaClientOf(context: MessageContext, clientId: string): QuotaClient {
+  const caller = callerOf(context);
+  return { user: caller ? userOf(caller) : 'ANONYMOUS', subject: caller?.endUser?.subject, clientId };
+}
+
+/** Returns a read on the gateway's own behalf. Whoever gets its records must have been authorized. */
+export function ownKeyRead(topic: TopicImage, selection: KeySelection, signal: AbortSignal): KeyCall<KeyRead> {
+  const request = { clientId: '', topic: topic.name, topicId: topic.topicId, selection, partitions: [] };
+  return { request, topic, context: ownContext(signal), membership: undefined, deniedKeys: [], charge: () => 0 };
 }
 
 /** A request that would be left with nothing stays as it is, and is denied. */

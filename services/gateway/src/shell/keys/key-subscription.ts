@@ -1,24 +1,15 @@
 /**
- * One SubscribeKeys stream. A response is built only when the caller takes it, and only from the readers that have something, so
+ * One subscription to keys. An update is built only when the caller takes it, and only from the readers that have something, so
  * neither other users' records nor other partitions cost it anything.
  */
 
-import { UnreadableFrameError } from '@fleetmq/record';
-import type { RawContext, RawMessage } from '@fleetmq/rpc';
-import { isThrottled, rightsOf } from '@fleetmq/security/gate';
+import { rightsOf } from '@fleetmq/security/gate';
 import { isScoped } from '@fleetmq/security/internal';
 import { assert, DomainError, type Timer, whenAborted } from '@fleetmq/shared';
 import { type KeySelection, nextSlice } from '@fleetmq/shared/internal';
 import { valueAgeMaxMs } from '../../domain/cache-age.ts';
 import type { Block, KeyedRecord } from '../../domain/keys/block.ts';
-import { errorResult, fetchLayout, joinAnswer } from '../../wire/entries.ts';
-import { withResumeOffset } from '../../wire/fetch.ts';
-import {
-  encodeDeniedKeys,
-  encodePartitionCount,
-  encodeResultHead,
-  type KeySubscriptionRequest,
-} from '../../wire/keys.ts';
+import type { KeySubscriptionRequest, KeyUpdate, PartitionUpdate } from '../../wire/keys.ts';
 import { nextHeartbeatAtMs, type Pacer } from '../pacer.ts';
 import { type Borrower, blocksPerTurn } from './cached-blocks.ts';
 import type { KeyBlocks } from './key-blocks.ts';
@@ -39,12 +30,11 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
   readonly #topic: string;
   /** Fixed at the start, because the time that passes after that is the caller's share of `delete.retention.ms`. */
   readonly #oldestMs: number;
-  readonly #context: RawContext;
   readonly #pacer: Pacer;
   readonly #readers = new Map<number, KeyReader>();
   readonly #ready = new Set<KeyReader>();
   readonly #stops: (() => void)[];
-  /** Until the first response has reported them. */
+  /** Until the first update has reported them. */
   #deniedKeys: readonly string[];
   #closing: AbortController | undefined;
   #heartbeatTimer: Timer | undefined;
@@ -63,7 +53,6 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
     this.#topic = topic.name;
     this.#oldestMs = clock.monotonicMs() - valueAgeMaxMs(image, topic.name);
     this.#deniedKeys = call.deniedKeys;
-    this.#context = context;
     const numbers = request.partitions.map(({ partition }) => partition);
     const hasScope = isScoped(rightsOf(context));
     this.#pacer = hasScope ? feeds.pacers.scoped : feeds.pacers.general;
@@ -94,14 +83,17 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
     return this.#closing.signal;
   }
 
-  /** Returns the next response, or undefined if the subscription has ended. */
-  async next(): Promise<RawMessage | undefined> {
-    while (!this.#isOver && this.#readers.size > 0) {
+  get isOver(): boolean {
+    return this.#isOver || this.#readers.size === 0;
+  }
+
+  /** Returns the next update, or undefined if the subscription has ended. */
+  async next(): Promise<KeyUpdate | undefined> {
+    while (!this.isOver) {
       if (this.#failure !== undefined) throw this.#failure;
       if (this.#deniedKeys.length > 0) return this.#reportDenied();
-      if (isThrottled(this.#context)) return [];
-      const pieces = this.#ready.size > 0 ? this.#readReady() : [];
-      if (pieces.length > 0) return pieces;
+      const partitions = this.#ready.size > 0 ? this.#readReady() : [];
+      if (partitions.length > 0) return { partitions };
       if (this.#isHeartbeatDue) return this.#heartbeat();
       if (this.#ready.size > 0) await nextSlice(this.blocks.deps.upstreams.timers);
       else await this.#woken();
@@ -160,52 +152,46 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
   }
 
   /** A reader that has more schedules itself after the others. */
-  #readReady(): Uint8Array[] {
-    const pieces: Uint8Array[] = [];
+  #readReady(): PartitionUpdate[] {
+    const updates: PartitionUpdate[] = [];
     const allowance = { bytes: responseBytes, blocks: blocksPerTurn(this.selection) };
     for (const reader of this.#ready) {
       if (allowance.bytes <= 0 || allowance.blocks <= 0) break;
       this.#ready.delete(reader);
-      const before = allowance.bytes;
       const records = reader.read(allowance);
-      if (records.length > 0 || reader.isAwaited) pieces.push(...report(reader, before - allowance.bytes), ...records);
+      if (records.length > 0 || reader.isAwaited) updates.push(report(reader, records));
       if (!reader.hasEnded) continue;
-      if (reader.position > reader.reported) pieces.push(...report(reader, 0));
-      pieces.push(...failureOf(reader));
+      if (reader.position > reader.reported) updates.push(report(reader, []));
+      updates.push(...failureOf(reader));
       reader.close();
       this.#readers.delete(reader.feed.log.partition);
     }
-    return pieces;
+    return updates;
   }
 
-  #reportDenied(): Uint8Array {
-    const response = encodeDeniedKeys(this.#deniedKeys);
+  #reportDenied(): KeyUpdate {
+    const deniedKeys = this.#deniedKeys;
     this.#deniedKeys = [];
-    return response;
+    return { partitions: [], deniedKeys };
   }
 
-  #heartbeat(): Uint8Array[] {
+  #heartbeat(): KeyUpdate {
     this.#isHeartbeatDue = false;
-    const pieces = [
-      encodePartitionCount(this.blocks.deps.upstreams.image.topicByName(this.#topic)?.partitionCount ?? 0),
-    ];
-    for (const reader of this.#readers.values()) {
-      pieces.push(...(reader.position > reader.reported ? report(reader, 0) : failureOf(reader)));
-    }
-    return pieces;
+    const partitionCount = this.blocks.deps.upstreams.image.topicByName(this.#topic)?.partitionCount ?? 0;
+    const partitions = [...this.#readers.values()].flatMap((reader) =>
+      reader.position > reader.reported ? report(reader, []) : failureOf(reader),
+    );
+    return { partitions, partitionCount };
   }
 }
 
-function report(reader: KeyReader, recordBytes: number): Uint8Array[] {
+function report(reader: KeyReader, records: readonly Uint8Array[]): PartitionUpdate {
   const { feed, position } = reader;
   assert(position >= reader.reported, 'the position of a reader of keys has moved backward');
   reader.reported = position;
-  return encodeResultHead(feed.place, position, Math.max(position, feed.tail?.to ?? 0), recordBytes);
+  return { log: feed.log, place: feed.place, records, position, end: Math.max(position, feed.tail?.to ?? 0) };
 }
 
-function failureOf({ feed, failure = feed.failure }: KeyReader): readonly Uint8Array[] {
-  if (failure === undefined) return [];
-  const result = errorResult(feed.log, failure, fetchLayout);
-  const canSkip = failure instanceof UnreadableFrameError;
-  return joinAnswer([canSkip ? withResumeOffset(result, failure.resumeOffset) : result], fetchLayout);
+function failureOf({ feed, failure = feed.failure, hasEnded }: KeyReader): PartitionUpdate[] {
+  return failure === undefined ? [] : [{ log: feed.log, failure, hasEnded }];
 }

@@ -1,6 +1,7 @@
 /** What Publish, Pull and Work share: each makes several calls within one deadline, for one topic. */
 import type { TopicImage } from '@fleetmq/metadata';
 import type { RawContext } from '@fleetmq/rpc';
+import { ownCallValues } from '@fleetmq/security/gate';
 import { DomainError, whenAborted } from '@fleetmq/shared';
 import { budgetMs } from '../routing/leader-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
@@ -12,6 +13,11 @@ export function within(context: MessageContext, limitMs: number): MessageContext
   const { signal, draining, values } = context;
   const deadlineMs = Math.min(limitMs, budgetMs(context.deadlineMs, limitMs));
   return { signal, draining, values, deadlineMs, header: (name) => context.header(name) };
+}
+
+/** Returns the context for calls that the gateway makes on its own behalf. */
+export function ownContext(signal: AbortSignal): MessageContext {
+  return { signal, draining: signal, values: ownCallValues(), deadlineMs: undefined, header: () => undefined };
 }
 
 /** Returns the same context with another signal. */

@@ -55,6 +55,8 @@ export class WorkCall {
   readonly #lost = new Map<string, boolean>();
   readonly #warnings: string[] = [];
   #leaseMs = 0;
+  /** The response that has leased jobs. */
+  #leasing: Worked['leasing'];
 
   constructor(deps: WorkDeps, params: WorkParams, context: MessageContext) {
     this.#deps = deps;
@@ -98,6 +100,7 @@ export class WorkCall {
     };
     const response = await askCoordinator(this.#deps, QueueService.method.pollJobs, request, this.#context);
     this.#leaseMs = durationFromProto(response.lease, 'lease') ?? 0;
+    if (response.jobs.length > 0) this.#leasing = response;
     const cancelled = new Set(response.cancelledJobs.map(refOf));
     for (const index of response.refusedReports) {
       const report = reports[index] as Report;
@@ -202,7 +205,7 @@ export class WorkCall {
       'no longer leased to this worker, and may run twice; send extend before the lease ends',
       this.#lostRefs(false),
     );
-    return { jobs, cursor, leaseMs: this.#leaseMs, lost, warnings: this.#warnings };
+    return { jobs, leasing: this.#leasing, cursor, leaseMs: this.#leaseMs, lost, warnings: this.#warnings };
   }
 
   #lostRefs(isCancelled: boolean): string[] {

@@ -96,7 +96,7 @@ function writeHeaders(writer: WireWriter, headers: readonly RecordHeader[]): voi
   }
 }
 
-function isText(bytes: Uint8Array): boolean {
+export function isText(bytes: Uint8Array): boolean {
   try {
     utf8.decode(bytes);
     return true;

@@ -2,6 +2,7 @@
 
 import { create, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import { type Duration, timestampMs } from '@bufbuild/protobuf/wkt';
+import type { PollJobsResponse } from '@fleetmq/gen/client/queue';
 import { type Job, JobOutcome, type JobReportSchema } from '@fleetmq/gen/client/queue';
 import {
   type FailedJob,
@@ -15,7 +16,7 @@ import {
 import { WorkJobField, WorkResponseField } from '@fleetmq/gen/internal';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import { type Checksum, jobDelayHeader, jobIdHeader, jobsPerCallMax, toOffset, WireWriter } from '@fleetmq/shared';
-import { jobProgressBytesMax, longJobDelayMaxMs, scopedIdHeader } from '@fleetmq/shared/internal';
+import { jobProgressBytesMax, longJobDelayMaxMs, scopedIdHeader, streamKeyOf } from '@fleetmq/shared/internal';
 import { invalid } from '../../domain/messages/publish.ts';
 import { type ListedJob, type Outcome, type Report, refOf, type WorkCursor } from '../../domain/messages/work.ts';
 import { decodeRequest } from '../decode-request.ts';
@@ -32,6 +33,8 @@ export interface WorkParams extends Pick<WorkRequest, 'queue' | 'extend' | 'leav
 
 export interface Worked {
   readonly jobs: readonly Job[];
+  /** What the jobs share. */
+  readonly leasing?: Pick<PollJobsResponse, 'run' | 'streamTopic' | 'queueTopicId'> | undefined;
   readonly cursor: WorkCursor | undefined;
   readonly leaseMs: number;
   readonly lost: readonly { readonly ref: string; readonly cancelled: boolean }[];
@@ -147,11 +150,11 @@ export function encodeWorked(worked: Worked, asText: boolean, checksum: Checksum
     warnings: [...warnings],
   });
   const writer = new WireWriter(jobs.reduce((size, { record }) => size + (record?.value?.length ?? 0) + 128, 0));
-  for (const job of jobs) writeJob(writer, job, asText);
+  for (const job of jobs) writeJob(writer, job, worked.leasing, asText);
   return [writer.finish(), toBinary(WorkResponseSchema, rest)];
 }
 
-function writeJob(writer: WireWriter, job: Job, asText: boolean): void {
+function writeJob(writer: WireWriter, job: Job, leasing: Worked['leasing'], asText: boolean): void {
   const { partition, record, addTime } = job;
   const headers = record?.headers ?? [];
   const message = {
@@ -165,6 +168,15 @@ function writeJob(writer: WireWriter, job: Job, asText: boolean): void {
   writeMessageFields(writer, message, { partition, asText });
   writer.textField(WorkJobField.ref, refOf(job));
   writer.textField(WorkJobField.jobId, decoder.decode(headers.findLast(({ key }) => key === jobIdHeader)?.value));
+  const run = Number(leasing?.run ?? 0);
+  writer.varintField(WorkJobField.run, run);
+  if (leasing?.streamTopic) {
+    writer.textField(WorkJobField.streamTopic, leasing.streamTopic);
+    writer.textField(
+      WorkJobField.streamKey,
+      streamKeyOf(leasing.queueTopicId, { partition, offset: message.offset }, run),
+    );
+  }
   writer.varintField(WorkJobField.attempt, job.attempt).textField(WorkJobField.lastError, job.error).endMessage(start);
 }
 

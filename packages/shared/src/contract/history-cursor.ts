@@ -1,5 +1,4 @@
 /** A position between two pages of a topic's history: the topic's ID and an offset in each partition, as text that fits in a URL. */
-import type { Cut } from './cut.ts';
 
 /** From `client.history()`. Treat it as opaque. It stays valid for as long as the topic exists. */
 export type HistoryCursor = `h1.${string}`;
@@ -8,7 +7,7 @@ export interface HistoryPosition {
   readonly topicId: string;
   /** For partitions 0, 1 and so on. Partitions that were added later have only newer records. */
   readonly offsets: readonly number[];
-  /** Present if a time does not fall between two offsets: that time, and the end of each partition's `Cut`. */
+  /** Present if a time does not fall between two offsets: that time, and the end of each partition's overlap. */
   readonly overlap?: { readonly timeMs: number; readonly ends: readonly number[] } | undefined;
 }
 
@@ -25,9 +24,4 @@ export function decodeHistoryCursor(cursor: HistoryCursor): HistoryPosition {
   const [, topicId = '', ...offsets] = head.split('.');
   const [timeMs, ...ends] = tail?.split('.').map(Number) ?? [];
   return { topicId, offsets: offsets.map(Number), ...(timeMs !== undefined && { overlap: { timeMs, ends } }) };
-}
-
-export function cutIn({ offsets, overlap }: HistoryPosition, partition: number): Cut {
-  const start = offsets[partition] ?? 0;
-  return { start, end: overlap?.ends[partition] ?? start, timeMs: overlap?.timeMs ?? 0 };
 }

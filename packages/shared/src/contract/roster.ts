@@ -2,7 +2,6 @@
  * Decides who is present from the tabs' heartbeats. All its times are the servers', and a heartbeat has only durations, so no device's
  * clock matters. A heartbeat can affect only its own subject, however it was made. Pure.
  */
-import type { PresenceMember } from './presence-types.ts';
 
 /** The JSON in a record. Its durations count from the record's append. */
 export interface Heartbeat {
@@ -15,6 +14,8 @@ export interface Heartbeat {
   /** How long ago the state was set, and how much longer it lasts. */
   readonly ageMs: number;
   readonly forMs?: number;
+  /** The gateway that has written it for a page's Watch. */
+  readonly gateway?: string;
 }
 
 export interface StoredHeartbeat {
@@ -25,7 +26,14 @@ export interface StoredHeartbeat {
   readonly timeMs: number;
 }
 
-interface Tab extends Omit<StoredHeartbeat, 'text'>, Pick<Heartbeat, 'sequence' | 'state'> {
+export interface RosterMember<State> {
+  readonly subject: string;
+  readonly state: State | undefined;
+}
+
+/** A tab's latest heartbeat. */
+export interface RosterTab extends Omit<StoredHeartbeat, 'text'> {
+  readonly heartbeat: Heartbeat;
   readonly untilMs: number;
   readonly setAtMs: number;
   readonly stateUntilMs: number;
@@ -33,25 +41,32 @@ interface Tab extends Omit<StoredHeartbeat, 'text'>, Pick<Heartbeat, 'sequence' 
 
 /** A browser runs a hidden tab's timers once a minute, so this allows for one missed heartbeat there. */
 export const ttlMaxMs = 150_000;
+export const visibleTtlMs = 50_000;
+export const presenceHeartbeatMs = 20_000;
 export const stateLengthMax = 1_000;
 const tabsMax = 32;
 
 export class Roster<State> {
-  readonly #subjects = new Map<string, Map<string, Tab>>();
+  readonly #subjects = new Map<string, Map<string, RosterTab>>();
 
-  /** Ignores a record that is not a heartbeat. */
-  add({ text, ...stored }: StoredHeartbeat): void {
+  /** Returns undefined if it ignores the record, which is outdated or is not a heartbeat. */
+  add({ text, ...stored }: StoredHeartbeat): RosterTab | undefined {
     const heartbeat = parseHeartbeat(text);
-    if (heartbeat === undefined) return;
-    const { tab, sequence, state, ttlMs, ageMs, forMs = ttlMs } = heartbeat;
+    if (heartbeat === undefined) return undefined;
+    const { tab, sequence, ttlMs, ageMs, forMs = ttlMs } = heartbeat;
     const { subject, timeMs } = stored;
-    const tabs = this.#subjects.get(subject) ?? new Map<string, Tab>();
-    if (sequence <= (tabs.get(tab)?.sequence ?? -1)) return;
+    const tabs = this.#subjects.get(subject) ?? new Map<string, RosterTab>();
+    if (sequence <= (tabs.get(tab)?.heartbeat.sequence ?? -1)) return undefined;
     const untilMs = timeMs + Math.min(ttlMs, ttlMaxMs);
     tabs.delete(tab);
-    tabs.set(tab, { ...stored, sequence, state, untilMs, setAtMs: timeMs - ageMs, stateUntilMs: timeMs + forMs });
+    tabs.set(tab, { ...stored, heartbeat, untilMs, setAtMs: timeMs - ageMs, stateUntilMs: timeMs + forMs });
     for (const oldest of [...tabs.keys()].slice(0, -tabsMax)) tabs.delete(oldest);
     this.#subjects.set(subject, tabs);
+    return tabs.get(tab);
+  }
+
+  tabOf(subject: string, tab: string): RosterTab | undefined {
+    return this.#subjects.get(subject)?.get(tab);
   }
 
   remove(isRemoved: (tab: Omit<StoredHeartbeat, 'text'>) => boolean): void {
@@ -62,14 +77,16 @@ export class Roster<State> {
   }
 
   /** Returns who is present, and until when that holds without another heartbeat. */
-  at(nowMs: number): { readonly members: PresenceMember<State>[]; readonly untilMs: number } {
+  at(nowMs: number): { readonly members: RosterMember<State>[]; readonly untilMs: number } {
     this.remove(({ timeMs }) => timeMs + ttlMaxMs <= nowMs);
-    const members: PresenceMember<State>[] = [];
+    const members: RosterMember<State>[] = [];
     let untilMs = nowMs + ttlMaxMs;
     for (const [subject, tabs] of this.#subjects) {
       const present = [...tabs.values()].filter((tab) => tab.untilMs > nowMs).sort((a, b) => b.setAtMs - a.setAtMs);
-      const latest = present.find(({ state, stateUntilMs }) => state !== undefined && stateUntilMs > nowMs);
-      if (present.length > 0) members.push({ subject, state: latest?.state as State | undefined });
+      const latest = present.find(
+        ({ heartbeat, stateUntilMs }) => heartbeat.state !== undefined && stateUntilMs > nowMs,
+      );
+      if (present.length > 0) members.push({ subject, state: latest?.heartbeat.state as State | undefined });
       untilMs = Math.min(untilMs, latest?.stateUntilMs ?? untilMs, ...present.map((tab) => tab.untilMs));
     }
     return { members: members.sort((a, b) => (a.subject < b.subject ? -1 : 1)), untilMs };

@@ -1,0 +1,33 @@
+/** What views and presences need of their client. The full client and the page's client each have their own way to the gateway. */
+import type { ClientPorts } from '../rpc/ports.ts';
+import type { OwnState, PresenceSnapshot, PresenceTarget } from './presence-types.ts';
+import type { Run } from './run.ts';
+import type { ViewRun } from './view-run.ts';
+import type { ViewOptions, ViewSnapshot } from './view-types.ts';
+
+export interface PresenceRunner {
+  /** Call it after the tab's own state has changed. */
+  wake(): void;
+  /** Resolves once the run's signal has aborted and it has cleaned up. */
+  follow(): Promise<void>;
+}
+
+/** Both throw INVALID_REQUEST for an invalid option. */
+export interface Runners {
+  view<Value>(options: ViewOptions<Value>, run: Run<ViewSnapshot<Value>>): ViewRun<Value>;
+  presence<State>(
+    target: PresenceTarget,
+    own: () => OwnState | undefined,
+    run: Run<PresenceSnapshot<State>>,
+  ): PresenceRunner;
+}
+
+export interface LiveDeps {
+  readonly ports: ClientPorts;
+  /** The end user of the client's latest token, if it is known. */
+  readonly subject: () => string | undefined;
+  /** Keeps trying to download the code, and calls `onMissing` if that seems to be gone. */
+  readonly load: (signal: AbortSignal, onMissing: (error: unknown) => void) => Promise<Runners>;
+  /** Makes the client close this before it disconnects. Returns the function that undoes that. */
+  readonly own: (close: () => Promise<void>) => () => void;
+}

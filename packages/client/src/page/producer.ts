@@ -1,0 +1,68 @@
+/** A page's producer, and the options that its messages and jobs share. */
+import type { Message } from '@fleetmq/gen/fleetmq/v1/fleetmq';
+import { boundsRules, type CallBounds } from '../options/call-bounds.ts';
+import { checkStrictly, is, isPlainObject, type Rules, timerMsMax } from '../options/check-options.ts';
+import { cancelled } from '../rpc/errors.ts';
+import { ambientPorts } from '../rpc/ports.ts';
+import { withDeadline } from '../rpc/retry.ts';
+import { plainSerde, type Serde } from '../values/serde.ts';
+import { type Json, toBase64 } from './json.ts';
+import type { PageReceipt, Sender } from './sender.ts';
+
+/** `timeoutMs` and `signal` end only your wait. The client keeps trying to write for up to 90 s. */
+export interface PageSendOptions extends CallBounds {
+  readonly key?: string | undefined;
+  readonly headers?: Readonly<Record<string, string>> | undefined;
+}
+
+export const invalid = { code: 'INVALID_REQUEST' } as const;
+export const codecRule = is.objectWith('a codec, such as codec.json()', 'encode', 'decode');
+export const sendRules: Rules<PageSendOptions> = {
+  ...boundsRules,
+  key: is.rule('a string that is not empty', (key) => is.string.accepts(key) && key !== ''),
+  headers: is.rule(
+    'an object of strings',
+    (headers) => isPlainObject(Object(headers)) && Object.values(Object(headers)).every(is.string.accepts),
+  ),
+};
+
+export class PageProducer<Value> {
+  readonly #serde: Serde<Value>;
+  readonly #sender: Sender;
+
+  constructor(options: { readonly value?: Serde<Value> | undefined }, sender: Sender) {
+    this.#serde =
+      checkStrictly('producer()', options, { value: codecRule }).value ??
+      (plainSerde as Serde<unknown> as Serde<Value>);
+    this.#sender = sender;
+  }
+
+  /**
+   * Sends a message, or a tombstone for `null`, and resolves once it is stored. A page's messages to one topic stay in order, and
+   * retries never duplicate them.
+   *
+   * @throws Any error with `outcomeUnknown` if the message may have been stored.
+   */
+  async send(topic: string, value: Value | null, options: PageSendOptions = {}): Promise<PageReceipt> {
+    const checked = checkStrictly('send()', options, sendRules, invalid);
+    return await send(this.#sender, topic, value === null ? undefined : this.#serde.encode(value), checked);
+  }
+}
+
+export function send(
+  sender: Sender,
+  topic: string,
+  value: Uint8Array | undefined,
+  { key, headers, timeoutMs, signal }: PageSendOptions,
+  job?: Json<Message>,
+): Promise<PageReceipt> {
+  if (signal?.aborted) throw cancelled(signal.reason);
+  const message = {
+    ...job,
+    key,
+    headers: { ...headers },
+    ...(value ? { data: toBase64(value) } : { tombstone: true }),
+  };
+  const bounds = { timeoutMs: timeoutMs && Math.min(timeoutMs, timerMsMax), signal };
+  return withDeadline(sender.send(topic, message), 'the write', ambientPorts.timers, bounds);
+}

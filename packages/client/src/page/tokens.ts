@@ -1,0 +1,120 @@
+/**
+ * Holds a page's token, and decides when to call the token function. At most one renewal is in flight. There is no timer: a token is
+ * renewed at its first use in the last third of its lifetime, or when the gateway has refused it or ended a stream with it.
+ */
+import type { WhoAmIResponse } from '@fleetmq/gen/client/auth';
+import { type DomainError, isDomainError } from '@fleetmq/shared';
+import type { TokenAuth, TokenProvider } from '../auth/options.ts';
+import { asRetriable, otherUser, SecretFunctionError, toDomainError } from '../rpc/errors.ts';
+import { ambientPorts } from '../rpc/ports.ts';
+import { sleep, withDeadline } from '../rpc/retry.ts';
+import { withSignal } from '../rpc/signals.ts';
+import type { Json } from './json.ts';
+import type { Transport } from './transport.ts';
+
+export interface Token {
+  /** Undefined without `auth`. */
+  readonly value: string | undefined;
+  /** Known only for a token function's tokens. */
+  readonly subject?: string;
+  /** On the wall clock, which keeps running while the device sleeps. */
+  readonly freshUntilMs: number;
+}
+
+export const whoAmI = 'rustmq.client.AuthService/WhoAmI';
+/** The token function is called at most this often, however many calls are denied. */
+const gapMs = 500;
+
+export class Tokens {
+  subject: string | undefined;
+  /** How many renewals have started. */
+  count = 0;
+  readonly #provider: TokenProvider | undefined;
+  readonly #onlySubject: string | undefined;
+  readonly #transport: Transport;
+  readonly #timeoutMs: number;
+  #token: Token | undefined;
+  #renewal: Promise<Token> | undefined;
+  #renewedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(auth: TokenAuth | undefined, transport: Transport, timeoutMs: number) {
+    this.#onlySubject = auth?.onlySubject;
+    this.#transport = transport;
+    this.#timeoutMs = timeoutMs;
+    if (typeof auth?.token === 'function') this.#provider = auth.token;
+    else this.#token = { value: auth?.token, freshUntilMs: Number.POSITIVE_INFINITY };
+  }
+
+  get canRenew(): boolean {
+    return this.#provider !== undefined;
+  }
+
+  async get(): Promise<Token> {
+    const token = this.#token;
+    if (token === undefined) return await this.#renew();
+    // If this fails, the call that the gateway refuses gets the error.
+    if (Date.now() >= token.freshUntilMs) this.#renew().catch(() => undefined);
+    return token;
+  }
+
+  /** Waits for a token that was requested after `count` was read. */
+  async renewSince(count: number): Promise<void> {
+    await this.#renewal?.catch(() => undefined);
+    if (this.count === count || this.#renewal !== undefined) await this.#renew();
+  }
+
+  /** Takes what a call with this token threw, and returns the error for its caller. */
+  explain(token: Token | undefined, thrown: unknown): DomainError {
+    const error = toDomainError(thrown);
+    if (token === undefined || error.code !== 'UNAUTHENTICATED' || !this.canRenew) return error;
+    if (token === this.#token) this.#token = undefined;
+    return asRetriable(error);
+  }
+
+  #renew(): Promise<Token> {
+    this.#renewal ??= withSignal([this.#transport.closing.signal], (signal) =>
+      withDeadline(this.#obtain(signal), 'auth.token()', ambientPorts.timers, { timeoutMs: this.#timeoutMs, signal }),
+    )
+      .catch((error: DomainError) => {
+        if (this.#token === undefined && error.retriable) this.#transport.noteFailure();
+        throw error;
+      })
+      .finally(() => {
+        this.#renewal = undefined;
+      });
+    return this.#renewal;
+  }
+
+  async #obtain(signal: AbortSignal): Promise<Token> {
+    const { clock, timers } = ambientPorts;
+    const waitMs = this.#renewedAtMs + gapMs - clock.monotonicMs();
+    if (waitMs > 0) await sleep(waitMs, timers, signal);
+    this.#renewedAtMs = clock.monotonicMs();
+    this.count++;
+    const hadToken = this.subject !== undefined;
+    const value = await this.#provide(signal, hadToken);
+    const identity = await this.#transport
+      .unary<Json<WhoAmIResponse>>({ method: whoAmI, body: {}, token: value, signal })
+      .catch((error: DomainError) => Promise.reject(hadToken ? asRetriable(error) : error));
+    const { subject = '', expiresIn = 'Infinity' } = identity;
+    if (this.#onlySubject !== undefined && subject !== this.#onlySubject) {
+      this.#token = undefined;
+      throw otherUser(this.#onlySubject);
+    }
+    this.subject = subject;
+    this.#token = { value, subject, freshUntilMs: Date.now() + (Number.parseFloat(expiresIn) * 1000 * 2) / 3 };
+    return this.#token;
+  }
+
+  /** A DomainError from the function passes unchanged, which lets the application end the retries. */
+  async #provide(signal: AbortSignal, retriable: boolean): Promise<string> {
+    try {
+      const value = await this.#provider?.({ signal });
+      if (typeof value === 'string' && /^[!-~]+$/.test(value)) return value;
+      throw new Error('its result is not a token');
+    } catch (cause) {
+      if (isDomainError(cause)) throw cause;
+      throw new SecretFunctionError('UNAUTHENTICATED', `auth.token() failed: ${cause}`, { retriable, cause });
+    }
+  }
+}

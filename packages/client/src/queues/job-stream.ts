@@ -1,0 +1,69 @@
+/** Turns the updates of a job's feed into the events of `queue.stream`, for both clients. */
+import { checkArgument } from '../options/call-bounds.ts';
+import { is } from '../options/check-options.ts';
+import type { Serde } from '../values/serde.ts';
+import { JobError, jobErrorOf } from './job-error.ts';
+
+/** A job's receipt or its `jobId`. */
+export type WatchedJob =
+  | string
+  | { readonly partition: number; readonly offset: number; readonly timestampMs?: number };
+
+interface Outcome {
+  readonly ref: string | undefined;
+  readonly state: JobError['state'];
+  readonly result: Uint8Array | undefined;
+  readonly error: string;
+  readonly addedAtMs: number;
+}
+
+/** What `queue.stream` yields. After `restart`, the job runs again, so discard the earlier chunks. `result` is the last event. */
+export type JobStreamEvent<Chunk = string, Result = unknown> =
+  | { readonly type: 'chunk'; readonly chunk: Chunk }
+  | { readonly type: 'restart' }
+  | { readonly type: 'result'; readonly result: Result };
+
+export interface JobUpdate {
+  readonly isReset: boolean;
+  readonly chunks: readonly Uint8Array[];
+  /** Present in the last update. It returns the encoded result, or throws JobError. */
+  readonly result?: (() => Uint8Array) | undefined;
+}
+
+export async function* eventsOf<Chunk, Result>(
+  updates: AsyncIterable<JobUpdate>,
+  serdes: { readonly chunk: Serde<Chunk>; readonly result: Serde<Result> },
+): AsyncGenerator<JobStreamEvent<Chunk, Result>, void> {
+  for await (const { isReset, chunks, result } of updates) {
+    if (isReset) yield { type: 'restart' };
+    for (const chunk of chunks) yield { type: 'chunk', chunk: serdes.chunk.decode(chunk) };
+    if (result === undefined) continue;
+    yield { type: 'result', result: serdes.result.decode(result()) };
+    return;
+  }
+}
+
+/** Returns the fields that name the job in a request. Throws INVALID_REQUEST. */
+export function queryOf(job: WatchedJob): { readonly ref: string; readonly jobId: string } {
+  checkArgument(
+    'job',
+    job,
+    is.rule('a receipt or a jobId', () => typeof job === 'string' || Number.isInteger(job?.offset)),
+  );
+  return typeof job === 'string' ? { ref: '', jobId: job } : { ref: `${job.partition}:${job.offset}`, jobId: '' };
+}
+
+/** Throws JobError if the job has no result. */
+export function resultOf(
+  queue: string,
+  job: WatchedJob,
+  { ref, state, result, error, addedAtMs }: Outcome,
+): Uint8Array {
+  const asked = queryOf(job);
+  // A consumed record also has a `timestampMs`, but that is its producer's.
+  const receiptMs = typeof job === 'string' || 'value' in job ? 0 : job.timestampMs;
+  if (ref === asked.ref && receiptMs && addedAtMs > receiptMs)
+    throw new JobError('unknown', `queue ${queue} was recreated or restored without this job`);
+  if (result !== undefined) return result;
+  throw jobErrorOf(`job ${asked.ref || asked.jobId} of queue ${queue}`, state, error);
+}

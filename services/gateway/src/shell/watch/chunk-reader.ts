@@ -1,0 +1,108 @@
+/**
+ * Reads the chunks of one job from its queue's stream topic. The caller must have been allowed to read the job.
+ *
+ * A worker reports a job's outcome only after its chunks are stored, so reading to the topic's end after that gets them all.
+ */
+import type { Job } from '@fleetmq/gen/client/queue';
+import { effectiveQueueConfig, type TopicImage } from '@fleetmq/metadata';
+import { DomainError, topicReplaced, whenAborted } from '@fleetmq/shared';
+import { chunkIndexHeader, streamPrefixOf } from '@fleetmq/shared/internal';
+import { refOf } from '../../domain/messages/work.ts';
+import type { ChunkOrder, StreamRecord } from '../../domain/watch/chunk-order.ts';
+import type { ChunkCursor } from '../../domain/watch/feeds.ts';
+import { encodeChunkCursor } from '../../wire/watch/cursors.ts';
+import { encodeDetails, type PlacedMessage, type Update } from '../../wire/watch/responses.ts';
+import { findEnds, findRanges, logsOf } from '../follow/log-reads.ts';
+import { ownKeyRead } from '../keys/key-calls.ts';
+import { findTopic } from '../messages/calls.ts';
+import type { FeedCall } from './feed-call.ts';
+import { followKeys } from './follow-keys.ts';
+
+const decoder = new TextDecoder();
+
+export class ChunkReader {
+  readonly #call: FeedCall;
+  readonly #queue: TopicImage;
+  readonly #job: ChunkCursor['job'];
+  readonly #order: ChunkOrder;
+  readonly #prefix: string;
+  #topicId = '';
+  #offsets: number[] = [];
+  #sentCursor = '';
+
+  constructor(call: FeedCall, queue: TopicImage, { partition, offset }: Job, order: ChunkOrder) {
+    this.#call = call;
+    this.#queue = queue;
+    this.#job = { partition, offset: Number(offset) };
+    this.#order = order;
+    this.#prefix = streamPrefixOf(queue.topicId, this.#job);
+  }
+
+  /** Yields the chunks until the job has ended, and returns the result of `awaitEnd`. */
+  async *read<End>(from: ChunkCursor | undefined, awaitEnd: () => Promise<End>): AsyncGenerator<Update, End> {
+    const { node, context, limited } = this.#call;
+    await this.#start(from);
+    const running = new AbortController();
+    const stop = (): void => running.abort('ended');
+    const stopListening = whenAborted(context.signal, stop);
+    const end = awaitEnd();
+    void end.then(stop, stop).then(stopListening);
+    yield* this.#follow(running.signal);
+    const outcome = await end;
+    const topic = await this.#findTopic();
+    yield* this.#follow(context.signal, await limited(({ signal }) => findEnds(node.upstreams, topic, signal)));
+    return outcome;
+  }
+
+  async #start(from: ChunkCursor | undefined): Promise<void> {
+    const { node, limited } = this.#call;
+    const position = from !== undefined && refOf(from.job) === refOf(this.#job) ? from.position : undefined;
+    this.#topicId = position?.topicId ?? '';
+    const topic = await this.#findTopic();
+    const ranges = await limited(({ signal }) => findRanges(node.upstreams, logsOf(topic), signal));
+    this.#topicId = topic.topicId;
+    // If retention has deleted any of this job's chunks, their numbers show that.
+    this.#offsets = ranges.map(({ start }, partition) => Math.max(start, position?.offsets[partition] ?? 0));
+  }
+
+  async *#follow(signal: AbortSignal, ends?: readonly number[]): AsyncGenerator<Update> {
+    const selection = { keys: new Set<string>(), prefixes: [this.#prefix] };
+    const admit = async () => ownKeyRead(await this.#findTopic(), selection, signal);
+    const following = { admit, offsets: this.#offsets, ...(ends && { ends }) };
+    for await (const { messages, warnings } of followKeys(this.#call.node.keys, following)) {
+      const { isReset, chunks } = this.#order.take(messages.map((message) => this.#recordOf(message)));
+      const { run, count, hasGap } = this.#order;
+      const position = { topicId: this.#topicId, offsets: this.#offsets };
+      const cursor = encodeChunkCursor({ job: this.#job, run, count, hasGap, position });
+      const details = isReset || warnings.length > 0 ? encodeDetails({ reset: isReset, warnings }) : undefined;
+      if (cursor !== this.#sentCursor || details !== undefined)
+        yield { cursor, messages: chunks, details, isNews: isReset || chunks.length > 0 };
+      this.#sentCursor = cursor;
+    }
+  }
+
+  #recordOf(message: PlacedMessage): PlacedMessage & StreamRecord {
+    const { key, value, headers } = message.record;
+    const run = Number(decoder.decode(key).slice(this.#prefix.length));
+    const index = headers.findLast((header) => header.key === chunkIndexHeader)?.value;
+    const isValid = Number.isSafeInteger(run) && run > 0;
+    return {
+      ...message,
+      run: isValid ? run : -1,
+      isChunk: value !== undefined,
+      index: index && Number(decoder.decode(index)),
+    };
+  }
+
+  async #findTopic(): Promise<TopicImage> {
+    const { upstreams } = this.#call.node;
+    const name = effectiveQueueConfig(this.#queue).streamTopic;
+    if (!name) {
+      const text = `the queue ${this.#queue.name} has no stream: create a topic, and name it in the queue's streamTopic`;
+      throw new DomainError('INVALID_CONFIG', text);
+    }
+    const topic = await findTopic(upstreams, name);
+    if (this.#topicId !== '' && topic.topicId !== this.#topicId) throw topicReplaced(name);
+    return topic;
+  }
+}

@@ -1,0 +1,78 @@
+/**
+ * Follows some keys for as long as its caller reads. Where a client of SubscribeKeys would subscribe again, this does: after the
+ * maximum age, a change of memberships, new partitions or a corrupt batch. Each time, the caller is authorized again.
+ */
+import { UnreadableFrameError } from '@fleetmq/record';
+import { DomainError } from '@fleetmq/shared';
+import { fromLatin1, nextSlice } from '@fleetmq/shared/internal';
+import { heartbeatMs, type KeyRead, type KeyUpdate, maxAgeMs } from '../../wire/keys.ts';
+import { addFrame, type Entries } from '../../wire/watch/responses.ts';
+import type { KeyCall } from '../keys/key-calls.ts';
+import type { KeyFeeds } from '../keys/key-feeds.ts';
+import { KeySubscription } from '../keys/key-subscription.ts';
+
+export interface Following {
+  /** Authorizes a subscription to this many partitions. The signal of its context ends the reading. */
+  readonly admit: (partitionCount: number) => KeyCall<KeyRead> | Promise<KeyCall<KeyRead>>;
+  /** By partition. They move past each step before it is yielded. */
+  readonly offsets: number[];
+  /** Ends the reading once it has reached these offsets. */
+  readonly ends?: readonly number[];
+}
+
+export interface Step extends Entries {
+  readonly deniedKeys: readonly string[];
+  readonly warnings: string[];
+  lag: number;
+}
+
+const decoder = new TextDecoder();
+
+/** Yields a first step at once, and one for each heartbeat. */
+export async function* followKeys(keys: KeyFeeds, { admit, offsets, ends }: Following): AsyncGenerator<Step> {
+  const isDone = (): boolean => ends?.every((end, partition) => (offsets[partition] ?? 0) >= end) === true;
+  while (!isDone()) {
+    const call = await admit(offsets.length);
+    if (call.context.signal.aborted) return;
+    // A new partition has only newer records.
+    while (offsets.length < call.topic.partitionCount) offsets.push(0);
+    const partitions = offsets.map((offset, partition) => ({
+      partition,
+      offset,
+      awaitedOffset: ends?.[partition] ?? 0,
+    }));
+    const request = { ...call.request, partitions, heartbeatMs: heartbeatMs.max, maxAgeMs };
+    using subscription = new KeySubscription(keys, { ...call, request });
+    for (let update = await subscription.next(); update !== undefined; update = await subscription.next()) {
+      yield stepOf(update, offsets);
+      if (isDone() || needsNewSubscription(update, offsets)) break;
+    }
+    if (call.context.signal.aborted) return;
+    await nextSlice(keys.upstreams.timers);
+  }
+}
+
+function stepOf({ partitions, deniedKeys = [] }: KeyUpdate, offsets: number[]): Step {
+  const denied = deniedKeys.map((key) => decoder.decode(fromLatin1(key)));
+  const step: Step = { messages: [], erasures: [], deniedKeys: denied, warnings: [], lag: 0 };
+  for (const update of partitions) {
+    const { topic, partition } = update.log;
+    if (!('failure' in update)) {
+      for (const frame of update.records) addFrame(step, partition, frame);
+      offsets[partition] = update.position;
+      step.lag = Math.max(step.lag, update.end - update.position);
+      continue;
+    }
+    const { failure, hasEnded } = update;
+    const text = `partition ${partition} of ${topic}: ${failure.message}`;
+    const canSkip = hasEnded && failure instanceof UnreadableFrameError;
+    if (hasEnded && !canSkip) throw new DomainError(failure.code, text, { cause: failure });
+    if (canSkip) offsets[partition] = failure.resumeOffset;
+    step.warnings.push(canSkip ? `${text}; skipped to offset ${failure.resumeOffset}` : text);
+  }
+  return step;
+}
+
+function needsNewSubscription({ partitions, partitionCount = 0 }: KeyUpdate, offsets: readonly number[]): boolean {
+  return partitionCount > offsets.length || partitions.some((update) => 'failure' in update && update.hasEnded);
+}

@@ -1,0 +1,95 @@
+/** Serves a Watch's feed of messages, and History, with the rules and subscriptions of KeyService. */
+import { requireKeyedTopic } from '@fleetmq/security/gate/internal';
+import { hasKeys } from '@fleetmq/security/internal';
+import { encodeHistoryCursor } from '@fleetmq/shared/internal';
+import type { MessageFeed } from '../../domain/watch/feeds.ts';
+import { fetchBounds } from '../../wire/fetch.ts';
+import { everyKey, type HistoryPage, type HistoryRequest, type KeyRead } from '../../wire/keys.ts';
+import { olderOf } from '../../wire/watch/cursors.ts';
+import { encodeDetails, erasureToProto, messagesOf, type Update } from '../../wire/watch/responses.ts';
+import { findEnds } from '../follow/log-reads.ts';
+import { findLast, readHistory } from '../keys/history.ts';
+import { admitKeyRead, type KeyCall } from '../keys/key-calls.ts';
+import { findTopic, type MessageContext } from '../messages/calls.ts';
+import type { GatewayNode } from '../node.ts';
+import type { FeedCall } from './feed-call.ts';
+import { followKeys, type Step } from './follow-keys.ts';
+
+interface Start {
+  readonly topicId: string;
+  readonly offsets: readonly number[];
+  readonly page?: HistoryPage;
+  readonly warnings?: string[];
+}
+
+export async function* watchMessages(
+  call: FeedCall,
+  feed: MessageFeed,
+  skipsDeniedKeys: boolean,
+): AsyncGenerator<Update> {
+  const { node, context, clientId } = call;
+  const { topic, selection = everyKey } = feed;
+  const read = { clientId, topic, topicId: '', selection, partitions: [], skipsDeniedKeys };
+  const start: Start =
+    feed.from ??
+    (await call.limited(async (limited) => findStart(node, await admitKeyRead(node, read, limited), feed)));
+  const { topicId, page, warnings = [] } = start;
+  const offsets = [...start.offsets];
+  let sentCursor = '';
+  if (feed.from === undefined) {
+    sentCursor = encodeHistoryCursor(start);
+    const details = encodeDetails({ older: page ? olderOf(page) : '', warnings });
+    yield { cursor: sentCursor, messages: page ? messagesOf(page) : [], details, isNews: true };
+  }
+  const admit = (length: number): Promise<KeyCall<KeyRead>> => {
+    const partitions = Array.from({ length }, (_, partition) => ({ partition }));
+    return admitKeyRead(node, { ...read, topicId, partitions }, context);
+  };
+  for await (const step of followKeys(node.keys, { admit, offsets })) {
+    const cursor = encodeHistoryCursor({ topicId, offsets });
+    const { messages, erasures, deniedKeys, lag } = step;
+    const details = detailsOf(step);
+    // A warning comes again with each call, so it must not end a long poll.
+    const isNews = messages.length + erasures.length + deniedKeys.length > 0;
+    if (cursor !== sentCursor || details !== undefined) yield { cursor, messages, lag, details, isNews };
+    sentCursor = cursor;
+  }
+}
+
+export async function readMessageHistory(
+  node: GatewayNode,
+  request: HistoryRequest,
+  context: MessageContext,
+  bytesMax: number,
+): Promise<HistoryPage> {
+  if (hasKeys(request.selection))
+    return await readHistory(node.keys, await admitKeyRead(node, request, context), bytesMax);
+  requireKeyedTopic(context, request.topic);
+  const topic = await findTopic(node.upstreams, request.topic);
+  const endOffsets = await findEnds(node.upstreams, topic, context.signal);
+  return { topic, records: [], startOffsets: [], endOffsets, hasOlder: false, unfinished: [] };
+}
+
+async function findStart(node: GatewayNode, call: KeyCall<KeyRead>, { selection, last }: MessageFeed): Promise<Start> {
+  const { topic, context } = call;
+  const { topicId, partitionCount } = topic;
+  if (last === 0) return { topicId, offsets: await findEnds(node.upstreams, topic, context.signal) };
+  if (selection !== undefined) {
+    const request = { ...call.request, limit: last, isPerKey: false, endOffsets: [], unfinished: [] };
+    const page = await readHistory(node.keys, { ...call, request }, fetchBounds.bytesDefault);
+    return { topicId, offsets: page.endOffsets, page };
+  }
+  const partitions = Array.from({ length: partitionCount }, (_, partition) => ({ partition }));
+  const request = { ...call.request, partitions, hasSelection: false, count: last, endOffsets: [] };
+  const { offsets, isPartial } = await findLast(node.keys, { ...call, request }, node.config.keys['search-records']);
+  return {
+    topicId,
+    offsets,
+    warnings: isPartial ? ['older messages were not searched (see keys.search-records)'] : [],
+  };
+}
+
+function detailsOf({ erasures, deniedKeys, warnings }: Step): Uint8Array | undefined {
+  if (erasures.length + deniedKeys.length + warnings.length === 0) return undefined;
+  return encodeDetails({ erasures: erasures.map(erasureToProto), deniedKeys: [...deniedKeys], warnings });
+}

@@ -1,0 +1,131 @@
+/**
+ * Serves a Watch's feed of a room, and SetPresence. Watching needs READ on the room's key, and entering needs WRITE too. Both are
+ * checked again whenever the caller's membership may have changed.
+ */
+import type { TopicImage } from '@fleetmq/metadata';
+import { rightsOf } from '@fleetmq/security/gate';
+import { endUserOf } from '@fleetmq/security/gate/internal';
+import { randomId } from '@fleetmq/shared';
+import { type Heartbeat, nextSlice } from '@fleetmq/shared/internal';
+import { invalid } from '../../domain/messages/publish.ts';
+import type { RoomFeed, TabState } from '../../domain/watch/feeds.ts';
+import { changeOf, Seat } from '../../domain/watch/seat.ts';
+import type { PresenceChange } from '../../wire/watch/requests.ts';
+import type { Update } from '../../wire/watch/responses.ts';
+import { publishAs } from '../end-users/writes.ts';
+import { admitKeyRead, quotaClientOf } from '../keys/key-calls.ts';
+import { type MessageContext, withSignal } from '../messages/calls.ts';
+import { publish } from '../messages/publish.ts';
+import type { GatewayNode } from '../node.ts';
+import type { FeedCall } from './feed-call.ts';
+import { type Listing, type Room, seatKeyOf, selectionOfRoom } from './room.ts';
+import { heartbeatMessage } from './rooms.ts';
+
+/** About the size of a stored heartbeat, which entering a room costs of the caller's quota. */
+const heartbeatBytes = 200;
+
+export async function* watchRoom(call: FeedCall, feed: RoomFeed): AsyncGenerator<Update> {
+  const { node, context } = call;
+  const { signal } = context;
+  const tab = feed.enter && {
+    ...withSubject(feed.enter, context),
+    id: feed.enter.id || randomId(node.ports.random).slice(0, 12),
+  };
+  let sentCursor = feed.cursor;
+  let hasStarted = false;
+  while (!signal.aborted) {
+    using held = new DisposableStack();
+    let hasLapsed = false;
+    let room: Room | undefined;
+    const topic = await admitRoom(call, feed, held, () => {
+      hasLapsed = true;
+      room?.waiters.check();
+    });
+    const opened = held.use(node.rooms.open(topic, feed.room)).room;
+    room = opened;
+    const awaitChange = async (cursor: string | undefined): Promise<Listing | undefined> => {
+      await opened.waiters.until(() => hasLapsed || opened.failure !== undefined || opened.listing?.cursor !== cursor, {
+        signal,
+      });
+      await new Promise<void>((resolve) => node.keys.pacers.scoped.run(resolve));
+      if (opened.failure !== undefined) throw opened.failure;
+      return hasLapsed || signal.aborted ? undefined : opened.listing;
+    };
+    if ((await awaitChange(undefined)) !== undefined && tab !== undefined) await enter(call, opened, tab, held);
+    for (let listing = await awaitChange(undefined); listing !== undefined; listing = await awaitChange(sentCursor)) {
+      const { cursor, previousCursor, changes, all } = listing;
+      if (cursor !== sentCursor) yield { cursor, details: previousCursor === sentCursor ? changes : all, isNews: true };
+      else if (!hasStarted) yield { cursor, isNews: false };
+      sentCursor = cursor;
+      hasStarted = true;
+    }
+    await nextSlice(node.ports.timers);
+  }
+}
+
+export async function setPresence(node: GatewayNode, change: PresenceChange, context: MessageContext): Promise<void> {
+  const tab = withSubject(change.tab, context);
+  await write(node, { ...change, tab }, changeOf(tab, node.ports.clock.wallMs()), context);
+}
+
+/** Calls `onLapse` when the caller has to be checked again. */
+async function admitRoom(
+  { node, context, clientId }: FeedCall,
+  feed: RoomFeed,
+  held: DisposableStack,
+  onLapse: () => void,
+): Promise<TopicImage> {
+  const selection = selectionOfRoom(feed.room);
+  const read = { clientId, topic: feed.topic, topicId: '', selection, partitions: [] };
+  const { topic, membership } = await admitKeyRead(node, read, context);
+  if (membership !== undefined) held.defer(membership.watch(onLapse));
+  if (feed.enter === undefined) return topic;
+  const writing = await node.memberships.check(context, 'WRITE', topic.name, selection);
+  rightsOf(context).forKeys('WRITE', topic.name, selection, writing?.granted).require('WRITE', 'topic', topic.name);
+  if (writing !== undefined) held.defer(writing.watch(onLapse));
+  return topic;
+}
+
+/** A tab that returns to this gateway within the grace period costs no write. */
+async function enter(call: FeedCall, room: Room, tab: TabState, held: DisposableStack): Promise<void> {
+  const { node, context, clientId } = call;
+  const { clock } = node.ports;
+  const key = seatKeyOf(tab.subject, tab.id);
+  let seat = room.seats.get(key);
+  if (seat === undefined) {
+    const debtMs = node.gate.quotas.charge(quotaClientOf(context, clientId), 'produceBytesPerSecond', heartbeatBytes);
+    if (debtMs > 0) await node.upstreams.pause(debtMs, context.signal);
+    const entering = new Seat(node.rooms.gatewayId, tab, room.roster.tabOf(tab.subject, tab.id), clock.wallMs());
+    const change = { clientId, topic: room.topic.name, room: room.name, tab };
+    // The write outlasts the stream, so that a tab which has entered always has a seat that makes it leave.
+    await call.limited((limited) =>
+      write(node, change, entering.next(clock.wallMs()), withSignal(limited, node.upstreams.stopped)),
+    );
+    seat = room.seats.get(key) ?? entering;
+  }
+  const taken = seat;
+  room.seats.set(key, taken);
+  taken.hold();
+  held.defer(() => taken.release(clock.wallMs()));
+}
+
+async function write(
+  node: GatewayNode,
+  change: PresenceChange,
+  heartbeat: Heartbeat,
+  context: MessageContext,
+): Promise<void> {
+  const { topic, room, tab, clientId } = change;
+  const deps = { ...node.ports, ...node };
+  const endUser = endUserOf(context);
+  const messages = [heartbeatMessage(room, heartbeat, endUser === undefined ? tab.subject : undefined)];
+  const publication = { topic, messages, idempotencyKey: '', clientId };
+  await (endUser === undefined ? publish(deps, publication, context) : publishAs(deps, endUser, publication, context));
+}
+
+/** Throws INVALID_REQUEST if the tab has no subject. */
+function withSubject(tab: TabState, context: MessageContext): TabState {
+  const subject = endUserOf(context)?.endUser?.subject ?? tab.subject;
+  if (subject === '') throw invalid("presence needs a token with a subject, or else a backend's option subject");
+  return { ...tab, subject };
+}

@@ -1,0 +1,157 @@
+/**
+ * One room's members, which a gateway derives once for all its watchers from the room's heartbeats. Watchers get only changes, so a
+ * heartbeat that changes nothing costs nothing for each of them. It reads on the gateway's own behalf.
+ */
+import type { TopicImage } from '@fleetmq/metadata';
+import { erases } from '@fleetmq/record/internal';
+import { toDomainError } from '@fleetmq/rpc';
+import { DomainError, type Timer, topicReplaced } from '@fleetmq/shared';
+import { type KeySelection, Roster, subjectHeader, toLatin1, ttlMaxMs, Waiters } from '@fleetmq/shared/internal';
+import type { Seat } from '../../domain/watch/seat.ts';
+import { fetchBounds } from '../../wire/fetch.ts';
+import { encodeDetails, messagesOf, type PlacedMessage } from '../../wire/watch/responses.ts';
+import { readHistory } from '../keys/history.ts';
+import { ownKeyRead } from '../keys/key-calls.ts';
+import type { KeyFeeds } from '../keys/key-feeds.ts';
+import { findTopic } from '../messages/calls.ts';
+import type { GatewayNodePorts } from '../node.ts';
+import { followKeys } from './follow-keys.ts';
+
+/** The members at one moment. */
+export interface Listing {
+  /** A checksum, so that it is the same at every gateway. */
+  readonly cursor: string;
+  /** The encoded details of an update that has all members. */
+  readonly all: Uint8Array;
+  /** The same for the changes since the listing with `previousCursor`. */
+  readonly changes: Uint8Array;
+  readonly previousCursor: string | undefined;
+}
+
+export type RoomPorts = Pick<GatewayNodePorts, 'clock' | 'timers' | 'checksum' | 'logger'>;
+
+/** History is read in growing pages, until one reaches back far enough. Anyone who is missed appears with the next heartbeat. */
+const pageLimits = [100, 2_000, 10_000];
+/** Changes that come faster than this share an update. */
+const gapMs = 50;
+const encoder = new TextEncoder();
+const decoder = new TextDecoder();
+
+export function selectionOfRoom(name: string): KeySelection {
+  return { keys: new Set([toLatin1(encoder.encode(name))]), prefixes: [] };
+}
+
+export class Room {
+  readonly topic: TopicImage;
+  readonly name: string;
+  readonly roster = new Roster<unknown>();
+  /** The tabs that this gateway keeps in the room, by `seatKeyOf`. */
+  readonly seats = new Map<string, Seat>();
+  /** They are checked when `listing` or `failure` changes. */
+  readonly waiters = new Waiters();
+  /** Undefined until the room has loaded. */
+  listing: Listing | undefined;
+  /** Why the room has closed. */
+  failure: DomainError | undefined;
+  readonly #keys: KeyFeeds;
+  readonly #ports: RoomPorts;
+  readonly #closing = new AbortController();
+  /** Each member's state as JSON. */
+  #states = new Map<string, string>();
+  #timer: Timer | undefined;
+  #listedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(keys: KeyFeeds, ports: RoomPorts, topic: TopicImage, name: string) {
+    this.#keys = keys;
+    this.#ports = ports;
+    this.topic = topic;
+    this.name = name;
+    this.#follow().catch((thrown: unknown) => this.close(toDomainError(thrown, ports.logger)));
+  }
+
+  close(cause: DomainError): void {
+    // A watcher has no position in the topic, so it only has to call again.
+    const isBehind = cause.code === 'OFFSET_OUT_OF_RANGE';
+    this.failure ??= isBehind ? new DomainError('NOT_AVAILABLE', cause.message, { cause }) : cause;
+    this.#closing.abort(this.failure);
+    this.#timer?.cancel();
+    this.waiters.check();
+  }
+
+  async #follow(): Promise<void> {
+    const offsets = await this.#load();
+    this.#list();
+    for await (const { messages, erasures } of followKeys(this.#keys, { admit: () => this.#read(), offsets })) {
+      for (const message of messages) this.#add(message);
+      for (const erasure of erasures)
+        this.roster.remove(({ partition, offset }) => partition === erasure.partition && erases(erasure, offset));
+      if (messages.length + erasures.length > 0)
+        this.#listAfter(this.#listedAtMs + gapMs - this.#ports.clock.monotonicMs());
+    }
+  }
+
+  async #read(): Promise<ReturnType<typeof ownKeyRead>> {
+    const topic = await findTopic(this.#keys.upstreams, this.topic.name);
+    if (topic.topicId !== this.topic.topicId) throw topicReplaced(topic.name);
+    return ownKeyRead(topic, selectionOfRoom(this.name), this.#closing.signal);
+  }
+
+  /** Returns where the newest page ends. */
+  async #load(): Promise<number[]> {
+    const sinceMs = this.#ports.clock.wallMs() - ttlMaxMs;
+    const call = await this.#read();
+    let newest: readonly number[] | undefined;
+    let endOffsets: readonly number[] = [];
+    for (const limit of pageLimits) {
+      const request = { ...call.request, limit, isPerKey: false, endOffsets, unfinished: [] };
+      const page = await readHistory(this.#keys, { ...call, request }, fetchBounds.bytesDefault);
+      const messages = messagesOf(page);
+      for (const message of messages) this.#add(message);
+      newest ??= page.endOffsets;
+      endOffsets = page.startOffsets;
+      if (!page.hasOlder || messages.some(({ appendTimeMs }) => appendTimeMs < sinceMs)) break;
+    }
+    return [...(newest ?? [])];
+  }
+
+  #add({ partition, record, appendTimeMs }: PlacedMessage): void {
+    const author = record.headers.findLast(({ key }) => key === subjectHeader)?.value;
+    if (author === undefined || record.value === undefined) return;
+    const subject = decoder.decode(author);
+    const text = decoder.decode(record.value);
+    const tab = this.roster.add({ subject, text, partition, offset: record.offset, timeMs: appendTimeMs });
+    if (tab === undefined) return;
+    const key = seatKeyOf(subject, tab.heartbeat.tab);
+    if (this.seats.get(key)?.observe(tab) === false) this.seats.delete(key);
+  }
+
+  #listAfter(delayMs: number): void {
+    this.#timer?.cancel();
+    if (this.failure !== undefined) return;
+    if (delayMs <= 0) this.#list();
+    else this.#timer = this.#ports.timers.after(Math.ceil(delayMs), () => this.#list());
+  }
+
+  #list(): void {
+    const { clock, checksum } = this.#ports;
+    const nowMs = clock.wallMs();
+    const present = this.roster.at(nowMs);
+    const members = present.members.map(({ subject, state }) => ({ subject, state: JSON.stringify(state) ?? '' }));
+    const before = this.#states;
+    this.#states = new Map(members.map(({ subject, state }) => [subject, state]));
+    this.#listedAtMs = clock.monotonicMs();
+    this.#listAfter(Math.max(gapMs, present.untilMs - nowMs));
+
+    const changed = members.filter(({ subject, state }) => before.get(subject) !== state);
+    const left = [...before.keys()].filter((subject) => !this.#states.has(subject));
+    if (this.listing !== undefined && changed.length + left.length === 0) return;
+    const all = encodeDetails({ reset: true, members });
+    const changes = encodeDetails({ members: changed, left });
+    this.listing = { cursor: `r1.${checksum.crc32(all)}`, all, changes, previousCursor: this.listing?.cursor };
+    this.waiters.check();
+  }
+}
+
+export function seatKeyOf(subject: string, tab: string): string {
+  return JSON.stringify([subject, tab]);
+}

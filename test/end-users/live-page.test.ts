@@ -1,0 +1,2 @@
+/** The tests of views and presence, with the page's client. */
+import './live.test.ts?page';

@@ -1,0 +1,233 @@
+/** The page's client on a secured cluster: sending, jobs, tokens, the connection state and proxies. live-page.test.ts has its views. */
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { setDefaultCACertificates } from 'node:tls';
+import { connect as connectBackend } from '@fleetmq/client/node';
+import { codec, connect, DomainError } from '@fleetmq/client/page';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { startFleet } from '@fleetmq/testkit';
+import { ownKeys } from './testing/pages.ts';
+
+const opened = new AsyncDisposableStack();
+after(() => opened.disposeAsync());
+const topics = { chat: { config: { 'max.message.bytes': '64KiB' } }, output: {} };
+const fleet = opened.use(await startFleet({ secure: true, brokers: 1, controllers: 1, topics }));
+setDefaultCACertificates([fleet.security.ca]);
+const { client: backend, url } = fleet;
+const json = { value: codec.json() };
+await backend.admin.queues.create('answers', { streamTopic: 'output', keepResultsMs: 600_000, attempts: 1 });
+
+const tokenOf = async (subject, options = {}) =>
+  (await backend.createToken({ subject, scope: ownKeys(subject), ...options })).token;
+const pageOf = async (subject, options = {}) =>
+  opened.use(await connect({ url, auth: { token: () => tokenOf(subject) }, ...options }));
+const stored = async (key) =>
+  (await backend.history({ topic: 'chat', onlyKeys: [key], limit: 1_000, ...json })).records.map(({ value }) => value);
+
+function viewOf(page, key) {
+  const view = page.view({ topic: 'chat', onlyKeys: [key], ...json });
+  view.subscribe(() => undefined);
+  const shown = () => `${view.snapshot().status} ${view.snapshot().records.map(({ value }) => value)}`;
+  return {
+    view,
+    shows: (values) =>
+      waitFor(
+        () => `${values} in ${shown()}, ${view.snapshot().error}`,
+        () => shown() === `ready ${values}`,
+      ),
+  };
+}
+
+test('messages stay in order and are stored once through lost responses, and a bad one fails alone', async () => {
+  let calls = 0;
+  async function lossy(address, init) {
+    const response = await fetch(address, init);
+    if (address.endsWith('/Publish') && ++calls % 3 === 1) return new Response('<html>Bad Gateway', { status: 502 });
+    return response;
+  }
+  const producer = (await pageOf('ann', { fetch: lossy })).producer(json);
+  const values = Array.from({ length: 200 }, (_, index) => index);
+  const receipts = await Promise.all(values.map((value) => producer.send('chat', value, { key: 'ann/order' })));
+  assert.deepEqual(await stored('ann/order'), values);
+  assert.ok(calls < 10 && receipts[0].timestampMs > 0, `${calls} calls`);
+
+  const sends = [{}, { headers: { 'fleetmq-subject': 'bob' } }, {}, { key: 'bob/x' }].map((options, value) =>
+    producer.send('chat', value, { key: 'ann/bad', ...options }),
+  );
+  const results = await Promise.allSettled([
+    producer.send('chat', 'first', { key: 'ann/bad' }),
+    ...sends,
+    producer.send('chat', 'x'.repeat(70_000), { key: 'ann/bad' }),
+  ]);
+  assert.deepEqual(
+    results.map(({ reason }) => reason?.code),
+    [undefined, undefined, 'INVALID_REQUEST', undefined, 'UNAUTHORIZED', 'RECORD_TOO_LARGE'],
+  );
+  assert.deepEqual(await stored('ann/bad'), [0, 2, 'first']);
+});
+
+test('a mistaken option or token is refused with its cause', async () => {
+  await assert.rejects(connect({ url: 'mq:7600' }), /expected an http/);
+  await assert.rejects(connect({ url, timeout: 1 }), /timeoutMs/);
+  await assert.rejects(connect({ url: 'http://mq.invalid', auth: { token: 'secret' } }), /without TLS/);
+  await assert.rejects(connect({ url, auth: 'secret' }), ({ message }) => !message.includes('secret'));
+  for (const auth of [undefined, { token: 'wrong' }, { token: () => 'wrong' }, { token: () => ({}) }])
+    await assert.rejects(connect({ url, auth }), { code: 'UNAUTHENTICATED' });
+  await assert.rejects(connect({ url: `${url}/wrong`, timeoutMs: 300 }), {
+    code: 'NOT_AVAILABLE',
+    message: /HTTP 404/,
+  });
+  const page = await pageOf('ann');
+  await assert.rejects(page.producer().send('chat', 'v', { partition: 1 }), /does not accept "partition"/);
+  await assert.rejects(page.producer().send('chat', { a: 1 }, { key: 'ann/x' }), /codec.json/);
+  await page.close();
+  await assert.rejects(page.producer().send('chat', 'v', { key: 'ann/x' }), {
+    code: 'CANCELLED',
+    outcomeUnknown: false,
+  });
+});
+
+test('the token is renewed when it expires, is revoked or lacks a new grant', async () => {
+  let scope = ownKeys('bea');
+  let failure;
+  const token = () => (failure ? Promise.reject(failure) : tokenOf('bea', { scope, lifetimeMs: 60_000 }));
+  const page = await pageOf('bea', { auth: { token } });
+  const send = (value, key = 'bea/room') => page.producer(json).send('chat', value, { key });
+  const { view, shows } = viewOf(page, 'bea/room');
+  await shows([]);
+  fleet.clock.advance(61_000);
+  await send(1);
+  await shows([1]);
+
+  failure = new Error('HTTP 502');
+  await backend.revokeTokens({ subject: 'bea' });
+  await waitFor('the state', () => page.connectionState === 'reconnecting');
+  const sent = send(2);
+  failure = undefined;
+  await Promise.all([sent, shows([1, 2])]);
+  assert.equal(page.connectionState, 'connected');
+
+  scope = [...scope, ...ownKeys('team')];
+  await send(3, 'team/room');
+  failure = new DomainError('UNAUTHENTICATED', 'please log in');
+  await backend.revokeTokens({ subject: 'bea' });
+  await waitFor('the end', () => view.snapshot().error?.message === 'please log in');
+});
+
+test("one user's message is never sent with another's token", async () => {
+  let subject = 'cy';
+  const scope = ownKeys('shared');
+  const token = () => tokenOf(subject, { scope });
+  const pages = [await pageOf('cy', { auth: { token } }), await pageOf('cy', { auth: { token, onlySubject: 'cy' } })];
+  subject = 'dan';
+  await backend.revokeTokens({ subject: 'cy' });
+  await waitFor('the revocation', () =>
+    pages[1]
+      .producer()
+      .send('chat', 'x', { key: 'shared/probe' })
+      .then(
+        () => false,
+        () => true,
+      ),
+  );
+  for (const page of pages)
+    await assert.rejects(page.producer(json).send('chat', 'mine', { key: 'shared/x' }), /another user than cy/);
+  assert.deepEqual(await stored('shared/x'), []);
+});
+
+test("a page reads its job's progress, stream and result, also after a reload, and no other user can", async () => {
+  const steps = [Promise.withResolvers(), Promise.withResolvers()];
+  await using _worker = backend.queue('answers', json).work(async (job) => {
+    if (job.value === 'bad') throw new Error('no model');
+    await Promise.all([job.updateProgress(40), job.write('\ufeffone ')]);
+    await Promise.all(steps.map(({ promise }) => promise));
+    void job.write('two 😀');
+    return { words: 2 };
+  });
+  const queue = (await pageOf('eve')).queue('answers', json);
+  const job = await queue.add('question', { key: 'eve/1', jobId: 'turn-1' });
+  const result = queue.result(job, { onProgress: (progress) => progress === 40 && steps[0].resolve() });
+  await assert.rejects(queue.result(job, { timeoutMs: 20 }), { code: 'TIMEOUT' });
+  for await (const { chunk } of queue.stream(job)) if (chunk) break;
+
+  const other = (await pageOf('mal')).queue('answers', json);
+  const isHidden = ({ code, state }) => code === 'UNAUTHORIZED' || state === 'unknown';
+  for (const ref of [job, 'turn-1']) await assert.rejects(other.stream(ref).next(), isHidden);
+  const events = [];
+  for await (const event of (await pageOf('eve')).queue('answers').stream('turn-1'))
+    steps[1].resolve(events.push(event));
+  const chunks = ['\ufeffone ', 'two 😀'].map((chunk) => ({ type: 'chunk', chunk }));
+  assert.deepEqual(events, [...chunks, { type: 'result', result: { words: 2 } }]);
+  assert.deepEqual(await result, { words: 2 });
+  await assert.rejects(other.stream(job).next(), isHidden);
+  await assert.rejects(queue.result(await queue.add('bad', { key: 'eve/1' })), { name: 'JobError', state: 'dead' });
+});
+
+test('a reader that is far behind loses no chunk, and does not hold up the other feeds', async () => {
+  const page = await pageOf('fay');
+  const isWritten = Promise.withResolvers();
+  await using _worker = backend.queue('answers').work(async (job) => {
+    for (let index = 0; index < 400; index++) await job.write(`${index} `);
+    isWritten.resolve();
+  });
+  const queue = page.queue('answers');
+  const events = queue.stream(await queue.add('question', { key: 'fay/1' }));
+  const first = await events.next();
+  await isWritten.promise;
+  await page.producer(json).send('chat', 1, { key: 'fay/room' });
+  await viewOf(page, 'fay/room').shows([1]);
+  const text = [first.value, ...(await Array.fromAsync(events))].map(({ chunk = '' }) => chunk).join('');
+  assert.equal(text, Array.from({ length: 400 }, (_, index) => `${index} `).join(''));
+});
+
+test('a page polls behind a proxy that buffers, and reports an outage', async () => {
+  let isDown = false;
+  async function buffering(address, init) {
+    const response = await fetch(address, init);
+    const body = await response.arrayBuffer();
+    if (isDown) throw new TypeError('Failed to fetch');
+    return new Response(body, response);
+  }
+  const page = await pageOf('gil', { fetch: buffering });
+  const states = [];
+  page.on('connection', (state) => states.push(state));
+  const { shows } = viewOf(page, 'gil/room');
+  const send = (value) => page.producer(json).send('chat', value, { key: 'gil/room' });
+  await shows([]);
+  await send(1);
+  await shows([1]);
+  isDown = true;
+  const sent = send(2);
+  await waitFor('the outage', () => states.length > 0);
+  isDown = false;
+  await Promise.all([sent, shows([1, 2])]);
+  await page.close();
+  assert.deepEqual(states, ['reconnecting', 'connected', 'closed']);
+});
+
+test('a permission that is withdrawn ends only the feeds that need it', async () => {
+  await backend.admin.createTopic('other');
+  const password = 'a password of sufficient length';
+  await backend.admin.users.set('app', password);
+  const acls = ['chat', 'other'].map((resourceName) => ({
+    principal: 'User:app',
+    operation: 'READ',
+    resourceType: 'topic',
+    resourceName,
+  }));
+  await backend.admin.acls.create([
+    ...acls,
+    { principal: 'User:app', operation: 'CREATE', resourceType: 'token', resourceName: 'app' },
+  ]);
+  await using app = await connectBackend({ url, tls: { ca: fleet.security.ca }, auth: { username: 'app', password } });
+  const { token } = await app.createToken({ subject: 'hal', scope: ownKeys('hal') });
+  const page = await pageOf('hal', { auth: { token } });
+  const { shows } = viewOf(page, 'hal/room');
+  const lost = page.view({ topic: 'other', onlyKeys: ['hal/room'] });
+  lost.subscribe(() => undefined);
+  await Promise.all([lost.load(), shows([])]);
+  await backend.admin.acls.delete(acls[1]);
+  await waitFor('the denial', () => lost.snapshot().error?.code === 'UNAUTHORIZED');
+  await backend.producer(json).send('chat', 1, { key: 'hal/room' });
+  await shows([1]);
+});

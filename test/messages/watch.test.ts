@@ -1,0 +1,311 @@
+/** Watch, History and GetJob with generated gRPC-Web stubs, and Watch as server-sent events. */
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { Code, createClient } from '@connectrpc/connect';
+import { createGrpcWebTransport } from '@connectrpc/connect-web';
+import { PostponeError } from '@fleetmq/client/node';
+import { JobState, MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
+import { startFleet } from '@fleetmq/testkit';
+
+const fleet = await startFleet({ controllers: 1, brokers: 1 });
+after(() => fleet[Symbol.asyncDispose]());
+const { client } = fleet;
+const { admin } = client;
+const stub = createClient(MessageService, createGrpcWebTransport({ baseUrl: fleet.url }));
+const producer = client.producer();
+const textsOf = (updates) => updates.flatMap(({ messages }) => messages.map(({ text }) => text));
+const wait = (seconds) => ({ seconds: BigInt(seconds) });
+
+/** `until` returns the updates up to the one with which they meet the condition. */
+function watch(feeds, options = {}) {
+  const ending = new AbortController();
+  const updates = (async function* () {
+    for await (const response of stub.watch({ feeds, asText: true, ...options }, { signal: ending.signal }))
+      yield* response.updates;
+  })();
+  async function until(isEnough) {
+    const seen = [];
+    while (seen.length === 0 || !isEnough(seen)) {
+      const { value, done } = await updates.next();
+      assert.ok(!done, `the stream has ended after ${textsOf(seen)}`);
+      seen.push(value);
+    }
+    return seen;
+  }
+  return {
+    until,
+    next: async () => (await until(() => true))[0],
+    texts: async (count) => textsOf(await until((seen) => textsOf(seen).length >= count)),
+    rest: () => Array.fromAsync(updates),
+    [Symbol.dispose]: () => ending.abort(),
+  };
+}
+
+async function send(topic, key, ...texts) {
+  for (const text of texts) {
+    fleet.clock.advance(5);
+    await producer.send(topic, text, { key });
+  }
+}
+
+test('a feed starts with the last messages, follows new ones, and resumes from its cursor', async () => {
+  await admin.createTopic('chat', { partitions: 3, config: { erasable: true } });
+  await send('chat', 'a', 'a1', 'a2');
+  await send('chat', 'other', 'hidden');
+  await send('chat', 'ü', 'b1');
+  const feed = { topic: 'chat', keys: ['a', 'ü'] };
+  using first = watch([{ ...feed, last: 2 }]);
+  const start = await first.next();
+  assert.deepEqual(textsOf([start]), ['a2', 'b1']);
+  const older = await stub.history({ ...feed, before: start.older, asText: true });
+  assert.deepEqual([textsOf([older]), older.older], [['a1'], '']);
+  await send('chat', 'a', 'a3');
+  const { cursor, messages } = (await first.until((seen) => textsOf(seen).length > 0)).at(-1);
+
+  const [{ partition, offset }] = messages;
+  await admin.erase('chat', { key: 'a', partition, offset: Number(offset) });
+  await send('chat', 'a', 'a4');
+  using second = watch([{ ...feed, cursor }]);
+  const resumed = await second.until((seen) => textsOf(seen).length > 0);
+  assert.deepEqual(textsOf(resumed), ['a4']);
+  assert.partialDeepStrictEqual(
+    resumed.flatMap(({ erasures }) => erasures),
+    [{ key: 'a', partition, fromOffset: offset, toOffset: offset + 1n }],
+  );
+});
+
+test('a feed of a whole topic has messages without keys, and those of new partitions', async () => {
+  await admin.createTopic('news', { partitions: 1 });
+  await send('news', undefined, 'old', 'recent');
+  using stream = watch([{ topic: 'news', allKeys: true, last: 1 }]);
+  assert.deepEqual(await stream.texts(1), ['recent']);
+  await admin.addPartitions('news', 2);
+  await client.producer().send('news', 'elsewhere', { partition: 1 });
+  assert.deepEqual(await stream.texts(1), ['elsewhere']);
+});
+
+test("a feed's failure is the call's status, unless the others are to continue", async () => {
+  await admin.createTopic('fails', { partitions: 1 });
+  const good = { topic: 'fails', keys: ['k'] };
+  using start = watch([good]);
+  const { cursor } = await start.next();
+  await send('fails', 'k', 'one', 'two');
+  await admin.deleteRecords([{ topic: 'fails', partition: 0, beforeOffset: 1 }]);
+  const failures = [
+    [{ topic: 'missing', keys: ['k'] }, Code.NotFound, 'TOPIC_NOT_FOUND'],
+    [{ topic: 'fails' }, Code.InvalidArgument, 'INVALID_REQUEST'],
+    [{ ...good, allKeys: true }, Code.InvalidArgument, 'INVALID_REQUEST'],
+    [{ ...good, cursor: 'nonsense' }, Code.InvalidArgument, 'INVALID_REQUEST'],
+    [{ ...good, cursor: cursor.replace(/\d+$/, '99') }, Code.OutOfRange, 'OFFSET_OUT_OF_RANGE'],
+    [{ ...good, last: 10_001 }, Code.InvalidArgument, 'INVALID_REQUEST'],
+    [{ topic: 'fails', job: { ref: 'x' } }, Code.InvalidArgument, 'INVALID_REQUEST'],
+    [{ topic: 'fails', room: { name: 'r', enter: {} } }, Code.InvalidArgument, 'INVALID_REQUEST'],
+  ];
+  for (const [feed, code] of failures) await assert.rejects(watch([good, feed]).rest(), { code }, JSON.stringify(feed));
+  await assert.rejects(watch([]).rest(), { code: Code.InvalidArgument });
+
+  using stream = watch([...failures.map(([feed]) => feed), { ...good, last: 1 }], { continueOnError: true });
+  const errorsOf = (seen) => seen.filter(({ error }) => error).sort((a, b) => a.feed - b.feed);
+  const updates = await stream.until((seen) => errorsOf(seen).length === failures.length && textsOf(seen).length > 0);
+  assert.deepEqual(
+    errorsOf(updates).map(({ error }) => error.code),
+    failures.map(([, , name]) => name),
+  );
+  await send('fails', 'k', 'three');
+  assert.deepEqual(await stream.texts(1), ['three']);
+  await admin.deleteTopic('fails');
+  assert.equal((await stream.rest()).at(-1).error.code, 'TOPIC_NOT_FOUND');
+});
+
+test('long polls end with their news, and together return every message once', async () => {
+  await admin.createTopic('polled', { partitions: 2 });
+  const feed = { topic: 'polled', keyPrefixes: ['r'] };
+  let { cursor } = (await watch([feed], { wait: wait(30) }).rest()).at(-1);
+  const sent = Array.from({ length: 3_000 }, (_, index) => String(index).padEnd(1_000));
+  await Promise.all(sent.map((text, index) => producer.send('polled', text, { key: `r${index % 7}` })));
+  const received = [];
+  let polls = 0;
+  for (; received.length < sent.length; polls++) {
+    const updates = await watch([{ ...feed, cursor }], { wait: wait(30) }).rest();
+    received.push(...textsOf(updates));
+    cursor = updates.at(-1)?.cursor ?? cursor;
+  }
+  assert.deepEqual(received.sort(), sent.sort());
+  assert.ok(polls >= 5, `${polls} polls have returned 3 MB`);
+});
+
+test('the pages of History have every message once, also per key when they exceed a response', async () => {
+  await admin.createTopic('long', { partitions: 3 });
+  const keys = Array.from({ length: 300 }, (_, index) => `room-${index}`);
+  for (const round of ['old', 'new'])
+    await Promise.all(keys.map((key) => producer.send('long', `${key} ${round}`.padEnd(8_000), { key })));
+  for (const [request, rounds] of [
+    [{ limit: 1_000 }, ['new', 'old']],
+    [{ limit: 1, perKey: true }, ['new']],
+  ]) {
+    const pages = [];
+    do pages.push(await stub.history({ topic: 'long', keys, asText: true, before: pages.at(-1)?.older, ...request }));
+    while (pages.at(-1).older !== '');
+    assert.ok(pages.length > 1);
+    assert.deepEqual(
+      textsOf(pages)
+        .map((text) => text.trim())
+        .sort(),
+      keys.flatMap((key) => rounds.map((round) => `${key} ${round}`)).sort(),
+    );
+  }
+  const { newer, messages } = await stub.history({ topic: 'long' });
+  assert.deepEqual(messages, []);
+  await send('long', 'room-1', 'later');
+  using stream = watch([{ topic: 'long', keys, cursor: newer }]);
+  assert.deepEqual(await stream.texts(1), ['later']);
+});
+
+async function createQueue(name, settings = {}) {
+  await admin.createTopic(`${name}-output`, { partitions: 3, config: { erasable: true } });
+  await admin.queues.create(name, { streamTopic: `${name}-output`, keepResultsMs: 600_000, ...settings });
+  return client.queue(name);
+}
+
+test("stubs alone write and read a job's stream, and a worker that has lost the job is ignored", async () => {
+  await createQueue('plain');
+  await stub.publish({ topic: 'plain', messages: [{ text: 'question', jobId: 'q' }] });
+  const write = ({ streamTopic, streamKey }, text) =>
+    stub.publish({ topic: streamTopic, messages: [{ key: streamKey, text }] });
+  const feed = { topic: 'plain', job: { jobId: 'q', chunks: true } };
+  const first = await stub.work({ queue: 'plain' });
+  await write(first.jobs[0], 'draft');
+  using stream = watch([feed]);
+  const { cursor } = (await stream.until((seen) => textsOf(seen).length > 0)).at(-1);
+  assert.equal((await stub.getJob({ queue: 'plain', jobId: 'q' })).job.state, JobState.RUNNING);
+
+  await stub.work({ queue: 'plain', cursor: first.cursor, released: [first.jobs[0].ref], leave: true });
+  const second = await stub.work({ queue: 'plain' });
+  const [job] = second.jobs;
+  assert.deepEqual([job.attempt, job.run > first.jobs[0].run], [1, true]);
+  await write(job, 'final');
+  const restarted = await stream.until((seen) => textsOf(seen).length > 0);
+  assert.partialDeepStrictEqual(restarted.at(-1), { reset: true, messages: [{ text: 'final' }] });
+  await write(first.jobs[0], 'stale');
+  await write(job, 'answer');
+  const waiting = stub.getJob({ queue: 'plain', ref: job.ref, wait: wait(30), asText: true });
+  await stub.work({ queue: 'plain', cursor: second.cursor, results: [{ ref: job.ref, text: 'done' }], leave: true });
+  const outcome = { ref: job.ref, state: JobState.COMPLETED, hasResult: true, text: 'done' };
+  assert.partialDeepStrictEqual((await waiting).job, outcome);
+  const rest = await stream.rest();
+  assert.deepEqual(textsOf(rest), ['answer']);
+  assert.partialDeepStrictEqual(rest.at(-1).outcome, outcome);
+
+  for (const late of [feed, { ...feed, cursor }]) {
+    const updates = await watch([late]).rest();
+    assert.deepEqual(
+      textsOf(
+        updates.slice(
+          Math.max(
+            0,
+            updates.findLastIndex(({ reset }) => reset),
+          ),
+        ),
+      ),
+      ['final', 'answer'],
+    );
+  }
+  assert.equal((await stub.getJob({ queue: 'plain', jobId: 'never' })).job.state, JobState.UNKNOWN);
+});
+
+test('queue.stream yields a long answer whole, a restart, and the outcome', async () => {
+  const queue = await createQueue('answers', { attempts: 1 });
+  const tokens = Array.from({ length: 5_000 }, (_, index) => `word${index} `);
+  const hasDraft = Promise.withResolvers();
+  let runs = 0;
+  await using _worker = queue.work(async (job) => {
+    if (job.id === 'bad') throw new Error('no model');
+    if (runs++ > 0) return void tokens.map(job.write);
+    await job.write('draft');
+    await hasDraft.promise;
+    throw new PostponeError('later', { delayMs: 0 });
+  });
+  const job = await queue.add('question');
+  const events = [];
+  for await (const event of queue.stream(job)) hasDraft.resolve(events.push(event));
+  const chunks = tokens.map((chunk) => ({ type: 'chunk', chunk }));
+  assert.deepEqual(events, [
+    { type: 'chunk', chunk: 'draft' },
+    { type: 'restart' },
+    ...chunks,
+    { type: 'result', result: undefined },
+  ]);
+  await queue.add('question', { jobId: 'bad' });
+  await assert.rejects(Array.fromAsync(queue.stream('bad')), { name: 'JobError', state: 'dead', message: /no model/ });
+  await assert.rejects(Array.fromAsync(queue.stream('never')), { name: 'JobError', state: 'unknown' });
+});
+
+test('a stream that has lost a chunk fails, and a queue without a stream or results says so', async () => {
+  const queue = await createQueue('gap');
+  await using _worker = queue.work((job) => void ['a', 'b', 'c'].map(job.write));
+  const job = await queue.add('question');
+  await queue.result(job);
+  const [, chunk] = (await watch([{ topic: 'gap', job: { ref: '0:0', chunks: true } }]).rest()).flatMap(
+    ({ messages }) => messages,
+  );
+  await admin.erase('gap-output', { key: chunk.key, partition: chunk.partition, offset: Number(chunk.offset) });
+  const ended = watch([{ topic: 'gap-output', keys: [chunk.key], last: 9 }]);
+  assert.deepEqual(await ended.texts(1), ['', 'a', 'c']);
+  ended[Symbol.dispose]();
+  await assert.rejects(Array.fromAsync(queue.stream(job)), { code: 'OFFSET_OUT_OF_RANGE', message: /chunk 2 / });
+
+  await admin.queues.configure('gap', { streamTopic: false });
+  await assert.rejects(Array.fromAsync(queue.stream(job)), { code: 'INVALID_CONFIG', message: /streamTopic/ });
+  await admin.queues.create('forgetful');
+  await assert.rejects(watch([{ topic: 'forgetful', job: { ref: '0:0' } }]).rest(), /keeps no results/);
+});
+
+test('a feed follows an ID to the job that replaces it', async () => {
+  const queue = await createQueue('replaced');
+  await queue.add('first', { jobId: 'one', delayMs: 3_600_000, ifPending: 'replace' });
+  using stream = watch([{ topic: 'replaced', job: { jobId: 'one', chunks: true } }]);
+  await stream.next();
+  await queue.add('second', { jobId: 'one', ifPending: 'replace' });
+  await using _worker = queue.work((job) => job.write(job.value));
+  const updates = await stream.rest();
+  assert.deepEqual([textsOf(updates), updates.at(-1).outcome.state], [['second'], JobState.COMPLETED]);
+});
+
+const events = (query, headers = {}) => fetch(`${fleet.url}/fleetmq.v1.MessageService/Watch?${query}`, { headers });
+
+/** Reads server-sent events until one has messages, and closes the stream. */
+async function firstMessages(response) {
+  assert.equal(response.headers.get('content-type'), 'text/event-stream');
+  let text = '';
+  for await (const piece of response.body.pipeThrough(new TextDecoderStream())) {
+    text += piece;
+    for (const [, id, data] of text.matchAll(/^id: (.*)\ndata: (.*)\n\n/gm)) {
+      const texts = textsOf([JSON.parse(data)]);
+      if (texts.length > 0) return { id, texts };
+    }
+  }
+  assert.fail(`no messages in ${text}`);
+}
+
+test('server-sent events resume by Last-Event-ID, and tell a browser when to stop', async () => {
+  await admin.createTopic('sse');
+  await send('sse', 'a b', 'one', 'two\n\nid: forged');
+  const query = 'topic=sse&keys=a+b&last=1';
+  const first = await firstMessages(await events(query));
+  assert.deepEqual(first.texts, ['two\n\nid: forged']);
+  await send('sse', 'a b', 'three', 'four');
+  assert.equal((await firstMessages(await events(query, { 'last-event-id': first.id }))).texts[0], 'three');
+
+  for (const [bad, status] of [
+    ['topic=missing&keys=a', 404],
+    [`${query}&token=secret`, 400],
+    ['topic=sse&keys=a&last=-1', 400],
+  ])
+    assert.equal((await events(bad)).status, status, bad);
+  const queue = await createQueue('sse-jobs');
+  await using _worker = queue.work((job) => job.write('chunk'));
+  await queue.add('question', { jobId: 'j' });
+  const text = await (await events('topic=sse-jobs&job_id=j&chunks=true')).text();
+  assert.match(text, /"text":"chunk".*id: ended\ndata: [^\n]*JOB_STATE_COMPLETED/s);
+  assert.equal((await events('topic=sse-jobs&job_id=j', { 'last-event-id': 'ended' })).status, 204);
+});
