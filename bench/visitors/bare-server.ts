@@ -2,10 +2,8 @@
 import { once } from 'node:events';
 import { createSecureServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
-import { create, toBinary } from '@bufbuild/protobuf';
-import { FetchResponseSchema } from '@fleetmq/gen/client/consumer';
 import { serveParent } from './child.ts';
-import { envelope, everyone, numberedValue, topic } from './feed.ts';
+import { envelope, everyone, numberedValue, watchType } from './feed.ts';
 
 export type BareApi = {
   /** Returns the URL. */
@@ -16,22 +14,25 @@ export type BareApi = {
 const streams = new Set<ServerHttp2Stream>();
 let sent = 0;
 
+function responseWith(messages: readonly object[]): Buffer {
+  return envelope(Buffer.from(JSON.stringify({ updates: [{ cursor: '', messages }] })));
+}
+
 serveParent({
   async listen(tls) {
     const server = createSecureServer({ ...tls, noDelay: true }).on('stream', (stream) => {
       stream.on('error', () => undefined).on('close', () => streams.delete(stream));
       if (stream.destroyed) return;
-      stream.resume().respond({ 'content-type': 'application/connect+proto' });
-      stream.write(envelope(new Uint8Array()));
+      stream.resume().respond({ 'content-type': watchType });
+      stream.write(responseWith([]));
       streams.add(stream);
     });
     await once(server.listen(0, '127.0.0.1'), 'listening');
     return `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
   },
   async broadcast(bytes) {
-    const records = [{ key: Buffer.from(everyone), value: numberedValue(sent++, bytes) }];
-    const partitions = [{ topicPartition: { topic }, batches: [{ records }] }];
-    const message = envelope(toBinary(FetchResponseSchema, create(FetchResponseSchema, { partitions })));
+    const data = Buffer.from(numberedValue(sent++, bytes)).toString('base64');
+    const message = responseWith([{ key: everyone, data }]);
     for (const stream of streams) stream.write(message);
   },
 } satisfies BareApi);

@@ -6,6 +6,7 @@ export type Feed = 'keys' | 'public';
 export const topic = 'feed';
 export const partitionCount = 3;
 export const everyone = 'everyone';
+export const watchType = 'application/connect+json';
 export const envelopeBytes = 5;
 
 export function visitorName(index: number): string {

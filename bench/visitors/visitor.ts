@@ -1,5 +1,5 @@
 /**
- * One visitor: a token, a TLS connection and a Connect stream, as a browser has them. Ten thousand real clients would not fit
+ * One visitor: a token, a TLS connection and a Watch in JSON, as the page's client has them. Ten thousand real clients would not fit
  * beside the server, so this has only their requests and heartbeat timeout.
  */
 
@@ -9,14 +9,9 @@ import * as http2 from 'node:http2';
 import * as net from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as tls from 'node:tls';
-import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
-import { durationFromMs } from '@bufbuild/protobuf/wkt';
-import { FetchResponseSchema, SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';
-import { OpenFeedsRequestSchema } from '@fleetmq/gen/client/feeds';
-import { SubscribeKeysRequestSchema } from '@fleetmq/gen/client/keys';
 import { backoffMs, Semaphore } from '@fleetmq/shared';
 import { nodeRandom } from '@fleetmq/shared/node';
-import { envelope, envelopeBytes, everyone, type Feed, partitionCount, topic } from './feed.ts';
+import { envelope, envelopeBytes, everyone, type Feed, topic, watchType } from './feed.ts';
 
 /** What the visitors of one server share. */
 export interface Site {
@@ -27,19 +22,17 @@ export interface Site {
   readonly counts: Record<'online' | 'records' | 'interruptions', number>;
 }
 
-/** The client's defaults for end users. */
-const heartbeatMs = 20_000;
+interface Update {
+  readonly cursor: string;
+  readonly messages: readonly { readonly key: string; readonly data: string }[];
+  readonly error?: { readonly message: string; readonly retriable: boolean };
+}
+
+/** As in the page's client. */
 const timeoutMs = 35_000;
-/** As in the web client. */
-const backoff = { baseMs: 1_000, maxMs: 10_000 };
-const paths = { keys: '/rustmq.client.KeyService/SubscribeKeys', public: '/rustmq.client.ConsumerService/Subscribe' };
-/** A page with one feed calls it directly. Unless a small piece arrives within a second, it probes for a buffering proxy. */
-const probe = {
-  afterMs: 1_000,
-  smallBytes: 512,
-  path: '/rustmq.client.FeedService/OpenFeeds',
-  request: toBinary(OpenFeedsRequestSchema, create(OpenFeedsRequestSchema, { maxWaitMs: 1_500 })),
-};
+const backoff = { baseMs: 200, maxMs: 5_000 };
+/** Unless a small piece arrives within a second, a page probes for a buffering proxy. */
+const probe = { afterMs: 1_000, smallBytes: 512, request: { wait: '1.500s' } };
 /** Chromium's flow-control windows. */
 const windowBytes = { stream: 6 * 2 ** 20, connection: 15 * 2 ** 20 };
 /** With more at once, this process would miss the server's handshake timeout. */
@@ -51,9 +44,9 @@ export class Visitor {
   readonly #site: Site;
   readonly #name: string;
   readonly #token: string;
-  readonly #offsets: bigint[] = Array.from({ length: partitionCount }, () => 0n);
   /** The number of the next record of each key that it may get. */
   readonly #expected: Map<string, number>;
+  #cursor = '';
 
   constructor(site: Site, name: string, token: string) {
     this.#site = site;
@@ -90,19 +83,20 @@ export class Visitor {
 
   /** Resolves when the stream ends, with whether it had a response. */
   async #subscribe(session: http2.ClientHttp2Session): Promise<boolean> {
-    const { feed, counts, hasHeartbeats } = this.#site;
-    const stream = this.#call(session, paths[feed], this.#request());
+    const { counts, hasHeartbeats } = this.#site;
+    const stream = this.#call(session, this.#request());
     const doubt = setTimeout(() => this.#probe(session), probe.afterMs);
     stream.once('data', ({ length }) => length < probe.smallBytes && clearTimeout(doubt));
     const abort = (): void => stream.close(http2.constants.NGHTTP2_CANCEL);
     const watchdog = setTimeout(abort, timeoutMs);
     let isOnline = false;
     const read = messageReader((message) => {
-      if (!isOnline) counts.online++;
-      isOnline = true;
+      const { updates } = JSON.parse(utf8.decode(message));
+      if (!isOnline && updates.length > 0) counts.online++;
+      isOnline ||= updates.length > 0;
       if (hasHeartbeats) watchdog.refresh();
       else clearTimeout(watchdog);
-      this.#receive(message);
+      for (const update of updates) this.#receive(update);
     });
     await new Promise((resolve) => stream.on('data', read).on('close', resolve));
     clearTimeout(doubt);
@@ -114,16 +108,16 @@ export class Visitor {
 
   #probe(session: http2.ClientHttp2Session): void {
     if (session.closed || session.destroyed || !this.#site.hasHeartbeats) return;
-    const stream = this.#call(session, probe.path, probe.request);
+    const stream = this.#call(session, probe.request);
     stream.once('data', () => stream.close(http2.constants.NGHTTP2_CANCEL));
   }
 
-  #call(session: http2.ClientHttp2Session, path: string, request: Uint8Array): http2.ClientHttp2Stream {
-    const body = envelope(request);
+  #call(session: http2.ClientHttp2Session, request: object): http2.ClientHttp2Stream {
+    const body = envelope(Buffer.from(JSON.stringify(request)));
     const stream = session.request({
       ':method': 'POST',
-      ':path': path,
-      'content-type': 'application/connect+proto',
+      ':path': '/fleetmq.v1.MessageService/Watch',
+      'content-type': watchType,
       'content-length': body.length,
       'connect-protocol-version': '1',
       'accept-encoding': 'gzip, deflate, br, zstd',
@@ -133,32 +127,19 @@ export class Visitor {
     return stream.on('error', ignore).end(body);
   }
 
-  #request(): Uint8Array {
-    const { feed } = this.#site;
-    const heartbeatInterval = durationFromMs(heartbeatMs);
-    if (feed === 'public') {
-      const partitions = this.#offsets.map((value, partition) => ({
-        topicPartition: { topic, partition },
-        start: { position: { case: 'offset' as const, value } },
-      }));
-      return toBinary(SubscribeRequestSchema, create(SubscribeRequestSchema, { partitions, heartbeatInterval }));
-    }
-    const partitions = this.#offsets.map((offset, partition) => ({ partition, offset }));
-    const selection = { keys: [this.#name, everyone].map((key) => Buffer.from(key)) };
-    const request = create(SubscribeKeysRequestSchema, { topic, selection, partitions, heartbeatInterval });
-    return toBinary(SubscribeKeysRequestSchema, request);
+  #request(): object {
+    const keys = this.#site.feed === 'public' ? { allKeys: true } : { keys: [this.#name, everyone] };
+    return { feeds: [{ topic, ...keys, cursor: this.#cursor }], continueOnError: true };
   }
 
-  #receive(message: Uint8Array): void {
-    for (const { topicPartition, nextOffset, batches } of fromBinary(FetchResponseSchema, message).partitions) {
-      if (nextOffset > 0n) this.#offsets[topicPartition?.partition ?? 0] = nextOffset;
-      for (const record of batches.flatMap(({ records }) => records)) {
-        const key = utf8.decode(record.key);
-        const number = Number(utf8.decode(record.value?.subarray(0, 16)));
-        assert.equal(number, this.#expected.get(key), `${this.#name} got record ${number} of ${key}`);
-        this.#expected.set(key, number + 1);
-        this.#site.counts.records++;
-      }
+  #receive({ cursor, messages, error }: Update): void {
+    assert.ok(error?.retriable ?? true, error?.message);
+    if (error === undefined) this.#cursor = cursor;
+    for (const { key, data } of messages) {
+      const number = Number(atob(data.slice(0, 16)));
+      assert.equal(number, this.#expected.get(key), `${this.#name} got record ${number} of ${key}`);
+      this.#expected.set(key, number + 1);
+      this.#site.counts.records++;
     }
   }
 }

@@ -7,6 +7,7 @@ import { connect } from '@fleetmq/client/node';
 import { AuthService } from '@fleetmq/gen/client/auth';
 import { FeedService, OpenFeedsRequestSchema } from '@fleetmq/gen/client/feeds';
 import { KeyService } from '@fleetmq/gen/client/keys';
+import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { rules } from '@fleetmq/security/gate';
 import { errorName } from '@fleetmq/shared';
 import { Kafka, logLevel } from 'kafkajs';
@@ -67,7 +68,7 @@ const harmless = {
   ListConditions: /^\{\}$/,
   UpdateQuery: /^INVALID_REQUEST/,
   CloseQuery: /^INVALID_REQUEST/,
-  GetJob: /^\{\}$|not a queue/,
+  GetJob: /^\{\}$|^\{"job":\{"state":"JOB_STATE_UNKNOWN"\}\}$|not a queue/,
   AwaitJobs: /^\{"jobs":\[\{\}\]\}$|not a queue/,
   DiscardJobs: /^\{"skipped":\[\{\}\]\}$|not a queue/,
 };
@@ -119,6 +120,26 @@ async function walkWith(token, alsoFine = /^$/) {
   assert.ok(cluster.audit({ subject: 'ann', rpc: 'Fetch' }).length > 0);
 }
 
+test("no feed of Watch shows another user's records or jobs", async () => {
+  const { transport } = cluster.dial('gateway', { token: await tokenOf('ann', keyGrant({ key: 'ann' }, 'ALL')) });
+  const watch = (feed) =>
+    outcomeOf(transport, MessageService.method.watch, { feeds: [feed], continueOnError: true, asText: true });
+  const selections = [{ keys: ['secret'] }, { keys: ['ann', 'secret'] }, { keyPrefixes: ['a'] }, { allKeys: true }];
+  for (const selection of selections) {
+    for (const start of [{ last: 5 }, { cursor: `h1.${(await backend.admin.describeTopic('inbox')).topicId}.0` }])
+      assert.match(
+        await watch({ topic: 'inbox', ...selection, ...start }),
+        /^\{"updates":\[\{"error":\{"code":"UNAUTHORIZED"/,
+      );
+  }
+  assert.match(await watch({ topic: 'inbox', keys: ['ann'], last: 5 }), /"hello"/);
+  for (const job of [{ ref: '0:0' }, { jobId: 'secret' }])
+    assert.match(
+      await watch({ topic: 'work', job: { ...job, chunks: true } }),
+      /^\{"updates":\[\{"outcome":\{"state":"JOB_STATE_UNKNOWN"\}\}\]\}$/,
+    );
+});
+
 test('every call that can share a stream has the same outcome there as on its own', async () => {
   const token = await tokenOf('ann', keyGrant({ key: 'ann' }, 'ALL'));
   const { transport } = cluster.dial('gateway', { token });
@@ -142,7 +163,7 @@ test('a subject with every permission still cannot write without being recorded'
   const token = await tokenOf('ann', grantOf('ALL topic *'), grantOf('ALL transactional_id *'));
   const { transport } = cluster.dial('gateway', { token });
   const writes = walked.filter((method) => rules.get(method).traffic === 'produce' || method.name === 'SetSchedule');
-  for (const method of writes.filter(({ name }) => !['Publish', 'Append'].includes(name)))
+  for (const method of writes.filter(({ name }) => !['Publish', 'Append', 'SetPresence'].includes(name)))
     assert.match(
       await outcomeOf(transport, method, trespassOf(method, 'work')),
       /^UNAUTHORIZED.*end user/,

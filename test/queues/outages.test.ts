@@ -99,3 +99,20 @@ test('a caller of Work completes its job after a restart', async (t) => {
   const { lost } = await waitFor('the call', () => stub.work(request), { retryErrors: true });
   assert.deepEqual([lost, await queue.result(receipt)], [[], 'first']);
 });
+
+test('a caller of Work completes its job after its lease has expired, unless it was told so', async (t) => {
+  const { fleet, queue } = await startQueue(t, { leaseMs: 600_000, keepResultsMs: 600_000 });
+  await using stub = stubOf(fleet.url);
+  const receipts = await queue.addMany([{ value: 0 }, { value: 1 }]);
+  const lease = async () => (await stub.work({ queue: 'q', wait: { seconds: 30n } })).cursor;
+  const [untold, told] = [await lease(), await lease()];
+  await waitFor('the leases to expire', async () => {
+    fleet.clock.advance(20_000);
+    return (await fleet.client.admin.queues.describe('q')).running === 0;
+  });
+  const complete = (cursor, ref) => stub.work({ queue: 'q', cursor, leave: true, results: [{ ref, text: '"first"' }] });
+  assert.deepEqual([(await complete(untold, '0:0')).lost, await queue.result(receipts[0])], [[], 'first']);
+  const { cursor } = await stub.work({ queue: 'q', cursor: told, extend: true });
+  assert.equal((await complete(cursor, '0:1')).lost.length, 1);
+  assert.notEqual((await queue.job(receipts[1])).state, 'completed');
+});

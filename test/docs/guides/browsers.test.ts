@@ -10,23 +10,29 @@ import { build } from 'esbuild';
 import { launchChromium, needsChromium } from '../../browser/testing/chromium.ts';
 import { blocksToRun, fragmentFunction, Guide, readyLineOf } from '../testing/guide.ts';
 
-const html = `<!doctype html><script type="importmap">{"imports": {"@fleetmq/client/web": "/web.js"}}</script>
+const html = `<!doctype html><script type="importmap">{"imports": {"@fleetmq/client/web": "/web.js", "@fleetmq/client/page": "/page.js"}}</script>
 <script>
   const [shown, hidden, rendered] = [[], [], []];
   const [show, hide, render] = [shown, hidden, rendered].map((list) => (value) => list.push(value));
   const renderRooms = (records) => (window.lastMessages = records.map(({ key, value }) => key + ' ' + value.text).join());
+  const renderInbox = (records) => (window.inboxValues = records.map(({ value }) => value).join());
   const renderMembers = (members) => (window.present = members);
   let inFragment = (code) => eval(code);
-</script><body><p id="banner" hidden></p><button id="olderButton"></button><input id="input">`;
+</script><body><p id="banner" hidden></p><button id="olderButton"></button><input id="input"><p id="answer"></p>`;
+
+const bundles = new Map();
+for (const entry of ['web', 'page']) {
+  const stdin = { contents: `export * from '@fleetmq/client/${entry}'`, resolveDir: import.meta.dirname };
+  const { outputFiles } = await build({ stdin, bundle: true, format: 'esm', target: 'es2022', write: false });
+  bundles.set(`/${entry}.js`, outputFiles[0].text);
+}
 
 /** Opens a page that has the client, and whose backend responds to `/token` with the result of `issueToken`. */
 async function openPage(stack, browser, issueToken) {
-  const stdin = { contents: "export * from '@fleetmq/client/web'", resolveDir: import.meta.dirname };
-  const { outputFiles } = await build({ stdin, bundle: true, format: 'esm', target: 'es2022', write: false });
   const server = createServer(async ({ url }, response) => {
     response.setHeader('connection', 'close');
     if (url === '/token') response.end(await issueToken());
-    else if (url === '/web.js') response.setHeader('content-type', 'text/javascript').end(outputFiles[0].text);
+    else if (bundles.has(url)) response.setHeader('content-type', 'text/javascript').end(bundles.get(url));
     else response.setHeader('content-type', 'text/html').end(html);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -82,17 +88,16 @@ test('the browser guide works as written', needsChromium, async (t) => {
   const page = await openPage(stack, browser, () => tokenFrom(createToken));
   await page.run(connect, { userId: user.id });
 
-  // The feed starts with the user's last 50 records, and never has another user's.
+  // The view has the user's last 50 records, and never another user's.
   await producer.send(numbers(0, 120).map((value) => ({ topic: 'inbox', key: value < 60 ? 'ann' : 'bob', value })));
-  page.start(guide.take("topic: 'inbox'"));
-  await page.until('shown.length >= 50');
+  await page.run(guide.take("topic: 'inbox'"));
+  await page.until(`window.inboxValues === '${numbers(10, 60)}'`);
   await producer.send('inbox', 120, { key: 'everyone' });
-  await page.until('shown.length > 50');
-  assert.deepEqual(await page.value('shown'), [...numbers(10, 60), 120]);
+  await page.until(`inboxValues === '${numbers(11, 60)},120'`);
 
   // Rooms. The backend's fragment ends by leaving the room.
   const room = 'lobby';
-  const liveList = guide.take('page.view');
+  const liveList = guide.take('view.loadOlder');
   await guide.sh('topic create messages');
   await guide.js('keysFrom', { room });
   const scope = guide.value('scope');
@@ -109,10 +114,11 @@ test('the browser guide works as written', needsChromium, async (t) => {
   await lists([...numbers(21, 120), 'hello']);
   await chat.value('unsubscribe()');
 
-  await chat.run(guide.take('setKeys'));
+  await chat.run(guide.take('setKeys'), { roomNames: [room] });
   await chat.until("lastMessages === 'lobby hello'");
   await producer.send('messages', { text: 'welcome' }, { key: 'hall' });
   await guide.value('members').set('ann/hall', {});
+  await chat.value("latest.setKeys(['lobby', 'hall'])");
   await chat.until("lastMessages === 'lobby hello,hall welcome'");
 
   await chat.run(guide.take('idOf'));
@@ -130,12 +136,39 @@ test('the browser guide works as written', needsChromium, async (t) => {
   await chat.until("lastMessages === 'lobby 119,hall welcome'");
 
   await guide.sh('topic create presence');
-  await guide.js('scope.push');
+  await guide.js("resourceName: 'presence'");
   await chat.value('page.renewToken()');
   await chat.run(guide.take('page.presence'));
   await chat.until("present[0]?.subject === 'ann'");
   await chat.until("input.oninput(), present[0].state === 'typing'");
 
+  backend.queue('reports', { value: codec.json() }).work((job) => `/${job.subject}/${job.value.month}.pdf`);
+  await page.run(guide.take('reports.result'));
+  assert.equal(await page.value('url'), '/ann/3.pdf');
+
+  await guide.sh('topic create chunks');
+  const askModel = (question) => [`${question} `, 'Because.'];
+  await guide.js('job.write', { askModel });
+  await chat.run(guide.take('answers.stream'), { chatId: 1, turnId: 'turn-1' });
+  assert.equal(await chat.value('answer.textContent'), 'Why is the sky blue? Because.');
+
+  await page.run(guide.take('banner.hidden'));
+  await page.tab.context().setOffline(true);
+  await page.until('!banner.hidden');
+  await producer.send('inbox', 121, { key: 'ann' });
+  await page.tab.context().setOffline(false);
+  await page.until("banner.hidden && inboxValues.endsWith(',59,120,121')");
+
+  const connectFull = guide.take('connectFull');
+  await producer.send('todos', { title: 'private' }, { key: 'bob/1' });
+  await page.run(connectFull);
+  await page.run(guide.take("client.table('todos'"));
+  assert.deepEqual(await page.value('[[...todos], rendered.length]'), [
+    [['ann/1', { title: 'buy milk', done: true }]],
+    2,
+  ]);
+
+  await chat.run(connectFull);
   chat.start(guide.take('before: older'));
   await chat.until('(() => { try { return earlier; } catch {} })()?.records.length');
   assert.deepEqual(
@@ -148,7 +181,6 @@ test('the browser guide works as written', needsChromium, async (t) => {
   await chat.until('hidden.length');
   assert.partialDeepStrictEqual(await chat.value('hidden[0]'), { fromOffset: sent.offset, toOffset: sent.offset + 1 });
 
-  // The gateway has another origin here, so a closing tab's leave is subject to CORS.
   await chat.tab.close({ runBeforeUnload: true });
   await waitFor('the leave', async () => {
     const { records } = await backend.history({ topic: 'presence', onlyKeys: [room], value: codec.json() });
@@ -170,25 +202,28 @@ test('the browser guide works as written', needsChromium, async (t) => {
     ['new'],
   );
 
-  await producer.send('todos', { title: 'private' }, { key: 'bob/1' });
-  await page.run(guide.take("page.table('todos'"));
-  assert.deepEqual(await page.value('[[...todos], rendered.length]'), [
-    [['ann/1', { title: 'buy milk', done: true }]],
-    2,
-  ]);
-
-  backend.queue('reports', { value: codec.json() }).work((job) => `/${job.subject}/${job.value.month}.pdf`);
-  await page.run(guide.take('reports.result'));
-  assert.equal(await page.value('url'), '/ann/3.pdf');
-
-  await page.run(guide.take('banner.hidden'));
-  await page.tab.context().setOffline(true);
-  await page.until('!banner.hidden');
-  await producer.send('inbox', 121, { key: 'ann' });
-  await page.tab.context().setOffline(false);
-  await page.until('banner.hidden && shown.length > 51');
-  assert.deepEqual(await page.value('shown.slice(50)'), [120, 121]);
   guide.end();
+
+  await t.test('the examples of Watch need no client', async () => {
+    await using fleet = await startFleet({ controllers: 1, brokers: 1, topics: { messages: {} } });
+    const send = (text) => fleet.client.producer().send('messages', text, { key: 'lobby' });
+    await send('one ');
+    let sent = 'one ';
+    for (const { text } of blocksToRun('docs/reference/watch.md')) {
+      const contents = text
+        .replace('http://127.0.0.1:7600', fleet.url)
+        .replace(/\.\/gen\/(.*)_pb.js/, '@fleetmq/gen/$1');
+      const stdin = { contents, resolveDir: import.meta.dirname };
+      const { outputFiles } = await build({ stdin, bundle: true, format: 'esm', write: false });
+      const { tab, until } = await openPage(stack, browser);
+      await tab.addScriptTag({ content: outputFiles[0].text, type: 'module' });
+      await until(`document.body.textContent === '${sent}'`);
+      await send('more ');
+      sent += 'more ';
+      await until(`document.body.textContent === '${sent}'`);
+      await tab.close();
+    }
+  });
 
   const [view] = blocksToRun('README.md').filter(({ language }) => language === 'js');
   await t.test("the README's page shows a live view", async () => {

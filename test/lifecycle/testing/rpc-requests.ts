@@ -163,6 +163,12 @@ function variantsOf({ clusterId, queueId, controllerPort, login }: ClusterFacts)
       { scope: { resourceType: 'key', key: 'key' } },
     ],
     'MessageService.CreateToken': { grants: { key: 'key' } },
+    'MessageService.Watch': {
+      feeds: { keys: ['key'], keyPrefixes: [], allKeys: false, room: undefined, job: undefined, cursor: '' },
+    },
+    'MessageService.History': { keys: ['key'], before: '' },
+    'MessageService.GetJob': { ref: '0:0', jobId: '' },
+    SetPresence: { room: 'room', tab: { id: 'tab', state: '1', subject: 'ann' } },
     WhoAmI: { checks: {} },
     CreateImportTopic: { name: 'imported', sourceId: 'ab', partitionCount: 1, replicationFactor: 1 },
     AppendImport: { toOffset: 1, digest: {} },

@@ -144,7 +144,8 @@ export async function outcomeOf(transport: Transport, method: DescMethod, reques
     }
     const requests = ReadableStream.from([create(method.input, request)]);
     const { message: responses } = await transport.stream(method, ending.signal, 10_000, undefined, requests);
-    for await (const response of responses) return print(response);
+    // Watch begins with a heartbeat.
+    for await (const response of responses) if (response.updates?.length !== 0) return print(response);
     return '{}';
   } catch (error) {
     const { code, message } = error.name === 'ConnectError' ? fromConnectError(error) : error;
@@ -167,6 +168,7 @@ export const recordFor = (topic: string, value = 'x') => ({
 export function requestFor(method, name: string) {
   const entry = { ...partitionOf(name), topicPartition: partitionOf(name) };
   const header = { topic: name };
+  const tab = { id: 'tab', subject: 'ann' };
   return {
     ...entry,
     name,
@@ -189,5 +191,12 @@ export function requestFor(method, name: string) {
     action: { case: 'start', value: { topics: [name] } },
     part: { case: 'header', value: header },
     condition: { case: 'anyOffset', value: true },
+    ...(method.parent.typeName === 'fleetmq.v1.MessageService' && {
+      feeds: [{ topic: name, room: { name: 'secret', enter: tab } }],
+      keys: ['secret'],
+      ref: '0:0',
+      room: 'secret',
+      tab,
+    }),
   };
 }

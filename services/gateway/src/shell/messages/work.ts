@@ -2,13 +2,14 @@
  * Serves one Work with PollJobs calls: reports on the cursor's jobs, and then leases the next ones. Every try of a call leases
  * with the cursor's request ID, so the coordinator gives a retry the jobs of a lost response.
  */
-import { type Job, type PollJobsResponse, QueueService } from '@fleetmq/gen/client/queue';
+import { type Job, JobState, type PollJobsResponse, QueueService } from '@fleetmq/gen/client/queue';
 import { isQueue, queuesLevel, requireLevel } from '@fleetmq/metadata';
 import { jobUpdatesLevel } from '@fleetmq/metadata/internal';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import { isThrottled } from '@fleetmq/security/gate';
 import { DomainError, jobResultBytesMax, type Random, randomId, toOffset, whenAborted } from '@fleetmq/shared';
+import { mapConcurrently } from '@fleetmq/shared/internal';
 import { invalid } from '../../domain/messages/publish.ts';
 import {
   extended,
@@ -26,7 +27,7 @@ import {
 import { reportToProto, type Worked, type WorkParams } from '../../wire/messages/work.ts';
 import { askCoordinator } from '../routing/coordinator-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
-import { findTopic, idle, type MessageContext } from './calls.ts';
+import { findTopic, idle, type MessageContext, within } from './calls.ts';
 
 interface WorkDeps {
   readonly upstreams: Upstreams;
@@ -45,6 +46,9 @@ const quotaCheckMs = 100;
 /** The part of a deadline that may be spent waiting, so that an idle call succeeds. */
 const waitShare = 0.8;
 const refsInWarningMax = 10;
+
+const lookupsAtOnce = 8;
+const lookupMs = 10_000;
 
 export class WorkCall {
   readonly #deps: WorkDeps;
@@ -81,7 +85,7 @@ export class WorkCall {
     const cursor = given ?? newWorkCursor({ queue, topicId, workerId: randomId(this.#deps.random) });
     for (const job of cursor.jobs) if (job.isCancelled) this.#lost.set(refOf(job), true);
     if (extend) return await this.#extend(cursor, reports);
-    await this.#checkOverdue(cursor);
+    await this.#checkOverdue(cursor, reports);
     return leave ? await this.#leave(cursor, reports) : await this.#next(cursor, reports);
   }
 
@@ -148,10 +152,28 @@ export class WorkCall {
     return this.#response(extended(cursor, this.#leaseEndMs, this.#lostRefs(true)), []);
   }
 
-  /** Final reports do not show every lost lease: another worker may have completed the job, and a retried failure is refused too. */
-  async #checkOverdue(cursor: WorkCursor): Promise<void> {
-    if (cursor.jobs.length === 0 || this.#deps.upstreams.clock.wallMs() < cursor.leaseEndMs) return;
-    await this.poll(cursor, { reports: reportsOf(cursor.jobs, [], true) });
+  /**
+   * Final reports do not show every lost lease: another worker may have completed the job, and a retried failure is refused too.
+   * A completed job is only looked up, because after a refused extension the coordinator would refuse its completion too.
+   */
+  async #checkOverdue(cursor: WorkCursor, reports: readonly Report[]): Promise<void> {
+    if (this.#deps.upstreams.clock.wallMs() < cursor.leaseEndMs) return;
+    const others = reports.filter(({ kind }) => kind !== 'completed');
+    if (others.length > 0) await this.poll(cursor, { reports: reportsOf(others, [], true) });
+    const completed = reports.filter(({ kind }) => kind === 'completed');
+    await mapConcurrently(completed, lookupsAtOnce, async (report) => {
+      const request = { queue: cursor.queue, job: { partition: report.partition, offset: BigInt(report.offset) } };
+      const { job } = await askCoordinator(
+        this.#deps,
+        QueueService.method.getJob,
+        request,
+        within(this.#context, lookupMs),
+      );
+      const isCancelled = job?.state === JobState.CANCELLED;
+      if (isCancelled) this.#lost.set(refOf(report), true);
+      else if (job === undefined || job.state === JobState.COMPLETED)
+        this.#lost.set(refOf(report), this.#lost.get(refOf(report)) ?? false);
+    });
   }
 
   async #leave(cursor: WorkCursor, reports: readonly Report[]): Promise<Worked> {
@@ -199,7 +221,8 @@ export class WorkCall {
   }
 
   #response(cursor: WorkCursor | undefined, jobs: readonly Job[]): Worked {
-    const lost = Array.from(this.#lost, ([ref, cancelled]) => ({ ref, cancelled }));
+    const refs = (this.#params.cursor?.jobs ?? []).map(refOf).filter((ref) => this.#lost.has(ref));
+    const lost = refs.map((ref) => ({ ref, cancelled: this.#lost.get(ref) === true }));
     this.#warn('cancelled while running', this.#lostRefs(true));
     this.#warn(
       'no longer leased to this worker, and may run twice; send extend before the lease ends',
