@@ -201,15 +201,9 @@ importers:
 
   bench:
     dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
       '@fleetmq/client':
         specifier: workspace:*
         version: link:../packages/client
-      '@fleetmq/gen':
-        specifier: workspace:*
-        version: link:../gen
       '@fleetmq/kafka':
         specifier: workspace:*
         version: link:../packages/kafka

@@ -89,7 +89,7 @@ test('a mistaken option or token is refused with its cause', async () => {
 
 test('the token is renewed when it expires, is revoked or lacks a new grant', async () => {
   let scope = ownKeys('bea');
-  let failure;
+  let failure: Error | undefined;
   const token = () => (failure ? Promise.reject(failure) : tokenOf('bea', { scope, lifetimeMs: 60_000 }));
   const page = await pageOf('bea', { auth: { token } });
   const send = (value, key = 'bea/room') => page.producer(json).send('chat', value, { key });

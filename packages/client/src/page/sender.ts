@@ -55,7 +55,7 @@ export class Sender {
       message,
       size,
       author: this.#calls.tokens.subject,
-      untilMs: Date.now() + deliveryMs,
+      untilMs: ambientPorts.clock.wallMs() + deliveryMs,
     };
     const queue = this.#queues.get(topic) ?? [];
     this.#queues.set(topic, queue);
@@ -98,14 +98,14 @@ export class Sender {
     const build = (subject: string | undefined): typeof request => {
       author ??= subject;
       if (author !== subject) throw otherUser(author as string);
-      if (Date.now() < untilMs) return request;
+      if (ambientPorts.clock.wallMs() < untilMs) return request;
       throw new DomainError('TIMEOUT', `the message was not confirmed within ${deliveryMs} ms`, { retriable: false });
     };
     const onFailure = (error: DomainError): void => {
       mayBeWritten ||= isOutcomeUnknown(error);
     };
     try {
-      const timeoutMs = Math.max(1, untilMs - Date.now());
+      const timeoutMs = Math.max(1, untilMs - ambientPorts.clock.wallMs());
       return (await this.#calls.call('Publish', build, { timeoutMs, onFailure })).receipts ?? [];
     } catch (thrown) {
       return withOutcome(toDomainError(thrown), mayBeWritten);

@@ -53,7 +53,7 @@ export class Tokens {
     const token = this.#token;
     if (token === undefined) return await this.#renew();
     // If this fails, the call that the gateway refuses gets the error.
-    if (Date.now() >= token.freshUntilMs) this.#renew().catch(() => undefined);
+    if (ambientPorts.clock.wallMs() >= token.freshUntilMs) this.#renew().catch(() => undefined);
     return token;
   }
 
@@ -102,7 +102,11 @@ export class Tokens {
       throw otherUser(this.#onlySubject);
     }
     this.subject = subject;
-    this.#token = { value, subject, freshUntilMs: Date.now() + (Number.parseFloat(expiresIn) * 1000 * 2) / 3 };
+    this.#token = {
+      value,
+      subject,
+      freshUntilMs: ambientPorts.clock.wallMs() + (Number.parseFloat(expiresIn) * 1000 * 2) / 3,
+    };
     return this.#token;
   }
 

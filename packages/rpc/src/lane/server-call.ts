@@ -32,6 +32,8 @@ export interface WebFraming {
   readonly timeoutMs: number | undefined;
   /** Returns the last frame, which takes the place of trailers. */
   statusFrame(error: DomainError | undefined): Uint8Array;
+  /** Present if the messages are JSON. It converts them from and to the handler's protobuf, and may throw. */
+  readonly json?: { decode(request: Uint8Array): Uint8Array; encode(response: RawMessage): Uint8Array } | undefined;
 }
 
 export class ServerCall implements CallSource {
@@ -193,7 +195,7 @@ export class ServerCall implements CallSource {
         // Some clients, such as tonic, send no request until they have the headers. The one turn of delay keeps a stream that
         // is reset as soon as it opens from counting as answered, which would exempt it from the limit on resets.
         if (route.kind === 'bidi_streaming') setImmediate(() => call.isOver || this.#sendHeaders());
-        return route.handler(input, call);
+        return route.handler((this.#web?.json?.decode(input) as never) ?? input, call);
       };
       this.#sendAll(handle);
     } catch (error) {
@@ -205,8 +207,9 @@ export class ServerCall implements CallSource {
     const [call, stream] = [this.#call, this.#stream];
     const send = this.#web !== undefined && this.connection.encrypted ? writeFrameInSlices : writeFrame;
     const pauses = this.#route.kind === 'server_streaming' && this.#web === undefined;
-    const write = (response: RawMessage, resume: () => void): void => {
-      call.checkSize(response);
+    const write = (message: RawMessage, resume: () => void): void => {
+      call.checkSize(message);
+      const response = this.#web?.json?.encode(message) ?? message;
       const hasCapacity = this.#sendHeaders() && send(stream, response, messageLength(response), this.connection);
       if (call.isOver) return;
       if (!hasCapacity) this.#whenDrained(resume);

@@ -1,7 +1,7 @@
 /** Why this process could not open a connection, as data for callers that act on it or give their own advice. */
 
 import { recognizeAcrossCopies } from './across-copies.ts';
-import { type ErrorName } from './codes.ts';
+import type { ErrorName } from './codes.ts';
 import { DomainError, type DomainErrorOptions } from './errors.ts';
 
 export type ConnectionFault =

@@ -1,7 +1,7 @@
 /** What a gateway reads of a FetchResponse (client/consumer.proto). Batches are only skipped. */
 
 import { FetchPartitionResponseField, FetchResponseField } from '@fleetmq/gen/internal';
-import { type ErrorName } from '../errors/codes.ts';
+import type { ErrorName } from '../errors/codes.ts';
 import { DomainError } from '../errors/errors.ts';
 import { WireReader } from '../protobuf/bytes.ts';
 import {

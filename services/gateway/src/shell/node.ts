@@ -138,10 +138,6 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
   const queries = new Queries({ ...ports, settings: config.query, upstreams, watch, gate, limitLog, memoryBudget });
   const capacity = { max: config.query.concurrent, what: 'open queries', setting: 'query.concurrent' };
   conditions.watch(() => nearCapacity(conditions.node, { ...capacity, used: queries.count }));
-  const refusedTopics = new RefusedTopics();
-  watch.onChange((events) => {
-    for (const event of events) if (event.kind === 'topic-changed') refusedTopics.forget(event.topic.name);
-  });
   return {
     config,
     ports,
@@ -167,7 +163,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     endUserWrites: new CallShare(upstreams, limitLog, callsOf('endUserWrites', config.limits)),
     endUserJobs: new EndUserJobs({ upstreams, random, limitLog }, config.limits),
     loads,
-    refusedTopics,
+    refusedTopics: trackRefusedTopics(watch),
     start: () => watch.start(),
     whenReady: (signal) => watch.waitForVersion(1, signal),
     async [Symbol.asyncDispose]() {
@@ -182,6 +178,14 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
       await Promise.all([closingRooms, reporter.stop(), watch.stop()]);
     },
   };
+}
+
+function trackRefusedTopics(watch: MetadataWatch): RefusedTopics {
+  const refusedTopics = new RefusedTopics();
+  watch.onChange((events) => {
+    for (const event of events) if (event.kind === 'topic-changed') refusedTopics.forget(event.topic.name);
+  });
+  return refusedTopics;
 }
 
 function linkControllers(

@@ -1,15 +1,15 @@
 /** Authorizes the calls of KeyService. The gateway reads for them on its own behalf, so no broker checks them again. */
 import type { TopicImage } from '@fleetmq/metadata';
 import type { QuotaClient } from '@fleetmq/security';
-import { callerOf, rightsOf, userOf } from '@fleetmq/security/gate';
+import { type ClientAccess, callerOf, rightsOf, userOf } from '@fleetmq/security/gate';
 import { ownerOf } from '@fleetmq/security/internal';
 import { DomainError } from '@fleetmq/shared';
 import type { KeySelection } from '@fleetmq/shared/internal';
 import { configOf } from '../../domain/topic-config.ts';
 import type { KeyRead } from '../../wire/keys.ts';
 import { type MessageContext, ownContext } from '../messages/calls.ts';
-import type { GatewayNode } from '../node.ts';
-import type { Membership } from '../rooms/memberships.ts';
+import type { Membership, Memberships } from '../rooms/memberships.ts';
+import type { Upstreams } from '../routing/upstreams.ts';
 import type { Borrower } from './cached-blocks.ts';
 
 export interface KeyCall<Request> extends Pick<Borrower, 'charge'> {
@@ -25,8 +25,13 @@ export interface KeyCall<Request> extends Pick<Borrower, 'charge'> {
   readonly deniedKeys: readonly string[];
 }
 
+interface KeyCallDeps extends Pick<ClientAccess, 'gate'> {
+  readonly upstreams: Upstreams;
+  readonly memberships: Memberships;
+}
+
 export async function admitKeyRead<Request extends KeyRead>(
-  { upstreams, gate, memberships }: GatewayNode,
+  { upstreams, gate, memberships }: KeyCallDeps,
   asked: Request,
   context: MessageContext,
 ): Promise<KeyCall<Request>> {

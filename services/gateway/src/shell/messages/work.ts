@@ -221,8 +221,7 @@ export class WorkCall {
   }
 
   #response(cursor: WorkCursor | undefined, jobs: readonly Job[]): Worked {
-    const refs = (this.#params.cursor?.jobs ?? []).map(refOf).filter((ref) => this.#lost.has(ref));
-    const lost = refs.map((ref) => ({ ref, cancelled: this.#lost.get(ref) === true }));
+    const lost = this.#lostJobs;
     this.#warn('cancelled while running', this.#lostRefs(true));
     this.#warn(
       'no longer leased to this worker, and may run twice; send extend before the lease ends',
@@ -231,8 +230,14 @@ export class WorkCall {
     return { jobs, leasing: this.#leasing, cursor, leaseMs: this.#leaseMs, lost, warnings: this.#warnings };
   }
 
-  #lostRefs(isCancelled: boolean): string[] {
-    return [...this.#lost].flatMap(([ref, cancelled]) => (cancelled === isCancelled ? ref : []));
+  /** In the order of the request's cursor. */
+  get #lostJobs(): Worked['lost'] {
+    const refs = (this.#params.cursor?.jobs ?? []).map(refOf).filter((ref) => this.#lost.has(ref));
+    return refs.map((ref) => ({ ref, cancelled: this.#lost.get(ref) === true }));
+  }
+
+  #lostRefs(areCancelled: boolean): string[] {
+    return this.#lostJobs.filter(({ cancelled }) => cancelled === areCancelled).map(({ ref }) => ref);
   }
 
   #warn(what: string, refs: readonly string[]): void {

@@ -76,13 +76,18 @@ async function admitRoom(
   onLapse: () => void,
 ): Promise<TopicImage> {
   const selection = selectionOfRoom(feed.room);
-  const read = { clientId, topic: feed.topic, topicId: '', selection, partitions: [] };
-  const { topic, membership } = await admitKeyRead(node, read, context);
+  const { topic: name } = feed;
+  if (feed.enter !== undefined) {
+    const writing = await node.memberships.check(context, 'WRITE', name, selection);
+    rightsOf(context).forKeys('WRITE', name, selection, writing?.granted).require('WRITE', 'topic', name);
+    if (writing !== undefined) held.defer(writing.watch(onLapse));
+  }
+  const { topic, membership } = await admitKeyRead(
+    node,
+    { clientId, topic: name, topicId: '', selection, partitions: [] },
+    context,
+  );
   if (membership !== undefined) held.defer(membership.watch(onLapse));
-  if (feed.enter === undefined) return topic;
-  const writing = await node.memberships.check(context, 'WRITE', topic.name, selection);
-  rightsOf(context).forKeys('WRITE', topic.name, selection, writing?.granted).require('WRITE', 'topic', topic.name);
-  if (writing !== undefined) held.defer(writing.watch(onLapse));
   return topic;
 }
 

@@ -5,7 +5,15 @@
 import type { TopicImage } from '@fleetmq/metadata';
 import { erases } from '@fleetmq/record/internal';
 import { toDomainError } from '@fleetmq/rpc';
-import { DomainError, type Timer, topicReplaced } from '@fleetmq/shared';
+import {
+  type Checksum,
+  type Clock,
+  DomainError,
+  type Logger,
+  type Timer,
+  type Timers,
+  topicReplaced,
+} from '@fleetmq/shared';
 import { type KeySelection, Roster, subjectHeader, toLatin1, ttlMaxMs, Waiters } from '@fleetmq/shared/internal';
 import type { Seat } from '../../domain/watch/seat.ts';
 import { fetchBounds } from '../../wire/fetch.ts';
@@ -14,7 +22,6 @@ import { readHistory } from '../keys/history.ts';
 import { ownKeyRead } from '../keys/key-calls.ts';
 import type { KeyFeeds } from '../keys/key-feeds.ts';
 import { findTopic } from '../messages/calls.ts';
-import type { GatewayNodePorts } from '../node.ts';
 import { followKeys } from './follow-keys.ts';
 
 /** The members at one moment. */
@@ -28,7 +35,12 @@ export interface Listing {
   readonly previousCursor: string | undefined;
 }
 
-export type RoomPorts = Pick<GatewayNodePorts, 'clock' | 'timers' | 'checksum' | 'logger'>;
+export interface RoomPorts {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly checksum: Checksum;
+  readonly logger: Logger;
+}
 
 /** History is read in growing pages, until one reaches back far enough. Anyone who is missed appears with the next heartbeat. */
 const pageLimits = [100, 2_000, 10_000];
