@@ -5,7 +5,7 @@ import { hasAccount } from './accounts.ts';
 import { client, Refusal } from './service.ts';
 
 const members = await client.table('chat.members', { value: codec.json<string>() });
-const producer = client.producer({ value: codec.json<true>() });
+const producer = client.producer({ value: codec.json<string | boolean>() });
 
 export async function createToken(user: string): Promise<string> {
   const ofOwnRooms = { resourceType: 'key', keysFrom: 'chat.members' } as const;
@@ -17,7 +17,7 @@ export async function createToken(user: string): Promise<string> {
       { operation: 'ALL', resourceName: 'chat.messages', ...ofOwnRooms },
       { operation: 'ALL', resourceName: 'chat.presence', ...ofOwnRooms },
       { operation: 'READ', resourceName: 'chat.rosters', ...ofOwnRooms, keySeparator: '/' },
-      { operation: 'READ', resourceName: 'chat.members', ...ofUser },
+      { operation: 'READ', resourceName: 'chat.rooms', ...ofUser },
       { operation: 'ALL', resourceName: 'chat.read', ...ofUser },
     ],
   });
@@ -38,11 +38,15 @@ export async function invite(user: string, room: string, guest: string): Promise
   await addMember(room, name, guest);
 }
 
-/** Any member may remove any other. The roster changes last, so a failure never leaves a member that it does not list. */
+/**
+ * Any member may remove any other. The roster changes last, so a failure never leaves a member that it does not list.
+ * Pages read both lists with views, which ignore tombstones, so a removed row has the value `false`.
+ */
 export async function remove(user: string, room: string, member: string): Promise<void> {
   await requireMember(user, room);
+  await producer.send('chat.rooms', false, { key: `${member}/${room}` });
   await members.delete(`${member}/${room}`);
-  await producer.send('chat.rosters', null, { key: `${room}/${member}` });
+  await producer.send('chat.rosters', false, { key: `${room}/${member}` });
 }
 
 /** An offset alone would be ambiguous, because a room spans several partitions once the topic has been given more. */
@@ -59,9 +63,11 @@ export async function deleteMessage(user: string, room: string, partition: numbe
   }
 }
 
+/** The user's page learns of the room last, when it may already read it. */
 async function addMember(room: string, name: string, user: string): Promise<void> {
   await producer.send('chat.rosters', true, { key: `${room}/${user}` });
   await members.create(`${user}/${room}`, name);
+  await producer.send('chat.rooms', name, { key: `${user}/${room}` });
 }
 
 /** Returns the room's name. */

@@ -8,11 +8,13 @@ const { admin } = client;
 
 const table = { 'cleanup.policy': 'compact', 'max.compaction.lag.ms': '10min' };
 const expiring = { ...table, 'cleanup.policy': 'compact,delete' };
+const heartbeats = { 'retention.ms': '10min', 'segment.ms': '10min', 'backup.enable': 'false' };
 const topics = {
   'chat.messages': { erasable: 'true', 'retention.ms': '-1', 'max.message.bytes': '32KiB' }, // ROOM: text
   'chat.members': table, // USER/ROOM: the room's name. This row is what grants access.
-  'chat.rosters': table, // ROOM/USER: true
-  'chat.presence': { 'retention.ms': '10min', 'segment.ms': '10min', 'max.message.bytes': '8KiB' }, // ROOM: a heartbeat
+  'chat.rooms': table, // USER/ROOM: the room's name, or false once the user has left. Pages show this copy.
+  'chat.rosters': table, // ROOM/USER: true, or false once the user has left
+  'chat.presence': { ...heartbeats, 'max.message.bytes': '8KiB' }, // ROOM: a heartbeat
   'chat.read': table, // USER/ROOM: the offset of the last message that the user has seen
   'chat.accounts': table, // USER: a password hash
   'chat.sessions': { ...expiring, 'retention.ms': '30d' }, // a cookie's hash: USER

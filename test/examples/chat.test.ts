@@ -21,7 +21,6 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
   const stack = new AsyncDisposableStack();
   let fleet: Fleet;
   let nginx: Awaited<ReturnType<typeof startNginx>>;
-  const warnings: string[] = [];
   let url: string;
   let backendUrl: string;
   let browsers: Record<string, Browser>;
@@ -70,7 +69,6 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
   /** Each tab gets a window of its own, so that all of them are visible. */
   async function openTab(profile: BrowserContext, address: string): Promise<Page> {
     const page = await profile.newPage({ type: 'window' });
-    page.on('console', (message) => message.text().startsWith('fleetmq') && warnings.push(message.text()));
     await page.goto(address, { timeout: 0 });
     return page;
   }
@@ -212,8 +210,16 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
       const send = (topic: string, key: string) => client.producer().send(topic, 'true', { key });
       await assert.rejects(send('chat.presence', plans), denied);
       await assert.rejects(send('chat.members', `${guestName}/${plans}`), denied);
+      await assert.rejects(send('chat.rooms', `${guestName}/${plans}`), denied);
       await assert.rejects(client.history({ topic: 'chat.messages', onlyKeys: [plans] }), denied);
       await assert.rejects(client.history({ topic: 'chat.presence', onlyKeys: [plans] }), denied);
+
+      // A second invitation brings the room back.
+      await openRoom(host, 'plans');
+      await shows(host, 'h1', ['<b>plans</b>']);
+      await enter(host, 'User to invite', guestName);
+      await showsMessages(guest, ['<img src=x>', 'hi']);
+      await showsMembers(host, [`${hostName} online`, `${guestName} online`]);
 
       await click(guest, '//button[.="Log out"]');
       await shows(guest, 'h1', ['Team chat']);
@@ -227,14 +233,11 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
     });
   }
 
-  test('five tabs, with 300 rooms and three tables each, use one stream each over HTTP/1.1', async (t) => {
-    warnings.length = 0;
+  test('five tabs, with 300 rooms each, use one stream each over HTTP/1.1', async (t) => {
     const user = 'cat';
     const rooms = numbered('room-', 300);
-    await write(
-      'chat.members',
-      rooms.map((room) => [`${user}/${room}`, JSON.stringify(room)]),
-    );
+    const rows = rooms.map((room) => [`${user}/${room}`, JSON.stringify(room)]);
+    for (const topic of ['chat.members', 'chat.rooms']) await write(topic, rows);
     await write('chat.rosters', [[`${rooms[0]}/${user}`, 'true']]);
     await write(
       'chat.messages',
@@ -266,11 +269,26 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
       await showsMessages(tab, ['old', ...sent]);
       await shows(tab, 'nav b', Array(299).fill('2'));
     }
-    assert.deepEqual(warnings, [], 'the client warns if tabs have to take turns');
+  });
+
+  test('a phone shows the rooms, the messages or the members', async (t) => {
+    const page = await logIn(await newProfile(t, browsers.chromium), 'fay');
+    await page.setViewport({ width: 390, height: 760 });
+    const visible =
+      "['nav', '.history', 'aside'].filter((name) => document.querySelector(name)?.checkVisibility()).join()";
+    const showsOnly = (name) => waitFor(`only ${name}`, async () => (await page.evaluate(visible)) === name);
+    await showsOnly('nav');
+    await enter(page, 'New room', 'w'.repeat(60));
+    await showsOnly('.history');
+    assert.equal(await page.evaluate('document.documentElement.scrollWidth'), 390);
+    await click(page, '//button[.="Members"]');
+    await showsOnly('aside');
+    await click(page, '//button[@aria-label="All rooms"]');
+    await showsOnly('nav');
   });
 
   for (const name of ['chromium', 'firefox']) {
-    test(`a user in ${name} types, and leaves by switching rooms, reloading, navigating and closing the tab`, async (t) => {
+    test(`a user in ${name} types, and leaves by switching rooms, navigating and closing the tab`, async (t) => {
       const user = `eve-${name}`;
       const profile = await newProfile(t, browsers[name]);
       const guest = await logIn(profile, user);
@@ -300,26 +318,13 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
       await showsGuest('');
       await openRoom(guest, 'quiet');
       await showsGuest(' online');
-      // On this fast network, a request can arrive even without `keepalive`.
-      await guest.evaluate(`{
-        const original = fetch;
-        window.fetch = (input, init) => {
-          if (String(input).endsWith('/Publish') && init.keepalive) sessionStorage.keptAlive = 'yes';
-          return original(input, init);
-        };
-        undefined;
-      }`);
-      await guest.reload();
-      assert.equal(await guest.evaluate('sessionStorage.keptAlive'), 'yes');
-      await hasLeft(2);
-      await showsMembers(guest, [`dan-${name} online`, `${user} online`]);
       await guest.goto(`${url}/style.css`);
-      await hasLeft(3);
+      await hasLeft(2);
       await showsGuest('');
       const tab = await openTab(profile, `${url}/#${room}`);
       await showsGuest(' online');
       await tab.close();
-      await hasLeft(4);
+      await hasLeft(3);
       await showsGuest('');
     });
   }

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync } from 'node:fs';
+import { globSync, mkdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -79,7 +79,7 @@ describe('the Next.js guide', needsChromium, () => {
     const topics = {
       messages: { config: { erasable: true } },
       members: { config: { 'cleanup.policy': 'compact' } },
-      presence: {},
+      presence: { config: { 'backup.enable': false } },
     };
     const fleet = stack.use(await startFleet({ secure: true, controllers: 1, brokers: 1, topics }));
     backend = fleet.client;
@@ -144,6 +144,12 @@ describe('the Next.js guide', needsChromium, () => {
     }
     return Object.assign(tab, { shows });
   }
+
+  test("the browser's bundles have the small client, and not the full one", () => {
+    const files = globSync(join(project.directory, '.next/static/**/*.js'));
+    const code = files.map((file) => readFileSync(file, 'utf8')).join('');
+    assert.deepEqual([code.includes('SetPresence'), code.includes('FileDescriptorProto')], [true, false]);
+  });
 
   test('the server renders a room only for its members', async () => {
     await say('hall', 'a secret');

@@ -1,5 +1,5 @@
 /** The page's connections to the backend and to the gateway. */
-import { type Client, connect, isDomainError } from '@fleetmq/client/web';
+import { connect, DomainError, type Page } from '@fleetmq/client/page';
 
 /** Set by backend.ts. */
 declare const GATEWAY_URL: string;
@@ -20,7 +20,7 @@ async function reloadIfUserChanged(): Promise<void> {
 let errorTimer: number | undefined;
 
 export function showError(error: Error): void {
-  if (isDomainError(error) && error.code === 'UNAUTHENTICATED') reloadIfUserChanged().catch(console.warn);
+  if (error instanceof DomainError && error.code === 'UNAUTHENTICATED') reloadIfUserChanged().catch(console.warn);
   const banner = document.querySelector('#error')!;
   banner.textContent = error.message;
   clearTimeout(errorTimer);
@@ -31,9 +31,8 @@ export function showError(error: Error): void {
 export const user: string = await post('/user');
 
 /** It asks for a token at its first call, and again before each one expires. */
-export const client: Client = await connect({
+export const client: Page = await connect({
   url: GATEWAY_URL,
   auth: { token: () => post('/token'), onlySubject: user || undefined },
   ping: false,
-  strict: true,
 });

@@ -1,8 +1,9 @@
 /** The login form, and the list of rooms with their unread counts. */
-import { type ReactNode, StrictMode, useCallback, useEffect, useSyncExternalStore } from 'react';
+import { type ReactNode, StrictMode, useEffect, useSyncExternalStore } from 'react';
 import { createRoot } from 'react-dom/client';
 import { client, post, showError, user } from './api.ts';
-import { useLive, useTable } from './hooks.ts';
+import { Avatar } from './avatar.tsx';
+import { useLive, useRows } from './hooks.ts';
 import { Prompt } from './prompt.tsx';
 import { Room } from './room.tsx';
 
@@ -21,8 +22,8 @@ function onNavigation(listener: () => void): () => void {
 function Chat(): ReactNode {
   const connection = useSyncExternalStore(onConnection, () => client.connectionState);
   const open = useSyncExternalStore(onNavigation, () => location.hash.slice(1));
-  const [rooms] = useTable<string>('chat.members', `${user}/`);
-  const [seen, markers] = useTable<number>('chat.read', `${user}/`);
+  const [rooms] = useRows<string>('chat.rooms', `${user}/`);
+  const [seen, hasMarkers] = useRows<number>('chat.read', `${user}/`);
   useEffect(() => recent.setKeys([...rooms.keys()]), [rooms]);
   const { records } = useLive(recent);
   const unread = new Map<string, number>();
@@ -34,15 +35,9 @@ function Chat(): ReactNode {
 
   function unreadIn(room: string): ReactNode {
     const count = unread.get(room) ?? 0;
-    if (markers === undefined || count === 0) return null;
+    if (!hasMarkers || count === 0) return null;
     return <b title="Unread messages">{count > unreadMax ? `${unreadMax}+` : count}</b>;
   }
-  const markSeen = useCallback(
-    // Another tab may be further ahead, so a marker only moves forward.
-    (room: string, offset: number) =>
-      markers?.update(`${user}/${room}`, (old = -1) => (offset > old ? offset : undefined)).catch(console.warn),
-    [markers],
-  );
   async function create(name: string): Promise<void> {
     location.hash = await post('/create', { name });
   }
@@ -51,19 +46,25 @@ function Chat(): ReactNode {
     <>
       <nav>
         <header>
-          <h2>{user}</h2>
-          <small role="status">{connection}</small>
+          <Avatar name={user} />
+          <div>
+            <h2>{user}</h2>
+            <small role="status" className={connection}>
+              {connection}
+            </small>
+          </div>
           <button type="button" onClick={() => post('/logout').then(reload, showError)}>
             Log out
           </button>
         </header>
+        <h3>Rooms</h3>
         <ul>
           {[...rooms]
             .sort(([, a], [, b]) => a.localeCompare(b))
             .map(([room, name]) => (
               <li key={room}>
                 <a href={`#${room}`} aria-current={room === open}>
-                  {name} {unreadIn(room)}
+                  <span>{name}</span> {unreadIn(room)}
                 </a>
               </li>
             ))}
@@ -71,9 +72,9 @@ function Chat(): ReactNode {
         <Prompt label="New room" button="Create" onSubmit={create} />
       </nav>
       {name === undefined ? (
-        <main>Choose a room, create one, or ask a member to invite you.</main>
+        <main className="empty">Choose a room, create one, or ask a member to invite you.</main>
       ) : (
-        <Room key={open} room={open} name={name} onSeen={markSeen} />
+        <Room key={open} room={open} name={name} seen={hasMarkers ? (seen.get(open) ?? -1) : undefined} />
       )}
     </>
   );
@@ -85,6 +86,7 @@ function Login(): ReactNode {
   return (
     <form className="login" action={logIn}>
       <h1>Team chat</h1>
+      <p>The first login with a name creates its account.</p>
       <input name="user" aria-label="Name" placeholder="Name" autoCapitalize="none" required />
       <input name="password" aria-label="Password" placeholder="Password" type="password" required />
       <button type="submit">Log in or sign up</button>

@@ -1,40 +1,36 @@
-/** Keeps React in step with views, presence and tables. However many are open, the client carries them on one stream. */
-import { codec, type LiveStatus, type LiveStore, type Table } from '@fleetmq/client/web';
-import { useEffect, useState, useSyncExternalStore } from 'react';
+/** Keeps React in step with views and presence. However many are open, the client carries them on one stream. */
+import { codec, type DomainError } from '@fleetmq/client/page';
+import { useEffect, useMemo, useSyncExternalStore } from 'react';
 import { client, showError } from './api.ts';
 
-function report(error: LiveStatus['error']): void {
-  // A denial means that the user has lost a room, which is about to disappear from the page.
-  if (error && error.code !== 'UNAUTHORIZED') showError(error);
+interface Store<Snapshot> {
+  readonly subscribe: (listener: () => void) => () => void;
+  readonly snapshot: () => Snapshot;
 }
 
-export function useLive<Snapshot extends LiveStatus>(store: LiveStore<Snapshot>): Snapshot {
+export function useLive<Snapshot extends { error?: DomainError | undefined }>(store: Store<Snapshot>): Snapshot {
   const snapshot = useSyncExternalStore(store.subscribe, store.snapshot);
-  useEffect(() => report(snapshot.error), [snapshot.error]);
+  const { error } = snapshot;
+  useEffect(() => {
+    // A denial means that the user has lost a room, which is about to disappear from the page.
+    if (error && error.code !== 'UNAUTHORIZED') showError(error);
+  }, [error]);
   return snapshot;
 }
 
-/** Returns the rows whose keys begin with `prefix`, without that prefix, and the table once it has loaded. */
-export function useTable<Value>(topic: string, prefix: string): [Map<string, Value>, Table<string, Value>?] {
-  const [state, setState] = useState<[Map<string, Value>, Table<string, Value>?]>([new Map()]);
-  useEffect(() => {
-    const stop = new AbortController();
-    const { signal } = stop;
-    async function open(): Promise<void> {
-      const table = await client.table(topic, { onlyKeys: { prefix }, value: codec.json<Value>(), signal });
-      const rows = () => new Map([...table].map(([key, value]) => [key.slice(prefix.length), value]));
-      signal.onabort = () => table.close();
-      table.on('change', () => setState([rows(), table]));
-      table.on('error', retry);
-      setState([rows(), table]);
-    }
-    function retry(error: LiveStatus['error']): void {
-      if (signal.aborted) return;
-      report(error);
-      setTimeout(() => open().catch(retry), 3000);
-    }
-    open().catch(retry);
-    return () => stop.abort();
-  }, [topic, prefix]);
-  return state;
+/**
+ * Returns the newest value of each key that begins with `prefix`, by the rest of that key, and whether they have loaded.
+ * The value `false` marks a removed row.
+ */
+export function useRows<Value>(topic: string, prefix: string): [Map<string, Value>, boolean] {
+  const view = useMemo(
+    () => client.view({ topic, onlyKeys: { prefix }, perKey: true, limit: 1, value: codec.json<Value | false>() }),
+    [topic, prefix],
+  );
+  const { records, status } = useLive(view);
+  const rows = useMemo(
+    () => new Map(records.flatMap(({ key, value }) => (value === false ? [] : [[key.slice(prefix.length), value]]))),
+    [records, prefix],
+  );
+  return [rows, status === 'ready'];
 }

@@ -27,6 +27,7 @@ export function Prompt({ label, button, onSubmit, onInput }: Props): ReactNode {
         value={text}
         onChange={({ target }) => setText(target.value)}
         onInput={onInput}
+        autoComplete="off"
         required
       />
       <button type="submit">{button}</button>

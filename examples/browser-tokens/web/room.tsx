@@ -1,8 +1,9 @@
 /** The open room: its messages, and its members. */
-import { codec, type ViewRecord } from '@fleetmq/client/web';
-import { type ReactNode, useEffect, useMemo } from 'react';
+import { codec, type ViewRecord } from '@fleetmq/client/page';
+import { type ReactNode, useEffect, useMemo, useState } from 'react';
 import { client, post, showError, user } from './api.ts';
-import { useLive, useTable } from './hooks.ts';
+import { Avatar } from './avatar.tsx';
+import { useLive, useRows } from './hooks.ts';
 import { Prompt } from './prompt.tsx';
 
 const producer = client.producer();
@@ -11,10 +12,11 @@ const times = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyl
 interface Props {
   readonly room: string;
   readonly name: string;
-  readonly onSeen: (room: string, offset: number) => void;
+  /** The user's read marker, once it has loaded. */
+  readonly seen: number | undefined;
 }
 
-export function Room({ room, name, onSeen }: Props): ReactNode {
+export function Room({ room, name, seen }: Props): ReactNode {
   const view = useMemo(() => client.view({ topic: 'chat.messages', onlyKeys: [room], value: codec.string }), [room]);
   const { records, hasOlder } = useLive(view);
   const presence = useMemo(() => client.presence<'typing'>('chat.presence', room), [room]);
@@ -23,21 +25,31 @@ export function Room({ room, name, onSeen }: Props): ReactNode {
   const typing = members.filter(({ subject, state }) => state === 'typing' && subject !== user);
   const newest = records.at(-1)?.offset;
   useEffect(() => {
+    // If a slower tab overwrites the marker with an older one, this runs again.
     function markSeen(): void {
-      if (newest !== undefined && !document.hidden) onSeen(room, newest);
+      if (newest === undefined || seen === undefined || newest <= seen || document.hidden) return;
+      producer.send('chat.read', JSON.stringify(newest), { key: `${user}/${room}` }).catch(console.warn);
     }
     markSeen();
     document.addEventListener('visibilitychange', markSeen);
     return () => document.removeEventListener('visibilitychange', markSeen);
-  }, [room, newest, onSeen]);
+  }, [room, newest, seen]);
+  // A narrow screen has space for either the messages or the members.
+  const [showsMembers, setShowsMembers] = useState(false);
   function send(text: string): Promise<unknown> {
     presence.set();
     return producer.send('chat.messages', text, { key: room });
   }
   return (
     <>
-      <main>
-        <h1>{name}</h1>
+      <main className={showsMembers ? 'folded' : undefined}>
+        <header>
+          <button type="button" className="back" aria-label="All rooms" onClick={() => location.assign('#')} />
+          <h1>{name}</h1>
+          <button type="button" aria-expanded={showsMembers} onClick={() => setShowsMembers(!showsMembers)}>
+            {showsMembers ? 'Messages' : 'Members'}
+          </button>
+        </header>
         <div className="history" role="log">
           <ul>
             {records.map((message) => (
@@ -64,6 +76,7 @@ function Line({ message }: { readonly message: ViewRecord<string> }): ReactNode 
     post('/delete', { room: key, partition: String(partition), offset: String(offset) }).catch(showError);
   return (
     <li>
+      <Avatar name={subject} />
       <header>
         <b>{subject}</b>
         <small>{times.format(timestampMs)}</small>
@@ -79,13 +92,14 @@ function Line({ message }: { readonly message: ViewRecord<string> }): ReactNode 
 }
 
 function Members({ room, online }: { readonly room: string; readonly online: string[] }): ReactNode {
-  const [roster] = useTable('chat.rosters', `${room}/`);
+  const [roster] = useRows('chat.rosters', `${room}/`);
   return (
     <aside>
-      <h2>Members</h2>
+      <h3>Members</h3>
       <ul>
         {[...roster.keys()].sort().map((member) => (
           <li key={member}>
+            <Avatar name={member} />
             <span>
               {member} {online.includes(member) && <small className="online">online</small>}
             </span>
