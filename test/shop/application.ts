@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import type { Client } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { checkRecords, type RecordEvent } from '@fleetmq/testkit/records';
-import { features, firstPartitions } from './app/features.ts';
+import { type Feature, features, firstPartitions } from './app/features.ts';
 import { projectOf } from './installs.ts';
 import { Ledger, type Step } from './ledger.ts';
 import { Daemon } from './site/daemon.ts';
@@ -12,21 +12,21 @@ import { replaceFile } from './site/replace-file.ts';
 import { kafkaPort, proxyHost } from './site/settings.ts';
 import type { Site } from './site/site.ts';
 
-const topics = Object.assign({}, ...features.map((feature) => feature.topics));
-const queues = Object.assign({}, ...features.map((feature) => feature.queues));
-export const topicNames = Object.keys({ ...topics, ...queues });
+export const topicNames = [...new Set(features.flatMap(({ topics, queues }) => Object.keys({ ...topics, ...queues })))];
 export const passwordFile = 'shop.password';
 
 export async function setUpShop(site: Site): Promise<void> {
-  await using client = await site.connect();
-  const partitions = firstPartitions;
-  for (const [name, config] of Object.entries(topics)) await client.admin.createTopic(name, { partitions, config });
-  for (const [name, settings] of Object.entries(queues)) {
-    await client.admin.queues.create(name, { partitions, ...settings });
-  }
   replaceFile(passwordFile, await site.fleetmq('user create shop --generate-password'));
   await site.fleetmq('acl grant shop --operation all --topic * --group * --transactional-id * --resource token:shop');
   await site.fleetmq('acl grant shop --operation describe --cluster');
+}
+
+async function createTopics(site: Site, { topics = {}, queues = {} }: Feature): Promise<void> {
+  await using client = await site.connect();
+  const shared = { partitions: firstPartitions, ifNotExists: true };
+  for (const [name, config] of Object.entries(topics)) await client.admin.createTopic(name, { ...shared, config });
+  for (const [name, settings] of Object.entries(queues))
+    await client.admin.queues.create(name, { ...shared, ...settings });
 }
 
 /** Runs a program of app/ on the installed client. Its argument has the site's addresses and `own`. */
@@ -46,7 +46,8 @@ export function startProgram(name: string, own: object): Daemon {
 }
 
 export class Application {
-  readonly #ledgers = new Map(features.map((feature) => [feature.name, new Ledger(feature)]));
+  /** Only the open features have one. */
+  readonly #ledgers = new Map<string, Ledger>();
   readonly #unitsPerSecond: number;
   #backend: Daemon | undefined;
   #history: RecordEvent[] = [];
@@ -56,13 +57,26 @@ export class Application {
   }
 
   start(): void {
-    const firstUnit = Math.max(...this.#ledgers.values().map(({ nextUnit }) => nextUnit));
+    const firstUnit = Math.max(0, ...this.#ledgers.values().map(({ nextUnit }) => nextUnit));
     this.#backend = startProgram('backend', { firstUnit, unitsPerSecond: this.#unitsPerSecond });
     this.#history = [];
     this.#backend.child.on('message', ({ event, feature, step, unit }) => {
       if (event !== undefined) this.#history.push(event);
       else this.#ledgers.get(feature).record(step, unit, Date.now());
     });
+    this.#backend.child.send([...this.#ledgers.keys()]);
+  }
+
+  /** Opens the features that the site's release can serve, unless they are open already. */
+  async openFeatures(site: Site): Promise<void> {
+    const canOpen = ({ name, hasSmallClient }) =>
+      !this.#ledgers.has(name) && (site.release === 'current' || !hasSmallClient);
+    const added = features.filter(canOpen);
+    for (const feature of added) {
+      await createTopics(site, feature);
+      this.#ledgers.set(feature.name, new Ledger(feature));
+    }
+    this.#backend.child.send(added.map(({ name }) => name));
   }
 
   async kill(): Promise<void> {
@@ -114,6 +128,6 @@ export class Application {
       };
       await waitFor(() => `${name}: acknowledged but not stored: ${missing}`, isComplete, { intervalMs: 1_000 });
     };
-    await Promise.all(features.map(check));
+    await Promise.all(features.filter(({ name }) => this.#ledgers.has(name)).map(check));
   }
 }

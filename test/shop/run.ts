@@ -63,6 +63,7 @@ function* seededOrder() {
 }
 
 async function check(outcome: { event: string }): Promise<void> {
+  await application.openFeatures(site);
   const endedMs = performance.now();
   const slowest = await application.catchUp();
   const catchUpMs = performance.now() - endedMs;

@@ -1,6 +1,6 @@
 /**
- * The shop's process. It opens every feature, serves the page and its tokens, and plays the customers, who submit units at a
- * steady rate. It reports each unit's progress to its parent, and leaves every other error unhandled.
+ * The shop's process. It opens the features that its parent names, serves the pages and their tokens, and plays the customers, who
+ * submit units at a steady rate. It reports each unit's progress to its parent, and leaves every other error unhandled.
  */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -35,12 +35,15 @@ const screens = new Map();
 for (const name of ['show', 'hide'])
   await tabs.exposeBinding(name, ({ page }, ...values) => screens.get(page)[name](...values));
 
-const opened = await Promise.all(features.map(openFeature));
-for (const { submit, report } of opened) playCustomers(submit, report);
+process.on('message', async (names: string[]) => {
+  const opened = await Promise.all(features.filter(({ name }) => names.includes(name)).map(openFeature));
+  for (const { submit, report } of opened) playCustomers(submit, report);
+});
 
-async function openFeature({ name, open }) {
+async function openFeature({ name, open, hasSmallClient }) {
   const report = (step, unit) => void process.send({ feature: name, step, unit });
   const deliver = (unit) => report('delivered', unit);
+  const visit = (...args) => visitPage(hasSmallClient ? 'small-page' : 'page', ...args);
   const submit = await open({ client, login: { url, kafka, ca, ...auth }, history, visit, deliver });
   return { submit, report };
 }
@@ -65,35 +68,33 @@ function playCustomers(submit, report) {
   }, 1_000 / unitsPerSecond);
 }
 
-async function visit(user, scope, callbacks = {}) {
+async function visitPage(program, user, scope, callbacks = {}) {
   scopes.set(user, scope);
   const page = await tabs.newPage();
   page.on('pageerror', (cause) => void Promise.reject(new Error(`the page of ${user} has failed`, { cause })));
   screens.set(page, callbacks);
   page.setDefaultTimeout(0);
-  await page.goto(`${origin}/?${new URLSearchParams({ user, url })}`);
+  await page.goto(`${origin}/${program}?${new URLSearchParams({ user, url })}`);
   await page.waitForFunction(() => globalThis.shop);
   return page;
 }
 
 async function servePages(): Promise<string> {
   const { outputFiles } = await build({
-    entryPoints: [join(import.meta.dirname, 'page.ts')],
+    entryPoints: ['page.ts', 'small-page.ts'].map((name) => join(import.meta.dirname, name)),
     // An alias is resolved in the working directory, which has the installed client.
     alias: { '@fleetmq/client': '@fleetmq/client' },
     bundle: true,
     format: 'esm',
+    outdir: '/',
     write: false,
   });
-  const files = {
-    '/': ['text/html', '<!doctype html><title>Shop</title><script type="module" src="/page.js"></script>'],
-    '/page.js': ['text/javascript', outputFiles[0].text],
-  };
   const server = createServer((request, response) => {
     const { pathname, searchParams } = new URL(request.url, 'http://localhost');
     if (pathname === '/token') return sendToken(searchParams.get('user'), response);
-    const [type, content] = files[pathname] ?? files['/'];
-    response.writeHead(200, { 'content-type': type }).end(content);
+    const script = outputFiles.find(({ path }) => path === pathname);
+    const html = `<!doctype html><title>Shop</title><script type="module" src="${pathname}.js"></script>`;
+    response.writeHead(200, { 'content-type': script ? 'text/javascript' : 'text/html' }).end(script?.text ?? html);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return `http://localhost:${server.address().port}`;

@@ -17,7 +17,7 @@ export interface Shop {
   readonly login: Login;
   /** The history checker examines this after each event. */
   readonly history: StubHistory;
-  /** Opens a user's page in Chromium, where page.ts defines `shop`. */
+  /** Opens a user's page in Chromium, where page.ts, or small-page.ts for a feature with `hasSmallClient`, defines `shop`. */
   visit(user: string, scope: readonly object[], callbacks?: Record<string, (...values) => unknown>): Promise<Page>;
   /** Reports that a unit has reached the end of its path. */
   deliver(unit: number): void;
@@ -30,6 +30,8 @@ export interface Feature {
   readonly queues?: Record<string, object>;
   /** Groups and queues deliver at least once. Any other repeat is a fault. */
   readonly mayRepeat?: boolean;
+  /** Its page uses `@fleetmq/client/page`. The last release cannot serve that, so the feature opens only after the upgrade. */
+  readonly hasSmallClient?: boolean;
   /** Starts its loops, and returns the function that submits a unit and resolves on its acknowledgment. */
   open(shop: Shop): Promise<(unit: number) => Promise<unknown>>;
   /** Reads which units have taken effect in the cluster, with one entry for each time that they have. */
@@ -145,6 +147,34 @@ export const features: readonly Feature[] = [
       return acknowledged.filter((unit) => !visible.has(unit));
     },
   },
+  {
+    // A page asks questions, and reads each answer as a stream. Every third answer breaks off once, and starts again.
+    name: 'answers',
+    topics: { chunks: { 'backup.enable': 'false' } },
+    queues: { answers: { ...queueSettings, streamTopic: 'chunks' } },
+    hasSmallClient: true,
+    async open({ client, visit, deliver }) {
+      client.queue('answers', json).work(writeAnswer, { concurrency: 8 });
+      const scope = [{ operation: 'ALL', resourceType: 'key', resourceName: 'answers', keyPrefix: 'fay/' }];
+      const show = (unit, text) => {
+        assert.equal(text, wordsOf(unit).join(''));
+        deliver(unit);
+      };
+      const page = await visit('fay', scope, { show });
+      return (unit) => page.evaluate((unit) => shop.ask(unit), unit);
+    },
+    readStored: (client) => readResults(client, 'answers'),
+  },
+  {
+    // A page posts to rooms, and shows each of them with a view.
+    name: 'views',
+    topics: { comments: roomTopic, members: tableTopic },
+    hasSmallClient: true,
+    async open(context) {
+      return await enterRooms(context, 'gil', 'comments', { show: context.deliver });
+    },
+    readStored: (client) => readValues(client, 'comments'),
+  },
 ];
 
 async function bill(client: Client) {
@@ -184,6 +214,18 @@ async function mailReceipt(job) {
   await job.updateValue({ unit, pdf: `receipt-${unit}.pdf` });
   if (unit % 3 === 0) throw new Error('the mail server is busy');
   return unit;
+}
+
+function wordsOf(unit: number): string[] {
+  return ['the ', 'answer ', 'is ', String(unit)];
+}
+
+async function writeAnswer(job) {
+  for (const word of wordsOf(job.value)) {
+    await job.write(word);
+    if (job.value % 3 === 0 && job.attempt === 1) throw new Error('the model is busy');
+  }
+  return job.value;
 }
 
 /** Makes the user a member of every room, and returns the function that posts from the user's page. */

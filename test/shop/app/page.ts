@@ -1,6 +1,6 @@
 /** The shop's web page. It has no recovery code either. The backend supplies `show` and `hide`, in place of a screen. */
 import { codec, connect } from '@fleetmq/client/web';
-import { isOutage, outageMessage } from './outage.ts';
+import { report } from './outage.ts';
 
 const { user, url } = Object.fromEntries(new URLSearchParams(location.search));
 const token = async () => (await fetch(`/token?user=${user}`, { method: 'POST' })).text();
@@ -36,9 +36,4 @@ globalThis.shop = {
 async function showAll(feed) {
   for await (const { value } of feed) show(value);
   throw new Error('a feed has ended');
-}
-
-/** An error leaves the browser with only its message. */
-function report(error) {
-  throw new Error(`${isOutage(error) ? outageMessage : error.code}: ${error.message}`);
 }
