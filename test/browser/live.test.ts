@@ -1,26 +1,35 @@
-/** Pages keep working with many tabs, through an outage, and with a wrong clock. */
+/** Pages keep working with many tabs, through an outage, behind a proxy that buffers, and with a wrong clock. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import type { Browser } from 'playwright-core';
 import { launchChromium, needsChromium } from './testing/chromium.ts';
+import { startProxy } from './testing/proxy.ts';
 import { servePage } from './testing/serve-page.ts';
+
+/** Requests hang while `navigator.onLine` stays true. The event ends the open streams. */
+const killNetwork = `
+  window.realFetch = fetch;
+  window.fetch = (_, { signal }) => new Promise((_, reject) => signal.addEventListener('abort', reject));
+  dispatchEvent(new Event('online'));`;
+const restoreNetwork = "window.fetch = realFetch; dispatchEvent(new Event('online'))";
 
 describe('pages that stay live', needsChromium, () => {
   let fleet: TestFleet;
   let browser: Browser;
-  let site: Awaited<ReturnType<typeof servePage>>;
+  const sites: Record<string, Awaited<ReturnType<typeof servePage>>> = {};
 
   before(async () => {
     fleet = await startTestFleet({ controllers: 1, brokers: 1 });
-    site = await servePage(new URL('./live-page.ts', import.meta.url));
+    sites.full = await servePage(new URL('./live-page.ts', import.meta.url));
+    sites.small = await servePage(new URL('./small-page.ts', import.meta.url));
     browser = await launchChromium();
   });
 
   after(async () => {
     await browser.close();
-    site.server.close();
+    for (const { server } of Object.values(sites)) server.close();
     await fleet[Symbol.asyncDispose]();
   });
 
@@ -30,44 +39,138 @@ describe('pages that stay live', needsChromium, () => {
   }
 
   /** Returns a function that runs statements in a new tab. */
-  async function openTab(profile) {
+  async function openTab(profile, client = 'full', url = fleet.url) {
     const tab = await profile.newPage();
-    await tab.goto(site.url);
+    await tab.goto(sites[client].url);
     const run = (body) => tab.evaluate(`(async () => { ${body} })()`);
-    await run(`window.client = await connect({ url: '${fleet.url}' })`);
+    await run(`window.client = await connect({ url: '${url}' })`);
     return run;
   }
 
   async function assertAllSee(run, values) {
-    const isDone = `return errors.length > 0 || Object.values(seen).every((list) => list.includes('${values.at(-1)}'))`;
-    await waitFor('every feed has the last value', () => run(isDone));
-    assert.deepEqual(await run('return errors'), []);
-    for (const [name, list] of Object.entries(await run('return seen'))) assert.deepEqual([name, list], [name, values]);
+    let errors: string[];
+    let seen: Record<string, string[]>;
+    const isDone = async () => {
+      [errors, seen] = await run('return [errors, seen]');
+      return errors.length > 0 || Object.values(seen).every((list) => list.includes(values.at(-1)));
+    };
+    await waitFor(() => `every feed has "${values.at(-1)}": ${JSON.stringify(seen)}`, isDone);
+    assert.deepEqual(errors, []);
+    for (const [name, list] of Object.entries(seen)) assert.deepEqual([name, list], [name, values]);
   }
+
+  const waitForState = (run, state) =>
+    waitFor(`the state ${state}`, () => run(`return client.connectionState === '${state}'`));
 
   const followQuery = (topic) =>
     `follow('query', client.query({ topic: '${topic}', follow: true, value: codec.string }), (r) => r.value);`;
 
-  test('eight tabs without TLS each have feeds, a live query, a table and an awaited job', async () => {
-    await createTopics('tabs');
+  for (const client of ['full', 'small']) {
+    const isFull = client === 'full';
+
+    test(`${client} client: eight tabs over HTTP/1.1 each follow a topic, await a job, and can still send`, async () => {
+      const topic = `tabs-${client}`;
+      await createTopics(topic);
+      await using profile = await browser.newContext();
+      const [tabs, values] = [[], [...'abcdefgh']];
+      const send = (run, value) =>
+        run(
+          isFull
+            ? `await table.set('k', '${value}')`
+            : `await client.producer().send('${topic}', '${value}', { key: 'k' })`,
+        );
+      for (const value of values) {
+        const run = await openTab(profile, client);
+        tabs.push(run);
+        await run(`followAll(client, '${topic}')`);
+        if (isFull)
+          await run(`${followQuery(topic)} window.table = await client.table('${topic}', { value: codec.string })`);
+        await send(run, value);
+        await run(`const queue = client.queue('${topic}-jobs'); window.result = queue.result(await queue.add('job'))`);
+      }
+      const protocols = `performance.getEntriesByType('resource').filter(({ name }) => name.startsWith('${fleet.url}')).map((each) => each.nextHopProtocol)`;
+      assert.ok(await tabs[0](`return ${protocols}.includes('http/1.1')`));
+      const work = `client.queue('${topic}-jobs').work(() => 'done', { concurrency: 8 })`;
+      if (isFull) await tabs[0](work);
+      await using _worker = isFull ? undefined : fleet.client.queue(`${topic}-jobs`).work(() => 'done');
+      for (const run of tabs) {
+        await assertAllSee(run, values);
+        assert.equal(await run('return result'), 'done');
+        if (isFull) assert.equal(await run("await table.sync(); return table.get('k')"), 'h');
+      }
+
+      // By now, every tab wants a connection for its stream.
+      for (const [index, run] of tabs.entries()) {
+        values.push(`again ${index}`);
+        await send(run, values.at(-1));
+      }
+      for (const run of tabs) await assertAllSee(run, values);
+    });
+
+    test(`${client} client: a page that was offline catches up, and sends what it could not`, async () => {
+      const topic = `offline-${client}`;
+      await createTopics(topic);
+      using proxy = await startProxy(fleet.url);
+      await using profile = await browser.newContext();
+      const run = await openTab(profile, client, proxy.url);
+      await run(`followAll(client, '${topic}'); await client.producer().send('${topic}', 'a', { key: 'k' })`);
+      await assertAllSee(run, ['a']);
+      await profile.setOffline(true);
+      // Chromium's emulation leaves open responses alone.
+      proxy.cut();
+      await waitForState(run, 'reconnecting');
+      await run(`window.sent = client.producer().send('${topic}', 'c', { key: 'k' })`);
+      await fleet.client.producer().send(topic, 'b', { key: 'k' });
+      await assertAllSee(run, ['a']);
+      await profile.setOffline(false);
+      await run('await sent');
+      await assertAllSee(run, ['a', 'b', 'c']);
+      await waitForState(run, 'connected');
+    });
+
+    test(`${client} client: the state of an idle page follows the browser's events`, async () => {
+      await using profile = await browser.newContext();
+      const run = await openTab(profile, client);
+      for (const state of ['reconnecting', 'connected']) {
+        await profile.setOffline(state === 'reconnecting');
+        await waitForState(run, state);
+      }
+    });
+  }
+
+  test('small client: a page stays live behind a proxy that buffers', async () => {
+    await createTopics('buffered');
+    using proxy = await startProxy(fleet.url, { buffers: true });
     await using profile = await browser.newContext();
-    const [tabs, values] = [[], [...'abcdefgh']];
-    for (const value of values) {
-      const run = await openTab(profile);
-      tabs.push(run);
-      await run(`
-        followAll(client, 'tabs');
-        ${followQuery('tabs')}
-        window.table = await client.table('tabs', { value: codec.string });
-        await table.set('k', '${value}');
-        const queue = client.queue('tabs-jobs');
-        window.result = queue.result(await queue.add('job'));`);
-    }
-    await tabs[0]("client.queue('tabs-jobs').work(() => 'done', { concurrency: 8 })");
-    for (const run of tabs) {
+    const run = await openTab(profile, 'small', proxy.url);
+    await run("followAll(client, 'buffered')");
+    const values = [];
+    for (const value of 'abc') {
+      values.push(value);
+      await run(`await client.producer().send('buffered', '${value}', { key: 'k' })`);
       await assertAllSee(run, values);
-      assert.deepEqual(await run("await table.sync(); return [table.get('k'), await result]"), ['h', 'done']);
     }
+  });
+
+  test('small client: ten minutes on a dead network end no view and no wait for a job', async () => {
+    await createTopics('dead');
+    await using profile = await browser.newContext();
+    await profile.clock.install();
+    const run = await openTab(profile, 'small');
+    await run(`
+      followAll(client, 'dead');
+      await client.producer().send('dead', 'a', { key: 'k' });
+      const queue = client.queue('dead-jobs');
+      window.result = queue.result(await queue.add('job'), { timeoutMs: 3_600_000 });`);
+    await assertAllSee(run, ['a']);
+    await run(`${killNetwork} followAll(client, 'dead', ' opened offline');`);
+    for (let step = 0; step < 120; step++) await profile.clock.fastForward(5000);
+    assert.deepEqual(await run('return [client.connectionState, errors]'), ['reconnecting', []]);
+    await fleet.client.producer().send('dead', 'b', { key: 'k' });
+    await using _worker = fleet.client.queue('dead-jobs').work(() => 'done');
+    await run(restoreNetwork);
+    await assertAllSee(run, ['a', 'b']);
+    assert.equal(await run('return result'), 'done');
   });
 
   test('ten minutes on a dead network end nothing but a feed with its own timeout', async () => {
@@ -86,11 +189,8 @@ describe('pages that stay live', needsChromium, () => {
       await limited.start();
       await client.producer().send('outage', 'a', { key: 'k' });`);
     await assertAllSee(run, ['a']);
-    // Requests hang while `navigator.onLine` stays true. The event ends the open streams.
     await run(`
-      window.realFetch = fetch;
-      window.fetch = (_, { signal }) => new Promise((_, reject) => signal.addEventListener('abort', reject));
-      dispatchEvent(new Event('online'));
+      ${killNetwork}
       followAll(client, 'outage', ' opened offline');
       ${followGroup('late')}
       client.queue('outage-jobs').work(() => 'done');`);
@@ -101,19 +201,10 @@ describe('pages that stay live', needsChromium, () => {
       'NOT_AVAILABLE',
     ]);
     await fleet.client.producer().send('outage', 'b', { key: 'k' });
-    await run("window.fetch = realFetch; dispatchEvent(new Event('online'))");
+    await run(restoreNetwork);
     await assertAllSee(run, ['a', 'b']);
     const queue = fleet.client.queue('outage-jobs');
     assert.equal(await queue.result(await queue.add('job'), { timeoutMs: 60_000 }), 'done');
-  });
-
-  test("an idle client's state follows the browser's events", async () => {
-    await using profile = await browser.newContext();
-    const run = await openTab(profile);
-    for (const state of ['reconnecting', 'connected']) {
-      await profile.setOffline(state === 'reconnecting');
-      await waitFor(state, () => run(`return client.connectionState === '${state}'`));
-    }
   });
 
   test("a wrong or changing clock affects only the application's own timestamps", async () => {

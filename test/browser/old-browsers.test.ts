@@ -1,4 +1,4 @@
-/** The web client and its dependencies need nothing newer than Safari 16.0, Chrome 105 and Firefox 104. */
+/** Both web clients and their dependencies need nothing newer than Safari 16.0, Chrome 105 and Firefox 104. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startFleet } from '@fleetmq/testkit';
@@ -31,7 +31,7 @@ const harmless = [
 
 const { outputFiles } = await build({
   stdin: {
-    contents: "export * from '@fleetmq/client/web'; export * as tracing from '@fleetmq/client/tracing';",
+    contents: ['web', 'page', 'tracing'].map((name) => `export * as ${name} from '@fleetmq/client/${name}';`).join(''),
     resolveDir: import.meta.dirname,
   },
   bundle: true,
@@ -85,14 +85,20 @@ function removeBuiltIns(names: string[]): void {
   });
 }
 
-test('every feature works without them', needsChromium, async (t) => {
-  await using fleet = await startFleet({ brokers: 1 });
-  const site = await servePage(new URL('./live-page.ts', import.meta.url));
-  t.after(() => site.server.close());
-  await using browser = await launchChromium();
-  const tab = await browser.newPage();
+async function openOldTab(t, program: string) {
+  const stack = new AsyncDisposableStack();
+  t.after(() => stack.disposeAsync());
+  const fleet = stack.use(await startFleet({ controllers: 1, brokers: 1 }));
+  const site = await servePage(new URL(program, import.meta.url));
+  stack.defer(() => void site.server.close());
+  const tab = await stack.use(await launchChromium()).newPage();
   await tab.addInitScript(removeBuiltIns, newer);
   await tab.goto(site.url);
+  return { fleet, tab };
+}
+
+test('every feature works without them', needsChromium, async (t) => {
+  const { fleet, tab } = await openOldTab(t, './live-page.ts');
   const results = await tab.evaluate(`(async () => {
     const client = await connect({ url: '${fleet.url}' });
     const count = async (source) => { let n = 0; for await (const _ of source) n++; return n; };
@@ -125,4 +131,37 @@ test('every feature works without them', needsChromium, async (t) => {
     return results;
   })()`);
   assert.deepEqual(results, ['undefined', 7, 'done', 4, 2, 4, 'refused', 3, 'here']);
+});
+
+test('every feature of the small client works without them', needsChromium, async (t) => {
+  const { fleet, tab } = await openOldTab(t, './small-page.ts');
+  const { admin } = fleet.client;
+  for (const name of ['t', 'p', 'chunks']) await admin.createTopic(name);
+  await admin.queues.create('q', { streamTopic: 'chunks', keepResultsMs: 600_000 });
+  await using _worker = fleet.client.queue('q').work((job) => job.write('é😀').then(() => 'done'));
+  const results = await tab.evaluate(`(async () => {
+    const client = await connect({ url: '${fleet.url}' });
+    await client.producer().send('t', 'é😀', { key: 'k', headers: { h: 'v' }, signal: new AbortController().signal });
+    const queue = client.queue('q');
+    const job = await queue.add('job');
+    const result = await queue.result(job, { onProgress() {} });
+    const events = [];
+    for await (const { chunk, result } of queue.stream(job)) events.push(chunk ?? result);
+    const presence = client.presence('p', 'room', { subject: 'ann' });
+    const hasState = (state) => new Promise((resolve) => presence.subscribe(({ members: [ann] }) => ann?.state === state && resolve()));
+    for (const state of ['here', 'typing']) {
+      presence.set(state);
+      await hasState(state);
+    }
+    const results = [
+      typeof URL.canParse,
+      result,
+      events,
+      await client.producer().send('t', '\\ud800').then(() => 'stored', () => 'refused'),
+      (await client.view({ topic: 't', onlyKeys: ['k'], perKey: true, value: codec.string }).load()).records[0].value,
+    ];
+    await client.close();
+    return results;
+  })()`);
+  assert.deepEqual(results, ['undefined', 'done', ['é😀', 'done'], 'refused', 'é😀']);
 });

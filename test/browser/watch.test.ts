@@ -1,0 +1,89 @@
+/** What a gateway does when a browser's call of Watch ends: for the presence of the small client, and for a plain EventSource. */
+import assert from 'node:assert/strict';
+import { after, before, describe, test } from 'node:test';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { type Fleet, startFleet } from '@fleetmq/testkit';
+import type { Browser, Page } from 'playwright-core';
+import { launchChromium, needsChromium } from './testing/chromium.ts';
+import { startProxy } from './testing/proxy.ts';
+import { servePage } from './testing/serve-page.ts';
+
+describe('Watch in Chromium', needsChromium, () => {
+  const stack = new AsyncDisposableStack();
+  let fleet: Fleet;
+  let browser: Browser;
+  let url: string;
+
+  before(async () => {
+    const topics = { presence: { config: { 'backup.enable': false } }, news: {} };
+    fleet = stack.use(await startFleet({ controllers: 1, brokers: 1, topics }));
+    const site = await servePage(new URL('./small-page.ts', import.meta.url));
+    stack.defer(() => void site.server.close());
+    url = site.url;
+    browser = stack.use(await launchChromium());
+  });
+  after(() => stack.disposeAsync());
+
+  async function openTab(): Promise<Page> {
+    const tab = await browser.newPage();
+    await tab.goto(url);
+    return tab;
+  }
+
+  test('a user stays in a room through a reload, and leaves about 5 s after closing the tab', async () => {
+    const enter = (tab: Page, subject: string) =>
+      tab.evaluate(`connect({ url: '${fleet.url}' }).then((client) => {
+        const presence = client.presence('presence', 'room', { subject: '${subject}' });
+        window.lists = [];
+        presence.subscribe(({ members }) => lists.push(members.map(({ subject }) => subject).join()));
+        presence.set();
+      })`);
+    const [ann, bob, cy] = [await openTab(), await openTab(), await openTab()];
+    const annSees = (list: string) => waitFor(list, () => ann.evaluate(`lists.at(-1) === '${list}'`));
+    await Promise.all([enter(ann, 'ann'), enter(bob, 'bob'), enter(cy, 'cy')]);
+    await annSees('ann,bob,cy');
+    await ann.evaluate('lists = lists.slice(-1)');
+
+    await bob.reload();
+    await enter(bob, 'bob');
+    const closedAtMs = performance.now();
+    await cy.close();
+    // The call of Bob's first page has ended earlier than Cy's, so that page has left by then too.
+    await annSees('ann,bob');
+    const tookMs = performance.now() - closedAtMs;
+    // A heartbeat would take at least 30 s to expire.
+    assert.ok(tookMs > 4_500 && tookMs < 25_000, `${tookMs} ms`);
+    assert.deepEqual(await ann.evaluate('[...new Set(lists)]'), ['ann,bob,cy', 'ann,bob']);
+  });
+
+  test('an EventSource resumes after its connection is cut, without a gap or a duplicate', async () => {
+    async function send(...values: string[]) {
+      for (const value of values)
+        await fleet.client.producer().send(['k', 'other'].map((key) => ({ topic: 'news', key, value })));
+    }
+    using proxy = await startProxy(fleet.url);
+    const tab = await openTab();
+    async function sees(values: string) {
+      await waitFor(`message ${values.at(-1)}`, () => tab.evaluate(`texts.includes('${values.at(-1)}')`));
+      assert.deepEqual(await tab.evaluate('texts'), [...values]);
+    }
+    await send('a', 'b', 'c');
+    await tab.evaluate(`
+      window.texts = [];
+      const source = new EventSource('${proxy.url}/fleetmq.v1.MessageService/Watch?topic=news&keys=k&last=2');
+      source.onmessage = ({ data }) => texts.push(...JSON.parse(data).messages.map(({ text }) => text));
+      undefined`);
+    await sees('bc');
+    // Starting again from the last two would repeat a message after this cut, and miss one after the next.
+    await proxy.cutDuring(() => send('d'));
+    await sees('bcd');
+    await proxy.cutDuring(() => send('e', 'f', 'g'));
+    await sees('bcdefg');
+    await send('h');
+    await sees('bcdefgh');
+    assert.deepEqual(
+      proxy.requests.map((headers) => 'last-event-id' in headers),
+      [false, true, true],
+    );
+  });
+});
