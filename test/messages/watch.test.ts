@@ -1,7 +1,10 @@
 /** Watch, History and GetJob with generated gRPC-Web stubs, and Watch as server-sent events. */
 import assert from 'node:assert/strict';
+import { connect as connectHttp2 } from 'node:http2';
+import { buffer } from 'node:stream/consumers';
 import { after, test } from 'node:test';
 import { Code, createClient } from '@connectrpc/connect';
+import { encodeEnvelope } from '@connectrpc/connect/protocol';
 import { createGrpcWebTransport } from '@connectrpc/connect-web';
 import { PostponeError } from '@fleetmq/client/node';
 import { JobState, MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
@@ -308,4 +311,26 @@ test('server-sent events resume by Last-Event-ID, and tell a browser when to sto
   const text = await (await events('topic=sse-jobs&job_id=j&chunks=true')).text();
   assert.match(text, /"text":"chunk".*id: ended\ndata: [^\n]*JOB_STATE_COMPLETED/s);
   assert.equal((await events('topic=sse-jobs&job_id=j', { 'last-event-id': 'ended' })).status, 204);
+});
+
+test("JSON gets the same response from HTTP/2's fast path as from the Connect library over HTTP/1.1", async (t) => {
+  await admin.createTopic('json', { partitions: 1 });
+  await producer.send('json', 'é😀', { key: 'k' });
+  const session = connectHttp2(fleet.url);
+  t.after(() => session.destroy());
+  const path = '/fleetmq.v1.MessageService/Watch';
+  const headers = { 'content-type': 'application/connect+json' };
+  const requests = [
+    ['{"feeds":[{"topic":"json","allKeys":true,"last":1}],"asText":true,"wait":"1s"}', /"text":"é😀"/],
+    ['{"feeds":[{"topic":"missing","allKeys":true}]}', /"code":"not_found"/],
+    ['{"feds":[]}', /"code":"invalid_argument".*feds/],
+    ['{"feeds":', /"code":"invalid_argument"/],
+  ];
+  for (const [json, expected] of requests) {
+    const body = encodeEnvelope(0, Buffer.from(json));
+    const fast = await buffer(session.request({ ':method': 'POST', ':path': path, ...headers }).end(body));
+    const library = await buffer((await fetch(fleet.url + path, { method: 'POST', headers, body })).body);
+    assert.match(String(fast), expected);
+    assert.equal(String(fast), String(library));
+  }
 });

@@ -1,5 +1,5 @@
 /** The page's connections to the backend and to the gateway. */
-import { connect, DomainError, type Page } from '@fleetmq/client/page';
+import { connect, isDomainError, type Page } from '@fleetmq/client/page';
 
 /** Set by backend.ts. */
 declare const GATEWAY_URL: string;
@@ -20,7 +20,7 @@ async function reloadIfUserChanged(): Promise<void> {
 let errorTimer: number | undefined;
 
 export function showError(error: Error): void {
-  if (error instanceof DomainError && error.code === 'UNAUTHENTICATED') reloadIfUserChanged().catch(console.warn);
+  if (isDomainError(error) && error.code === 'UNAUTHENTICATED') reloadIfUserChanged().catch(console.warn);
   const banner = document.querySelector('#error')!;
   banner.textContent = error.message;
   clearTimeout(errorTimer);

@@ -22,7 +22,7 @@ export function connect(options: PageOptions): Promise<Page> {
 /** The built-in codecs, as in the other clients. For protobuf, pass your own object with `encode` and `decode`. */
 export const codec = { bytes: bytesSerde, string: stringSerde, json: jsonSerde } as const;
 
-export { DomainError, type ErrorName } from '@fleetmq/shared';
+export { DomainError, type ErrorName, isDomainError } from '@fleetmq/shared';
 export type { TokenAuth, TokenProvider } from './auth/options.ts';
 export type { Presence } from './live/presence.ts';
 export type { PresenceMember, PresenceOptions, PresenceSnapshot } from './live/presence-types.ts';

@@ -19,7 +19,7 @@ import { PageProducer } from './producer.ts';
 import { PageQueue, type PageQueueOptions } from './queue.ts';
 import { Sender } from './sender.ts';
 import { Tokens, whoAmI } from './tokens.ts';
-import { Transport } from './transport.ts';
+import { onOnline, Transport } from './transport.ts';
 import { watchSource } from './view-source.ts';
 import { Watch } from './watch.ts';
 
@@ -79,6 +79,8 @@ export class Page implements AsyncDisposable {
     this.#watch = watch;
     this.#sender = new Sender(calls);
     this.#live = { ports: ambientPorts, subject: () => tokens.subject, load: async () => runners, own };
+    // A page without feeds makes no other call that would end `reconnecting`.
+    onOnline(() => this.#ping().catch(() => undefined), transport.closing.signal);
   }
 
   static async connect(given: PageOptions): Promise<Page> {
@@ -89,7 +91,7 @@ export class Page implements AsyncDisposable {
     if (auth !== undefined && !options.allowPlaintextAuth) assertEncrypted(url);
     const page = new Page(options);
     try {
-      if (ping) await page.#calls.request(whoAmI, () => ({}), {});
+      if (ping) await page.#ping();
       return page;
     } catch (error) {
       await page.close();
@@ -151,6 +153,10 @@ export class Page implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #ping(): Promise<unknown> {
+    return this.#calls.request(whoAmI, () => ({}), {});
   }
 }
 

@@ -6,6 +6,7 @@ import { backoffMs, DomainError, type ErrorName, pause, whenAborted } from '@fle
 import type { ConnectionState } from '../rpc/connection.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { ambientPorts } from '../rpc/ports.ts';
+import { withSignal } from '../rpc/signals.ts';
 
 export interface Request {
   /** Such as `fleetmq.v1.MessageService/Publish`. */
@@ -46,9 +47,14 @@ export class Transport {
   }
 
   async unary<Response>(request: Request): Promise<Response> {
+    const exchange = async (signal: AbortSignal): Promise<Response> => {
+      const response = await this.#post({ ...request, signal }, 'application/json', JSON.stringify(request.body));
+      return await response.json();
+    };
     try {
-      const response = await this.#post(request, 'application/json', JSON.stringify(request.body));
-      const body: Response = await response.json();
+      const body = await withSignal([request.signal], (signal) =>
+        Promise.race([exchange(signal), networkChange(signal)]),
+      );
       this.#noteResponse();
       return body;
     } catch (thrown) {
@@ -130,10 +136,15 @@ export class Transport {
   }
 }
 
-/** Returns the function that removes the listener. */
-export function onOnline(listener: () => void): () => void {
-  globalThis.addEventListener?.('online', listener);
+/** Returns the function that removes the listener. The signal removes it too. */
+export function onOnline(listener: () => void, signal?: AbortSignal): () => void {
+  globalThis.addEventListener?.('online', listener, { ...(signal && { signal }) });
   return () => globalThis.removeEventListener?.('online', listener);
+}
+
+/** A call from before an `online` event is probably dead, which could take a minute to show. */
+function networkChange(signal: AbortSignal): Promise<never> {
+  return new Promise((_, reject) => onOnline(() => reject(new Error('the network has changed')), signal));
 }
 
 export function domainErrorOf(code = 'UNKNOWN_ERROR', message = '', retriable = false, retryAfterMs = 0): DomainError {

@@ -50,11 +50,8 @@ export class Watch {
       isCrowded: () => limitsOf(url)?.tabs()?.isCrowded(1) === true,
       isLoading: () => false,
     });
-    // A call from before the network has changed is probably dead, which could take a minute to show.
-    whenAborted(
-      closing.signal,
-      onOnline(() => this.reopen()),
-    );
+    // The call from before a change of the network is probably dead.
+    onOnline(() => this.reopen(), closing.signal);
     whenAborted(closing.signal, () => this.reopen());
   }
 
@@ -169,9 +166,10 @@ export class Watch {
       const slots = limitsOf(transport.url)?.slots;
       const call = { signal, onData, isLongPoll: form === 'long-poll', offerTurnEnd: () => true };
       for await (const { updates = [] } of slots?.run(call, open) ?? open(signal)) {
-        if (signal.aborted) break;
+        // Any step may replace this call. The feeds that it has not answered yet then belong to the next one.
+        for (const update of updates) if (!signal.aborted) this.#receive(feeds[update.feed ?? 0] as Member, update);
         report({ kind: 'message' });
-        for (const update of updates) this.#receive(feeds[update.feed ?? 0] as Member, update);
+        if (signal.aborted) break;
       }
       report({ kind: 'closed' });
     } catch (thrown) {
