@@ -31,8 +31,8 @@ serveParent({
     return `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
   },
   async broadcast(bytes) {
-    const data = Buffer.from(numberedValue(sent++, bytes)).toString('base64');
-    const message = responseWith([{ key: everyone, data }]);
+    const text = Buffer.from(numberedValue(sent++, bytes)).toString();
+    const message = responseWith([{ key: everyone, text }]);
     for (const stream of streams) stream.write(message);
   },
 } satisfies BareApi);

@@ -24,7 +24,7 @@ export interface Site {
 
 interface Update {
   readonly cursor: string;
-  readonly messages: readonly { readonly key: string; readonly data: string }[];
+  readonly messages: readonly { readonly key: string; readonly text: string }[];
   readonly error?: { readonly message: string; readonly retriable: boolean };
 }
 
@@ -129,14 +129,14 @@ export class Visitor {
 
   #request(): object {
     const keys = this.#site.feed === 'public' ? { allKeys: true } : { keys: [this.#name, everyone] };
-    return { feeds: [{ topic, ...keys, cursor: this.#cursor }], continueOnError: true };
+    return { feeds: [{ topic, ...keys, cursor: this.#cursor }], asText: true, continueOnError: true };
   }
 
   #receive({ cursor, messages, error }: Update): void {
     assert.ok(error?.retriable ?? true, error?.message);
     if (error === undefined) this.#cursor = cursor;
-    for (const { key, data } of messages) {
-      const number = Number(atob(data.slice(0, 16)));
+    for (const { key, text } of messages) {
+      const number = Number(text.slice(0, 12));
       assert.equal(number, this.#expected.get(key), `${this.#name} got record ${number} of ${key}`);
       this.#expected.set(key, number + 1);
       this.#site.counts.records++;

@@ -66,6 +66,22 @@ test('messages stay in order and are stored once through lost responses, and a b
   assert.deepEqual(await stored('ann/bad'), [0, 2, 'first']);
 });
 
+test('a value arrives byte for byte, whether or not it is text', async () => {
+  const values = ['', 'efbbbf', 'efbbbf61', '00', 'ff', 'eda080', 'f09f9880', 'e280a80d0a225c'];
+  const send = () =>
+    backend.producer().send(values.map((hex) => ({ topic: 'chat', key: 'ann/bytes', value: Buffer.from(hex, 'hex') })));
+  await send();
+  const view = (await pageOf('ann')).view({ topic: 'chat', onlyKeys: ['ann/bytes'] });
+  view.subscribe(() => undefined);
+  await view.load();
+  await send();
+  await waitFor('the live records', () => view.snapshot().records.length === 2 * values.length);
+  assert.deepEqual(
+    view.snapshot().records.map(({ value }) => Buffer.from(value).toString('hex')),
+    [...values, ...values],
+  );
+});
+
 test('a mistaken option or token is refused with its cause', async () => {
   await assert.rejects(connect({ url: 'mq:7600' }), /expected an http/);
   await assert.rejects(connect({ url, timeout: 1 }), /timeoutMs/);

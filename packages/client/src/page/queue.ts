@@ -19,7 +19,7 @@ import { withDeadline } from '../rpc/retry.ts';
 import { withSignal } from '../rpc/signals.ts';
 import { defaultResultSerde, plainSerde, type Serde, stringSerde } from '../values/serde.ts';
 import type { Calls } from './calls.ts';
-import { fromBase64, type Json, timeOf, toDurationText } from './json.ts';
+import { bytesOf, type Json, timeOf, toDurationText } from './json.ts';
 import { codecRule, invalid, type PageSendOptions, send, sendRules } from './producer.ts';
 import type { PageReceipt, Sender } from './sender.ts';
 import type { Watch } from './watch.ts';
@@ -135,7 +135,7 @@ export class PageQueue<Value, Result, Chunk> {
     const feed = { topic: this.name, job: { ...queryOf(job), chunks } };
     for await (const { reset = false, messages = [], outcome } of this.#deps.watch.follow(() => feed, signal)) {
       const result = outcome && (() => resultOf(this.name, job, outcomeOf(outcome)));
-      yield { isReset: reset, chunks: messages.map(({ data }) => fromBase64(data)), result };
+      yield { isReset: reset, chunks: messages.map(bytesOf), result };
     }
   }
 
@@ -154,7 +154,8 @@ export class PageQueue<Value, Result, Chunk> {
   }
 }
 
-function outcomeOf({ ref, state, hasResult, data, error = '', time }: Json<JobStatus>): Parameters<typeof resultOf>[2] {
+function outcomeOf(job: Json<JobStatus>): Parameters<typeof resultOf>[2] {
+  const { ref, state, hasResult, error = '', time } = job;
   const name = String(state).replace('JOB_STATE_', '').toLowerCase() as JobError['state'];
-  return { ref, state: name, result: hasResult ? fromBase64(data) : undefined, error, addedAtMs: timeOf(time) };
+  return { ref, state: name, result: hasResult ? bytesOf(job) : undefined, error, addedAtMs: timeOf(time) };
 }

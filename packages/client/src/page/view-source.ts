@@ -10,7 +10,7 @@ import { is, timerMsMax } from '../options/check-options.ts';
 import { ambientPorts } from '../rpc/ports.ts';
 import { withSignal } from '../rpc/signals.ts';
 import type { Calls } from './calls.ts';
-import { fromBase64, type Json, timeOf } from './json.ts';
+import { bytesOf, fromBase64, type Json, timeOf } from './json.ts';
 import type { Update, Watch } from './watch.ts';
 
 const isKey = (key: unknown): boolean => is.string.accepts(key) && key !== '';
@@ -29,9 +29,8 @@ export function watchSource(calls: Calls, watch: Watch): ViewSource {
       let before: string | undefined = first;
       let records: SourceRecord[] = [];
       for (;;) {
-        const page = await calls.call('History', () => ({ topic, ...selectionOf(onlyKeys), limit, perKey, before }), {
-          signal,
-        });
+        const request = { topic, ...selectionOf(onlyKeys), limit, perKey, before, asText: true };
+        const page = await calls.call('History', () => request, { signal });
         const newer = page.newer as HistoryCursor;
         records = recordsOf(page.messages).concat(records);
         before = page.older || undefined;
@@ -88,15 +87,17 @@ function selectionOf(keys: ViewKeys): Pick<Json<Feed>, 'keys' | 'keyPrefixes'> {
 }
 
 function recordsOf(messages: readonly Json<PulledMessage>[] = []): SourceRecord[] {
-  return messages.map(({ key = '', rawKey, data, tombstone, headers, partition = 0, offset = 0, time, storeTime }) => ({
-    key: rawKey === undefined ? key : new TextDecoder().decode(fromBase64(rawKey)),
-    bytes: tombstone ? undefined : fromBase64(data),
-    subject: headers?.[subjectHeader],
-    partition,
-    offset: Number(offset),
-    timestampMs: timeOf(time),
-    appendTimeMs: timeOf(storeTime),
-  }));
+  return messages.map(
+    ({ key = '', rawKey, text, data, tombstone, headers, partition = 0, offset = 0, time, storeTime }) => ({
+      key: rawKey === undefined ? key : new TextDecoder().decode(fromBase64(rawKey)),
+      bytes: tombstone ? undefined : bytesOf({ text, data }),
+      subject: headers?.[subjectHeader],
+      partition,
+      offset: Number(offset),
+      timestampMs: timeOf(time),
+      appendTimeMs: timeOf(storeTime),
+    }),
+  );
 }
 
 /** A key can be in several partitions, each of which has returned up to `limit` of its records. */

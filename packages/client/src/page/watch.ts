@@ -158,6 +158,7 @@ export class Watch {
       const wait = pollMs[form];
       const body = {
         feeds: feeds.map(({ build }) => build(subject)),
+        asText: true,
         continueOnError: true,
         wait: wait && toDurationText(wait),
       };
