@@ -23,5 +23,5 @@ export { isVersioned } from './queues/stored-slots.ts';
 export type { Throughput } from './queues/tally.ts';
 export { startsWithParked, UnfinishedRuns, unfinishedRunsOf } from './queues/unfinished-runs.ts';
 export { updatedValueOf } from './queues/updated-values.ts';
-export { type Entry, isFinished, isStandIn, isSuspect } from './queues/values.ts';
+export { type Entry, isFinished, isStandIn, isSuspect, jobState } from './queues/values.ts';
 export { type NamingCaller, namedTransactionOf } from './transactions/named.ts';

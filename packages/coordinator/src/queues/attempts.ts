@@ -17,6 +17,7 @@ import {
   isSuspect,
   type Job,
   type JobPosition,
+  jobState,
   type Lessee,
   type QueueLimits,
   type QueueMoment,
@@ -83,10 +84,10 @@ export class Attempts {
   }
 
   start(job: Job, { workerId, requestId }: Lessee, moment: QueueMoment): void {
-    assert(job.state === 'available', 'only a waiting job can be leased');
+    assert(job.state === jobState.pending, 'only a waiting job can be leased');
     this.#index.schedule.onStart(job);
     this.#index.remove(job);
-    job.state = 'acquired';
+    job.state = jobState.running;
     job.attempt++;
     job.waitMs = 0;
     job.holdsQueue &&= false;
@@ -185,7 +186,7 @@ export class Attempts {
     job.waitMs = delayMs + 1;
     if (outcome === 'postponed') job.postponements = doublings + 1;
     else if (outcome === 'rejected' || failures >= (job.attemptsMax ?? settings.attempts))
-      this.#archive(job, wallMs, stack);
+      this.#markDead(job, wallMs, stack);
     if (outcome === 'postponed' && report.holdsQueue) job.holdsQueue = true;
     this.#afterAttempt(job);
   }
@@ -204,7 +205,7 @@ export class Attempts {
     forgetTurn(job);
     job.error = `the lease expired: worker ${workerId} crashed, lost its connection or blocked its event loop`;
     endWait(job, wallMs);
-    if (isSuspect(job) && attemptsOf(job) >= (job.attemptsMax ?? settings.attempts)) this.#archive(job, wallMs);
+    if (isSuspect(job) && attemptsOf(job) >= (job.attemptsMax ?? settings.attempts)) this.#markDead(job, wallMs);
     else job.expiredLease = { workerId, requestId, isRefused: false };
     job.expirations++;
     this.#afterAttempt(job);
@@ -215,10 +216,10 @@ export class Attempts {
     this.#parts.onUnfinished(job);
   }
 
-  #archive(job: Job, wallMs: number, stack = ''): void {
+  #markDead(job: Job, wallMs: number, stack = ''): void {
     if (this.#parts.hasJobUpdates() || this.#index.stackLength < this.#extraTextMax) job.stack = stack;
     this.#parts.onEvent('dead', job);
-    job.state = 'archived';
+    job.state = jobState.dead;
     job.dueMs = wallMs;
     job.waitMs = 0;
   }
@@ -226,7 +227,7 @@ export class Attempts {
   /** Leaves the job out of the indexes, for the caller to finish the change. */
   #endLease(job: Job): void {
     this.#index.remove(job);
-    job.state = 'available';
+    job.state = jobState.pending;
     job.lease = undefined;
   }
 }

@@ -1,5 +1,5 @@
 /** Computes when a job is due after a failure or a replacement. */
-import type { Job, QueueSettings } from './values.ts';
+import { type Job, jobState, type QueueSettings } from './values.ts';
 
 /** Returns the backoff, doubled this many times up to its limit. */
 export function backoffMsOf({ backoff }: Job, doublings: number, settings: QueueSettings): number {
@@ -17,7 +17,7 @@ export function endWait(job: Job, wallMs: number): void {
 
 /** When the job's delay or backoff began, by the clock that gave it its due time. It is 0 if the job has neither. */
 export function waitStartOf({ state, dueMs, waitMs }: Job): number {
-  return state === 'available' && waitMs ? dueMs - waitMs : 0;
+  return state === jobState.pending && waitMs ? dueMs - waitMs : 0;
 }
 
 /**
@@ -25,7 +25,7 @@ export function waitStartOf({ state, dueMs, waitMs }: Job): number {
  * before its own append, so that an overdue job keeps its turn however often it is replaced.
  */
 export function limitWait(job: Job, maxWaitMs: number, replaced: Job | undefined): void {
-  const isUnstarted = replaced?.state === 'available' && replaced.attempt === 0 && replaced.error === '';
+  const isUnstarted = replaced?.state === jobState.pending && replaced.attempt === 0 && replaced.error === '';
   if (isUnstarted) job.firstAddedMs = replaced.firstAddedMs ?? replaced.addedMs;
   const latestMs = (job.firstAddedMs ?? job.addedMs) + maxWaitMs;
   if (latestMs < (job.dueMs || job.addedMs)) job.dueMs = latestMs;

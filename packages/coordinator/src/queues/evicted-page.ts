@@ -33,6 +33,7 @@ import {
   isTombstone,
   type Job,
   type JobState,
+  jobState,
   type StandIn,
 } from './values.ts';
 
@@ -111,9 +112,9 @@ export function summaryOf(
 export function totalsOf(jobs: readonly Job[], others: Totals = noTotals): Totals {
   let { runnableCount, deadCount, rememberedCount, debouncedCount, lastWaitStartMs, shortestWaitMs } = others;
   for (const job of jobs) {
-    if (job.state === 'available' && job.key === 0 && job.dueMs <= job.addedMs) runnableCount++;
-    if (job.state === 'archived') deadCount++;
-    if (job.state === 'acknowledged') rememberedCount++;
+    if (job.state === jobState.pending && job.key === 0 && job.dueMs <= job.addedMs) runnableCount++;
+    if (job.state === jobState.dead) deadCount++;
+    if (job.state === jobState.finished) rememberedCount++;
     if (isDebounced(job)) debouncedCount++;
     if (job.waitMs) shortestWaitMs = Math.min(shortestWaitMs, job.waitMs);
     lastWaitStartMs = Math.max(lastWaitStartMs, waitStartOf(job));
@@ -147,7 +148,7 @@ function stateOfCode(code: number): JobState {
 
 /** Whether the job must stay in memory, because the queue may change it without being able to wait for its page. */
 export function isActive(job: Job): boolean {
-  const mustBeDiscarded = job.isReplaced === true && job.state === 'available';
+  const mustBeDiscarded = job.isReplaced === true && job.state === jobState.pending;
   const mayBeReported = job.lease !== undefined || job.expiredLease !== undefined;
   return mayBeReported || job.holdsQueue === true || mustBeDiscarded || isTombstone(job);
 }
@@ -166,7 +167,7 @@ function groupsOf(entries: readonly Entry[], wallMs: number): Map<string, Group>
 
 /** Returns a name for the entry's heap in the schedule, and that heap's order. */
 function heapOf(job: Entry, wallMs: number): [name: string, order: Order] {
-  if (job.state !== 'available') return [job.state, isDueEarlier];
+  if (job.state !== jobState.pending) return [job.state, isDueEarlier];
   // A started job holds its key, so no other job can stand for it.
   if (job.key !== 0 && job.attempt > 0) return [`front ${job.offset}`, isDueEarlier];
   if (job.dueMs > wallMs || job.standsFor === 'delayed') return [delayedNameOf(job), isDueEarlier];

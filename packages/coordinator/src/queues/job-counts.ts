@@ -1,5 +1,5 @@
 /** Counts jobs by the states that users see. Pages keep their counts, so that describing a queue does not visit its jobs. */
-import type { Entry } from './values.ts';
+import { type Entry, jobState } from './values.ts';
 
 export type JobStatus = 'waiting' | 'delayed' | 'running' | 'dead';
 
@@ -25,8 +25,8 @@ const none: JobCounts = {
 
 /** Returns undefined for a finished job. */
 export function statusAt({ state, dueMs }: Entry, wallMs: number): JobStatus | undefined {
-  if (state === 'available') return dueMs > wallMs ? 'delayed' : 'waiting';
-  return state === 'acquired' ? 'running' : state === 'archived' ? 'dead' : undefined;
+  if (state === jobState.pending) return dueMs > wallMs ? 'delayed' : 'waiting';
+  return state === jobState.running ? 'running' : state === jobState.dead ? 'dead' : undefined;
 }
 
 /** A job that was added after its due time has waited only since then, or since the first job that it replaced. */

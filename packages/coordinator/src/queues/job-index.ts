@@ -10,7 +10,7 @@ import { isOlder } from './order.ts';
 import type { JobChange } from './page-records.ts';
 import { Schedule } from './schedule.ts';
 import { entriesOf, type TablePage } from './table-page.ts';
-import { type Entry, isDebounced, isStandIn, isTombstone, type Job } from './values.ts';
+import { type Entry, isDebounced, isStandIn, isTombstone, type Job, jobState } from './values.ts';
 
 export class JobIndex {
   readonly schedule: Schedule = new Schedule();
@@ -107,7 +107,7 @@ export class JobIndex {
 
   #enter(job: Job): void {
     const { id, lease } = job;
-    assert((job.state === 'acquired') === (lease !== undefined), 'a job has a lease exactly while it is running');
+    assert((job.state === jobState.running) === (lease !== undefined), 'a job has a lease exactly while it is running');
     (isTombstone(job) ? this.tombstones : this.schedule).add(job);
     this.#count(job, 1);
     if (id !== '') this.ids.set(id, job);
@@ -119,7 +119,7 @@ export class JobIndex {
 
   #count(job: Job, sign: number): void {
     const { state, id, error, stack = '' } = job;
-    if (state !== 'acknowledged') {
+    if (state !== jobState.finished) {
       this.textLength += sign * (id.length + error.length);
       this.unfinishedBytes += sign * bytesOfJob(job);
     } else if (!isTombstone(job)) {
@@ -127,7 +127,7 @@ export class JobIndex {
       this.loadedRememberedCount += sign;
       this.rememberedBytes += sign * bytesOfJob(job);
     }
-    if (state === 'archived') this.deadCount += sign;
+    if (state === jobState.dead) this.deadCount += sign;
     this.stackLength += sign * stack.length;
     this.progressLength += sign * (job.lease?.progress?.length ?? 0);
     if (isDebounced(job)) this.debouncedCount += sign;
@@ -158,13 +158,13 @@ export class JobIndex {
 function undoSecondStarts(table: JobTable): void {
   const started = new Map<number, Entry>();
   const visit = (job: Entry): void => {
-    if (job.key === 0 || job.attempt === 0 || job.state === 'archived' || job.state === 'acknowledged') return;
+    if (job.key === 0 || job.attempt === 0 || job.state === jobState.dead || job.state === jobState.finished) return;
     const rival = started.get(job.key);
     const isFirst = rival === undefined || startedBefore(job, rival);
     if (isFirst) started.set(job.key, job);
     const second = isFirst ? rival : job;
     if (second === undefined || isStandIn(second) || second.isCancelled) return;
-    second.state = 'available';
+    second.state = jobState.pending;
     second.lease = undefined;
     [second.attempt, second.expirations, second.postponements] = [0, 0, 0];
     table.touch(second);

@@ -24,7 +24,15 @@ import { cursorsSlot, decodeCursors, encodeCursors, encodePage, openAttachment, 
 import type { ResultBlock } from './result-block.ts';
 import type { StoredSlots } from './stored-slots.ts';
 import { hasUnfinished, jobAt, jobsOf, lowerBound, type TablePage } from './table-page.ts';
-import { isFinished, isTombstone, type Job, type JobPosition, type JobState, type QueueRecord } from './values.ts';
+import {
+  isFinished,
+  isTombstone,
+  type Job,
+  type JobPosition,
+  type JobState,
+  jobState,
+  type QueueRecord,
+} from './values.ts';
 
 export class JobTable {
   /** The pages that have no evicted jobs, and those that have some. */
@@ -143,7 +151,7 @@ export class JobTable {
     const job = page && jobAt(page, position.offset);
     if (job !== undefined) return !isFinished(job);
     if (page?.summary === undefined || !hasUnfinished(page)) return false;
-    return (stateIn(page.summary, position.offset) ?? 'acknowledged') !== 'acknowledged';
+    return (stateIn(page.summary, position.offset) ?? jobState.finished) !== jobState.finished;
   }
 
   /** Asserts that a job can be added at this position. */

@@ -3,7 +3,7 @@ import { countJobs, type JobStatus, statusAt } from './job-counts.ts';
 import type { Queue } from './queue.ts';
 import type { JobResult } from './result-codec.ts';
 import { countsOf, hasUnfinished, jobStatesOf, jobsOf, type TablePage } from './table-page.ts';
-import { isFinished, type Job, type JobPosition, type QueueMoment } from './values.ts';
+import { isFinished, type Job, type JobPosition, jobState, type QueueMoment } from './values.ts';
 
 export type { JobStatus };
 
@@ -30,7 +30,8 @@ export type Fate =
 export function fateOf(queue: Queue, at: JobPosition, moment: QueueMoment): Fate {
   const stored = queue.table.get(at);
   const job = stored?.backlog === undefined ? stored : undefined;
-  if (job !== undefined && !isFinished(job)) return { kind: job.state === 'archived' ? 'dead' : 'unfinished', at: job };
+  if (job !== undefined && !isFinished(job))
+    return { kind: job.state === jobState.dead ? 'dead' : 'unfinished', at: job };
   const result = queue.results.get(at, moment);
   if (job === undefined && result === undefined)
     return { kind: at.offset < queue.table.cursor(at.partition) ? 'unknown' : 'unread', at };
@@ -93,7 +94,7 @@ export function* unfinishedOffsets({ table }: Queue, partition: number): Generat
     for (const { offset, state } of jobStatesOf(page)) {
       // See `PageSummary.validBefore`.
       if (offset >= table.cursor(partition)) return;
-      if (state !== 'acknowledged') yield offset;
+      if (state !== jobState.finished) yield offset;
     }
   }
 }

@@ -17,7 +17,7 @@ import { bytesOfJob, bytesOfJobs, loadedBytesMax, typicalJobBytes } from './memo
 import { rankOf } from './order.ts';
 import { isSlowToLoad } from './page-records.ts';
 import type { TablePage } from './table-page.ts';
-import type { Job, QueueLimits } from './values.ts';
+import { type Job, jobState, type QueueLimits } from './values.ts';
 
 const aheadPagesMax = 64;
 /** Enough for a page whose jobs have IDs and long errors. */
@@ -140,7 +140,7 @@ export class Paging {
 function nextJobsOf({ jobs }: TablePage, bytesMax: number, wallMs: number): Set<Job> {
   const rankIfDue = (job: Job): number => (job.dueMs > wallMs ? Number.MAX_SAFE_INTEGER : rankOf(job));
   const timeOf = ({ dueMs, addedMs }: Job): number => dueMs || addedMs;
-  const pending = bytesMax === 0 ? [] : jobs.filter(({ state }) => state === 'available');
+  const pending = bytesMax === 0 ? [] : jobs.filter(({ state }) => state === jobState.pending);
   pending.sort((left, right) => rankIfDue(left) - rankIfDue(right) || timeOf(left) - timeOf(right));
   const next = new Set<Job>();
   let bytes = 0;

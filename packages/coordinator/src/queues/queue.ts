@@ -36,6 +36,7 @@ import {
   isFinished,
   type Job,
   type JobPosition,
+  jobState,
   type Lessee,
   type NewJob,
   type QueueLimits,
@@ -192,7 +193,7 @@ export class Queue {
     this.#sameTimes.remember(job, fields.dueMs);
     this.index.add(job);
     this.countdowns.onAdded(job);
-    if (job.state === 'archived') this.#onEvent('dead', job);
+    if (job.state === jobState.dead) this.#onEvent('dead', job);
     return job;
   }
 
@@ -201,20 +202,20 @@ export class Queue {
     const { id, ifPending } = fields;
     const known = this.index.withId(id);
     if (known === undefined || wasRemovedBefore(known, fields)) return undefined;
-    if (ifPending !== undefined) return ifPending === 'keep' && known.state === 'available' ? known : undefined;
+    if (ifPending !== undefined) return ifPending === 'keep' && known.state === jobState.pending ? known : undefined;
     const { wallMs, settings, hasChangeRecords } = this.#moment;
     const { deduplicationMs, keepDeadMs } = settings;
     const isAppendAhead = hasChangeRecords && known.dueMs <= wallMs && fields.addedMs > wallMs + appendSkewMs;
     const addedMs = isAppendAhead ? wallMs : fields.addedMs;
     const keptMs =
-      known.state === 'acknowledged' ? deduplicationMs : known.state === 'archived' ? keepDeadMs : undefined;
+      known.state === jobState.finished ? deduplicationMs : known.state === jobState.dead ? keepDeadMs : undefined;
     return keptMs !== undefined && known.dueMs + keptMs <= addedMs ? undefined : known;
   }
 
   /** Frees the ID of a job for a newer one. */
   #supersede(known: Job, { ifPending }: NewJob): void {
     if (this.#canBeReplacedNow(known)) this.discard(known, this.#moment.settings.keepResultsMs > 0);
-    else if (known.state === 'acknowledged' || ifPending === undefined) this.index.delete(known);
+    else if (known.state === jobState.finished || ifPending === undefined) this.index.delete(known);
     else {
       this.index.remove(known);
       known.id = '';
@@ -278,7 +279,7 @@ export class Queue {
     const job = this.table.getLoaded(report);
     // An evicted job is not running.
     if (job === undefined && this.table.isUnfinished(report)) return false;
-    if (job === undefined || job.state === 'acknowledged') {
+    if (job === undefined || job.state === jobState.finished) {
       const isCancelled = this.results.kindOf(report, moment) === 'cancelled';
       return report.outcome === 'completed' && !isCancelled && report.offset < this.table.cursor(report.partition);
     }
@@ -326,12 +327,12 @@ export class Queue {
   /** Gives a dead job all its attempts again, or promotes a delayed job. Returns false for any other, or a replaced one. */
   retry(position: JobPosition, { wallMs }: QueueMoment): boolean {
     const job = this.table.get(position);
-    if (job === undefined || (job.state !== 'archived' && job.heap !== this.schedule.delayed)) return false;
+    if (job === undefined || (job.state !== jobState.dead && job.heap !== this.schedule.delayed)) return false;
     if (job.isReplaced) return false;
     this.index.remove(job);
-    if (job.state === 'archived') [job.attempt, job.expirations, job.postponements, job.stack] = [0, 0, 0, ''];
+    if (job.state === jobState.dead) [job.attempt, job.expirations, job.postponements, job.stack] = [0, 0, 0, ''];
     else job.isPromoted = true;
-    job.state = 'available';
+    job.state = jobState.pending;
     job.dueMs = wallMs;
     job.waitMs = 1;
     this.index.update(job, 'same error');
@@ -380,7 +381,7 @@ export class Queue {
     this.cancelledIds.add(id, endOffsets);
     if (!isUnread) return true;
     const job = createJob({ ...fields, key: 0, id: '', error: '', dueMs: this.#moment.wallMs });
-    [job.state, job.isCancelled] = ['acknowledged', true];
+    [job.state, job.isCancelled] = [jobState.finished, true];
     this.index.add(job);
     this.#onEvent('cancelled', job);
     return true;
@@ -401,6 +402,6 @@ export class Queue {
   /** A job that holds the queue stays until the hold ends. */
   #canBeReplacedNow(job: Job): boolean {
     const isHolding = job.holdsQueue === true && !this.schedule.isDue(job);
-    return job.state === 'available' && !isHolding;
+    return job.state === jobState.pending && !isHolding;
   }
 }

@@ -24,7 +24,7 @@ import {
 } from '@fleetmq/shared';
 import type { StoredRecord } from '../groups/record-codec.ts';
 import { encodeOrder, readOrder } from './order-codec.ts';
-import { createJob, type Job, type JobState, type QueueRecord } from './values.ts';
+import { createJob, type Job, type JobState, jobState, type QueueRecord } from './values.ts';
 import { unzigzag, zigzag } from './zigzag.ts';
 
 /** The number of consecutive offsets that share a record. */
@@ -53,7 +53,7 @@ export interface Page {
   readonly version?: number;
 }
 
-export const jobStates: readonly JobState[] = ['available', 'acquired', 'acknowledged', 'archived'];
+export const jobStates: readonly JobState[] = [jobState.pending, jobState.running, jobState.finished, jobState.dead];
 const flag = {
   key: 4,
   due: 8,
@@ -277,7 +277,7 @@ function readJob(run: WireReader, { partition, baseOffset, baseMs, texts }: Page
   if (word & flag.backlog) job.backlog = text();
   if (word & flag.subject) job.subject = text();
   if (word & flag.erased) job.isErased = true;
-  if (job.state === 'acquired') job.lease = { workerId: text(), requestId: run.varint(), expiresAtMs: 0 };
+  if (job.state === jobState.running) job.lease = { workerId: text(), requestId: run.varint(), expiresAtMs: 0 };
   return job;
 }
 

@@ -11,6 +11,7 @@ import {
   type Entry,
   isStandIn,
   type Job,
+  jobState,
   type QueueLimits,
   type QueueMoment,
   type QueueSettings,
@@ -127,5 +128,5 @@ function affectedPages(table: JobTable, range: DroppedRange): TablePage[] {
 }
 
 function isDropped({ offset, state }: Pick<Job, 'offset' | 'state'>, range: DroppedRange): boolean {
-  return offset >= range.startOffset && offset < range.endOffset && (range.forgetsIds || state !== 'acknowledged');
+  return offset >= range.startOffset && offset < range.endOffset && (range.forgetsIds || state !== jobState.finished);
 }

@@ -8,7 +8,7 @@
 import type { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
 import { forgetTurn } from './order.ts';
-import type { Job, JobPosition, QueueMoment } from './values.ts';
+import { type Job, type JobPosition, jobState, type QueueMoment } from './values.ts';
 
 /** The backlog's append times may be this far ahead of the coordinator's clock. */
 const skewMs = 60_000;
@@ -18,7 +18,7 @@ const partitionsMax = 512;
 /** Turns a job that is not in the indexes into one that is kept for its ID. */
 export function keepOnlyId(job: Job, finishedMs: number): void {
   forgetTurn(job);
-  job.state = 'acknowledged';
+  job.state = jobState.finished;
   job.dueMs = finishedMs;
   job.waitMs = 0;
   job.error = '';
@@ -31,7 +31,7 @@ export function keepOnlyId(job: Job, finishedMs: number): void {
 /** Removes a job that is not running, and frees its ID for the jobs that are added from now on. */
 export function removeJob(job: Job, table: JobTable, index: JobIndex, moment: QueueMoment): void {
   const { wallMs, settings, endOffsets = [] } = moment;
-  const keptMs = job.state === 'archived' ? settings.keepDeadMs : undefined;
+  const keptMs = job.state === jobState.dead ? settings.keepDeadMs : undefined;
   const expiryMs = job.dueMs + (keptMs ?? Number.POSITIVE_INFINITY);
   // For a job that has expired, and while a partition's end is unknown, the append times have to decide.
   const ends = endOffsets.map((end) => (expiryMs <= wallMs ? Number.POSITIVE_INFINITY : end));

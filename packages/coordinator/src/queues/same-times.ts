@@ -14,7 +14,7 @@ import type { JobTable } from './job-table.ts';
 import { sameTimeBytes, sameTimesMax } from './memory.ts';
 import type { Schedule } from './schedule.ts';
 import { entriesOf, type TablePage } from './table-page.ts';
-import type { Intent, Job, NewJob, QueueLimits } from './values.ts';
+import { type Intent, type Job, jobState, type NewJob, type QueueLimits } from './values.ts';
 
 /** By source: how much earlier than its `timeMs` an intent's real time may be. */
 const slackMs = { exact: 0, sender: 40, append: 250 } as const;
@@ -141,7 +141,7 @@ export class SameTimes {
 
 /** Returns undefined unless the job has a key, and is waiting for its first attempt at a time that its sender chose. */
 function intentOf({ key, state, attempt, error, isPromoted, intent, dueMs }: Job): Intent | undefined {
-  if (key === 0 || state !== 'available' || attempt > 0 || error !== '' || isPromoted) return undefined;
+  if (key === 0 || state !== jobState.pending || attempt > 0 || error !== '' || isPromoted) return undefined;
   return intent ?? (dueMs === 0 ? undefined : { timeMs: dueMs, source: 'exact' });
 }
 
@@ -160,7 +160,7 @@ function bucketOf(key: number, timeMs: number): string {
 function newestTimedPages(table: JobTable): TablePage[] {
   const found: { readonly page: TablePage; readonly addedMs: number }[] = [];
   for (const page of table.pages()) {
-    const timed = entriesOf(page).find(({ state, dueMs }) => state === 'available' && dueMs !== 0);
+    const timed = entriesOf(page).find(({ state, dueMs }) => state === jobState.pending && dueMs !== 0);
     if (timed !== undefined) found.push({ page, addedMs: timed.addedMs });
   }
   found.sort((left, right) => right.addedMs - left.addedMs || right.page.number - left.page.number);

@@ -21,7 +21,7 @@ import {
   returnsEarlier,
   startsEarlier,
 } from './order.ts';
-import { type Barrier, type Entry, isSuspect, type Job, type Lease } from './values.ts';
+import { type Barrier, type Entry, isSuspect, type Job, jobState, type Lease } from './values.ts';
 
 interface KeyLine {
   front: Entry;
@@ -142,8 +142,8 @@ export class Schedule {
 
   add(job: Entry): void {
     assert(job.heap === undefined, 'a job is in the schedule twice');
-    if (job.state === 'archived') this.dead.push(job);
-    else if (job.state === 'acknowledged') this.remembered.push(job);
+    if (job.state === jobState.dead) this.dead.push(job);
+    else if (job.state === jobState.finished) this.remembered.push(job);
     else if (job.standsFor === 'delayed') (this.isDue(job) ? this.overdue : this.delayed).push(job);
     else if (job.key === 0 || (job.attempt === 0 && !this.isDue(job))) this.#place(job);
     else this.#join(job);
@@ -209,7 +209,7 @@ export class Schedule {
       this.returning.push(new Heap<Entry>(returnsEarlier));
       this.runnable.push(new Line(startsEarlier));
     }
-    if (job.state === 'acquired') this.running.push(job);
+    if (job.state === jobState.running) this.running.push(job);
     else if (!this.isDue(job)) this.delayed.push(job);
     else if (isSuspect(job)) this.suspects.push(job);
     else (job.attempt > 0 ? this.returning : this.runnable)[job.partition]?.push(job);

@@ -1,7 +1,7 @@
 /** Copies a queue's stored state for a restore. It decodes one record at a time, because all of them need not fit in memory. */
 import { decodeChange, encodeChange, partNameOf } from './change-codec.ts';
 import { cursorsSlot, decodeCursors, decodePage, encodeCursors, encodePage } from './record-codec.ts';
-import { isTombstone, type Job } from './values.ts';
+import { isTombstone, type Job, jobState } from './values.ts';
 
 /** A copy whose partitions end at given offsets. Running jobs are available again there, since their workers belong to the original. */
 export class QueueCopy {
@@ -45,7 +45,7 @@ export class QueueCopy {
 
   #keeps(job: Job): boolean {
     const isRead = job.offset < (this.#cursors[job.partition] ?? 0);
-    const isStopping = job.isCancelled === true && job.state === 'acquired';
+    const isStopping = job.isCancelled === true && job.state === jobState.running;
     return job.offset < (this.#endOffsets[job.partition] ?? 0) && (isRead || isTombstone(job)) && !isStopping;
   }
 }
@@ -60,5 +60,5 @@ export function snapshotOf(stored: ReadonlyMap<number, Uint8Array>, endOffsets: 
 /** The interrupted attempt counts as an expired lease, and so not as a failure. */
 function withoutLease(job: Job): Job {
   if (job.lease === undefined) return job;
-  return { ...job, state: 'available', lease: undefined, expirations: job.expirations + 1 };
+  return { ...job, state: jobState.pending, lease: undefined, expirations: job.expirations + 1 };
 }

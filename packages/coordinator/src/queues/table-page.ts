@@ -5,7 +5,7 @@
 import { assert } from '@fleetmq/shared';
 import { type PageSummary, statesOf } from './evicted-page.ts';
 import { countJobs, type JobCounts } from './job-counts.ts';
-import type { Entry, Job } from './values.ts';
+import { type Entry, type Job, jobState } from './values.ts';
 
 export interface TablePage {
   readonly partition: number;
@@ -40,7 +40,7 @@ export function countsOf(page: TablePage, wallMs: number): JobCounts {
 
 export function hasUnfinished({ jobs, summary }: TablePage): boolean {
   if (summary !== undefined && summary.rememberedCount < summary.states.length) return true;
-  return jobs.some(({ state }) => state !== 'acknowledged');
+  return jobs.some(({ state }) => state !== jobState.finished);
 }
 
 /** Returns the offset and the state of each job, including the evicted ones, in order. */

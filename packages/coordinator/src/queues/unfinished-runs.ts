@@ -5,6 +5,7 @@
 import { WireReader, WireWriter } from '@fleetmq/shared';
 import { unfinishedOffsets } from './overview.ts';
 import type { Queue } from './queue.ts';
+import { jobState } from './values.ts';
 
 /** This fits in a request, and holds about a million runs. */
 const bytesMax = 3 * 1_048_576;
@@ -26,7 +27,7 @@ export function startsWithParked(queue: Queue, partition: number, wallMs: number
   const [offset] = unfinishedOffsets(queue, partition);
   if (offset === undefined) return false;
   const job = queue.table.getLoaded({ partition, offset });
-  return job === undefined || job.state === 'archived' || Math.max(wallMs, job.dueMs) >= job.addedMs + parkedMs;
+  return job === undefined || job.state === jobState.dead || Math.max(wallMs, job.dueMs) >= job.addedMs + parkedMs;
 }
 
 /** `cancelled` has the offsets of unread or running jobs that count as finished. */

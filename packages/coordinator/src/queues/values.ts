@@ -56,10 +56,16 @@ export interface JobOptions {
 }
 
 /**
- * KIP-932's states. An archived job is dead. An acknowledged one is kept only while its ID is remembered or, without an
- * ID, as the tombstone of a job that was cancelled before it was read.
+ * A pending job is waiting or delayed. A finished one has completed or was removed, and is kept only while its ID is remembered or,
+ * without an ID, as the tombstone of a job that was cancelled before it was read. The values are KIP-932's, and are released.
  */
-export type JobState = 'available' | 'acquired' | 'acknowledged' | 'archived';
+export const jobState = {
+  pending: 'available',
+  running: 'acquired',
+  finished: 'acknowledged',
+  dead: 'archived',
+} as const;
+export type JobState = (typeof jobState)[keyof typeof jobState];
 
 /** A queue may hold a million of these, so they are changed in place, and rare fields are absent. */
 export interface Job extends JobPosition, JobOptions, HeapItem<Entry> {
@@ -74,7 +80,7 @@ export interface Job extends JobPosition, JobOptions, HeapItem<Entry> {
   /** The append time, in milliseconds since 1970-01-01 UTC. */
   readonly addedMs: number;
   state: JobState;
-  /** When the job is due, or 0 if it was never delayed. If archived, when it died; if acknowledged, when it finished. */
+  /** When the job is due, or 0 if it was never delayed. If dead, when it died; if finished, when it finished. */
   dueMs: number;
   /** The delay or backoff that ends at `dueMs`, or 0 if that is a fixed time. See countdowns.ts. */
   waitMs?: number;
@@ -105,7 +111,7 @@ export interface Job extends JobPosition, JobOptions, HeapItem<Entry> {
   backlog?: string;
   /** Only a `StandIn` has this. */
   readonly standsFor?: undefined;
-  /** Present exactly while the job is acquired. */
+  /** Present exactly while the job is running. */
   lease: Lease | undefined;
   /** The last lease, if it has expired and the job is waiting for the next. It is not stored. */
   expiredLease?: (Lessee & { isRefused: boolean }) | undefined;
@@ -130,7 +136,7 @@ export const isStandIn = (entry: Entry): entry is StandIn => entry.standsFor !==
 export const hasError = (entry: Entry): boolean => (isStandIn(entry) ? entry.hasError : entry.error !== '');
 
 /** A dead job is not finished, because it can be retried. */
-export const isFinished = (job: Job): boolean => job.state === 'acknowledged' || job.isCancelled === true;
+export const isFinished = (job: Job): boolean => job.state === jobState.finished || job.isCancelled === true;
 
 export type NewJob = Pick<
   Job,
@@ -147,7 +153,7 @@ export function createJob(fields: NewJob): Job {
     key,
     id,
     addedMs,
-    state: error === '' ? 'available' : 'archived',
+    state: error === '' ? jobState.pending : jobState.dead,
     dueMs,
     waitMs: 0,
     attempt: 0,
@@ -174,7 +180,7 @@ export function attemptsOf({ attempt, postponements = 0 }: Job): number {
 }
 
 export function isTombstone({ state, id }: Job): boolean {
-  return state === 'acknowledged' && id === '';
+  return state === jobState.finished && id === '';
 }
 
 /** One expired lease is usually a deployment or a lost machine. After two, the job itself may be the cause. */
@@ -184,7 +190,7 @@ export function isSuspect(job: Entry): boolean {
 
 /** Whether the job has `ifPending`, and is waiting, delayed or running. */
 export function isDebounced({ ifPending, state }: Job): boolean {
-  return ifPending !== undefined && (state === 'available' || state === 'acquired');
+  return ifPending !== undefined && (state === jobState.pending || state === jobState.running);
 }
 
 /**

@@ -9,7 +9,7 @@ import {
   jobResponseBytes,
   type Queue,
 } from '@fleetmq/coordinator';
-import { limitWait, type Needs } from '@fleetmq/coordinator/internal';
+import { jobState, limitWait, type Needs } from '@fleetmq/coordinator/internal';
 import { type Clock, DomainError, pause, type Timers, whenAborted } from '@fleetmq/shared';
 import type { JobView } from '../../wire/queue.ts';
 import { isDuplicate, newestWithId, type UnreadJob, unreadAt } from './backlog.ts';
@@ -128,7 +128,7 @@ async function untilEnded(runner: QueueRunner, wait: JobsWait, deadlineMs: numbe
 function isKnownToBeOpen({ table }: Queue, position: JobPosition): boolean {
   const state = table.stateOf(position);
   if (state === undefined) return position.offset >= table.cursor(position.partition);
-  return state !== 'archived' && table.isUnfinished(position);
+  return state !== jobState.dead && table.isUnfinished(position);
 }
 
 /** Collects the jobs that `find` returns, until they fill a response. Throws INVALID_CONFIG. */

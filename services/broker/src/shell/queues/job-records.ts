@@ -1,6 +1,6 @@
 /** Finds the records of jobs in what a partition's leader has sent, and decides which of them are worth caching. */
 import type { Job } from '@fleetmq/coordinator';
-import { rankOf } from '@fleetmq/coordinator/internal';
+import { jobState, rankOf } from '@fleetmq/coordinator/internal';
 import {
   attribute,
   FrameCursor,
@@ -36,7 +36,7 @@ export function eachRecord(
 }
 
 export function runsSoon({ state, dueMs }: Job, wallMs: number): boolean {
-  return state === 'available' && dueMs < wallMs + soonMs;
+  return state === jobState.pending && dueMs < wallMs + soonMs;
 }
 
 /**

@@ -6,6 +6,7 @@ import type { Job, Queue } from '@fleetmq/coordinator';
 import {
   type Entry,
   isStandIn,
+  jobState,
   type MemoryPool,
   type Needs,
   type PendingRead,
@@ -219,7 +220,7 @@ export class Pager implements PoolMember, Disposable {
     let bytes = 0;
     for (const job of jobs) {
       if (isStandIn(job) || bytes > ahead.recordBytes) return;
-      if (job.heap !== undefined && job.state === 'available' && !cache.has(job)) await readRecord(job);
+      if (job.heap !== undefined && job.state === jobState.pending && !cache.has(job)) await readRecord(job);
       bytes += cache.get(job)?.length ?? 0;
     }
   }

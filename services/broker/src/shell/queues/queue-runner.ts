@@ -17,7 +17,7 @@ import {
   type QueueRecord,
   statusOf,
 } from '@fleetmq/coordinator';
-import { type Entry, expectedDueMs, isStandIn, type MemoryPool } from '@fleetmq/coordinator/internal';
+import { type Entry, expectedDueMs, isStandIn, jobState, type MemoryPool } from '@fleetmq/coordinator/internal';
 import { effectiveQueueConfig, type QueueConfig, type TopicImage } from '@fleetmq/metadata';
 import { DomainError, pause, type Semaphore } from '@fleetmq/shared';
 import type { BoundedWall } from '../../domain/bounded-wall.ts';
@@ -299,7 +299,7 @@ export class QueueRunner implements Disposable {
       this.queue.report(workerId, report, moment) ? [] : index,
     );
     const deadReports = reports.flatMap((report, index) =>
-      report.outcome !== 'completed' && this.queue.table.stateOf(report) === 'archived' ? index : [],
+      report.outcome !== 'completed' && this.queue.table.stateOf(report) === jobState.dead ? index : [],
     );
     this.#waiters.endReplacedBy(poll);
     this.queue.advance(moment);

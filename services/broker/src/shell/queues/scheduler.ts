@@ -5,6 +5,7 @@
 
 import { fromBinary } from '@bufbuild/protobuf';
 import type { JobSchedule } from '@fleetmq/coordinator';
+import { jobState } from '@fleetmq/coordinator/internal';
 import { RecordSchema } from '@fleetmq/gen/common/types';
 import { BatchBuilder } from '@fleetmq/record';
 import { jobIdHeader, jobIdOfOccurrence, partitionOfKey, Semaphore } from '@fleetmq/shared';
@@ -123,7 +124,7 @@ export class Scheduler {
     if (position === undefined) return false;
     const { table } = runner.queue;
     const state = table.stateOf(position);
-    return state === 'available' || (state === undefined && position.offset >= table.cursor(position.partition));
+    return state === jobState.pending || (state === undefined && position.offset >= table.cursor(position.partition));
   }
 
   /** Without a key, each retry tries the next partition. */
