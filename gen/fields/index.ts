@@ -158,10 +158,33 @@ export const QueueCursorsField = {
   offsets: 1 as Field<1, 'bytes'>,
 } as const;
 
+/** fleetmq.storage.v1.QueueIdBlock */
+export const QueueIdBlockField = {
+  segment: 1 as Field<1, 'varint'>,
+  index: 2 as Field<2, 'varint'>,
+  blockCount: 3 as Field<3, 'varint'>,
+  idCount: 4 as Field<4, 'varint'>,
+  entries: 5 as Field<5, 'bytes'>,
+} as const;
+
+/** fleetmq.storage.v1.QueueIdSegment */
+export const QueueIdSegmentField = {
+  number: 1 as Field<1, 'varint'>,
+  lastMs: 2 as Field<2, 'varint'>,
+  starts: 3 as Field<3, 'bytes'>,
+  ends: 4 as Field<4, 'bytes'>,
+} as const;
+
 /** fleetmq.storage.v1.QueueKey */
 export const QueueKeyField = {
   topicId: 2 as Field<2, 'bytes'>,
   slot: 3 as Field<3, 'varint'>,
+} as const;
+
+/** fleetmq.storage.v1.QueueLosses */
+export const QueueLossesField = {
+  idsMs: 1 as Field<1, 'varint'>,
+  resultsMs: 2 as Field<2, 'varint'>,
 } as const;
 
 /** fleetmq.storage.v1.QueuePage */

@@ -13,7 +13,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file storage/queues.proto.
  */
 export const file_storage_queues: GenFile = /*@__PURE__*/
-  fileDesc("ChRzdG9yYWdlL3F1ZXVlcy5wcm90bxISZmxlZXRtcS5zdG9yYWdlLnYxIjAKCFF1ZXVlS2V5EhAKCHRvcGljX2lkGAIgASgJEgwKBHNsb3QYAyABKARKBAgBEAIiHwoMUXVldWVDdXJzb3JzEg8KB29mZnNldHMYASADKAQigQEKCVF1ZXVlUGFnZRIRCglwYXJ0aXRpb24YASABKA0SDgoGbnVtYmVyGAIgASgEEhQKDGJhc2VfdGltZV9tcxgDIAEoBBINCgV0ZXh0cxgEIAMoCRIMCgRqb2JzGAUgASgMEg0KBW9yZGVyGAYgASgMEg8KB3ZlcnNpb24YByABKAQirgEKDVF1ZXVlU2NoZWR1bGUSCgoCaWQYASABKAkSDAoEY3JvbhgCIAEoCRIRCgl0aW1lX3pvbmUYAyABKAkSEAoIZXZlcnlfbXMYBCABKAQSDgoGcmVjb3JkGAUgASgMEg8KB25leHRfbXMYBiABKAQSEgoKcGxhbm5lZF9tcxgHIAEoBBIYChBza2lwc19pZl9wZW5kaW5nGAggASgIEg8KB2xhc3RfbXMYCSABKAQiTAoOQ2FuY2VsbGVkSm9iSWQSCgoCaWQYASABKAkSLgoEZW5kcxgCIAEoCzIgLmZsZWV0bXEuc3RvcmFnZS52MS5RdWV1ZUN1cnNvcnNiBnByb3RvMw");
+  fileDesc("ChRzdG9yYWdlL3F1ZXVlcy5wcm90bxISZmxlZXRtcS5zdG9yYWdlLnYxIjAKCFF1ZXVlS2V5EhAKCHRvcGljX2lkGAIgASgJEgwKBHNsb3QYAyABKARKBAgBEAIiHwoMUXVldWVDdXJzb3JzEg8KB29mZnNldHMYASADKAQigQEKCVF1ZXVlUGFnZRIRCglwYXJ0aXRpb24YASABKA0SDgoGbnVtYmVyGAIgASgEEhQKDGJhc2VfdGltZV9tcxgDIAEoBBINCgV0ZXh0cxgEIAMoCRIMCgRqb2JzGAUgASgMEg0KBW9yZGVyGAYgASgMEg8KB3ZlcnNpb24YByABKAQirgEKDVF1ZXVlU2NoZWR1bGUSCgoCaWQYASABKAkSDAoEY3JvbhgCIAEoCRIRCgl0aW1lX3pvbmUYAyABKAkSEAoIZXZlcnlfbXMYBCABKAQSDgoGcmVjb3JkGAUgASgMEg8KB25leHRfbXMYBiABKAQSEgoKcGxhbm5lZF9tcxgHIAEoBBIYChBza2lwc19pZl9wZW5kaW5nGAggASgIEg8KB2xhc3RfbXMYCSABKAQiTAoOQ2FuY2VsbGVkSm9iSWQSCgoCaWQYASABKAkSLgoEZW5kcxgCIAEoCzIgLmZsZWV0bXEuc3RvcmFnZS52MS5RdWV1ZUN1cnNvcnMiZgoMUXVldWVJZEJsb2NrEg8KB3NlZ21lbnQYASABKAQSDQoFaW5kZXgYAiABKA0SEwoLYmxvY2tfY291bnQYAyABKA0SEAoIaWRfY291bnQYBCABKA0SDwoHZW50cmllcxgFIAEoDCKTAQoOUXVldWVJZFNlZ21lbnQSDgoGbnVtYmVyGAEgASgEEg8KB2xhc3RfbXMYAiABKAQSMAoGc3RhcnRzGAMgASgLMiAuZmxlZXRtcS5zdG9yYWdlLnYxLlF1ZXVlQ3Vyc29ycxIuCgRlbmRzGAQgASgLMiAuZmxlZXRtcS5zdG9yYWdlLnYxLlF1ZXVlQ3Vyc29ycyIxCgtRdWV1ZUxvc3NlcxIOCgZpZHNfbXMYASABKAQSEgoKcmVzdWx0c19tcxgCIAEoBGIGcHJvdG8z");
 
 /**
  * The key of every record but a barrier, which has only field 1 (see GroupRecordKind).
@@ -231,4 +231,124 @@ export type CancelledJobId = Message<"fleetmq.storage.v1.CancelledJobId"> & {
  */
 export const CancelledJobIdSchema: GenMessage<CancelledJobId> = /*@__PURE__*/
   messageDesc(file_storage_queues, 4);
+
+/**
+ * An attachment of kind 8: those IDs of a QueueIdSegment whose hashes are in one range. From metadata.version 23.
+ *
+ * @generated from message fleetmq.storage.v1.QueueIdBlock
+ */
+export type QueueIdBlock = Message<"fleetmq.storage.v1.QueueIdBlock"> & {
+  /**
+   * The number of the segment.
+   *
+   * @generated from field: uint64 segment = 1;
+   */
+  segment: bigint;
+
+  /**
+   * Which of the segment's equal ranges this is, from 0.
+   *
+   * @generated from field: uint32 index = 2;
+   */
+  index: number;
+
+  /**
+   * The number of blocks of the segment.
+   *
+   * @generated from field: uint32 block_count = 3;
+   */
+  blockCount: number;
+
+  /**
+   * The number of IDs that the segment began with.
+   *
+   * @generated from field: uint32 id_count = 4;
+   */
+  idCount: number;
+
+  /**
+   * The IDs. packages/coordinator/src/queues/id-block.ts specifies them and their hash.
+   *
+   * @generated from field: bytes entries = 5;
+   */
+  entries: Uint8Array;
+};
+
+/**
+ * Describes the message fleetmq.storage.v1.QueueIdBlock.
+ * Use `create(QueueIdBlockSchema)` to create a new message.
+ */
+export const QueueIdBlockSchema: GenMessage<QueueIdBlock> = /*@__PURE__*/
+  messageDesc(file_storage_queues, 5);
+
+/**
+ * An attachment of kind 9: the IDs of many finished jobs. It is stored after its blocks, which are obsolete without it. From
+ * metadata.version 23.
+ *
+ * @generated from message fleetmq.storage.v1.QueueIdSegment
+ */
+export type QueueIdSegment = Message<"fleetmq.storage.v1.QueueIdSegment"> & {
+  /**
+   * It is higher than that of any earlier segment.
+   *
+   * @generated from field: uint64 number = 1;
+   */
+  number: bigint;
+
+  /**
+   * When the last of its jobs finished.
+   *
+   * @generated from field: uint64 last_ms = 2;
+   */
+  lastMs: bigint;
+
+  /**
+   * Only the IDs of the jobs from these offsets on are still taken.
+   *
+   * @generated from field: fleetmq.storage.v1.QueueCursors starts = 3;
+   */
+  starts?: QueueCursors | undefined;
+
+  /**
+   * Likewise, only those below these offsets.
+   *
+   * @generated from field: fleetmq.storage.v1.QueueCursors ends = 4;
+   */
+  ends?: QueueCursors | undefined;
+};
+
+/**
+ * Describes the message fleetmq.storage.v1.QueueIdSegment.
+ * Use `create(QueueIdSegmentSchema)` to create a new message.
+ */
+export const QueueIdSegmentSchema: GenMessage<QueueIdSegment> = /*@__PURE__*/
+  messageDesc(file_storage_queues, 6);
+
+/**
+ * An attachment of kind 10: what a limit has made the queue forget early. From metadata.version 23.
+ *
+ * @generated from message fleetmq.storage.v1.QueueLosses
+ */
+export type QueueLosses = Message<"fleetmq.storage.v1.QueueLosses"> & {
+  /**
+   * When the newest job finished whose ID was forgotten, or 0.
+   *
+   * @generated from field: uint64 ids_ms = 1;
+   */
+  idsMs: bigint;
+
+  /**
+   * When the newest job finished whose result was dropped, or 0.
+   *
+   * @generated from field: uint64 results_ms = 2;
+   */
+  resultsMs: bigint;
+};
+
+/**
+ * Describes the message fleetmq.storage.v1.QueueLosses.
+ * Use `create(QueueLossesSchema)` to create a new message.
+ */
+export const QueueLossesSchema: GenMessage<QueueLosses> = /*@__PURE__*/
+  messageDesc(file_storage_queues, 7);
 

@@ -182,6 +182,9 @@ export const trimmedRecordsLevel = { name: 'metadata.version', level: 23 } as co
 /** The level of `queue.stream.topic`, which an older broker would ignore. */
 export const jobStreamsLevel = { name: 'metadata.version', level: 23 } as const;
 
+/** The level at which a queue moves the IDs of finished jobs out of its pages, and stores what it has forgotten early. */
+export const spilledIdsLevel = { name: 'metadata.version', level: 23 } as const;
+
 /** The level of `backup.enable`, which an older broker would ignore. */
 export const backupExclusionLevel = { name: 'metadata.version', level: 23 } as const;
 

@@ -18,6 +18,7 @@ export {
   restoreOutcomeLevel,
   sessionTimeoutLevel,
   sha512Level,
+  spilledIdsLevel,
   subjectRevocationLevel,
   trimmedRecordsLevel,
   unchangedKeysLevel,

@@ -1,6 +1,6 @@
 /** The `fleetmq queue` commands that concern a whole queue. `queue-jobs.ts` has those about its jobs. */
 import type { Client, ConfigureQueueOptions, QueueDescription, QueueListing, RateLimit } from '@fleetmq/client';
-import { formatDuration, formatRateLimit, queueStateOf } from '@fleetmq/client/formats';
+import { describeShortenedTimes, formatDuration, formatRateLimit, queueStateOf } from '@fleetmq/client/formats';
 import { TopicMetadataSchema } from '@fleetmq/gen/common/metadata';
 import { isDomainError } from '@fleetmq/shared';
 import type { Pair } from '../arguments/parse.ts';
@@ -176,6 +176,7 @@ export async function describeQueue(terminal: Terminal, name: string, options: C
     await printOne(terminal, options.output, queue, () => [
       `queue ${name}  ${queueStateOf(queue)}  ${countOf(partitions, 'partition')}  coordinator ${coordinatorId}`,
       ...(problem === undefined ? [] : [`problem: ${problem}`]),
+      ...describeShortenedTimes(queue).map((text) => `problem: ${text}`),
       ...(heldUntilMs === undefined ? [] : [holdLine(name, heldUntilMs)]),
       ...(schedules === 0 ? [] : [`${countOf(schedules, 'schedule')}: see fleetmq queue schedules ${shellWord(name)}`]),
       '',

@@ -1,5 +1,5 @@
 /** One queue: its counts and actions, above the jobs, schedules or settings that the URL selects. */
-import { escapeText, formatRateLimit, queueStateOf } from '@fleetmq/client/formats';
+import { describeShortenedTimes, escapeText, formatRateLimit, queueStateOf } from '@fleetmq/client/formats';
 import type { QueueDescription } from '@fleetmq/client/web';
 import { formatCount, formatDuration, formatRate, formatTime, plural } from '../format.ts';
 import { isTransient } from '../state/errors.ts';
@@ -121,6 +121,11 @@ function QueueDetails({ queue }: { queue: QueueDescription }) {
   return (
     <>
       {queue.problem !== undefined && <Notice tone="danger">Jobs are held up: {escapeText(queue.problem)}</Notice>}
+      {describeShortenedTimes(queue).map((text) => (
+        <Notice key={text} tone="danger">
+          This queue forgets early: {text}.
+        </Notice>
+      ))}
       {queue.heldUntilMs !== undefined && (
         <Notice tone="warning">
           A postponed job holds this queue, so no job starts until {formatTime(queue.heldUntilMs)}. To end the hold,

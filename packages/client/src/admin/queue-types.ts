@@ -80,6 +80,10 @@ export interface QueueDescription {
   readonly paused: boolean;
   /** While a postponed job holds the queue: when jobs start again, in milliseconds since the Unix epoch. */
   readonly heldUntilMs?: number;
+  /** While a memory limit makes it shorter than `deduplicationMs`: how long the queue has really kept the IDs of completed jobs. */
+  readonly keptIdsMs?: number;
+  /** Likewise, while it is shorter than `keepResultsMs`: how long it has kept results. */
+  readonly keptResultsMs?: number;
   readonly partitions: number;
   /** The ID of the broker that coordinates the queue. */
   readonly coordinatorId: number;

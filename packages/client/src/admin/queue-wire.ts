@@ -51,6 +51,8 @@ export function queueOf(name: string, response: DescribeQueueResponse): QueueDes
     workers: response.workers,
     problem: response.problem || undefined,
     paused: response.paused,
+    ...(response.keptIds && { keptIdsMs: wholeMs(response.keptIds) ?? 0 }),
+    ...(response.keptResults && { keptResultsMs: wholeMs(response.keptResults) ?? 0 }),
     ...(response.heldUntil && { heldUntilMs: wholeMs(response.heldUntil) ?? 0 }),
     partitions: response.partitionCount,
     coordinatorId: response.coordinatorId,

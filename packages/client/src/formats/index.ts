@@ -18,7 +18,16 @@ export { type CurrentValues, readCurrentValues } from './current-values.ts';
 export { jobAt } from './job-at.ts';
 export { describeReading } from './load-report.ts';
 export { countOf, formatBytes, formatDuration } from './quantities.ts';
-export { type AnyJob, formatJob, formatRateLimit, formatTiming, isFinished, queueStateOf, undecoded } from './queue.ts';
+export {
+  type AnyJob,
+  describeShortenedTimes,
+  formatJob,
+  formatRateLimit,
+  formatTiming,
+  isFinished,
+  queueStateOf,
+  undecoded,
+} from './queue.ts';
 export { DecodeTally, findSchema, RecordDecoder } from './record-decoder.ts';
 export {
   enforcementWarnings,

@@ -1,5 +1,12 @@
 /** How jobs and the state of a queue are named for people. */
-import type { CompletedJob, JobDescription, JobPosition, QueueListing, RateLimit } from '../admin/queue-types.ts';
+import type {
+  CompletedJob,
+  JobDescription,
+  JobPosition,
+  QueueDescription,
+  QueueListing,
+  RateLimit,
+} from '../admin/queue-types.ts';
 import type { JobStatus } from '../queues/job-status.ts';
 import type { ScheduleTiming } from '../queues/schedules.ts';
 import { codec, type Serde } from '../values/serde.ts';
@@ -35,6 +42,13 @@ export function queueStateOf(
   if (queue.problem !== undefined) return 'held up';
   if (queue.heldUntilMs !== undefined) return 'on hold';
   return queue.rateLimited ? 'rate limited' : 'active';
+}
+
+/** Says which of a queue's times a memory limit has shortened. */
+export function describeShortenedTimes({ keptIdsMs, keptResultsMs }: QueueDescription): string[] {
+  const shortened = (what: string, keptMs: number | undefined): string[] =>
+    keptMs === undefined ? [] : [`because of a memory limit, ${what} are kept for only ${formatDuration(keptMs)}`];
+  return [...shortened('job IDs', keptIdsMs), ...shortened('results', keptResultsMs)];
 }
 
 /** `10 per 1 s`. */

@@ -2,22 +2,22 @@
  * Erases single jobs. Unlike a cancellation, that leaves no result, and what must stay for a while has no key, subject, error or progress:
  * a running job until its lease ends, an ID until its duplicates have been read, and the tombstone of an unread job.
  */
-import type { Queue } from './queue.ts';
+import type { QueueSteps, SafeParts } from './queue-steps.ts';
 import { noticeMs } from './results.ts';
 import { isFinished, isTombstone, type Job, type NewJob, type QueueMoment } from './values.ts';
 
 /** The other tombstones are left for cancellations. */
 const tombstonesShare = 1 / 2;
 
-/** Whether the job of this record is unfinished. Needs `Needs.erase`. */
-export function isErasable({ table }: Queue, fields: NewJob): boolean {
+/** Whether the job of this record is unfinished. */
+export function isErasable({ table }: QueueSteps, fields: NewJob): boolean {
   const job = table.get(fields);
   if (fields.offset >= table.cursor(fields.partition)) return job?.addedMs !== fields.addedMs;
   return job !== undefined && !isFinished(job);
 }
 
-/** Needs `Needs.erase`. Throws LIMIT_EXCEEDED if the job is unread, and the queue has too many tombstones. */
-export function eraseJob(queue: Queue, fields: NewJob, moment: QueueMoment): void {
+/** Throws LIMIT_EXCEEDED if the job is unread, and the queue has too many tombstones. */
+export function eraseJob(queue: QueueSteps, fields: NewJob, moment: QueueMoment): void {
   const { table, index } = queue;
   if (fields.offset < table.cursor(fields.partition)) queue.remove(fields, moment);
   else if (isErasable(queue, fields)) {
@@ -38,7 +38,7 @@ export function eraseJob(queue: Queue, fields: NewJob, moment: QueueMoment): voi
  * Returns the tombstones whose unread records may leave the disks. A job that was only cancelled gets its result when it is read, so its record
  * stays for as long as that result would. A cancelled replacement stays until it is read, because it must still replace the older job.
  */
-export function removableTombstones({ index, table }: Queue, partition: number, moment: QueueMoment): Job[] {
+export function removableTombstones({ index, table }: SafeParts, partition: number, moment: QueueMoment): Job[] {
   const expiredMs = moment.wallMs - Math.max(moment.settings.keepResultsMs, noticeMs);
   return [...index.tombstones]
     .filter((job) => job.partition === partition && job.offset >= table.cursor(partition))

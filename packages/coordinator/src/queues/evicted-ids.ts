@@ -1,5 +1,5 @@
 /**
- * Finds the evicted pages that may have a job ID. It keeps only a hash of each ID, so a page may turn out not to have it.
+ * Finds the evicted pages that may have a job ID, or a key. It keeps only a hash of each, so a page may turn out not to have it.
  *
  * This is linear hashing (Litwin, 1980), which adds one bucket at a time. An ID therefore costs as little in a small queue as in a large
  * one, and growing never blocks the event loop.
@@ -45,8 +45,10 @@ export class EvictedIds {
   }
 
   slotsOf(id: string): number[] {
-    if (this.isEmpty) return [];
-    const hash = hashOfId(id);
+    return this.isEmpty ? [] : this.slotsOfHash(hashOfId(id));
+  }
+
+  slotsOfHash(hash: number): number[] {
     const first = entryOf(hash, 0);
     const slots: number[] = [];
     for (const entry of this.#buckets[this.#indexOf(hash)] ?? []) {

@@ -4,6 +4,9 @@
  *
  * Invariant: no evicted job comes before its stand-in. The first entry of a heap therefore has the right turn, and the schedule's
  * order is exact, as long as the page is loaded when a stand-in is next.
+ *
+ * A due job with a key is in that key's line, so a campaign for many users would leave a stand-in for each job. Such jobs may therefore
+ * leave their lines. They then share a stand-in, and no later job of one of their keys starts before the page is loaded.
  */
 
 import { assert } from '@fleetmq/shared';
@@ -35,6 +38,7 @@ import {
   type JobState,
   jobState,
   type StandIn,
+  shortKeyOf,
 } from './values.ts';
 
 export interface PageSummary extends Totals {
@@ -44,6 +48,8 @@ export interface PageSummary extends Totals {
   /** The counts of the jobs other than those that have left a stand-in. */
   readonly hidden: JobCounts;
   readonly idHashes: Uint32Array | undefined;
+  /** The short keys of the jobs that have left their lines. */
+  readonly keyHashes: Uint32Array | undefined;
   /** The page's later changes concern only the jobs in memory, so a load does not read them. */
   readonly changeCount: number;
   /** After a failover, the jobs from this offset on are read again from the queue's log, so loading the page drops them. */
@@ -64,9 +70,13 @@ interface Totals {
 
 /** Entries that share a heap. */
 interface Group {
+  readonly standsFor: StandIn['standsFor'];
   first: Entry;
   lastBarrier: Barrier | undefined;
 }
+
+/** A page with more stand-ins than this is too large to keep for a long backlog. */
+export const standInsMax = 16;
 
 const noTotals: Totals = {
   runnableCount: 0,
@@ -79,30 +89,32 @@ const noTotals: Totals = {
 
 /**
  * Returns the summary of these jobs together with those that were evicted `earlier`, or undefined if too many would leave a stand-in. A
- * job that is due after `wallMs` counts as delayed.
+ * job that is due after `wallMs` counts as delayed. The jobs in `unlined` leave the lines of their keys.
  */
 export function summaryOf(
   jobs: readonly Job[],
   wallMs: number,
   changeCount: number,
   earlier?: PageSummary,
+  unlined: ReadonlySet<Entry> = new Set(),
 ): PageSummary | undefined {
   assert(!jobs.some(isActive), 'an active job cannot be evicted');
   const entries = [...(earlier?.standIns ?? []), ...jobs];
-  const groups = groupsOf(entries, wallMs);
+  const groups = groupsOf(entries, wallMs, unlined);
   if (!isWorthEvicting(bytesOfJobs(jobs), groups.size - (earlier?.standIns.length ?? 0))) return undefined;
   const firsts = new Set(Array.from(groups.values(), ({ first }) => first));
   const hidden = entries.filter((entry) => !firsts.has(entry));
   const hashes = [...(earlier?.idHashes ?? [])];
   for (const { id } of jobs) if (id !== '') hashes.push(hashOfId(id));
+  const keys = new Set(earlier?.keyHashes);
+  for (const { key } of unlined) keys.add(shortKeyOf(key));
   const codes = jobs.map(({ offset, state }) => (offset % pageOffsets) + pageOffsets * jobStates.indexOf(state));
   return {
-    standIns: Array.from(groups, ([name, group]) =>
-      standInOf(group, name.startsWith('delayed') ? 'delayed' : 'others'),
-    ),
+    standIns: Array.from(groups.values(), standInOf),
     states: (earlier?.states ?? '') + String.fromCharCode(...codes),
     hidden: countJobs(hidden, wallMs, earlier?.hidden),
     idHashes: hashes.length === 0 ? undefined : new Uint32Array(hashes),
+    keyHashes: keys.size === 0 ? undefined : Uint32Array.from(keys),
     changeCount,
     validBefore: earlier?.validBefore,
     ...totalsOf(jobs, earlier),
@@ -153,14 +165,16 @@ export function isActive(job: Job): boolean {
   return mayBeReported || job.holdsQueue === true || mustBeDiscarded || isTombstone(job);
 }
 
-function groupsOf(entries: readonly Entry[], wallMs: number): Map<string, Group> {
+function groupsOf(entries: readonly Entry[], wallMs: number, unlined: ReadonlySet<Entry>): Map<string, Group> {
   const groups = new Map<string, Group>();
   for (const entry of entries) {
-    const [name, precedes] = heapOf(entry, wallMs);
-    const group = groups.get(name) ?? { first: entry, lastBarrier: undefined };
+    const isKeyed = entry.standsFor === 'keyed' || unlined.has(entry);
+    const [name, precedes] = isKeyed ? [keyedNameOf(entry), isReadyEarlier] : heapOf(entry, wallMs);
+    const standsFor = isKeyed ? 'keyed' : name.startsWith('delayed') ? 'delayed' : 'others';
+    const group = groups.get(name) ?? { standsFor, first: entry, lastBarrier: undefined };
     groups.set(name, group);
     if (precedes(entry, group.first)) group.first = entry;
-    if (precedes === isReadyEarlier) group.lastBarrier = lastBarrierOf(entry, group.lastBarrier);
+    if (precedes === isReadyEarlier && !isKeyed) group.lastBarrier = lastBarrierOf(entry, group.lastBarrier);
   }
   return groups;
 }
@@ -183,14 +197,19 @@ function delayedNameOf(job: Entry): string {
   return job.priority === undefined ? name : `${name} ${rankOf(job)}`;
 }
 
-function standInOf({ first, lastBarrier }: Group, standsFor: StandIn['standsFor']): StandIn {
+/** The first job of such a group is first both among the keys and within its key, where priorities do not apply. */
+function keyedNameOf(job: Entry): string {
+  return `keyed ${isTimed(job)} ${rankOf(job)} ${job.isPromoted === true}`;
+}
+
+function standInOf({ standsFor, first, lastBarrier }: Group): StandIn {
   const { partition, offset, key, addedMs, state, dueMs, attempt, expirations } = first;
   const { priority, firstAddedMs, barrier, isPromoted, keepsOffset } = first;
   const hasOtherBarrier = lastBarrier !== undefined && lastBarrier !== first;
   return {
     partition,
     offset,
-    key,
+    key: standsFor === 'keyed' ? 0 : key,
     addedMs,
     state,
     dueMs,

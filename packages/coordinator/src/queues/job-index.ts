@@ -5,15 +5,15 @@
 import { assert } from '@fleetmq/shared';
 import type { PageSummary } from './evicted-page.ts';
 import type { JobTable } from './job-table.ts';
-import { bytesOfJob, bytesOfSummary, evictedIdBytes } from './memory.ts';
-import { isOlder } from './order.ts';
+import { bytesOfHashes, bytesOfJob, bytesOfSummary, evictedIdBytes } from './memory.ts';
+import { isOlder, isReadyEarlier } from './order.ts';
 import type { JobChange } from './page-records.ts';
 import { Schedule } from './schedule.ts';
 import { entriesOf, type TablePage } from './table-page.ts';
 import { type Entry, isDebounced, isStandIn, isTombstone, type Job, jobState } from './values.ts';
 
 export class JobIndex {
-  readonly schedule: Schedule = new Schedule();
+  readonly schedule: Schedule = new Schedule((job) => this.#standInBefore(job));
   /** The running jobs by worker ID. */
   readonly workers: Map<string, Set<Job>> = new Map();
   /** The jobs that are in memory. */
@@ -53,7 +53,7 @@ export class JobIndex {
     for (const page of table.pages()) this.enterPage(page);
   }
 
-  /** Needs `Needs.id`. */
+  /** The pages that may have the ID must be loaded. */
   withId(id: string): Job | undefined {
     if (id === '') return undefined;
     const job = this.ids.get(id);
@@ -105,6 +105,15 @@ export class JobIndex {
     if (held?.delete(job) === true && held.size === 0) this.workers.delete(lease.workerId);
   }
 
+  /** Returns the stand-in of a page that may have an earlier job with this job's key. */
+  #standInBefore(job: Entry): Entry | undefined {
+    for (const { summary } of this.#table.pagesWithKey(job.key)) {
+      const earlier = summary?.standIns.find((each) => each.standsFor === 'keyed' && !isReadyEarlier(job, each));
+      if (earlier !== undefined) return earlier;
+    }
+    return undefined;
+  }
+
   #enter(job: Job): void {
     const { id, lease } = job;
     assert((job.state === jobState.running) === (lease !== undefined), 'a job has a lease exactly while it is running');
@@ -136,7 +145,8 @@ export class JobIndex {
   }
 
   #countEvicted(summary: PageSummary, sign: number): void {
-    const bytes = bytesOfSummary(summary.states.length, summary.idHashes?.length ?? 0, summary.standIns.length);
+    const { states, idHashes, keyHashes, standIns } = summary;
+    const bytes = bytesOfSummary(states.length, standIns.length) + bytesOfHashes(idHashes) + bytesOfHashes(keyHashes);
     const isFinished = summary.rememberedCount === summary.states.length;
     const rememberedBytes = isFinished ? bytes : evictedIdBytes * summary.rememberedCount;
     this.rememberedBytes += sign * rememberedBytes;

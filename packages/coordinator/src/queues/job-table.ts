@@ -5,12 +5,13 @@
  * A page's record is keyed by a slot that later pages reuse. The number of keys, and so of tombstones, then depends on
  * the backlog and not on how many jobs have ever run.
  *
- * Jobs may be evicted (paging.ts). A method that needs one asserts that its caller has loaded it (needs.ts).
+ * Jobs may be evicted (paging.ts). A method that needs one asserts that its caller has loaded it (operations.ts).
  */
 import { assert, type WireReader } from '@fleetmq/shared';
 import { partNameOf } from './change-codec.ts';
-import type { EvictedIds } from './evicted-ids.ts';
+import { EvictedIds } from './evicted-ids.ts';
 import { type PageSummary, stateIn } from './evicted-page.ts';
+import { type ReplayedIds } from './id-segment.ts';
 import { LoadedPages } from './loaded-pages.ts';
 import {
   changeOf,
@@ -32,6 +33,7 @@ import {
   type JobState,
   jobState,
   type QueueRecord,
+  shortKeyOf,
 } from './values.ts';
 
 export class JobTable {
@@ -44,6 +46,7 @@ export class JobTable {
   storesChanges: boolean;
   pageCount = 0;
   readonly evictedIds: EvictedIds;
+  readonly evictedKeys: EvictedIds = new EvictedIds();
   readonly #topicId: string;
   #cursors: number[] = [];
   /** By partition, and then by page number. */
@@ -64,6 +67,8 @@ export class JobTable {
   readonly attachments: Map<number, Uint8Array> = new Map();
   /** Likewise, the blocks of results that the replay has evicted. */
   readonly evictedResults: ResultBlock[];
+  /** Likewise, the blocks of spilled IDs. */
+  readonly replayedIds: ReplayedIds;
   /** The encoders of the changed attachments by slot. Undefined deletes one. */
   readonly #dirtyAttachments = new Map<number, (() => Uint8Array) | undefined>();
   readonly #freeSlots: number[] = [];
@@ -74,6 +79,7 @@ export class JobTable {
     this.#topicId = topicId;
     this.evictedIds = stored.pages.evictedIds;
     this.evictedResults = [...stored.evictedResults.values()];
+    this.replayedIds = stored.ids;
     this.#version = stored.pages.version;
     this.storesChanges = this.#version > 0;
     for (const [slot, logOffset] of stored.logOffsets) {
@@ -122,7 +128,7 @@ export class JobTable {
     this.#areCursorsDirty = true;
   }
 
-  /** Needs `Needs.job`. */
+  /** The job must be loaded. */
   get(position: JobPosition): Job | undefined {
     const job = this.getLoaded(position);
     assert(job !== undefined || this.evictedState(position) === undefined, 'a job was used before it was loaded');
@@ -216,6 +222,8 @@ export class JobTable {
     assert(summary === undefined || !this.#dirty.has(page.slot), 'a page was evicted before its changes were stored');
     this.evictedIds.delete(page.slot, page.summary?.idHashes);
     this.evictedIds.add(page.slot, summary?.idHashes);
+    this.evictedKeys.delete(page.slot, page.summary?.keyHashes);
+    this.evictedKeys.add(page.slot, summary?.keyHashes);
     page.jobs = jobs;
     page.summary = summary;
     page.counts = undefined;
@@ -266,6 +274,12 @@ export class JobTable {
 
   evictedAt(slot: number): TablePage | undefined {
     return this.#evicted.get(slot);
+  }
+
+  /** Returns the pages whose evicted jobs may have left the line of this key. */
+  pagesWithKey(key: number): TablePage[] {
+    if (key === 0 || this.evictedKeys.isEmpty) return [];
+    return this.evictedKeys.slotsOfHash(shortKeyOf(key)).map((slot) => this.#evicted.get(slot) as TablePage);
   }
 
   /** Returns the offset in the state log of the slot's last stored record. */

@@ -5,6 +5,8 @@
  * to a multiple of what is still free (Choudhury and Hahne's dynamic threshold, for the buffers of switches). One queue alone can
  * therefore have the whole budget, the largest queues stop first, and the others still find room. Equal shares would give one busy queue
  * among 300 idle ones almost nothing.
+ *
+ * Only a busy queue asks for its grant. When one exceeds it, the largest queue gives way first, even if that is idle.
  */
 import { assert } from '@fleetmq/shared';
 import { typicalJobBytes } from './memory.ts';
@@ -12,6 +14,10 @@ import { typicalJobBytes } from './memory.ts';
 export interface PoolMember {
   readonly neededBytes: number;
   readonly cachedBytes: number;
+  /** Whether it has IDs or results that it would give up. */
+  readonly canGiveWay?: boolean;
+  /** Makes it renew its grant soon, and keep to it. */
+  giveWay?(): void;
   /** Evicts as much as it can of what exceeds this. */
   shrink?(cachedBytesMax: number): void;
 }
@@ -30,6 +36,8 @@ export interface Grant {
   /** The limit of a backlog that is read for its priorities. */
   readonly backlogBytes: number;
   readonly lookAheadJobs: number;
+  /** Whether the queue gives up nothing before it has asked again, because it is within `bytes` or a larger one is giving way. */
+  readonly isSpared?: boolean;
 }
 
 export const unlimitedGrant: Grant = {
@@ -80,7 +88,11 @@ export class MemoryPool {
     const bytes = Math.max(assuredBytes, this.#bytesMax - (othersBytes * multiple) / (multiple + 1));
     // Reading ahead only saves time, so it leaves half of the budget to what must be kept.
     const spareBytes = this.#bytesMax / 2 - othersBytes;
+    const isOver = member.neededBytes > bytes;
+    const larger = isOver ? this.#largestAbove(member) : undefined;
+    larger?.giveWay?.();
     return {
+      isSpared: !isOver || larger !== undefined,
       bytes,
       assuredBytes,
       backlogBytes: Math.max(spareBytes, bytes / 8),
@@ -114,6 +126,18 @@ export class MemoryPool {
       this.#count(member);
       if (targetBytes === keptBytes || member.cachedBytes > targetBytes) this.#candidates.delete(member);
     }
+  }
+
+  /** Returns the largest member that can give way, if it is larger than this one. */
+  #largestAbove(member: PoolMember): PoolMember | undefined {
+    let largest: PoolMember | undefined;
+    let largestBytes = member.neededBytes;
+    for (const [other, { neededBytes }] of this.#members) {
+      if (neededBytes <= largestBytes || !other.canGiveWay) continue;
+      largest = other;
+      largestBytes = neededBytes;
+    }
+    return largest;
   }
 
   #count(member: PoolMember): void {

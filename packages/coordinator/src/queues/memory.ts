@@ -15,6 +15,8 @@ const optionBytes = 48;
 const idCharacterBytes = 1.5;
 /** A job with a key and a UUID. */
 export const typicalJobBytes = 330;
+/** The line of a key that has a due job, with its entry in a map. */
+export const keyLineBytes = 112;
 /** A page without its jobs and its summary. */
 export const pageBytes = 256;
 /** A page's summary without its stand-ins and IDs. */
@@ -61,14 +63,18 @@ export function bytesOfJobs(jobs: readonly Job[]): number {
   return bytes;
 }
 
-export function bytesOfSummary(jobCount: number, idCount: number, standInCount: number): number {
-  const idsBytes = idCount === 0 ? 0 : jobBytes + evictedIdBytes * idCount;
-  return summaryBytes + 2 * jobCount + idsBytes + standInCount * (jobBytes + optionBytes);
+export function bytesOfSummary(jobCount: number, standInCount: number): number {
+  return summaryBytes + 2 * jobCount + standInCount * (jobBytes + optionBytes);
+}
+
+/** What the IDs or the keys of a summary add to it. */
+export function bytesOfHashes(hashes: Uint32Array | undefined): number {
+  return hashes === undefined ? 0 : jobBytes + evictedIdBytes * hashes.length;
 }
 
 /** Whether evicting jobs that take this much would free at least a quarter of it. */
 export function isWorthEvicting(bytes: number, standInCount = 1): boolean {
-  return bytesOfSummary(0, 0, standInCount) <= (3 * bytes) / 4;
+  return bytesOfSummary(0, standInCount) <= (3 * bytes) / 4;
 }
 
 export function loadedBytesMax({ loadedBytes, memoryBytes = Number.POSITIVE_INFINITY }: QueueLimits): number {

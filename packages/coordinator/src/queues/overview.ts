@@ -1,6 +1,6 @@
 /** Counts and lists a queue's jobs in the terms that users see. It changes nothing. */
 import { countJobs, type JobStatus, statusAt } from './job-counts.ts';
-import type { Queue } from './queue.ts';
+import type { QueueSteps, SafeParts } from './queue-steps.ts';
 import type { JobResult } from './result-codec.ts';
 import { countsOf, hasUnfinished, jobStatesOf, jobsOf, type TablePage } from './table-page.ts';
 import { isFinished, type Job, type JobPosition, jobState, type QueueMoment } from './values.ts';
@@ -16,8 +16,8 @@ export interface QueueOverview {
 }
 
 /** Returns undefined for a finished job. */
-export function statusOf({ schedule }: Queue, job: Job): JobStatus | undefined {
-  return statusAt(job, schedule.wallMs);
+export function statusOf({ index }: SafeParts, job: Job): JobStatus | undefined {
+  return statusAt(job, index.schedule.wallMs);
 }
 
 /** What is known of a job. A duplicate has the position and the fate of its original, if the queue keeps results. */
@@ -26,8 +26,8 @@ export type Fate =
   | { readonly kind: 'completed' | 'cancelled'; readonly at: JobPosition; readonly result: JobResult | undefined }
   | { readonly kind: 'unread' | 'unknown'; readonly at: JobPosition };
 
-/** Needs `Needs.fate`. */
-export function fateOf(queue: Queue, at: JobPosition, moment: QueueMoment): Fate {
+/** The job, its result and its original must be loaded. */
+export function fateOf(queue: QueueSteps, at: JobPosition, moment: QueueMoment): Fate {
   const stored = queue.table.get(at);
   const job = stored?.backlog === undefined ? stored : undefined;
   if (job !== undefined && !isFinished(job))
@@ -41,7 +41,7 @@ export function fateOf(queue: Queue, at: JobPosition, moment: QueueMoment): Fate
 }
 
 /** Adds up the counts that the pages keep. */
-export function overviewOf({ table, schedule }: Queue, wallMs: number): QueueOverview {
+export function overviewOf({ table, index: { schedule } }: SafeParts, wallMs: number): QueueOverview {
   const total = countJobs([], wallMs);
   for (const page of table.pages()) {
     const counts = countsOf(page, schedule.wallMs);
@@ -61,20 +61,24 @@ export function overviewOf({ table, schedule }: Queue, wallMs: number): QueueOve
 export const allStatuses: readonly JobStatus[] = ['waiting', 'delayed', 'running', 'dead'];
 
 /** Whether the page has a job with one of these statuses. It need not be loaded. */
-export function hasStatus({ schedule }: Queue, page: TablePage, statuses: readonly JobStatus[]): boolean {
+export function hasStatus(
+  { index: { schedule } }: SafeParts,
+  page: TablePage,
+  statuses: readonly JobStatus[],
+): boolean {
   const counts = countsOf(page, schedule.wallMs);
   return statuses.some((status) => counts[status] > 0);
 }
 
-/** Returns the page's jobs that have one of these statuses, in order. Needs `Needs.page`. */
-export function jobsWithStatus(queue: Queue, page: TablePage, statuses: readonly JobStatus[]): Job[] {
+/** Returns a loaded page's jobs that have one of these statuses, in order. */
+export function jobsWithStatus(queue: QueueSteps, page: TablePage, statuses: readonly JobStatus[]): Job[] {
   if (!hasStatus(queue, page, statuses)) return [];
   return jobsOf(page).filter((job) => statuses.includes(statusOf(queue, job) as JobStatus));
 }
 
 /** Yields the unfinished jobs from `start` on, by partition and offset. Without `status` it yields all of them. None may be evicted. */
 export function* jobsFrom(
-  queue: Queue,
+  queue: QueueSteps,
   start: JobPosition,
   partitionCount: number,
   status?: JobStatus,
@@ -88,7 +92,7 @@ export function* jobsFrom(
 }
 
 /** Yields the offsets of a partition's unfinished jobs in order, without loading any page. */
-export function* unfinishedOffsets({ table }: Queue, partition: number): Generator<number, void> {
+export function* unfinishedOffsets({ table }: SafeParts, partition: number): Generator<number, void> {
   for (const page of table.pagesOf(partition)) {
     if (!hasUnfinished(page)) continue;
     for (const { offset, state } of jobStatesOf(page)) {
@@ -100,7 +104,7 @@ export function* unfinishedOffsets({ table }: Queue, partition: number): Generat
 }
 
 /** Every job below the returned offset is finished. */
-export function firstUnfinishedOffset(queue: Queue, partition: number): number {
+export function firstUnfinishedOffset(queue: SafeParts, partition: number): number {
   const [first = Number.POSITIVE_INFINITY] = unfinishedOffsets(queue, partition);
   return Math.min(first, queue.table.cursor(partition));
 }

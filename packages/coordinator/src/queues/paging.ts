@@ -9,7 +9,7 @@
  */
 import { assert } from '@fleetmq/shared';
 import { foldPage } from './change-codec.ts';
-import { isActive, statesOf, summaryOf } from './evicted-page.ts';
+import { isActive, standInsMax, statesOf, summaryOf } from './evicted-page.ts';
 import type { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
 import type { LoadedPages } from './loaded-pages.ts';
@@ -92,10 +92,7 @@ export class Paging {
     assert(page?.summary !== undefined, 'only an evicted page can be loaded');
     const { summary } = page;
     const { validBefore = Number.POSITIVE_INFINITY } = summary;
-    const stored = foldPage(value, changes);
-    const offsets = new Set(statesOf(summary, page.number).map(({ offset }) => offset));
-    const jobs = stored.jobs.filter(({ offset }) => offsets.has(offset));
-    assert(stored.partition === page.partition && jobs.length === offsets.size, 'an evicted job has changed');
+    const jobs = evictedJobsOf(page, value, changes);
     const all = jobs.concat(page.jobs).sort((left, right) => left.offset - right.offset);
     this.#index.removePage({ jobs: [], summary });
     this.#table.replace(page, all, undefined);
@@ -127,13 +124,39 @@ export class Paging {
     const kept = page.jobs.filter(stays);
     if (kept.length > 0 && !this.#table.storesChanges) return [];
     const gone = page.jobs.filter((job) => !stays(job));
-    const summary = summaryOf(gone, wallMs, page.changeSlots.length, page.summary);
+    const summary = summaryOf(gone, wallMs, page.changeSlots.length, page.summary, this.#unlinedOf(gone));
     if (summary === undefined) return [];
     this.#index.removePage({ jobs: gone, summary: page.summary });
     this.#table.replace(page, kept, summary);
     this.#index.enterPage({ jobs: [], summary });
     return gone;
   }
+
+  /** Jobs that were never delayed keep their lines, because the queue reads only as many of them as it needs. */
+  #unlinedOf(jobs: readonly Job[]): Set<Job> {
+    const { schedule } = this.#index;
+    const wasDelayed = (job: Job): boolean => job.dueMs > job.addedMs && schedule.isDue(job);
+    const due = jobs.filter(
+      (job) => job.key !== 0 && job.state === jobState.pending && job.attempt === 0 && wasDelayed(job),
+    );
+    const hasManyKeys = new Set(due.map(({ key }) => key)).size > standInsMax;
+    return new Set(hasManyKeys ? due.filter((job) => schedule.canLeaveLine(job)) : []);
+  }
+}
+
+/** Returns where the state log has the evicted jobs of a page. */
+export function logOffsetsOf(table: JobTable, { slot, changeSlots, summary }: TablePage): number[] {
+  return [slot, ...changeSlots.slice(0, summary?.changeCount)].map((each) => table.logOffsetOf(each));
+}
+
+/** Decodes them from the records at those offsets. Throws INVALID_REQUEST. */
+export function evictedJobsOf(page: TablePage, value: Uint8Array, changes: readonly Uint8Array[]): Job[] {
+  assert(page.summary !== undefined, 'a page has no evicted jobs');
+  const stored = foldPage(value, changes);
+  const offsets = new Set(statesOf(page.summary, page.number).map(({ offset }) => offset));
+  const jobs = stored.jobs.filter(({ offset }) => offsets.has(offset));
+  assert(stored.partition === page.partition && jobs.length === offsets.size, 'an evicted job has changed');
+  return jobs;
 }
 
 /** Guesses which of the page's jobs will start first, and returns at most half of the page. A wrong guess only costs a load. */

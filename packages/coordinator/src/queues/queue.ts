@@ -4,7 +4,7 @@
  * Unlike groups, a queue changes in memory first and is stored afterwards, one record per changed page. The caller must
  * therefore commit `table.changes()` before it reveals anything, and a change that could not be stored stays pending.
  *
- * Before a call that adds, cancels, retries or drops jobs, the caller loads what `needs` names for it. Polls and `advance` need nothing.
+ * A broker adds, cancels, retries and drops jobs through `operations`, which say what it must load first. Polls and `advance` need nothing.
  */
 
 import { occurrenceOf } from '@fleetmq/shared';
@@ -14,19 +14,25 @@ import { CancelledIds } from './cancelled-ids.ts';
 import { Capacity } from './capacity.ts';
 import { Countdowns } from './countdowns.ts';
 import { limitWait } from './delays.ts';
+import { type SpillStep, spillIds } from './id-spill.ts';
 import { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
 import { Leasing, type SizeOfJob } from './leasing.ts';
-import { Needs } from './needs.ts';
+import { Loads } from './loads.ts';
+import { Losses } from './losses.ts';
+import { type Needs, needsOf } from './needs.ts';
+import { Operations } from './operations.ts';
 import { isBackdated, isOlder, placeBehind } from './order.ts';
 import { Paging } from './paging.ts';
 import { QueueMemory } from './queue-memory.ts';
+import type { QueueSteps, SafeParts } from './queue-steps.ts';
 import { RateWindow } from './rate-window.ts';
 import { dropJobs, Expiry } from './removal.ts';
 import { removeJob, wasRemovedBefore } from './removed-ids.ts';
 import { Results } from './results.ts';
 import { SameTimes } from './same-times.ts';
 import type { Schedule } from './schedule.ts';
+import { SpilledIds } from './spilled-ids.ts';
 import { Tally } from './tally.ts';
 import { Timetable } from './timetable.ts';
 import { UpdatedValues } from './updated-values.ts';
@@ -49,7 +55,10 @@ export const queueLeaderLeaseMs = 1_000;
 /** An append time that is further ahead is from a wrong clock, and must not make every ID look expired. */
 const appendSkewMs = 60_000;
 
-export class Queue {
+/** What a broker may use of a queue, whose jobs can be evicted. */
+export type SafeQueue = Omit<Queue, keyof QueueSteps | 'spilledIds' | 'needs'> & SafeParts;
+
+export class Queue implements QueueSteps {
   readonly table: JobTable;
   readonly index: JobIndex;
   readonly schedule: Schedule;
@@ -61,7 +70,10 @@ export class Queue {
   readonly tally: Tally;
   readonly values: UpdatedValues;
   readonly paging: Paging;
-  readonly needs: Needs;
+  readonly operations: Operations;
+  readonly loads: Loads;
+  readonly spilledIds: SpilledIds;
+  readonly losses: Losses;
   readonly memory: QueueMemory;
   readonly countdowns: Countdowns;
   /** No job is leased while this is above 0. */
@@ -87,17 +99,20 @@ export class Queue {
     this.index = new JobIndex(table, moment.wallMs, moment.nowMs + moment.settings.leaseMs + queueLeaderLeaseMs);
     this.schedule = this.index.schedule;
     this.rate = new RateWindow(table);
-    this.results = new Results(table, this.#limits);
+    this.losses = new Losses(table);
+    this.results = new Results(table, this.#limits, this.losses);
+    this.spilledIds = new SpilledIds(table);
     this.timetable = new Timetable(table);
     this.cancelledIds = new CancelledIds(table);
     this.values = new UpdatedValues(table);
     this.paging = new Paging(table, this.index, this.#limits);
     this.countdowns = new Countdowns(table, this.index);
-    this.#expiry = new Expiry(table, this.index, this.#limits);
+    this.#expiry = new Expiry(this, this.#limits);
     this.#sameTimes = new SameTimes(table, this.#limits, () => this.memory.grant.assuredBytes);
-    this.memory = new QueueMemory(this, this.#sameTimes, this.#expiry, () => this.#moment);
+    this.memory = new QueueMemory(this, this.#sameTimes, this.#expiry, this.#limits, () => this.#moment);
     this.capacity = new Capacity(table, this.index, this.values, this.memory, this.#limits, () => this.#moment);
-    this.needs = new Needs(this, this.#sameTimes, () => this.#moment);
+    this.operations = new Operations(this, this.#sameTimes);
+    this.loads = new Loads(this, () => this.#moment);
     this.tally = new Tally(table, moment.nowMs);
     this.#attempts = new Attempts({
       index: this.index,
@@ -123,6 +138,11 @@ export class Queue {
   /** @deprecated Use `index.workers`. */
   get workers(): Map<string, Set<Job>> {
     return this.index.workers;
+  }
+
+  /** @deprecated Use `operations` and `loads`. */
+  get needs(): Needs {
+    return needsOf(this, this.#moment);
   }
 
   /** Describes the limit that stops the queue from reading or leasing more jobs, if it has reached one. */
@@ -162,7 +182,7 @@ export class Queue {
     const job = createJob(fields);
     this.#sameTimes.align(job);
     this.table.requirePage(fields);
-    const known = this.index.withId(fields.id);
+    const known = this.index.withId(fields.id) ?? this.spilledIds.find(fields.id);
     const occurrence = fields.id === '' ? undefined : occurrenceOf(fields.id);
     // A leader whose clock is ahead must not make the schedule skip occurrences.
     if (occurrence !== undefined) this.timetable.onAdded(occurrence, Math.min(fields.addedMs, wallMs()));
@@ -200,7 +220,7 @@ export class Queue {
   /** Returns the job for which this one would be dropped as a duplicate. */
   originalOf(fields: NewJob): Job | undefined {
     const { id, ifPending } = fields;
-    const known = this.index.withId(id);
+    const known = this.index.withId(id) ?? this.spilledIds.find(id);
     if (known === undefined || wasRemovedBefore(known, fields)) return undefined;
     if (ifPending !== undefined) return ifPending === 'keep' && known.state === jobState.pending ? known : undefined;
     const { wallMs, settings, hasChangeRecords } = this.#moment;
@@ -214,6 +234,9 @@ export class Queue {
 
   /** Frees the ID of a job for a newer one. */
   #supersede(known: Job, { ifPending }: NewJob): void {
+    if (ifPending === undefined) this.spilledIds.onExpired(known.id);
+    else this.spilledIds.delete(known.id);
+    if (known.heap === undefined) return;
     if (this.#canBeReplacedNow(known)) this.discard(known, this.#moment.settings.keepResultsMs > 0);
     else if (known.state === jobState.finished || ifPending === undefined) this.index.delete(known);
     else {
@@ -228,12 +251,16 @@ export class Queue {
   drop(partition: number, startOffset: number, endOffset: number): number {
     // A remembered ID outlives its record, unless a new record may take its offset.
     const forgetsIds = endOffset === Number.POSITIVE_INFINITY;
-    if (forgetsIds) this.countdowns.reset();
+    if (forgetsIds) {
+      this.countdowns.reset();
+      this.spilledIds.dropFrom(partition, startOffset);
+    }
     return dropJobs(this.table, this.index, { partition, startOffset, endOffset, forgetsIds });
   }
 
   /** Like `drop`, for all jobs below this offset, but also frees the IDs of the completed ones. */
   purge(partition: number, endOffset: number): void {
+    this.spilledIds.dropBefore(partition, endOffset);
     dropJobs(this.table, this.index, { partition, startOffset: 0, endOffset, forgetsIds: true });
   }
 
@@ -249,12 +276,21 @@ export class Queue {
     for (const job of [...this.index.holders]) this.#discardIfReplaced(job);
     this.results.advance(moment);
     this.#sameTimes.expire(schedule);
+    this.#expiry.advance(moment);
+    const lostBefore = this.losses.counts.ids;
     this.memory.makeRoom();
-    this.evictedIdCount += this.#expiry.advance(moment, moment.hasJobUpdates ? this.results.bytes : 0);
+    this.evictedIdCount += this.losses.counts.ids - lostBefore;
+    this.losses.store(moment);
     // At a limit, jobs must not wait for others that cannot be read or loaded.
     const isLimited = this.capacity.readLimit !== undefined || this.capacity.backlogLimit !== undefined;
     this.schedule.unreadFromMs = isLimited ? [] : (moment.unreadFromMs ?? []);
     this.schedule.awaitsOverdue = this.schedule.overdue.size === 0 || this.capacity.loadsOverdue;
+  }
+
+  /** Call this if `memory.wantsSpill`, and take all of its steps before you call it again. */
+  *spillIds(): Generator<SpillStep, void> {
+    const hasMoved = yield* spillIds(this, this.memory.segmentBytesMax);
+    if (!hasMoved) this.memory.restFromSpilling();
   }
 
   /** Returns the wall-clock time at which a dead job, an ID or a result next expires. It may be infinite, or have passed. */

@@ -9,7 +9,7 @@
  * which no page does and which an older release refuses, and then its kind. The file of each kind describes the rest.
  * The flags from `keyText` upward, and the tally, are from metadata.version 20. A backoff is twice its delay, plus 1 if it is fixed.
  * Those from `holdsQueue` upward, and updated values, are from metadata.version 21. The flags from `backlog` upward, versions and changes
- * (change-codec.ts) are from metadata.version 22.
+ * (change-codec.ts) are from metadata.version 22. Spilled IDs and losses are from metadata.version 23.
  */
 import { QueueCursorsField, QueueKeyField, QueuePageField } from '@fleetmq/gen/internal';
 import {
@@ -38,6 +38,9 @@ export const attachmentKind = {
   tally: 5,
   updatedValue: 6,
   change: 7,
+  idBlock: 8,
+  idSegment: 9,
+  losses: 10,
 } as const;
 /** All of an updated value's slot except the value's own bytes fits in this. */
 export const updatedValueHeadBytes = 64;
@@ -108,7 +111,7 @@ export function openAttachment(value: Uint8Array): { readonly kind: number; read
   if (value[0] !== 0) return undefined;
   const reader = new WireReader(value, 1);
   const kind = reader.varint();
-  if (kind > attachmentKind.change) refuse('has an unknown attachment; a newer release may have written it');
+  if (kind > attachmentKind.losses) refuse('has an unknown attachment; a newer release may have written it');
   return { kind, reader };
 }
 

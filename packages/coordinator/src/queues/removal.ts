@@ -2,10 +2,12 @@
 import type { Heap } from './heap.ts';
 import type { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
+import { type Losses } from './losses.ts';
 import { rememberedBytesMax } from './memory.ts';
 import { pageOffsets } from './record-codec.ts';
 import { removeJob } from './removed-ids.ts';
 import { noticeMs } from './results.ts';
+import { type SpilledIds } from './spilled-ids.ts';
 import { hasUnfinished, jobStatesOf, jobsOf, type TablePage } from './table-page.ts';
 import {
   type Entry,
@@ -26,38 +28,54 @@ export interface DroppedRange {
   readonly forgetsIds: boolean;
 }
 
+interface ExpiryParts {
+  readonly table: JobTable;
+  readonly index: JobIndex;
+  readonly spilledIds: SpilledIds;
+  readonly losses: Losses;
+}
+
 export class Expiry {
   /** The stand-ins at which the last `advance` stopped. It continues once their pages are loaded. */
   standIns: StandIn[] = [];
-  readonly #table: JobTable;
-  readonly #index: JobIndex;
+  readonly #queue: ExpiryParts;
   readonly #limits: QueueLimits;
   /** How many IDs have yet to be forgotten for `forgetOldestIds`. */
   #owedCount = 0;
 
-  constructor(table: JobTable, index: JobIndex, limits: QueueLimits) {
-    this.#table = table;
-    this.#index = index;
+  constructor(queue: ExpiryParts, limits: QueueLimits) {
+    this.#queue = queue;
     this.#limits = limits;
   }
 
   /** Returns when `advance` next has something to remove because time has passed. */
   nextMs(settings: QueueSettings): number {
     const never = Number.POSITIVE_INFINITY;
+    const { index, spilledIds } = this.#queue;
     const { keepDeadMs = never, keepDeadCount = never, keepResultsMs, deduplicationMs } = settings;
-    const { dead, remembered } = this.#index.schedule;
-    const deadMs = Math.max(Math.min(keepResultsMs, noticeMs), this.#index.deadCount > keepDeadCount ? 0 : keepDeadMs);
-    return Math.min((dead.first?.dueMs ?? never) + deadMs, (remembered.first?.dueMs ?? never) + deduplicationMs);
+    const { dead, remembered } = index.schedule;
+    const deadMs = Math.max(Math.min(keepResultsMs, noticeMs), index.deadCount > keepDeadCount ? 0 : keepDeadMs);
+    const finishedMs = Math.min(remembered.first?.dueMs ?? never, spilledIds.oldest?.head.lastMs ?? never);
+    return Math.min((dead.first?.dueMs ?? never) + deadMs, finishedMs + deduplicationMs);
   }
 
-  /** Makes `advance` forget a page's worth of IDs early. */
-  forgetOldestIds(): void {
-    this.#owedCount = Math.min(pageOffsets, this.#index.rememberedCount);
+  /** Forgets a segment of IDs early or, if there is none, makes `advance` forget a page's worth. Returns whether it was a segment. */
+  forgetOldestIds(): boolean {
+    const { index, spilledIds, losses } = this.#queue;
+    const { oldest } = spilledIds;
+    if (oldest === undefined) {
+      this.#owedCount = Math.min(pageOffsets, index.rememberedCount);
+      return false;
+    }
+    // The IDs of a segment without a head are still in their pages.
+    if (oldest.slot !== undefined) losses.add('ids', oldest.idCount, oldest.head.lastMs);
+    spilledIds.dropOldest();
+    return true;
   }
 
-  /** Removes the dead jobs and the IDs that are past their time or their limit. Returns how many IDs it forgot early. */
-  advance(moment: QueueMoment, resultsBytes: number): number {
-    const index = this.#index;
+  /** Removes the dead jobs and the IDs that are past their time. */
+  advance(moment: QueueMoment): void {
+    const { table, index, spilledIds } = this.#queue;
     const { wallMs, readUpToMs = wallMs, settings } = moment;
     const { keepDeadMs = Number.POSITIVE_INFINITY, keepDeadCount = Number.POSITIVE_INFINITY } = settings;
     const { dead, remembered } = index.schedule;
@@ -67,34 +85,46 @@ export class Expiry {
     this.#removeWhile(
       dead,
       ({ dueMs }) => dueMs <= noticedMs && (dueMs <= wallMs - keepDeadMs || index.deadCount > keepDeadCount),
-      (job) => removeJob(job, this.#table, index, moment),
+      (job) => removeJob(job, table, index, moment),
     );
-    const forget = (job: Job): void => {
-      index.delete(job);
-      this.#owedCount = Math.max(0, this.#owedCount - 1);
-    };
     // An ID must outlast its duplicates that are still in the backlog.
     const forgottenMs = Math.min(wallMs, readUpToMs) - settings.deduplicationMs;
-    this.#removeWhile(remembered, ({ dueMs }) => dueMs <= forgottenMs, forget);
-    const bytesMax = rememberedBytesMax(this.#limits, index.unfinishedBytes + resultsBytes);
-    const countMax = moment.hasJobUpdates ? Number.POSITIVE_INFINITY : this.#limits.rememberedMax;
-    this.#owedCount = Math.min(this.#owedCount, index.rememberedCount);
-    const isFull = (): boolean =>
-      this.#owedCount > 0 || index.rememberedCount > countMax || index.rememberedBytes > bytesMax;
-    return this.#removeWhile(remembered, isFull, forget);
+    this.#removeWhile(
+      remembered,
+      ({ dueMs }) => dueMs <= forgottenMs,
+      (job) => this.#forget(job),
+    );
+    while (spilledIds.oldest !== undefined && spilledIds.oldest.head.lastMs <= forgottenMs) spilledIds.dropOldest();
   }
 
-  #removeWhile(heap: Heap<Entry>, isOver: (entry: Entry) => boolean, remove: (job: Job) => void): number {
-    let count = 0;
+  /** Forgets the IDs beyond the queue's own limits. If it `spills`, only those that it has spilled count. */
+  keepLimits(moment: QueueMoment, resultsBytes: number, spills: boolean): void {
+    const { index, spilledIds, losses } = this.#queue;
+    const bytesMax = rememberedBytesMax(this.#limits, index.unfinishedBytes + resultsBytes);
+    const countMax = moment.hasJobUpdates ? Number.POSITIVE_INFINITY : this.#limits.rememberedMax;
+    const isOver = (): boolean => spilledIds.bytes + (spills ? 0 : index.rememberedBytes) > bytesMax;
+    while (spilledIds.oldest !== undefined && isOver()) this.forgetOldestIds();
+    this.#owedCount = Math.min(this.#owedCount, index.rememberedCount);
+    const isFull = (): boolean => this.#owedCount > 0 || index.rememberedCount > countMax || isOver();
+    this.#removeWhile(index.schedule.remembered, isFull, (job) => {
+      losses.add('ids', 1, job.dueMs);
+      this.#forget(job);
+    });
+  }
+
+  #forget(job: Job): void {
+    this.#queue.index.delete(job);
+    this.#owedCount = Math.max(0, this.#owedCount - 1);
+  }
+
+  #removeWhile(heap: Heap<Entry>, isOver: (entry: Entry) => boolean, remove: (job: Job) => void): void {
     for (let entry = heap.first; entry !== undefined && isOver(entry); entry = heap.first) {
       if (isStandIn(entry)) {
         this.standIns.push(entry);
-        break;
+        return;
       }
       remove(entry);
-      count++;
     }
-    return count;
   }
 }
 

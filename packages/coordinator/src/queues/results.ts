@@ -7,6 +7,7 @@
  */
 import { assert } from '@fleetmq/shared';
 import type { JobTable } from './job-table.ts';
+import { type Losses } from './losses.ts';
 import { evictedResultsBytesMax, keptShare, resultsBytesMax } from './memory.ts';
 import { attachmentKind, openAttachment } from './record-codec.ts';
 import {
@@ -43,19 +44,21 @@ export class Results {
   /** How many results a limit has dropped early. */
   evictedCount = 0;
   readonly index: ResultIndex = new ResultIndex();
-  /** The newest result in memory with each job ID. Needs `Needs.resultWithId`. */
+  /** The newest result in memory with each job ID. */
   readonly byId: Map<string, JobResult> = this.index.byId;
   /** The evicted blocks that must be loaded in order to correct or drop them. */
   readonly awaited: Set<ResultBlock> = new Set();
   readonly #table: JobTable;
   readonly #limits: QueueLimits;
+  readonly #losses: Losses;
   #newest: ResultBlock | undefined;
   /** The small blocks that will be merged, oldest first, and their totals. */
   #unmerged = { blocks: [] as ResultBlock[], count: 0, size: 0 };
   #mergedSpanMs = 0;
 
-  constructor(table: JobTable, limits: QueueLimits) {
+  constructor(table: JobTable, limits: QueueLimits, losses: Losses) {
     this.#table = table;
+    this.#losses = losses;
     this.#limits = limits;
     for (const block of table.evictedResults.splice(0)) this.#enterValid(block);
     for (const { slot, reader } of table.take(attachmentKind.results))
@@ -67,7 +70,7 @@ export class Results {
     return this.index.loadedBytes + this.index.evictedBytes;
   }
 
-  /** Needs `Needs.fate`. */
+  /** The result must be loaded. */
   get(position: JobPosition, moment: QueueMoment): JobResult | undefined {
     const result = this.index.get(position);
     assert(this.evictedBlockOf(position) === undefined, 'a result was used before it was loaded');
@@ -161,12 +164,15 @@ export class Results {
   dropOldest({ wallMs, settings }: QueueMoment): void {
     const block = this.index.oldest;
     assert(block !== undefined, 'there are no results to drop');
-    if (wallMs - block.lastMs < settings.keepResultsMs) this.evictedCount += block.count;
+    if (wallMs - block.lastMs < settings.keepResultsMs) {
+      this.evictedCount += block.count;
+      this.#losses.add('results', block.count, block.lastMs);
+    }
     this.#remove(block);
     this.#table.detach(block.slot);
   }
 
-  /** Removes some results of a block. Needs `Needs.page`. */
+  /** Removes some results of a loaded block. */
   erase(block: ResultBlock, erased: ReadonlySet<JobResult>): void {
     assert(block.heap !== undefined && block.summary === undefined, 'results were erased that are not in memory');
     if (erased.size === 0) return;

@@ -21,7 +21,7 @@ import {
   returnsEarlier,
   startsEarlier,
 } from './order.ts';
-import { type Barrier, type Entry, isSuspect, type Job, jobState, type Lease } from './values.ts';
+import { type Barrier, type Entry, isSuspect, type Job, jobState, type Lease, shortKeyOf } from './values.ts';
 
 interface KeyLine {
   front: Entry;
@@ -62,7 +62,18 @@ export class Schedule {
   readonly #overdueCounts: number[] = new Array(jobPriorityLevelsMax + 1).fill(0);
   #blockedCount = 0;
   readonly #keys = new Map<number, KeyLine>();
+  readonly #standInBefore: (job: Entry) => Entry | undefined;
   #wallMs = 0;
+
+  /** `standInBefore` finds the jobs that have left the line of this job's key (evicted-page.ts), and may precede it. */
+  constructor(standInBefore: (job: Entry) => Entry | undefined = () => undefined) {
+    this.#standInBefore = standInBefore;
+  }
+
+  /** The number of keys that have a due or started job. */
+  get keyCount(): number {
+    return this.#keys.size;
+  }
 
   get wallMs(): number {
     return this.#wallMs;
@@ -119,7 +130,24 @@ export class Schedule {
       if (job.dueMs > unreadFromMs) job = untimed;
     }
     const overdue = this.awaitsOverdue ? this.overdue.first : undefined;
-    return job === undefined || (overdue !== undefined && readyMsOf(job) >= hiddenFromMs(overdue)) ? undefined : job;
+    if (job === undefined || (overdue !== undefined && readyMsOf(job) >= hiddenFromMs(overdue))) return undefined;
+    return this.#standInBefore(job) ?? job;
+  }
+
+  /** Whether a due job could leave the line of its key without having to be loaded again before any other job can start. */
+  canLeaveLine(job: Entry): boolean {
+    const { front, blocked } = this.#keys.get(job.key) as KeyLine;
+    const isLate = (entry: Entry): boolean => {
+      const first = this.runnable[entry.partition]?.first;
+      return first !== undefined && startsEarlier(first, entry);
+    };
+    const hasKey = ({ first }: Heap<Entry>): boolean =>
+      first !== undefined && shortKeyOf(first.key) === shortKeyOf(job.key);
+    if (!isLate(job) || this.runnable.some(({ timed, untimed }) => hasKey(timed) || hasKey(untimed))) return false;
+    // A job with a higher priority may be waiting for this one.
+    return (
+      job !== front || blocked === undefined || [...blocked.timed.values(), ...blocked.untimed.values()].every(isLate)
+    );
   }
 
   /** Call this before a runnable job is removed in order to start. */

@@ -7,7 +7,7 @@
 import { assert } from '@fleetmq/shared';
 import { foldPage, type PartName } from './change-codec.ts';
 import { EvictedIds } from './evicted-ids.ts';
-import { isActive, type PageSummary, summaryOf } from './evicted-page.ts';
+import { isActive, type PageSummary, standInsMax, summaryOf } from './evicted-page.ts';
 import { changeOverheadBytes } from './page-records.ts';
 import type { TablePage } from './table-page.ts';
 import type { Job } from './values.ts';
@@ -42,7 +42,6 @@ export interface PendingRead {
 
 /** Keeping a record of this size is cheaper than reading it again. */
 const smallBytes = 256;
-const standInsMax = 16;
 
 export class StoredPages {
   /** It is filled during the replay, because doing so at once would block the event loop for a second per million IDs. */
@@ -137,7 +136,7 @@ export class StoredPages {
     if (jobs.length > 0 && parts.at(-1)?.version === 0) return;
     const gone = all.filter((job) => !isActive(job));
     const current = summaryOf(gone, this.#wallMs(), parts.length - 1);
-    // Otherwise its overdue jobs count as delayed, and the open queue loads the page once it has memory for their keys.
+    // Otherwise its overdue jobs count as delayed, and the open queue loads the page in order to evict it with their keys.
     const isSmall = current !== undefined && current.standIns.length <= standInsMax;
     const summary = isSmall ? current : summaryOf(gone, 0, parts.length - 1);
     if (summary === undefined) return;

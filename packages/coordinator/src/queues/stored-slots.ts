@@ -5,6 +5,8 @@
 
 import { isDomainError } from '@fleetmq/shared';
 import { partNameOf } from './change-codec.ts';
+import { decodeIdBlock } from './id-block.ts';
+import { ReplayedIds } from './id-segment.ts';
 import { attachmentKind, cursorsSlot, openAttachment, updatedValueHeadBytes } from './record-codec.ts';
 import { blockOf, evictBlock, type ResultBlock } from './result-block.ts';
 import { decodeResults } from './result-codec.ts';
@@ -24,6 +26,7 @@ export class StoredSlots {
   /** The cursors and the attachments, by slot. */
   readonly values: Map<number, Uint8Array> = new Map();
   readonly evictedResults: Map<number, ResultBlock> = new Map();
+  readonly ids: ReplayedIds = new ReplayedIds();
   /** The sizes of the values that may yet be evicted, oldest first. */
   readonly #recent = new Map<number, number>();
   #recentBytes = 0;
@@ -41,6 +44,7 @@ export class StoredSlots {
       this.pages.delete(slot);
       this.values.delete(slot);
       this.evictedResults.delete(slot);
+      this.ids.delete(slot);
     }
     if (value === undefined) return;
     this.logOffsets.set(slot, logOffset);
@@ -75,6 +79,10 @@ export class StoredSlots {
     }
     const opened = openAttachment(value);
     if (opened?.kind === attachmentKind.updatedValue) this.values.set(slot, value.slice(0, updatedValueHeadBytes));
+    if (opened?.kind === attachmentKind.idBlock) {
+      this.ids.add(slot, decodeIdBlock(opened.reader));
+      this.values.delete(slot);
+    }
     if (opened?.kind !== attachmentKind.results || !this.#evictsResults) return;
     const block = blockOf(slot, decodeResults(opened.reader));
     evictBlock(block);
@@ -94,6 +102,11 @@ export function isVersioned(value: Uint8Array): boolean {
   if (opened?.kind === attachmentKind.results)
     return unlessMalformed(() => decodeResults(opened.reader))?.some(({ subject }) => subject !== undefined) === true;
   return (unlessMalformed(() => partNameOf(value))?.version ?? 0) > 0;
+}
+
+/** Whether only a cluster at metadata.version 23 may hold the value. */
+export function isSpilled(value: Uint8Array): boolean {
+  return (unlessMalformed(() => openAttachment(value))?.kind ?? 0) >= attachmentKind.idBlock;
 }
 
 function unlessMalformed<Result>(decode: () => Result): Result | undefined {

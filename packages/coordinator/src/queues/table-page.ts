@@ -49,7 +49,12 @@ export function jobStatesOf({ jobs, summary, number }: TablePage): readonly Pick
   return [...statesOf(summary, number), ...jobs].sort((left, right) => left.offset - right.offset);
 }
 
-/** Returns all jobs of a page. Needs `Needs.page`. */
+/** Returns the slot of a page or a block of results if any of it is evicted. */
+export function slotsToLoad(page: { readonly slot: number; readonly summary: unknown } | undefined): number[] {
+  return page?.summary === undefined ? [] : [page.slot];
+}
+
+/** Returns all jobs of a page, which must be loaded. */
 export function jobsOf({ jobs, summary }: TablePage): Job[] {
   assert(summary === undefined, 'a page was used before it was loaded');
   return jobs;

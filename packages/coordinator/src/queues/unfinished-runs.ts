@@ -4,7 +4,7 @@
  */
 import { WireReader, WireWriter } from '@fleetmq/shared';
 import { unfinishedOffsets } from './overview.ts';
-import type { Queue } from './queue.ts';
+import type { SafeParts } from './queue-steps.ts';
 import { jobState } from './values.ts';
 
 /** This fits in a request, and holds about a million runs. */
@@ -23,7 +23,7 @@ interface JobList {
 }
 
 /** Whether the partition's oldest unfinished job is parked. An evicted job counts as parked. */
-export function startsWithParked(queue: Queue, partition: number, wallMs: number): boolean {
+export function startsWithParked(queue: SafeParts, partition: number, wallMs: number): boolean {
   const [offset] = unfinishedOffsets(queue, partition);
   if (offset === undefined) return false;
   const job = queue.table.getLoaded({ partition, offset });
@@ -31,7 +31,7 @@ export function startsWithParked(queue: Queue, partition: number, wallMs: number
 }
 
 /** `cancelled` has the offsets of unread or running jobs that count as finished. */
-export function unfinishedRunsOf(queue: Queue, partition: number, cancelled: readonly number[] = []): JobList {
+export function unfinishedRunsOf(queue: SafeParts, partition: number, cancelled: readonly number[] = []): JobList {
   for (let gapMax = 0; ; gapMax = 4 * gapMax + 3) {
     const list = encodeRuns(queue, partition, new Set(cancelled), gapMax);
     if (list !== undefined) return list;
@@ -40,7 +40,7 @@ export function unfinishedRunsOf(queue: Queue, partition: number, cancelled: rea
 
 /** The last run is a finished one. Returns undefined if the runs exceed `bytesMax`. */
 function encodeRuns(
-  queue: Queue,
+  queue: SafeParts,
   partition: number,
   cancelled: ReadonlySet<number>,
   gapMax: number,

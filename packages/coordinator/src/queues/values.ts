@@ -122,7 +122,8 @@ type OrderFields = Pick<Job, 'key' | 'addedMs' | 'state' | 'dueMs' | 'attempt' |
 
 /** Has the turn of the first of some evicted jobs, and holds their place in the schedule. See evicted-page.ts. */
 export interface StandIn extends JobPosition, Readonly<OrderFields>, HeapItem<Entry> {
-  readonly standsFor: 'delayed' | 'others';
+  /** One for `keyed` jobs has no key itself, because they have left the lines of their keys. */
+  readonly standsFor: 'delayed' | 'keyed' | 'others';
   readonly hasError: boolean;
   /** The last barrier among those jobs. */
   readonly lastBarrier?: Barrier;
@@ -173,6 +174,9 @@ export function createJob(fields: NewJob): Job {
   if (fields.keepsOffset) job.keepsOffset = true;
   return job;
 }
+
+/** The part of a key's hash that stays in memory when its jobs leave its line. */
+export const shortKeyOf = (key: number): number => key >>> 0;
 
 /** The number of attempts that users see. */
 export function attemptsOf({ attempt, postponements = 0 }: Job): number {
@@ -232,6 +236,8 @@ export interface QueueMoment {
   readonly hasJobUpdates?: boolean;
   /** Whether it is at metadata.version 22, and so stores changes to pages. */
   readonly hasChangeRecords?: boolean;
+  /** Whether it is at metadata.version 23, and so spills IDs. */
+  readonly hasSpilledIds?: boolean;
   /** By partition: where the log ends, or infinity if that is unknown. Default: nothing is unread. */
   readonly endOffsets?: readonly number[];
   /** By partition: no job that can be read, but has not been, was appended before this time. Default: there are none. */

@@ -24,6 +24,19 @@ export class Evicting extends Harness {
     super.load(slot);
   }
 
+  /** Takes one step of a spill, and returns false if it had ended. */
+  takeStep(steps) {
+    const { done, value: step } = steps.next();
+    if (step?.kind === 'read') for (const read of step.reads) this.finish(read);
+    if (step?.kind === 'run') this.run(step.operation);
+    if (step?.kind === 'commit') this.store();
+    return !done;
+  }
+
+  spill() {
+    for (const steps = this.queue.spillIds(); this.takeStep(steps); );
+  }
+
   loadWhile(needed) {
     this.loaded((needs) => {
       this.queue.advance(this.moment);

@@ -2,7 +2,7 @@ import { jobDelayHeader, jobIdHeader } from '@fleetmq/shared';
 import { QueueCoordinator } from '../queues/coordinator.ts';
 import { replayedBytesMax } from '../queues/memory.ts';
 import { jobOfRecord } from '../queues/new-job.ts';
-import { fateOf, overviewOf } from '../queues/overview.ts';
+import { overviewOf } from '../queues/overview.ts';
 import { Queue } from '../queues/queue.ts';
 import { decodeQueueRecord, encodeQueueRecord } from '../queues/record-codec.ts';
 import { defaultQueueLimits } from '../queues/values.ts';
@@ -36,6 +36,7 @@ export class Harness {
       hasJobOptions: this.settings.hasJobOptions,
       hasJobUpdates: this.settings.hasJobUpdates,
       hasChangeRecords: this.settings.hasChangeRecords,
+      hasSpilledIds: this.settings.hasSpilledIds,
       readUpToMs: this.readUpToMs,
       endOffsets: this.endOffsets,
       unreadFromMs: this.unreadFromMs,
@@ -49,7 +50,7 @@ export class Harness {
       wallMs: () => (this.replaysWithClock ? this.moment.wallMs : 0),
     });
     for (const [offset, stored] of this.log.entries()) this.coordinator.apply(decodeQueueRecord(stored), offset);
-    for (const read of this.coordinator.reads('t')) this.#finish(read);
+    for (const read of this.coordinator.reads('t')) this.finish(read);
     this.queue = new Queue(this.coordinator.open('t'), this.limits, this.moment, (event) => this.events.push(event));
   }
 
@@ -61,11 +62,19 @@ export class Harness {
   }
 
   load(slot) {
-    this.#finish(this.queue.needs.read(slot));
+    this.finish(this.queue.loads.read(slot));
   }
 
-  #finish({ logOffsets, finish }) {
+  finish({ logOffsets, finish }) {
     finish(logOffsets.map((offset) => this.log[offset].value));
+  }
+
+  /** Loads what the operation is missing, and returns its result. */
+  run(operation) {
+    const results = [];
+    const noting = operation.map((result) => results.push(result));
+    for (let [slot] = noting.attempt(); slot !== undefined; [slot] = noting.attempt()) this.load(slot);
+    return results[0];
   }
 
   /** Returns the queue once nothing is missing that `needed` names. */
@@ -103,7 +112,7 @@ export class Harness {
       .map(([name, value]) => ({ key: name, value: bytes(value) }));
     const record = { offset, key: key && bytes(key), headers, hasTimestamp: sentMs !== undefined, timestampMs: sentMs };
     const fields = { ...jobOfRecord(partition, record, addedMs, this.settings), ...owner };
-    const job = this.loaded((needs) => needs.add(fields)).add(fields);
+    const job = this.run(this.queue.operations.add(fields));
     this.queue.table.setCursor(partition, offset + 1);
     return job;
   }
@@ -121,9 +130,7 @@ export class Harness {
   }
 
   fate(offset) {
-    const position = { partition: 0, offset };
-    const queue = this.loaded((needs) => needs.fate(position));
-    return fateOf(queue, position, this.moment);
+    return this.run(this.queue.operations.lookup({ partition: 0, offset }, this.moment)).fate;
   }
 
   get counts() {

@@ -202,6 +202,15 @@ const entries = {
     remedy: 'run or discard the kind of jobs that the message names',
     runbook: 'jobs-are-dead-or-late',
   },
+  QUEUE_FORGETS_EARLY: {
+    severity: 'error',
+    concerns: 'applications',
+    meaning:
+      'A memory limit has made a queue forget job IDs or results early, so a duplicate could run, or a result is missing.',
+    remedy:
+      'set the time that the message names below the one that "fleetmq queue describe QUEUE" says is kept, or raise the limit and wait until that has grown back',
+    runbook: 'jobs-are-dead-or-late',
+  },
   SCHEDULE_FAILING: {
     severity: 'error',
     concerns: 'applications',

@@ -81,6 +81,8 @@ export interface QueueDescription extends QueueOverview, Throughput {
   readonly scheduleCount: number;
   readonly isRateLimited: boolean;
   readonly heldUntilMs: number | undefined;
+  readonly keptIdsMs: number | undefined;
+  readonly keptResultsMs: number | undefined;
   readonly settings: QueueConfig;
 }
 
@@ -232,6 +234,8 @@ export function descriptionToProto(description: QueueDescription): DescribeQueue
     ...(settings.keepDeadCount !== undefined && { deadMax: settings.keepDeadCount }),
     startsInOrderAdded: settings.order === 'added',
     ...(description.heldUntilMs !== undefined && { heldUntil: timestampFromMs(description.heldUntilMs) }),
+    ...(description.keptIdsMs !== undefined && { keptIds: durationToProto(description.keptIdsMs) }),
+    ...(description.keptResultsMs !== undefined && { keptResults: durationToProto(description.keptResultsMs) }),
     streamTopic: settings.streamTopic ?? '',
     priorityLevels: settings.priorityLevels ?? 0,
     runningMax: settings.runningLimit ?? 0,

@@ -5,10 +5,10 @@
  */
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { decodeQueueRecord, QueueCoordinator, type QueueRecord } from '@fleetmq/coordinator';
-import { cursorsSlot, isVersioned, QueueCopy } from '@fleetmq/coordinator/internal';
+import { cursorsSlot, isSpilled, isVersioned, QueueCopy } from '@fleetmq/coordinator/internal';
 import type { PlannedTopicSchema, StoredQueueState } from '@fleetmq/gen/broker/archive';
 import { type MetadataImage, requireLevel, type TopicImage } from '@fleetmq/metadata';
-import { jobChangesLevel } from '@fleetmq/metadata/internal';
+import { jobChangesLevel, spilledIdsLevel } from '@fleetmq/metadata/internal';
 import { FrameCursor } from '@fleetmq/record';
 import { DomainError } from '@fleetmq/shared';
 import type { Range } from '../../domain/backup/position.ts';
@@ -24,6 +24,8 @@ interface FoundQueue {
   cursors: Uint8Array | undefined;
   /** Whether it was written at metadata.version 22. */
   isVersioned: boolean;
+  /** Likewise, at 23. */
+  isSpilled: boolean;
 }
 
 /** The value of a slot, after the index of its queue. */
@@ -42,10 +44,19 @@ export class QueueStates {
   /** Applies one record of a queue's state. Records must come in log order. */
   apply(record: QueueRecord, offset: number, range: Range): void {
     const { topicId, slot, value } = record;
-    const queue = this.#queues.get(topicId) ?? { range, slots: new Map(), cursors: undefined, isVersioned: false };
+    const queue = this.#queues.get(topicId) ?? {
+      range,
+      slots: new Map(),
+      cursors: undefined,
+      isVersioned: false,
+      isSpilled: false,
+    };
     this.#queues.set(topicId, queue);
     if (slot === cursorsSlot) queue.cursors = value;
-    else queue.isVersioned ||= value !== undefined && isVersioned(value);
+    else if (value !== undefined) {
+      queue.isVersioned ||= isVersioned(value);
+      queue.isSpilled ||= isSpilled(value);
+    }
     if (value === undefined) queue.slots.delete(slot);
     else queue.slots.set(slot, offset);
     if (this.#isInPlan) this.#inPlan.apply(record);
@@ -54,6 +65,7 @@ export class QueueStates {
   /** Throws UNSUPPORTED_VERSION if the target may have brokers that cannot read this queue's state. */
   requireLevelOf({ topicId, name }: TopicImage, target: Pick<MetadataImage, 'cluster'>): void {
     const what = `the state of the queue ${name} in this backup`;
+    if (this.#queues.get(topicId)?.isSpilled) requireLevel(target.cluster.features, { ...spilledIdsLevel, what });
     if (this.#queues.get(topicId)?.isVersioned) requireLevel(target.cluster.features, { ...jobChangesLevel, what });
   }
 

@@ -176,6 +176,7 @@ function* queueFindings(runner: QueueRunner, config: BrokerConfig): Generator<Fi
     const message = `${subject} has reached a limit: ${queue.limitReached}`;
     yield { code: 'QUEUE_LIMIT_REACHED', subject, message, setting: used >= max ? setting : undefined };
   }
+  yield* lossFindings(runner);
   if (scheduler.problem !== undefined)
     yield { code: 'SCHEDULE_FAILING', subject, message: `in ${subject}, ${scheduler.problem}` };
   if (queue.capacity.needsBacklog) {
@@ -188,6 +189,24 @@ function* queueFindings(runner: QueueRunner, config: BrokerConfig): Generator<Fi
     yield { code: 'QUEUE_DEAD_JOBS', subject, message: `${subject} has ${countOf(deadCount, 'dead job')}` };
   if (runnableCount > 0 && !runner.moment().settings.isPaused && runner.isUnattended)
     yield { code: 'QUEUE_UNATTENDED', subject, message: `${subject} has waiting jobs and no workers` };
+}
+
+function* lossFindings(runner: QueueRunner): Generator<Finding> {
+  const subject = `queue ${runner.topic.name}` as const;
+  const { keptIdsMs, keptResultsMs } = runner.queue.losses.windows(runner.moment());
+  const code = 'QUEUE_FORGETS_EARLY';
+  const cause = "at queues.memory-bytes or its share of the broker's memory limit";
+  if (keptIdsMs !== undefined) {
+    const message = `${subject} has forgotten job IDs before queue.deduplication.ms, ${cause}, so their duplicates would run`;
+    yield { code, subject, message, key: 'ids' };
+  }
+  if (keptResultsMs !== undefined)
+    yield {
+      code,
+      subject,
+      message: `${subject} has dropped results before queue.results.ms, ${cause}`,
+      key: 'results',
+    };
 }
 
 function* transactionFindings({ transactions, clock }: BrokerParts): Generator<Finding> {

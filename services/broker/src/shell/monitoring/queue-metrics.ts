@@ -58,6 +58,8 @@ export function observeQueues(registry: MetricsRegistry, queues: Queues, queuesM
     'Schedules whose job is due but cannot be added.',
     ({ runner }) => runner.scheduler.failingIds.length,
   );
+  const forgotten = 'Job IDs and results that a memory limit has removed early, by kind: ids or results.';
+  registry.sampledCounter(...family('forgotten', forgotten, 'kind', ({ runner }) => runner.queue.losses.counts));
   const help = 'Jobs by outcome: completed, failed, postponed, released, expired, dead, cancelled or duplicate.';
   registry.sampledCounter(...family('outcomes', help, 'outcome', ({ runner }) => runner.events));
 }

@@ -3,8 +3,8 @@
  * waits. The positions are hints, because IDs can share a hash and a transaction may abort.
  */
 
-import type { JobPosition, NewJob, Queue, QueueLimits } from '@fleetmq/coordinator';
-import type { MemoryPool, PoolMember } from '@fleetmq/coordinator/internal';
+import type { JobPosition, NewJob, QueueLimits } from '@fleetmq/coordinator';
+import { type MemoryPool, type PoolMember, type SafeQueue } from '@fleetmq/coordinator/internal';
 import { isDomainError, type Logger, Semaphore } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
 import { IdOffsets, idEntryBytes } from '../../domain/id-offsets.ts';
@@ -33,7 +33,7 @@ const scanBytesMax = 256 * 1_048_576;
 export class BacklogIds implements PoolMember, Disposable {
   readonly cachedBytes = 0;
   readonly #pool: MemoryPool;
-  readonly #queue: Queue;
+  readonly #queue: SafeQueue;
   readonly #readers: readonly JobReader[];
   readonly #bytesMax: number;
   readonly #logger: Logger;
@@ -43,7 +43,7 @@ export class BacklogIds implements PoolMember, Disposable {
   #hasWarned = false;
   #isDisposed = false;
 
-  constructor(queue: Queue, readers: readonly JobReader[], { limits, pool, logger }: BacklogIdsOptions) {
+  constructor(queue: SafeQueue, readers: readonly JobReader[], { limits, pool, logger }: BacklogIdsOptions) {
     this.#queue = queue;
     this.#readers = readers;
     this.#pool = pool;

@@ -8,6 +8,14 @@ import type { RunningQueue } from './running-queue.ts';
 
 export type UnreadJob = ReadJob;
 
+export interface FoundId {
+  readonly position: JobPosition | undefined;
+  /** Present if the job is in the backlog. */
+  readonly unread?: UnreadJob | undefined;
+  /** Whether the job has completed, and still has its ID. */
+  readonly isRemembered?: boolean;
+}
+
 /** Enough for the batch of one job. */
 export const onePeekBytes = 4_096;
 
@@ -39,12 +47,8 @@ export async function* peekAt(
   }
 }
 
-/** Finds the newest job with this ID that is not a duplicate. `unread` is present if that is in the backlog. */
-export async function newestWithId(
-  runner: RunningQueue,
-  id: string,
-  search: IdSearch,
-): Promise<{ readonly position: JobPosition | undefined; readonly unread?: UnreadJob }> {
+/** Finds the newest job with this ID that is not a duplicate. */
+export async function newestWithId(runner: RunningQueue, id: string, search: IdSearch): Promise<FoundId> {
   const { queue, backlogIds, pager } = runner;
   const first = await jobWithId(runner, id);
   if (first !== undefined && !isFinished(first)) return { position: first };
@@ -57,21 +61,19 @@ export async function newestWithId(
   // The queue may have read further in the meantime.
   const known = await jobWithId(runner, id);
   if (unread !== undefined && (known === undefined || isFinished(known))) return { position: unread.fields, unread };
-  const result = (): JobPosition | undefined => queue.results.byId.get(id);
-  return { position: known ?? (await pager.run((needs) => needs.resultWithId(id), result)) };
+  if (known === undefined) return { position: await pager.run(queue.operations.resultWithId(id)) };
+  return { position: known, isRemembered: isFinished(known) && !known.isCancelled };
 }
 
 /** Returns the job that has been read with this ID, and has not been removed. It may be evicted again at once. */
-export async function jobWithId({ queue, pager }: RunningQueue, id: string): Promise<Readonly<Job> | undefined> {
-  const find = (): Job | undefined => queue.index.withId(id);
-  const job = await pager.run((needs) => needs.id(id), find);
+export async function jobWithId(runner: RunningQueue, id: string): Promise<Readonly<Job> | undefined> {
+  const job = await runner.pager.run(runner.queue.operations.withId(id, runner.moment()));
   return job?.backlog === undefined ? job : undefined;
 }
 
 /** Whether the job repeats one that has been read. */
 function hasOriginal({ queue, pager }: RunningQueue, fields: NewJob): Promise<boolean> {
-  const check = (): boolean => queue.originalOf(fields) !== undefined;
-  return pager.run((needs) => needs.id(fields.id), check);
+  return pager.run(queue.operations.originalOf(fields).map((original) => original !== undefined));
 }
 
 /** Whether the job at this position was dropped as a duplicate, or will be when it is read. */

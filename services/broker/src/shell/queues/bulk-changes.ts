@@ -1,20 +1,19 @@
 /** Changes many jobs, whose pages need not fit in memory together. Others may see a part of such a change before the rest. */
-import type { Job, JobPosition, JobStatus } from '@fleetmq/coordinator';
-import { hasStatus, jobsWithStatus, type Needs } from '@fleetmq/coordinator/internal';
+import type { JobPosition, JobStatus } from '@fleetmq/coordinator';
+import { hasStatus, type LoadedJob, type Operation } from '@fleetmq/coordinator/internal';
 import { changedPagesMax } from './pager.ts';
 import type { QueueRunner } from './queue-runner.ts';
 
-/** Applies `change` to each position in turn, and returns those for which it returned false. It waits only for what is evicted. */
+/** Runs each position's change in turn, and returns the positions for which it returned false. It waits only for what is evicted. */
 export async function skippedOf(
   { pager }: QueueRunner,
   positions: readonly JobPosition[],
-  needed: (needs: Needs, position: JobPosition) => readonly number[],
-  change: (position: JobPosition) => boolean,
+  change: (position: JobPosition) => Operation<boolean>,
 ): Promise<JobPosition[]> {
   const skipped: JobPosition[] = [];
-  await pager.runEach(positions, needed, (position) => {
-    if (!change(position)) skipped.push(position);
-  });
+  await pager.runEach(positions, (position) =>
+    change(position).map((isChanged) => isChanged || skipped.push(position)),
+  );
   return skipped;
 }
 
@@ -23,7 +22,7 @@ export async function changeAll(
   runner: QueueRunner,
   statuses: readonly JobStatus[],
   ends: readonly number[],
-  change: (job: Job) => boolean,
+  change: (job: LoadedJob) => boolean,
   isLate: () => boolean = () => false,
 ): Promise<number> {
   const { queue, pager } = runner;
@@ -33,10 +32,10 @@ export async function changeAll(
     for (const page of queue.table.pagesOf(partition, 0, endOffset)) {
       if (!hasStatus(queue, page, statuses)) continue;
       if (isLate()) return count;
-      const changePage = (): void => {
-        for (const job of jobsWithStatus(queue, page, statuses)) if (job.offset < endOffset && change(job)) count++;
-      };
-      await pager.run((needs) => needs.page(page), changePage);
+      const changePage = queue.operations.jobsOf(page, statuses).map((jobs) => {
+        for (const each of jobs) if (each.job.offset < endOffset && change(each)) count++;
+      });
+      await pager.run(changePage);
       if (queue.table.changedPageCount >= changedPagesMax) await runner.commit();
     }
   }

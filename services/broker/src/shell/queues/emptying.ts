@@ -32,7 +32,7 @@ export async function drainQueue(runner: QueueRunner, delayed: boolean, given: r
     while (!isLate()) {
       const before = cursors();
       const moment = runner.moment();
-      const removed = await changeAll(runner, statuses, ends, (job) => queue.remove(job, moment), isLate);
+      const removed = await changeAll(runner, statuses, ends, (job) => job.remove(moment), isLate);
       count += removed;
       isDone = !isLate() && before.every((cursor, partition) => cursor === ends[partition]);
       if (isDone || isLate()) break;
@@ -62,10 +62,7 @@ export async function forgetJobIds(runner: QueueRunner, ends: readonly number[])
   for (const [partition, reader] of runner.readers.entries()) {
     await reader.findEnd();
     const endOffset = Math.min(ends[partition] ?? 0, reader.logStartOffset);
-    await runner.pager.run(
-      (needs) => needs.purge(partition, endOffset),
-      () => runner.queue.purge(partition, endOffset),
-    );
+    await runner.pager.run(runner.queue.operations.purge(partition, endOffset));
   }
   runner.wake();
   await runner.commit();

@@ -7,9 +7,8 @@
 import { fromBinary } from '@bufbuild/protobuf';
 import { firstUnfinishedOffset, type NewJob } from '@fleetmq/coordinator';
 import {
-  eraseJob,
-  isErasable,
   type JobResult,
+  type LoadedResults,
   noticeMs,
   pageOffsets,
   type ResultBlock,
@@ -141,13 +140,12 @@ export class ErasureStep {
   async #erase(fields: NewJob): Promise<boolean> {
     const runner = this.#runner;
     const { queue, pager } = runner;
-    const erase = (): void => {
-      const isFound = isErasable(queue, fields);
-      if (!this.#request.validateOnly) eraseJob(queue, fields, runner.moment());
-      if (isFound) this.#count++;
-    };
+    const erasure = queue.operations.erasable(fields).map(({ isUnfinished, erase }) => {
+      if (!this.#request.validateOnly) erase(runner.moment());
+      if (isUnfinished) this.#count++;
+    });
     try {
-      await pager.run((needs) => needs.erase(fields), erase);
+      await pager.run(erasure);
     } catch (error) {
       if (!(error instanceof LimitExceeded)) throw error;
       if (await this.#readBacklog(fields)) return false;
@@ -180,8 +178,8 @@ export class ErasureStep {
     for (const { block, startMs } of starts.sort((left, right) => left.startMs - right.startMs)) {
       await nextSlice(timers);
       const stops = this.#isLate && startMs > cursor.position;
-      const search = (): boolean => this.#searchBlock(block, found);
-      if (stops || !(await pager.run((needs) => needs.page(block), search))) {
+      const search = queue.operations.results(block).map((loaded) => this.#searchBlock(block, loaded, found));
+      if (stops || !(await pager.run(search))) {
         endMs = startMs;
         break;
       }
@@ -196,7 +194,7 @@ export class ErasureStep {
   }
 
   /** Returns false if the block has been merged into another, or has expired. */
-  #searchBlock(block: ResultBlock, found: FoundResults): boolean {
+  #searchBlock(block: ResultBlock, loaded: LoadedResults, found: FoundResults): boolean {
     if (block.heap === undefined) return false;
     const { selector, validateOnly } = this.#request;
     const expiryMs = block.lastMs + Math.max(this.#runner.moment().settings.keepResultsMs, noticeMs);
@@ -211,7 +209,7 @@ export class ErasureStep {
         this.#cursor.unmatchedUntilMs = Math.max(this.#cursor.unmatchedUntilMs, expiryMs);
       }
     }
-    if (!validateOnly) this.#runner.queue.results.erase(block, selected);
+    if (!validateOnly) loaded.erase(selected);
     return true;
   }
 
@@ -223,8 +221,7 @@ export class ErasureStep {
     if (partition >= readers.length) return this.#begin(erasurePhase.values);
     for (const page of queue.table.pagesOf(partition, position)) {
       if (page.changeSlots.length === 0) continue;
-      const fold = (): void => queue.table.foldChanges(page);
-      await pager.run((needs) => needs.page(page), fold);
+      await pager.run(queue.operations.foldChanges(page));
       this.#cursor.position = (page.number + 1) * pageOffsets;
       if (this.#isLate) return;
       if (queue.table.changedPageCount >= changedPagesMax) await this.#runner.commit();

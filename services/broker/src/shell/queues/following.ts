@@ -1,18 +1,10 @@
 /** Looks up single jobs wherever they are, and waits for their ends. Like every call, these return only committed state. */
 
-import {
-  createJob,
-  type Fate,
-  fateOf,
-  type Job,
-  type JobPosition,
-  jobResponseBytes,
-  type Queue,
-} from '@fleetmq/coordinator';
-import { jobState, limitWait, type Needs } from '@fleetmq/coordinator/internal';
+import { createJob, type Fate, type Job, type JobPosition, jobResponseBytes } from '@fleetmq/coordinator';
+import { jobState, type Lookup, limitWait, type Operation, type SafeQueue } from '@fleetmq/coordinator/internal';
 import { type Clock, DomainError, pause, type Timers, whenAborted } from '@fleetmq/shared';
 import type { JobView } from '../../wire/queue.ts';
-import { isDuplicate, newestWithId, type UnreadJob, unreadAt } from './backlog.ts';
+import { type FoundId, isDuplicate, newestWithId, type UnreadJob, unreadAt } from './backlog.ts';
 import type { IdSearch } from './backlog-ids.ts';
 import type { QueueRunner } from './queue-runner.ts';
 
@@ -39,17 +31,21 @@ export async function getJob(
   signal: AbortSignal,
 ): Promise<FoundJob | undefined> {
   await runner.catchUp();
-  const { position, unread } =
+  const { position, unread, isRemembered }: FoundId =
     typeof wanted === 'string'
       ? await newestWithId(runner, wanted, { signal, scans: true })
       : { position: wanted, unread: (await unreadAt(runner, [wanted]).next()).value };
   if (position === undefined) return await describeJob(runner, undefined, undefined);
-  const describe = async (): Promise<FoundJob | undefined> => {
-    const fate = foreseenFate(runner, position, unread);
+  const describe = async ({ foreseen }: Lookup): Promise<FoundJob | undefined> => {
+    // A spilled ID cannot be found by its position.
+    const isSpilled = isRemembered && foreseen.kind === 'unknown';
+    const fate: Fate = isSpilled ? { kind: 'completed', at: position, result: undefined } : foreseen;
     const found = await describeJob(runner, fate, unread);
     return found && fate.kind === 'completed' ? { ...found, id: fate.result?.id ?? '' } : found;
   };
-  return await runner.pager.run((needs) => needs.fate(position, unread?.fields), describe);
+  return await runner.pager.run(
+    runner.queue.operations.lookup(position, runner.moment(), unread?.fields).map(describe),
+  );
 }
 
 /** See `GetJobRequest.check_duplicate`. */
@@ -58,16 +54,6 @@ export async function checkDuplicate(runner: QueueRunner, position: JobPosition,
   const duplicate = await isDuplicate(runner, position, search);
   await runner.commit();
   return duplicate;
-}
-
-/** Like `fateOf`. For an unread job that will be dropped when it is read, it returns what `fateOf` will then. Needs `Needs.fate`. */
-export function foreseenFate(runner: QueueRunner, position: JobPosition, unread: UnreadJob | undefined): Fate {
-  const { queue } = runner;
-  const moment = runner.moment();
-  const fate = fateOf(queue, position, moment);
-  if (fate.kind !== 'unread' || unread === undefined) return fate;
-  if (queue.cancelledIds.covers(unread.fields)) return { kind: 'cancelled', at: fate.at, result: undefined };
-  return fateOf(queue, queue.originalOf(unread.fields) ?? fate.at, moment);
 }
 
 /** Returns undefined for an unknown job. */
@@ -96,13 +82,14 @@ async function untilEnded(runner: QueueRunner, wait: JobsWait, deadlineMs: numbe
   const originals = new Map<JobPosition, JobPosition>();
   const subjectOf = (job: JobPosition): JobPosition => originals.get(job) ?? job;
   const isOpen = (job: JobPosition): boolean => isKnownToBeOpen(runner.queue, subjectOf(job));
-  const find = (job: JobPosition): FoundJob | undefined => {
-    originals.set(job, fateOf(runner.queue, job, runner.moment()).at);
-    return endedView(runner, job);
-  };
+  const find = (job: JobPosition): Operation<FoundJob | undefined> =>
+    runner.queue.operations.lookup(job, runner.moment()).map((lookup) => {
+      originals.set(job, lookup.fate.at);
+      return endedView(runner, job, lookup);
+    });
   const look = (): Promise<FoundJob[]> => {
     const others = wait.positions.filter((job) => !isOpen(job));
-    return endedOf(runner, others, (needs, job) => needs.fate(job), find);
+    return endedOf(runner, others, find);
   };
   runner.watches.release(wait.waiterId);
   let ended = await look();
@@ -125,7 +112,7 @@ async function untilEnded(runner: QueueRunner, wait: JobsWait, deadlineMs: numbe
 }
 
 /** Whether the job is unread, waiting, delayed or running. That needs nothing to be loaded. */
-function isKnownToBeOpen({ table }: Queue, position: JobPosition): boolean {
+function isKnownToBeOpen({ table }: SafeQueue, position: JobPosition): boolean {
   const state = table.stateOf(position);
   if (state === undefined) return position.offset >= table.cursor(position.partition);
   return state !== jobState.dead && table.isUnfinished(position);
@@ -135,19 +122,21 @@ function isKnownToBeOpen({ table }: Queue, position: JobPosition): boolean {
 export async function endedOf(
   runner: QueueRunner,
   positions: readonly JobPosition[],
-  needed: (needs: Needs, position: JobPosition) => readonly number[],
-  find: (position: JobPosition) => FoundJob | undefined,
+  find: (position: JobPosition) => Operation<FoundJob | undefined>,
 ): Promise<FoundJob[]> {
   requireResults(runner);
   const ended: FoundJob[] = [];
   let bytes = 0;
-  const collect = (position: JobPosition): void => {
-    const job = find(position);
+  const collect = (job: FoundJob | undefined): void => {
     if (job === undefined) return;
     ended.push(job);
     bytes += sizeOfEnded(job);
   };
-  await runner.pager.runEach(positions, needed, collect, () => bytes >= jobResponseBytes);
+  await runner.pager.runEach(
+    positions,
+    (position) => find(position).map(collect),
+    () => bytes >= jobResponseBytes,
+  );
   return ended;
 }
 
@@ -162,13 +151,11 @@ export function requireResults(runner: QueueRunner): void {
   throw new DomainError('INVALID_CONFIG', text);
 }
 
-/** Returns undefined unless the job has ended or is unknown. Needs `Needs.fate`. */
-export function endedView(runner: QueueRunner, job: JobPosition): FoundJob | undefined {
-  const moment = runner.moment();
-  const fate = fateOf(runner.queue, job, moment);
+/** Returns undefined unless the job has ended or is unknown. */
+export function endedView(runner: QueueRunner, job: JobPosition, { fate, result }: Lookup): FoundJob | undefined {
   if (fate.kind === 'unfinished' || fate.kind === 'unread') return undefined;
   const view = viewOf(runner, fate);
-  return { ...view, job, addedMs: runner.queue.results.get(job, moment)?.addedMs ?? view.addedMs, record: undefined };
+  return { ...view, job, addedMs: result?.addedMs ?? view.addedMs, record: undefined };
 }
 
 export function viewOf(runner: QueueRunner, fate: Fate): FoundJob {

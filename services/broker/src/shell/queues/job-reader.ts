@@ -3,8 +3,8 @@
  * have left the cache, such as delayed ones. It looks at keys and headers, and never at values.
  */
 
-import { type Job, jobOfRecord, type NewJob, type Queue } from '@fleetmq/coordinator';
-import { type JobRules, pageOffsets } from '@fleetmq/coordinator/internal';
+import { type Job, jobOfRecord, type NewJob } from '@fleetmq/coordinator';
+import { type JobRules, type Operation, pageOffsets, type SafeQueue } from '@fleetmq/coordinator/internal';
 import type { RecordView } from '@fleetmq/record';
 import {
   type Checksum,
@@ -27,7 +27,7 @@ import type { JobsRead, LogExtent, QueuePeers, ReadResult } from './queue-peers.
 export interface JobReaderOptions {
   readonly topicId: string;
   readonly partition: number;
-  readonly queue: Queue;
+  readonly queue: SafeQueue;
   readonly partitionCount: () => number;
   /** Default: none. */
   readonly keptKeys?: () => KeptKeys;
@@ -321,18 +321,20 @@ export class JobReader {
     const rules = this.#options.rules?.();
     // A whole backlog would displace the records that are about to run.
     const caches = !capacity.isLookAheadFull(partition, partitionCount()) || cache.calculatedSize < cache.maxSize / 2;
-    const add = ({ fields, record }: ReadJob): void => {
-      if (fields.offset < this.#cursor) return;
-      const job = queue.add(fields, () => wallMs);
-      table.setCursor(partition, fields.offset + 1);
-      this.readUpToMs = fields.addedMs;
-      if (job !== undefined && caches && runsSoon(job, wallMs)) cache.set(job, record.standaloneBytes.slice());
-    };
+    const add = ({ fields, record }: ReadJob): Operation<void> =>
+      queue.operations
+        .add(fields, () => wallMs)
+        .map((job) => {
+          table.setCursor(partition, fields.offset + 1);
+          this.readUpToMs = fields.addedMs;
+          if (job !== undefined && caches && runsSoon(job, wallMs)) cache.set(job, record.standaloneBytes.slice());
+        })
+        .unless(() => fields.offset < this.#cursor);
     const stops = (): boolean => isStale() || capacity.interruptsRead(partition, partitionCount());
     for (const [index, step] of this.#stepsOf(batches, (offset) => offset >= this.#cursor).entries()) {
       if (index > 0) await nextSlice(timers);
       const jobs = step.map((each) => this.#jobOf(each, rules));
-      const adding = pager.runEach(jobs, (needs, { fields }) => needs.add(fields), add, stops);
+      const adding = pager.runEach(jobs, add, stops);
       // The next queue's reader must not be granted the same memory.
       pager.account();
       await adding;
@@ -400,10 +402,7 @@ export class JobReader {
   /** Drops the jobs of a range that is within one page, and returns their number. */
   #drop(startOffset: number, endOffset: number): Promise<number> {
     const { queue, partition, pager } = this.#options;
-    return pager.run(
-      (needs) => needs.drop(partition, startOffset, endOffset),
-      () => queue.drop(partition, startOffset, endOffset),
-    );
+    return pager.run(queue.operations.drop(partition, startOffset, endOffset));
   }
 
   async #dropBefore(logStartOffset: number): Promise<void> {
@@ -419,16 +418,14 @@ export class JobReader {
   async #dropFrom(endOffset: number): Promise<void> {
     const { queue, partition, pager, logger } = this.#options;
     const truncations = this.#truncations;
-    const truncate = (): void => {
-      if (this.#truncations !== truncations) return;
-      const jobs = queue.drop(partition, endOffset, Number.POSITIVE_INFINITY);
+    const truncate = queue.operations.drop(partition, endOffset, Number.POSITIVE_INFINITY).map((jobs) => {
       queue.table.setCursor(partition, endOffset);
       queue.results.dropUnread();
       this.#truncations++;
       this.#scannedOffset = 0;
       logger.warn({ partition, endOffset, jobs }, "the queue's log has lost records; reading from its end");
-    };
-    await pager.run((needs) => needs.drop(partition, endOffset, Number.POSITIVE_INFINITY), truncate);
+    });
+    await pager.run(truncate.unless(() => this.#truncations !== truncations));
   }
 
   /** Runs a step, and notes the reason if it fails. */

@@ -3,14 +3,15 @@ import { type JobPosition, type JobStatus, jobResponseBytes } from '@fleetmq/coo
 import {
   allStatuses,
   hasStatus,
-  jobsWithStatus,
+  type LoadedResults,
+  type Lookup,
   newestFirst,
   type ResultBlock,
   type ResultCursor,
 } from '@fleetmq/coordinator/internal';
 import type { JobView } from '../../wire/queue.ts';
 import { isDuplicate, type UnreadJob } from './backlog.ts';
-import { type FoundJob, foreseenFate, requireResults, sizeOfEnded, unreadView, viewOf } from './following.ts';
+import { type FoundJob, requireResults, sizeOfEnded, unreadView, viewOf } from './following.ts';
 import type { QueueRunner } from './queue-runner.ts';
 
 export interface JobQuery {
@@ -57,13 +58,13 @@ export async function listCompleted(
   { limit, omitsRecords }: Pick<JobQuery, 'limit' | 'omitsRecords'>,
 ): Promise<JobPage<ResultCursor>> {
   requireResults(runner);
-  const { results } = runner.queue;
+  const { results, operations } = runner.queue;
   const moment = runner.moment();
   // The newest so far. Once they fill the page, the last one starts the next page.
   let listed: Listed[] = [];
   let next: ResultCursor | undefined;
-  const addBlock = (block: ResultBlock): void => {
-    for (const result of results.completed(moment, start, [block])) {
+  const addBlock = ({ completed }: LoadedResults): void => {
+    for (const result of completed(moment, start)) {
       const { finishedMs, partition, offset, id } = result;
       const view = { ...viewOf(runner, { kind: 'completed', at: { partition, offset }, result }), id };
       listed.push({ finishedMs, partition, offset, view: omitsRecords ? { ...view, result: undefined } : view });
@@ -75,7 +76,7 @@ export async function listCompleted(
   };
   const blocks = results.index.blocks().filter(({ firstMs }) => start === undefined || firstMs <= start.finishedMs);
   const isTooOld = ({ lastMs }: ResultBlock): boolean => next !== undefined && lastMs < next.finishedMs;
-  await runner.pager.runEach(blocks, (needs, block) => needs.page(block), addBlock, isTooOld);
+  await runner.pager.runEach(blocks, (block) => operations.results(block).map(addBlock), isTooOld);
   await runner.commit();
   return { jobs: listed.filter((each) => each !== next).map(({ view }) => view), next };
 }
@@ -115,12 +116,12 @@ class PageBuilder {
     for (const page of queue.table.pagesOf(partition, startOffset, endOffset)) {
       if (this.next !== undefined) return;
       if (!hasStatus(queue, page, this.#statuses)) continue;
-      const addPage = (): void => {
-        for (const job of jobsWithStatus(queue, page, this.#statuses)) {
+      const addPage = queue.operations.jobsOf(page, this.#statuses).map((jobs) => {
+        for (const { job } of jobs) {
           if (job.offset >= startOffset && job.offset < endOffset) this.#add({ ...this.#runner.view(job), id: job.id });
         }
-      };
-      await pager.run((needs) => needs.page(page), addPage);
+      });
+      await pager.run(addPage);
     }
   }
 
@@ -149,8 +150,7 @@ class PageBuilder {
     const search = { signal: this.#query.signal, scans: false };
     const isRepeated = fields.id !== '' && (await runner.backlogIds.isRepeated(fields, search.signal));
     if (isRepeated && (await isDuplicate(runner, fields, search))) return;
-    const add = (): void => {
-      const fate = foreseenFate(runner, fields, unread);
+    const add = ({ foreseen: fate }: Lookup): void => {
       // A duplicate has the fate of its original, which is listed at its own position.
       if (fate.at.partition !== fields.partition || fate.at.offset !== fields.offset) return;
       if (fate.kind === 'unfinished' || fate.kind === 'dead') this.#add({ ...runner.view(fate.at), id: fate.at.id });
@@ -159,7 +159,7 @@ class PageBuilder {
       // A job with an invalid header counts as waiting until it is read.
       this.#add({ ...view, id: fields.id, status: view.status === 'dead' ? 'waiting' : view.status });
     };
-    await runner.pager.run((needs) => needs.fate(fields, fields), add);
+    await runner.pager.run(runner.queue.operations.lookup(fields, runner.moment(), fields).map(add));
   }
 
   #add(view: JobView): void {

@@ -1,6 +1,6 @@
 /** What operators do to a queue. Each call sees the jobs that were added before it, and returns only committed state. */
-import { type Job, type JobPosition, type NewJob, overviewOf } from '@fleetmq/coordinator';
-import type { Needs } from '@fleetmq/coordinator/internal';
+import { type JobPosition, type NewJob, overviewOf } from '@fleetmq/coordinator';
+import { type LoadedJob } from '@fleetmq/coordinator/internal';
 import type { QueueDescription } from '../../wire/queue.ts';
 import { unreadAt } from './backlog.ts';
 import { changeAll, skippedOf } from './bulk-changes.ts';
@@ -40,6 +40,7 @@ export function measureQueue(runner: QueueRunner): QueueDescription {
     scheduleCount: queue.timetable.list().length,
     isRateLimited: queue.rate.allowance(moment) === 0 && queue.schedule.next().length > 0,
     heldUntilMs: queue.heldUntilMs,
+    ...queue.losses.windows(moment),
     partitionCount: readers.length,
     settings,
   };
@@ -91,9 +92,8 @@ async function readDelayed(runner: QueueRunner, positions: readonly JobPosition[
 
 /** Discarding all dead jobs keeps no results, because they would displace the others. */
 async function changeDead(runner: QueueRunner, action: JobAction): Promise<JobChange> {
-  const { queue } = runner;
   const moment = runner.moment();
-  const change = (job: Job): boolean => (action === 'retry' ? queue.retry(job, moment) : queue.remove(job, moment));
+  const change = (job: LoadedJob): boolean => (action === 'retry' ? job.retry(moment) : job.remove(moment));
   return { count: await changeAll(runner, ['dead'], [], change), skipped: [] };
 }
 
@@ -110,12 +110,14 @@ async function changeSome(
   for await (const { fields } of unreadAt(runner, cancels ? positions : [])) unread.set(keyOf(fields), fields);
   const endOffsets = readers.map(({ highWatermark }) => highWatermark);
   const moment = runner.moment();
-  const needed = (needs: Needs, job: JobPosition): number[] => (cancels ? needs.cancel(job) : needs.job(job));
-  const skipped = await skippedOf(runner, positions, needed, (job) => {
-    if (action === 'retry') return queue.retry(job, moment);
-    if ((skipsRunning || action === 'discard') && queue.table.get(job)?.lease !== undefined) return false;
-    const fields = cancels ? (unread.get(keyOf(job)) ?? queue.table.get(job)) : undefined;
-    return fields === undefined ? queue.remove(job, moment) : queue.cancel(fields, endOffsets);
+  const skipped = await skippedOf(runner, positions, (position) => {
+    const { operations } = queue;
+    if (action === 'retry') return operations.job(position).map(({ retry }) => retry(moment));
+    if (!cancels) return operations.job(position).map(({ job, remove }) => job?.lease === undefined && remove(moment));
+    return operations.cancellable(position).map(({ job, cancel }) => {
+      const fields = unread.get(keyOf(position)) ?? job;
+      return fields !== undefined && !(skipsRunning && job?.lease !== undefined) && cancel(fields, endOffsets);
+    });
   });
   return { count: positions.length - skipped.length, skipped };
 }

@@ -3,15 +3,15 @@
  * Keys are checked after the last read, in the same step as the state is used. No call waits for a job.
  */
 
-import { type Fate, fateOf, type JobPosition } from '@fleetmq/coordinator';
-import type { Needs } from '@fleetmq/coordinator/internal';
+import { type Fate, type JobPosition } from '@fleetmq/coordinator';
+import { type CancellableJob, type Lookup, type Operation } from '@fleetmq/coordinator/internal';
 import { isDomainError, jobsPerCallMax } from '@fleetmq/shared';
 import { type KeySelection, selectsKey } from '@fleetmq/shared/internal';
 import { grantedPartOf } from '../../domain/job-keys.ts';
 import { jobWithId, newestWithId, onePeekBytes, peekAt, type UnreadJob } from './backlog.ts';
 import type { IdSearch } from './backlog-ids.ts';
 import { skippedOf } from './bulk-changes.ts';
-import { checkDuplicate, describeJob, endedOf, endedView, type FoundJob, foreseenFate, viewOf } from './following.ts';
+import { checkDuplicate, describeJob, endedOf, endedView, type FoundJob, viewOf } from './following.ts';
 import type { JobChange } from './management.ts';
 import type { QueueRunner } from './queue-runner.ts';
 
@@ -33,9 +33,9 @@ export class OwnJobs {
 
   async at(position: JobPosition): Promise<FoundJob | undefined> {
     await this.#peek([position]);
-    const found = await this.#withJob(position, () =>
-      describeJob(this.#runner, this.#fateOf(position), this.#peeked.get(nameOf(position))),
-    );
+    const describe = (lookup: Lookup): Promise<FoundJob | undefined> =>
+      describeJob(this.#runner, this.#fateOf(position, lookup), this.#peeked.get(nameOf(position)));
+    const found = await this.#runner.pager.run(this.#lookup(position).map(describe));
     return found && this.#redact(found);
   }
 
@@ -65,9 +65,9 @@ export class OwnJobs {
   async ended(positions: readonly JobPosition[]): Promise<FoundJob[]> {
     const runner = this.#runner;
     await this.#peek(positions);
-    const find = (at: JobPosition): FoundJob | undefined =>
-      this.#fateOf(at) ? endedView(runner, at) : viewOf(runner, { kind: 'unknown', at });
-    const ended = await endedOf(runner, positions, (needs, at) => this.#needed(needs, at), find);
+    const find = (at: JobPosition, lookup: Lookup): FoundJob | undefined =>
+      this.#fateOf(at, lookup) ? endedView(runner, at, lookup) : viewOf(runner, { kind: 'unknown', at });
+    const ended = await endedOf(runner, positions, (at) => this.#lookup(at).map((lookup) => find(at, lookup)));
     await runner.commit();
     return ended.map((job) => this.#redact(job));
   }
@@ -80,14 +80,19 @@ export class OwnJobs {
     await this.#peek(positions);
     const sharedIds = await this.#sharedIds();
     const endOffsets = readers.map(({ highWatermark }) => highWatermark);
-    const needed = (needs: Needs, at: JobPosition): number[] => [...needs.cancel(at), ...this.#needed(needs, at)];
-    const skipped = await skippedOf(runner, positions, needed, (position) => {
-      const job = queue.table.get(position);
+    const cancelOwn = (position: JobPosition, { job, cancel }: CancellableJob, lookup: Lookup): boolean => {
       const fields = job ?? this.#peeked.get(nameOf(position))?.fields;
-      if (fields === undefined || this.#fateOf(position) === undefined || (skipsRunning && job?.lease)) return false;
+      if (fields === undefined || this.#fateOf(position, lookup) === undefined || (skipsRunning && job?.lease))
+        return false;
       const isAlone = job === undefined && sharedIds.has(fields.id);
-      return queue.cancel(isAlone ? { ...fields, id: '' } : fields, endOffsets, cancellationShare);
-    });
+      return cancel(isAlone ? { ...fields, id: '' } : fields, endOffsets, cancellationShare);
+    };
+    const skipped = await skippedOf(runner, positions, (at) =>
+      queue.operations
+        .cancellable(at)
+        .and(this.#lookup(at))
+        .map((loaded) => cancelOwn(at, ...loaded)),
+    );
     runner.announceCancellations();
     runner.wake();
     await runner.commit();
@@ -115,15 +120,12 @@ export class OwnJobs {
 
   /** Reads the records of the jobs that are unread, or unfinished without a kept key. */
   async #peek(positions: readonly JobPosition[]): Promise<void> {
-    const { queue } = this.#runner;
-    const moment = this.#runner.moment();
-    const isMissing = (at: JobPosition): boolean => {
-      const job = queue.table.get(at);
-      return job ? job.key !== 0 && job.keyText === undefined : fateOf(queue, at, moment).kind === 'unread';
-    };
+    const isMissing = ({ job, fate }: Lookup): boolean =>
+      job ? job.key !== 0 && job.keyText === undefined : fate.kind === 'unread';
     const missing: JobPosition[] = [];
     for (const at of positions) {
-      if (!this.#peeked.has(nameOf(at)) && (await this.#withJob(at, () => isMissing(at)))) missing.push(at);
+      if (!this.#peeked.has(nameOf(at)) && (await this.#runner.pager.run(this.#lookup(at).map(isMissing))))
+        missing.push(at);
     }
     for await (const job of peekAt(this.#runner, missing, onePeekBytes)) {
       if (this.#covers(grantedPartOf(job.record.key))) this.#peeked.set(nameOf(job.fields), job);
@@ -131,27 +133,20 @@ export class OwnJobs {
   }
 
   /** Returns undefined unless the job is the caller's, and so is its original if it is a duplicate. */
-  #fateOf(position: JobPosition): Fate | undefined {
-    const fate = foreseenFate(this.#runner, position, this.#peeked.get(nameOf(position)));
-    return this.#owns(position) && this.#owns(fate.at) ? fate : undefined;
+  #fateOf(position: JobPosition, { foreseen, keyText, foreseenKeyText }: Lookup): Fate | undefined {
+    return this.#owns(position, keyText) && this.#owns(foreseen.at, foreseenKeyText) ? foreseen : undefined;
   }
 
   #loadAndCheck(position: JobPosition): Promise<boolean> {
-    return this.#withJob(position, () => this.#owns(position));
+    return this.#runner.pager.run(this.#lookup(position).map(({ keyText }) => this.#owns(position, keyText)));
   }
 
-  /** Runs a step that looks at this job, its result and its original. */
-  #withJob<Result>(position: JobPosition, step: () => Result): Promise<Awaited<Result>> {
-    return this.#runner.pager.run((needs) => this.#needed(needs, position), step);
+  #lookup(position: JobPosition): Operation<Lookup> {
+    const runner = this.#runner;
+    return runner.queue.operations.lookup(position, runner.moment(), this.#peeked.get(nameOf(position))?.fields);
   }
 
-  #needed(needs: Needs, position: JobPosition): number[] {
-    return needs.fate(position, this.#peeked.get(nameOf(position))?.fields);
-  }
-
-  #owns(position: JobPosition): boolean {
-    const { table, results } = this.#runner.queue;
-    const key = (table.get(position) ?? results.get(position, this.#runner.moment()))?.keyText;
+  #owns(position: JobPosition, key: string | undefined): boolean {
     return this.#covers(key ?? '') || (key === undefined && this.#peeked.has(nameOf(position)));
   }
 

@@ -2,22 +2,23 @@
  * Loads what a queue has evicted to the state log: before each step that needs it, and for the jobs that are due or next in line. It
  * is also the queue's member of the broker's memory pool, and never evicts what a waiting step has just had loaded.
  */
-import type { Job, Queue } from '@fleetmq/coordinator';
+import type { Job } from '@fleetmq/coordinator';
 import {
   type Entry,
   isStandIn,
   jobState,
   type MemoryPool,
-  type Needs,
+  type Operation,
   type PendingRead,
   type PoolMember,
+  type SafeQueue,
 } from '@fleetmq/coordinator/internal';
 import { type Clock, chunksOf, type Logger, type Semaphore, type Timers } from '@fleetmq/shared';
 import { nextSlice, SupervisedTask } from '@fleetmq/shared/internal';
 import type { RecordCache } from './job-records.ts';
 
 export interface PagerOptions {
-  readonly queue: Queue;
+  readonly queue: SafeQueue;
   readonly pool: MemoryPool;
   readonly cache: RecordCache;
   /** All queues of a broker take turns, so that hundreds of loads cannot fill one turn of the event loop. */
@@ -28,6 +29,8 @@ export interface PagerOptions {
   readonly hasWorkers: () => boolean;
   /** Starts to store the queue's changes. */
   readonly store: () => void;
+  /** Starts to bring the queue within its grant, without changing it before this returns. */
+  readonly relieve: () => void;
   /** Called after something was loaded that no step had asked for. */
   readonly onLoaded: () => void;
   readonly clock: Clock;
@@ -99,40 +102,52 @@ export class Pager implements PoolMember, Disposable {
     return this.#options.queue.memory.cachedBytes;
   }
 
-  /** Loads what `needed` names, and then runs the step once. What the step uses may be evicted as soon as it returns or waits. */
-  async run<Result>(needed: (needs: Needs) => readonly number[], step: () => Result): Promise<Awaited<Result>> {
-    const { needs } = this.#options.queue;
-    const pinned: number[] = [];
-    try {
-      for (let missing = needed(needs); missing.length > 0; missing = needed(needs)) {
-        pinned.splice(0, pinned.length - pinnedMax);
-        pinned.push(...missing);
-        this.#pins.add(pinned);
-        await this.#loadAll(missing);
-      }
-    } finally {
-      this.#pins.delete(pinned);
-    }
-    return await step();
+  get canGiveWay(): boolean {
+    return this.#options.queue.memory.canGiveWay;
+  }
+
+  giveWay(): void {
+    this.#options.relieve();
+  }
+
+  /** Loads what the operation is missing, and then runs it once. */
+  async run<Result>(operation: Operation<Result>): Promise<Awaited<Result>> {
+    const results: Result[] = [];
+    await this.runEach([operation], (each) => each.map((result) => results.push(result)));
+    return await (results[0] as Result);
   }
 
   /** Like `run` for each item in turn, until `isDone`. Nothing else runs between two items unless something has to be loaded. */
   async runEach<Item>(
     items: Iterable<Item>,
-    needed: (needs: Needs, item: Item) => readonly number[],
-    step: (item: Item) => void,
+    operationOf: (item: Item) => Operation<unknown>,
     isDone: (next: Item) => boolean = () => false,
   ): Promise<void> {
-    const { needs } = this.#options.queue;
-    const iterator = items[Symbol.iterator]();
-    let next = iterator.next();
-    const hasNext = (): boolean => next.done !== true && !isDone(next.value);
-    const missing = (): readonly number[] => (hasNext() ? needed(needs, next.value) : []);
-    const runLoaded = (): void => {
-      for (; hasNext() && needed(needs, next.value).length === 0; next = iterator.next()) step(next.value);
-    };
-    runLoaded();
-    while (hasNext()) await this.run(missing, runLoaded);
+    const pinned: number[] = [];
+    for (const item of items) {
+      const operation = operationOf(item);
+      for (;;) {
+        if (isDone(item)) return;
+        const missing = operation.attempt();
+        if (missing.length === 0) break;
+        pinned.splice(0, pinned.length - pinnedMax);
+        pinned.push(...missing);
+        this.#pins.add(pinned);
+        try {
+          await this.#loadAll(missing);
+        } finally {
+          this.#pins.delete(pinned);
+        }
+      }
+    }
+  }
+
+  /** Reads records back without loading them into the queue. */
+  async readAll(reads: readonly PendingRead[]): Promise<void> {
+    const { read, loads, timers, signal } = this.#options;
+    await nextSlice(timers);
+    const finish = async (pending: PendingRead): Promise<void> => pending.finish(await readBack(pending, read));
+    await Promise.all(reads.map((pending) => loads.run(() => finish(pending), this, signal)));
   }
 
   /** Starts to load what the queue's own work needs, and the pages of these stand-ins. */
@@ -164,6 +179,7 @@ export class Pager implements PoolMember, Disposable {
   evict(): void {
     if (this.#options.queue.memory.isOverBudget) this.shrink(Number.POSITIVE_INFINITY);
     this.account();
+    if (this.#options.queue.memory.wantsSpill) this.#options.relieve();
     if (!this.#isShrinkDue) return;
     this.#isShrinkDue = false;
     this.#options.pool.shrink();
@@ -182,33 +198,34 @@ export class Pager implements PoolMember, Disposable {
 
   /** A stand-in is in no heap once its page has been loaded. */
   get #hasWork(): boolean {
-    return this.#awaited.some(({ heap }) => heap !== undefined) || this.#options.queue.needs.maintenance().length > 0;
+    return this.#awaited.some(({ heap }) => heap !== undefined) || this.#options.queue.loads.maintenance().length > 0;
   }
 
   async #loadWanted(): Promise<void> {
     const { queue, onLoaded } = this.#options;
     while (this.#hasWork && !this.#task.isStopped) {
-      for (const { heap } of this.#awaited) {
-        if (heap !== undefined) await this.#loadAhead(heap);
-      }
+      for (const standIn of this.#awaited) await this.#loadAhead(standIn);
       this.#awaited = [];
-      await this.#loadAll(queue.needs.maintenance(togetherMax), onLoaded);
+      await this.#loadAll(queue.loads.maintenance(togetherMax), onLoaded);
       onLoaded();
       this.#task.progressed();
     }
   }
 
   /** Due jobs can each be in another page. One at a time, each would also take its own poll and its own commit. */
-  async #loadAhead(heap: NonNullable<Entry['heap']>): Promise<void> {
-    const { table, paging, needs } = this.#options.queue;
+  async #loadAhead(awaited: Entry): Promise<void> {
+    const { table, paging, operations } = this.#options.queue;
     const { aheadCount } = paging;
-    const [first, ...others] = heap.firsts(1 + ahead.jobsPerPage * aheadCount).filter(isStandIn);
-    if (first === undefined) return;
-    await this.#loadAll(needs.job(first));
+    const { heap } = awaited;
+    if (heap === undefined) return;
+    const others = heap
+      .firsts(1 + ahead.jobsPerPage * aheadCount)
+      .filter((each) => isStandIn(each) && each !== awaited);
+    await this.#loadAll(operations.job(awaited).missing());
     // In a backlog that is in order, the first page has all the jobs that are next.
     if (!paging.keepsNextJobs || !heap.firsts(aheadCount).some(isStandIn)) return;
     for (const standIns of chunksOf(others.slice(0, aheadCount), togetherMax)) {
-      await this.#loadAll(standIns.flatMap((standIn) => needs.job(standIn)));
+      await this.#loadAll(standIns.flatMap((standIn) => operations.job(standIn).missing()));
       // Any further page would only displace an earlier one.
       if (table.evictedState(others[0] as Entry) !== undefined) break;
     }
@@ -241,7 +258,7 @@ export class Pager implements PoolMember, Disposable {
       await nextSlice(timers);
       signal.throwIfAborted();
       this.evict();
-      const pending = queue.needs.read(slot);
+      const pending = queue.loads.read(slot);
       if (pending === undefined) return;
       const values = await readBack(pending, read);
       signal.throwIfAborted();

@@ -6,10 +6,11 @@ import type { QueueMoment } from '@fleetmq/coordinator';
 import { SupervisedTask } from '@fleetmq/shared/internal';
 import { queueStepDelayMs } from '../../domain/removal-lag.ts';
 import type { JobReaderOptions } from './job-reader.ts';
+import { MemoryRelief, type ReliefOptions } from './memory-relief.ts';
 import type { RunningQueue } from './running-queue.ts';
 import { Trimmer } from './trimmer.ts';
 
-type MaintenanceOptions = Pick<JobReaderOptions, 'peers' | 'clock' | 'logger' | 'signal'>;
+type MaintenanceOptions = ReliefOptions & Pick<JobReaderOptions, 'peers'>;
 
 /** A backup or a replica may hold up trimming, so it is repeated, but less often the longer the queue has not changed. */
 const trimMsMin = 10_000;
@@ -24,6 +25,7 @@ const expiryRetryMs = 5_000;
 const never = Number.POSITIVE_INFINITY;
 
 export class QueueMaintenance {
+  readonly relief: MemoryRelief;
   readonly #runner: RunningQueue;
   readonly #options: MaintenanceOptions;
   readonly #task: SupervisedTask;
@@ -44,6 +46,7 @@ export class QueueMaintenance {
     const { clock, logger, signal, peers } = options;
     this.#runner = runner;
     this.#options = options;
+    this.relief = new MemoryRelief(runner, options);
     this.#trimmer = new Trimmer(runner, peers);
     this.#sampledAtMs = clock.monotonicMs();
     this.#quietSinceMs = this.#sampledAtMs;
@@ -56,7 +59,7 @@ export class QueueMaintenance {
   }
 
   get problem(): string | undefined {
-    return this.#task.problem;
+    return this.#task.problem ?? this.relief.problem;
   }
 
   isTickDue(nowMs: number, wallMs: number): boolean {
@@ -106,6 +109,7 @@ export class QueueMaintenance {
     this.#sampledAtMs = nowMs;
     backlogIds.sweep();
     pager.evict();
+    if (this.relief.isUnfinished || this.relief.problem !== undefined) this.relief.start();
     if (queue.table.hasChanges || nowMs >= this.#trimAtMs || this.problem !== undefined) this.store();
     const expiryMs = queue.nextExpiryMs(moment);
     for (const reader of readers) {

@@ -17,7 +17,14 @@ import {
   type QueueRecord,
   statusOf,
 } from '@fleetmq/coordinator';
-import { type Entry, expectedDueMs, isStandIn, jobState, type MemoryPool } from '@fleetmq/coordinator/internal';
+import {
+  type Entry,
+  expectedDueMs,
+  isStandIn,
+  jobState,
+  type MemoryPool,
+  type SafeQueue,
+} from '@fleetmq/coordinator/internal';
 import { effectiveQueueConfig, type QueueConfig, type TopicImage } from '@fleetmq/metadata';
 import { DomainError, pause, type Semaphore } from '@fleetmq/shared';
 import type { BoundedWall } from '../../domain/bounded-wall.ts';
@@ -42,12 +49,14 @@ export interface QueueRunnerOptions
   readonly limits: QueueLimits;
   readonly pool: MemoryPool;
   readonly loads: Semaphore;
+  readonly spills: Semaphore;
   readonly wall: BoundedWall;
   /** Whether the cluster is secured, and at the level of end users' tokens. */
   readonly hasEndUsers: () => boolean;
   readonly hasJobOptions: () => boolean;
   readonly hasJobUpdates: () => boolean;
   readonly hasChangeRecords: () => boolean;
+  readonly hasSpilledIds: () => boolean;
   readonly firstRun: () => number;
   readonly removalLagMs: (topic: TopicImage) => number | undefined;
 }
@@ -59,7 +68,7 @@ const catchUpMs = 1_000;
 
 export class QueueRunner implements Disposable {
   readonly host: QueueHost;
-  readonly queue: Queue;
+  readonly queue: SafeQueue;
   readonly readers: JobReader[] = [];
   /** Counted since this runner started. */
   readonly events = Object.fromEntries(jobEvents.map((event) => [event, 0])) as Record<JobEvent, number>;
@@ -93,7 +102,7 @@ export class QueueRunner implements Disposable {
       this.events[event]++;
       this.watches.notify(job);
       // The worker may be cut off. A lease to its waiting poll would not reach it, and would make its completion count no longer.
-      if (event === 'expired') this.#waiters.endOf(table.get(job)?.lease?.workerId);
+      if (event === 'expired') this.#waiters.endOf(table.getLoaded(job)?.lease?.workerId);
     });
     this.#silence = new WorkerSilence(this.queue, options.clock.monotonicMs());
     this.#waiters = new WaitingPolls(topic.name, options.timers);
@@ -108,6 +117,7 @@ export class QueueRunner implements Disposable {
       readRecord: (job) => (this.readers[job.partition] as JobReader).cacheRecord(job),
       hasWorkers: () => !this.isUnattended,
       store: () => this.maintenance.store(),
+      relieve: () => this.maintenance.relief.start(),
       onLoaded: () => this.#onRead(),
     });
     this.scheduler = new Scheduler(this, { ...options, logger, signal: this.#stopping.signal });
@@ -202,6 +212,7 @@ export class QueueRunner implements Disposable {
       hasJobOptions: this.#levels.hasJobOptions,
       hasJobUpdates: this.#levels.hasJobUpdates,
       hasChangeRecords: this.#levels.hasChangeRecords,
+      hasSpilledIds: this.#levels.hasSpilledIds,
     };
   }
 
@@ -475,8 +486,13 @@ export class QueueRunner implements Disposable {
   }
 }
 
-type Levels = Readonly<Record<'hasJobOptions' | 'hasJobUpdates' | 'hasChangeRecords', boolean>>;
+type Levels = Readonly<Record<'hasJobOptions' | 'hasJobUpdates' | 'hasChangeRecords' | 'hasSpilledIds', boolean>>;
 
-function levelsOf({ hasJobOptions, hasJobUpdates, hasChangeRecords }: QueueRunnerOptions): Levels {
-  return { hasJobOptions: hasJobOptions(), hasJobUpdates: hasJobUpdates(), hasChangeRecords: hasChangeRecords() };
+function levelsOf({ hasJobOptions, hasJobUpdates, hasChangeRecords, hasSpilledIds }: QueueRunnerOptions): Levels {
+  return {
+    hasJobOptions: hasJobOptions(),
+    hasJobUpdates: hasJobUpdates(),
+    hasChangeRecords: hasChangeRecords(),
+    hasSpilledIds: hasSpilledIds(),
+  };
 }

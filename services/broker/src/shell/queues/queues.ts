@@ -30,6 +30,7 @@ import {
   jobOptionsLevel,
   jobUpdatesLevel,
   removalLevel,
+  spilledIdsLevel,
 } from '@fleetmq/metadata/internal';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { DomainError, isDomainError, queuesTopic, Semaphore, type TopicId } from '@fleetmq/shared';
@@ -98,11 +99,13 @@ export class Queues implements Disposable {
       hasJobOptions: () => hasLevel(options.watch.image.cluster.features, jobOptionsLevel),
       hasJobUpdates: () => hasLevel(options.watch.image.cluster.features, jobUpdatesLevel),
       hasChangeRecords: () => hasLevel(options.watch.image.cluster.features, jobChangesLevel),
+      hasSpilledIds: () => hasLevel(options.watch.image.cluster.features, spilledIdsLevel),
       firstRun: () => runsPerMs * (timeOfRestore(options.watch.image.cluster.origin?.restoreId ?? '') ?? 0),
       removalLagMs: (topic) => this.#removalLagMs(topic),
       wall: new BoundedWall(options.clock),
       cache: this.#memory.records,
       loads: new Semaphore(loadsMax),
+      spills: new Semaphore(1),
       pool: this.#memory.pool,
     };
     this.coordinators = new Coordinators(

@@ -1,5 +1,7 @@
 /** What the parts of a `QueueRunner` may use of it. */
-import type { Queue, QueueCoordinator, QueueMoment, QueueRecord } from '@fleetmq/coordinator';
+
+import type { QueueCoordinator, QueueMoment, QueueRecord } from '@fleetmq/coordinator';
+import type { SafeQueue } from '@fleetmq/coordinator/internal';
 import type { TopicImage } from '@fleetmq/metadata';
 import type { CoordinatorHost } from '../coordinators/coordinator-host.ts';
 import type { BacklogIds } from './backlog-ids.ts';
@@ -8,7 +10,7 @@ import type { Pager } from './pager.ts';
 
 export interface RunningQueue {
   readonly host: CoordinatorHost<QueueCoordinator, QueueRecord>;
-  readonly queue: Queue;
+  readonly queue: SafeQueue;
   readonly topic: TopicImage;
   readonly readers: readonly JobReader[];
   readonly backlogIds: BacklogIds;
@@ -16,5 +18,6 @@ export interface RunningQueue {
   /** How long a finished job may stay on the disks. Undefined below metadata.version 22. */
   readonly removalLagMs: number | undefined;
   moment(): QueueMoment;
+  wake(): void;
   commit(): Promise<void>;
 }

@@ -5,7 +5,8 @@
  * Invariant: renewals cannot keep a dead worker's jobs forever. A worker that stays silent after one loses its jobs once the
  * coordinator has been responsive for the length of a lease, however many outages interrupt that time.
  */
-import { type Queue, type QueueMoment, Suspicions } from '@fleetmq/coordinator';
+import { type QueueMoment, Suspicions } from '@fleetmq/coordinator';
+import { type SafeQueue } from '@fleetmq/coordinator/internal';
 
 /** A queue with running jobs is observed every second, so a shorter gap is normal. */
 const outageMinMs = 1_500;
@@ -13,7 +14,7 @@ const outageMinMs = 1_500;
 const renewalMs = 100;
 
 export class WorkerSilence {
-  readonly #queue: Queue;
+  readonly #queue: SafeQueue;
   /** The workers whose connections were dropped. */
   #dropped = new Suspicions();
   /** The workers that have not called since an outage. */
@@ -23,7 +24,7 @@ export class WorkerSilence {
   #responsiveAtMs: number;
   #renewedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(queue: Queue, nowMs: number) {
+  constructor(queue: SafeQueue, nowMs: number) {
     this.#queue = queue;
     this.#responsiveAtMs = nowMs;
   }

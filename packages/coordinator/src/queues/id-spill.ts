@@ -1,0 +1,120 @@
+/**
+ * Moves the oldest IDs of finished jobs from their pages into a new segment (spilled-ids.ts), while the queue keeps working. It reads the
+ * pages, stores the segment, and only then deletes the jobs, so every ID is in at least one place, also after a failover.
+ *
+ * An evicted page that has only such jobs, which is the usual case, is deleted without ever entering the queue's indexes.
+ */
+import { chunksOf } from '@fleetmq/shared';
+import type { PageSummary } from './evicted-page.ts';
+import { Operation } from './operation.ts';
+import { evictedJobsOf, logOffsetsOf } from './paging.ts';
+import type { QueueState } from './queue-memory.ts';
+import { pageOffsets } from './record-codec.ts';
+import { SegmentBuilder } from './segment-builder.ts';
+import type { PendingRead } from './stored-pages.ts';
+import { entriesOf, jobsOf, slotsToLoad, type TablePage } from './table-page.ts';
+import { isStandIn, type Job, jobState } from './values.ts';
+
+/** What the caller does before it continues. A failed step may be skipped. */
+export type SpillStep =
+  | { readonly kind: 'read'; readonly reads: readonly PendingRead[] }
+  | { readonly kind: 'commit' }
+  | { readonly kind: 'run'; readonly operation: Operation<void> };
+
+/** The jobs of one page that are in the segment. */
+interface Taken {
+  readonly page: TablePage;
+  readonly summary: PageSummary | undefined;
+  /** Each has a job's offset in the page. */
+  readonly characters: string;
+}
+
+/** The newest IDs are the ones that are looked up, so they stay in their pages. */
+const spilledShare = 3 / 4;
+const pagesPerStep = 16;
+const blocksPerCommit = 16;
+
+/** Returns whether it has found any IDs to move. */
+export function* spillIds(queue: QueueState, bytesMax: number): Generator<SpillStep, boolean> {
+  const { index, spilledIds } = queue;
+  const idCount = Math.ceil(spilledShare * index.rememberedCount);
+  const builder = new SegmentBuilder(idCount, bytesMax);
+  spilledIds.builder = builder;
+  const isCurrent = (): boolean => spilledIds.builder === builder;
+  try {
+    const taken = yield* collect(queue, builder, idCount);
+    if (builder.idCount === 0 || !isCurrent()) return builder.idCount > 0;
+    const segment = spilledIds.addSegment(builder);
+    for (const block of builder.blocks.keys()) {
+      spilledIds.addBlock(segment, block, builder.blocks[block]?.finish() as Uint8Array);
+      if ((block + 1) % blocksPerCommit === 0) yield { kind: 'commit' };
+      if (!isCurrent()) return true;
+    }
+    spilledIds.storeHead(segment);
+    for (const each of taken) yield { kind: 'run', operation: release(queue, each, isCurrent) };
+    yield { kind: 'commit' };
+    return true;
+  } finally {
+    spilledIds.builder = undefined;
+  }
+}
+
+function* collect(queue: QueueState, builder: SegmentBuilder, idCount: number): Generator<SpillStep, Taken[]> {
+  const taken: Taken[] = [];
+  const isDone = (): boolean => builder.isFull || builder.idCount >= idCount;
+  const take = (page: TablePage, evicted: readonly Job[]): void => {
+    const jobs = isDone() ? [] : [...evicted, ...page.jobs].filter((job) => isSpillable(queue, job));
+    if (jobs.length === 0) return;
+    for (const job of jobs) builder.add(job);
+    const characters = String.fromCharCode(...jobs.map(({ offset }) => offset % pageOffsets));
+    taken.push({ page, summary: page.summary, characters });
+  };
+  for (const pages of chunksOf(oldestPages(queue), pagesPerStep)) {
+    if (isDone()) break;
+    const reads: PendingRead[] = [];
+    for (const page of pages) {
+      const { summary } = page;
+      const finish: PendingRead['finish'] = ([value, ...changes]) => {
+        if (page.summary === summary) take(page, evictedJobsOf(page, value as Uint8Array, changes));
+      };
+      if (summary === undefined) take(page, []);
+      else if (summary.validBefore === undefined) reads.push({ logOffsets: logOffsetsOf(queue.table, page), finish });
+    }
+    yield { kind: 'read', reads };
+  }
+  return taken;
+}
+
+/** A job that was removed is kept only until a backlog has been read (removed-ids.ts). */
+function isSpillable({ table }: QueueState, job: Job): boolean {
+  return job.state === jobState.finished && job.id !== '' && job.backlog === undefined && !table.mayBeRead(job);
+}
+
+function oldestPages({ table }: QueueState): TablePage[] {
+  const found: { readonly page: TablePage; readonly finishedMs: number }[] = [];
+  for (const page of table.pages()) {
+    const finished = entriesOf(page).find(
+      (entry) => entry.state === jobState.finished && (isStandIn(entry) || entry.id !== ''),
+    );
+    if (finished !== undefined) found.push({ page, finishedMs: finished.dueMs });
+  }
+  return found.sort((left, right) => left.finishedMs - right.finishedMs).map(({ page }) => page);
+}
+
+/** A finished job never changes, so the jobs that are still at these offsets are those that were taken. */
+function release({ table, index }: QueueState, taken: Taken, isCurrent: () => boolean): Operation<void> {
+  const { page, summary, characters } = taken;
+  const isWhole = (): boolean =>
+    page.summary === summary && page.jobs.length === 0 && summary?.states.length === characters.length;
+  const step = (): void => {
+    if (!isCurrent()) return;
+    if (isWhole()) {
+      index.removePage(page);
+      table.clear(page);
+      return;
+    }
+    const isTaken = ({ offset }: Job): boolean => characters.includes(String.fromCharCode(offset % pageOffsets));
+    for (const job of jobsOf(page).filter(isTaken)) index.delete(job);
+  };
+  return new Operation(() => (isWhole() ? [] : slotsToLoad(page)), step);
+}

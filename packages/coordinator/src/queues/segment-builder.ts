@@ -1,0 +1,56 @@
+/** Collects the IDs of a new segment, in the blocks that they will be stored in. */
+import { WireWriter } from '@fleetmq/shared';
+import { blockIndexOf, hashOf, withoutEntry, writeEntry } from './id-block.ts';
+import type { Job } from './values.ts';
+
+/** An entry with a UUID. */
+const entryBytes = 48;
+/** A lookup reads a whole block, but smaller ones would need more slots. */
+const blockBytes = 16_384;
+/** The blocks are only about equally full. */
+const slack = 1.25;
+/** IDs that were chosen to share a block must not make it too large for a record. */
+const blockBytesMax = 131_072;
+const utf8 = new TextEncoder();
+
+export class SegmentBuilder {
+  idCount = 0;
+  lastMs = 0;
+  /** By partition: the offset after the last job. */
+  readonly ends: number[] = [];
+  readonly blocks: WireWriter[];
+  isFull = false;
+  readonly #bytesMax: number;
+  #bytes = 0;
+
+  constructor(idCount: number, bytesMax: number) {
+    const blockCount = Math.ceil(Math.min(idCount * entryBytes, bytesMax) / blockBytes);
+    this.#bytesMax = blockCount * blockBytes;
+    this.blocks = Array.from({ length: blockCount }, () => new WireWriter(slack * blockBytes));
+  }
+
+  /** The memory that it takes. */
+  get bytes(): number {
+    return slack * this.#bytesMax;
+  }
+
+  add(job: Job): void {
+    const { partition, offset, dueMs } = job;
+    const id = utf8.encode(job.id);
+    const block = this.blocks[blockIndexOf(hashOf(id), this.blocks.length)] as WireWriter;
+    const before = block.length;
+    writeEntry(block, id, job);
+    this.idCount++;
+    this.lastMs = Math.max(this.lastMs, dueMs);
+    while (this.ends.length <= partition) this.ends.push(0);
+    this.ends[partition] = Math.max(this.ends[partition] as number, offset + 1);
+    this.#bytes += block.length - before;
+    this.isFull ||= this.#bytes >= this.#bytesMax || block.length >= blockBytesMax;
+  }
+
+  delete(id: Uint8Array): void {
+    const index = blockIndexOf(hashOf(id), this.blocks.length);
+    const block = this.blocks[index] as WireWriter;
+    this.blocks[index] = withoutEntry(block.finish(), id) ?? block;
+  }
+}
