@@ -69,6 +69,7 @@ const harmless = {
   UpdateQuery: /^INVALID_REQUEST/,
   CloseQuery: /^INVALID_REQUEST/,
   GetJob: /^\{\}$|^\{"job":\{"state":"JOB_STATE_UNKNOWN"\}\}$|not a queue/,
+  CancelJob: /^\{\}$|not a queue/,
   AwaitJobs: /^\{"jobs":\[\{\}\]\}$|not a queue/,
   DiscardJobs: /^\{"skipped":\[\{\}\]\}$|not a queue/,
 };

@@ -179,6 +179,35 @@ test("a page reads its job's progress, stream and result, also after a reload, a
   await assert.rejects(queue.result(await queue.add('bad', { key: 'eve/1' })), { name: 'JobError', state: 'dead' });
 });
 
+test('a page stops its own answer, and no other page can', async () => {
+  const aborted = Promise.withResolvers();
+  await using _worker = backend.queue('answers', json).work(
+    async (job) => {
+      await job.write('one');
+      if (job.value === 'short') return;
+      job.signal.addEventListener('abort', aborted.resolve);
+      await aborted.promise;
+    },
+    { concurrency: 2 },
+  );
+  const queue = (await pageOf('gus')).queue('answers', json);
+  const job = await queue.add('long', { key: 'gus/1', jobId: 'turn-2' });
+  const events = queue.stream(job);
+  assert.equal((await events.next()).value.chunk, 'one');
+  assert.equal(await (await pageOf('mal')).queue('answers').cancel(job), false);
+  assert.deepEqual([await queue.cancel('turn-2'), await queue.cancel(job)], [true, true]);
+  await aborted.promise;
+  await assert.rejects(events.next(), { name: 'JobError', state: 'cancelled' });
+  const short = await queue.add('short', { key: 'gus/2' });
+  await queue.result(short);
+  assert.deepEqual([await queue.cancel(short), await queue.cancel('never')], [false, false]);
+
+  await backend.admin.createTopic('members', { config: { 'cleanup.policy': 'compact' }, ifNotExists: true });
+  const scope = [{ operation: 'ALL', resourceType: 'key', resourceName: 'answers', keysFrom: 'members' }];
+  const member = await pageOf('gus', { auth: { token: await tokenOf('gus', { scope }) } });
+  await assert.rejects(member.queue('answers').stream(job).next(), /keysFrom allows only adding jobs/);
+});
+
 test('a reader that is far behind loses no chunk, and does not hold up the other feeds', async () => {
   const page = await pageOf('fay');
   const isWritten = Promise.withResolvers();

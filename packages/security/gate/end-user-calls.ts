@@ -2,6 +2,7 @@
 import { type ContextValues, createContextValues } from '@connectrpc/connect';
 import type { Subject } from '@fleetmq/security';
 import { grantedKeys, hasKeys, memberGrantsFor } from '@fleetmq/security/internal';
+import { DomainError } from '@fleetmq/shared';
 import type { KeySelection } from '@fleetmq/shared/internal';
 import { admissionKey, type CallValues, rightsOf } from './admission.ts';
 
@@ -38,7 +39,14 @@ export function requireJobKeys(call: CallValues, operation: 'READ' | 'DELETE', q
   const operations = operation === 'READ' ? [operation] : ([operation, 'WRITE'] as const);
   const grants = operations.map((each) => grantedKeys(restriction?.subject.endUser, each, queue));
   if (restriction === undefined || !grants.some(hasKeys) || rights.allows(operation, 'topic', queue)) {
-    rights.require(operation, 'topic', queue);
+    const hasMemberGrant = memberGrantsFor(restriction?.subject.endUser, operation, queue).length > 0;
+    try {
+      rights.require(operation, 'topic', queue);
+    } catch (cause) {
+      if (!hasMemberGrant) throw cause;
+      const text = `in the queue ${queue}, a grant with keysFrom allows only adding jobs: to read or cancel one, the token needs a grant with its key or a keyPrefix`;
+      throw new DomainError('UNAUTHORIZED', text, { cause });
+    }
     return 'all';
   }
   rights.ofCreator(operation, queue).require(operation, 'topic', queue);

@@ -180,6 +180,7 @@ const clientRules = [
     watch: { ...readKeys, each: [...readTopics, ['WRITE', 'topic']] },
     history: readKeys,
     getJob: readKeys,
+    cancelJob: { ...readKeys, each: [...readTopics, ['DELETE', 'topic']] },
     setPresence: { ...produce, each: [['WRITE', 'topic']], endUsers: 'filter' },
   }),
   ...rulesOf(QueueService, {

@@ -168,6 +168,7 @@ function variantsOf({ clusterId, queueId, controllerPort, login }: ClusterFacts)
     },
     'MessageService.History': { keys: ['key'], before: '' },
     'MessageService.GetJob': { ref: '0:0', jobId: '' },
+    CancelJob: { ref: '0:999', jobId: '' },
     SetPresence: { room: 'room', tab: { id: 'tab', state: '1', subject: 'ann' } },
     WhoAmI: { checks: {} },
     CreateImportTopic: { name: 'imported', sourceId: 'ab', partitionCount: 1, replicationFactor: 1 },

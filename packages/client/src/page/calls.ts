@@ -1,5 +1,7 @@
 /** Makes a page's unary calls with its token, and retries them. Only calls that are safe to repeat come here. */
 import type {
+  CancelJobRequest,
+  CancelJobResponse,
   GetJobRequest,
   GetJobResponse,
   HistoryRequest,
@@ -23,6 +25,7 @@ interface Methods {
   readonly Publish: [PublishRequest, PublishResponse];
   readonly History: [HistoryRequest, HistoryResponse];
   readonly GetJob: [GetJobRequest, GetJobResponse];
+  readonly CancelJob: [CancelJobRequest, CancelJobResponse];
   readonly SetPresence: [SetPresenceRequest, object];
 }
 

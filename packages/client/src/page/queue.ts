@@ -1,4 +1,4 @@
-/** A page's side of a job queue: it adds jobs, and waits for their results or streams. */
+/** A page's side of a job queue: it adds and cancels jobs, and waits for their results or streams. */
 import type { JobStatus } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { assert, pause } from '@fleetmq/shared';
 import { jobIfPendingHeader } from '@fleetmq/shared/internal';
@@ -129,6 +129,13 @@ export class PageQueue<Value, Result, Chunk> {
       invalid,
     );
     return eventsOf(this.#updates(job, true, signal), this.#serdes);
+  }
+
+  /** Removes a job, and aborts its signal if it is running. Returns false if it has completed, or is unknown. */
+  async cancel(job: WatchedJob, options: CallBounds = {}): Promise<boolean> {
+    const bounds = checkStrictly('cancel()', options, boundsRules, invalid);
+    const request = { queue: this.name, ...queryOf(job) };
+    return (await this.#deps.calls.call('CancelJob', () => request, bounds)).cancelled === true;
   }
 
   async *#updates(job: WatchedJob, chunks: boolean, signal: AbortSignal): AsyncGenerator<JobUpdate> {

@@ -23,5 +23,8 @@ export function jobErrorOf(job: string, state: JobError['state'], error: string,
   if (state === 'cancelled') return new JobError(state, `${job} was cancelled`);
   if (state === 'completed')
     return new JobError(state, `${job} has completed, but its result is not kept: ${error || expired}`);
-  return new JobError(state, `${job} is unknown: it was removed, its transaction aborted, ${expired}`);
+  return new JobError(
+    state,
+    `${job} is unknown: it has not been added or was removed, its transaction aborted, ${expired}`,
+  );
 }

@@ -19,7 +19,7 @@ import { WorkCall } from '../shell/messages/work.ts';
 import type { GatewayNode } from '../shell/node.ts';
 import type { ScopedLimits } from '../shell/scoped-limits.ts';
 import { feedCallOf } from '../shell/watch/feed-call.ts';
-import { getJob } from '../shell/watch/jobs.ts';
+import { cancelJob, getJob } from '../shell/watch/jobs.ts';
 import { readMessageHistory } from '../shell/watch/messages.ts';
 import { setPresence } from '../shell/watch/presence.ts';
 import { WatchCall } from '../shell/watch/watch.ts';
@@ -28,8 +28,8 @@ import { encodeReceipts, readPublish } from '../wire/messages/publish.ts';
 import { encodePulled, readPull } from '../wire/messages/pull.ts';
 import { readTokenRequest } from '../wire/messages/token.ts';
 import { encodeWorked, readWork } from '../wire/messages/work.ts';
-import { readGetJob, readHistoryQuery, readSetPresence, readWatch } from '../wire/watch/requests.ts';
-import { encodeJob, encodeMessageHistory } from '../wire/watch/responses.ts';
+import { readCancelJob, readGetJob, readHistoryQuery, readSetPresence, readWatch } from '../wire/watch/requests.ts';
+import { encodeCancelled, encodeJob, encodeMessageHistory } from '../wire/watch/responses.ts';
 
 /** The part of its deadline for which a GetJob may wait. It then looks the job up once more. */
 const waitShare = 0.9;
@@ -83,6 +83,11 @@ export function messageRoutes(node: GatewayNode, bounds: FetchBounds, limits: Sc
           );
           return encodeJob(await looking.catch(rethrowForStubs), query.asText);
         }),
+      async cancelJob(request: Uint8Array, context: RawContext) {
+        const query = readCancelJob(request);
+        const call = feedCallOf(node, limits, context, { ...query, signal: context.signal });
+        return encodeCancelled(await cancelJob(call, query).catch(rethrowForStubs));
+      },
       async setPresence(request: Uint8Array, context: RawContext) {
         await setPresence(node, readSetPresence(request), context).catch(rethrowForStubs);
         return [];

@@ -1,4 +1,4 @@
-/** The claims of Watch, History, GetJob and SetPresence in fleetmq/v1/fleetmq.proto. */
+/** The claims of Watch, History, GetJob, CancelJob and SetPresence in fleetmq/v1/fleetmq.proto. */
 import assert from 'node:assert/strict';
 import {
   atGateway,
@@ -48,6 +48,7 @@ export const rows = [
     WatchRequest: (rpc, fields) => update(rpc, {}, fields),
     HistoryRequest: history,
     GetJobRequest: getJob,
+    CancelJobRequest: (rpc, fields) => rpc.CancelJob({ queue: 'jobs', ref: '0:999', ...fields }),
     SetPresenceRequest: (rpc, fields) => setPresence(rpc, {}, fields),
   }).map(([name, call]) =>
     atGateway(
@@ -107,8 +108,8 @@ export const rows = [
   }),
   atGateway(
     'v1.Tab.id',
-    'at most 32 bytes',
-    limits({ max: 32 }, (rpc, n) => setPresence(rpc, { id: text(n) })),
+    'at most 64 bytes',
+    limits({ max: 64 }, (rpc, n) => setPresence(rpc, { id: text(n) })),
   ),
   atGateway(
     'v1.Tab.id',

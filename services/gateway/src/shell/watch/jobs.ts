@@ -1,5 +1,5 @@
 /**
- * Serves GetJob, and a Watch's feed of a job. The queue's coordinator decides whether the caller may read the job, and the gateway
+ * Serves GetJob, CancelJob and a Watch's feed of a job. The queue's coordinator decides whether the caller may read the job, and the gateway
  * reads its chunks only after that, on its own behalf.
  */
 import {
@@ -38,6 +38,23 @@ export async function getJob(call: FeedCall, query: JobQuery, waitMs: number): P
     if (job === undefined) return latest;
   }
   return undefined;
+}
+
+/** Returns whether the job is cancelled, so that a retry gets the same response. */
+export async function cancelJob(call: FeedCall, query: JobQuery): Promise<boolean> {
+  const { topic } = query;
+  requireJobKeys(call.context, 'DELETE', topic);
+  await admitQueue(call, topic, false);
+  const job = await lookUp(call, query);
+  if (job === undefined || job.state === JobState.COMPLETED) return false;
+  if (job.state === JobState.CANCELLED) return true;
+  const { partition, offset } = job;
+  const request = { queue: topic, clientId: call.clientId, jobs: [{ partition, offset }] };
+  const { count } = await ask(call, topic, QueueService.method.discardJobs, request);
+  return (
+    count > 0 ||
+    (await lookUp(call, { topic, job: { partition, offset: Number(offset) } }))?.state === JobState.CANCELLED
+  );
 }
 
 export async function* watchJob(call: FeedCall, feed: JobFeed): AsyncGenerator<Update> {

@@ -17,7 +17,7 @@ import { watchMessages } from './messages.ts';
 import { watchRoom } from './presence.ts';
 
 /** A proxy can keep a stream open long after its page has lost the network, and the page would stay in its rooms meanwhile. */
-const presenceMs = { min: 240_000, spread: 60_000 };
+const presenceMs = { min: 90_000, spread: 30_000 };
 const resume = 'call Watch again with the last cursors';
 
 export class WatchCall {

@@ -1,7 +1,8 @@
-/** Reads the requests of Watch, History, GetJob and SetPresence. Every function throws INVALID_REQUEST. */
+/** Reads the requests of Watch, History, GetJob, CancelJob and SetPresence. Every function throws INVALID_REQUEST. */
 
 import type { Duration } from '@bufbuild/protobuf/wkt';
 import {
+  CancelJobRequestSchema,
   type Feed,
   GetJobRequestSchema,
   HistoryRequestSchema,
@@ -81,6 +82,11 @@ export function readGetJob(bytes: Uint8Array): JobQuery & ReadOptions & { readon
   return { topic, job: readJob(request), waitMs: readWait(wait), asText, clientId: readClientId(clientId) };
 }
 
+export function readCancelJob(bytes: Uint8Array): JobQuery & ReadOptions {
+  const request = decodeRequest(CancelJobRequestSchema, bytes);
+  return { topic: request.queue, job: readJob(request), asText: false, clientId: readClientId(request.clientId) };
+}
+
 export function readSetPresence(bytes: Uint8Array): PresenceChange {
   const { topic, room, tab, clientId } = decodeRequest(SetPresenceRequestSchema, bytes);
   if (!tab?.id) throw invalid('set tab.id to the ID that the tab has in its Watch');
@@ -123,7 +129,7 @@ function readRoom(name: string): string {
 }
 
 function readTab({ id, state, stateLifetime, subject }: Tab): TabState {
-  checkCount(utf8.encode(id).length, 0, 32, "bytes in the tab's ID");
+  checkCount(utf8.encode(id).length, 0, 64, "bytes in the tab's ID");
   checkCount(subject.length, 0, 256, 'characters in the subject');
   const forMs = durationFromProto(stateLifetime, 'state_lifetime');
   return { id, subject, state: readState(state), forMs: forMs && Math.ceil(forMs) };

@@ -1,8 +1,9 @@
-/** Encodes the responses of Watch, History and GetJob. */
+/** Encodes the responses of Watch, History, GetJob and CancelJob. */
 
 import { create, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import { type Job, JobState as QueueState } from '@fleetmq/gen/client/queue';
 import {
+  CancelJobResponseSchema,
   FeedUpdateSchema,
   GetJobResponseSchema,
   JobState,
@@ -123,6 +124,10 @@ export function jobStatusOf(job: Job | undefined, asText: boolean): MessageInitS
 
 export function encodeJob(job: Job | undefined, asText: boolean): Uint8Array {
   return toBinary(GetJobResponseSchema, create(GetJobResponseSchema, { job: jobStatusOf(job, asText) }));
+}
+
+export function encodeCancelled(cancelled: boolean): Uint8Array {
+  return toBinary(CancelJobResponseSchema, create(CancelJobResponseSchema, { cancelled }));
 }
 
 function writeMessages(field: number, messages: readonly PlacedMessage[], asText: boolean): WireWriter {
