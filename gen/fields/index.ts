@@ -653,6 +653,7 @@ export const PollJobsResponseField = {
   run: 15 as Field<15, 'varint'>,
   streamTopic: 16 as Field<16, 'bytes'>,
   queueTopicId: 17 as Field<17, 'bytes'>,
+  readyJobs: 18 as Field<18, 'varint'>,
 } as const;
 
 /** rustmq.client.ProduceBatchRequest */

@@ -70,6 +70,7 @@ export interface Polled {
   readonly hasLongDelays?: boolean;
   readonly allowsPrefetch?: boolean;
   readonly hasJobUpdates?: boolean;
+  readonly readyCount?: number | undefined;
 }
 
 export interface QueueDescription extends QueueOverview, Throughput {
@@ -261,6 +262,8 @@ export function pollResponse(polled: Polled, { heartbeatMs = 0, coordinatorId = 
   writer.varintField(PollJobsResponseField.hasJobUpdates, Number(polled.hasJobUpdates === true));
   writer.varintField(PollJobsResponseField.coordinatorId, coordinatorId);
   if (waitedMs > 0) writeTime(writer, PollJobsResponseField.waited, waitedMs);
+  if (polled.readyCount !== undefined)
+    writer.varint(fieldTag(PollJobsResponseField.readyJobs, wireVarint)).varint(polled.readyCount);
   if (jobs.length === 0) return writer.finish();
   writer.varintField(PollJobsResponseField.run, polled.run ?? 0);
   if (polled.stream !== undefined) {

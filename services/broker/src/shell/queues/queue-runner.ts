@@ -2,7 +2,8 @@
  * Runs one queue while its coordinator's host is current: it serves polls, wakes waiting workers when jobs arrive or
  * become due, and deletes the records of finished jobs.
  *
- * Invariant: nothing about the queue is revealed, and no record is deleted, before `commit` has stored every change.
+ * Invariant: nothing about the queue is revealed, and no record is deleted, before `commit` has stored every change. The exception is
+ * the number of ready jobs that ends a watcher's wait, which is only a hint.
  */
 
 import {
@@ -316,11 +317,15 @@ export class QueueRunner implements Disposable {
     this.queue.advance(moment);
     let jobs: readonly JobView[] = this.queue.leasedTo(poll, moment).map((job) => this.view(job));
     if (jobs.length === 0) jobs = this.#lease(poll, moment);
-    this.#alarm.at(this.#dispatch(maxJobs > 0, jobs.length === 0 ? moment : undefined));
-    const hasNews = jobs.length > 0 || cancelled.some((job) => !this.#announced.has(job));
+    const isWatcher = poll.watches === true && maxJobs === 0 && reports.length === 0;
+    const wantsJobs = maxJobs > 0 || isWatcher;
+    this.#alarm.at(this.#dispatch(wantsJobs, jobs.length === 0 ? moment : undefined));
+    let readyCount = poll.watches ? this.#leasableCount(moment) : undefined;
+    const hasJobs = jobs.length > 0 || (isWatcher && readyCount !== 0);
+    const hasNews = hasJobs || cancelled.some((job) => !this.#announced.has(job));
     const mayLinger = refusedReports.length + deadReports.length === 0 && !this.#waiters.isFull;
     const waitMs = reports.length === 0 ? maxWaitMs : mayLinger ? lingerMs : 0;
-    const waits = !hasNews && maxJobs > 0 && waitMs > 0;
+    const waits = !hasNews && wantsJobs && waitMs > 0;
     if (waits) {
       const waiting = this.#waiters.wait(poll, poller, waitMs);
       // If this fails, so does the call, whose signal ends the wait.
@@ -328,6 +333,7 @@ export class QueueRunner implements Disposable {
       jobs = await waiting;
       cancelled = this.#cancelledOf(workerId);
       this.#polledAtMs = this.#options.clock.monotonicMs();
+      if (poll.watches) readyCount = this.#leasableCount(this.#readMoment());
     }
     let run = 0;
     if (jobs.length > 0) run = await this.#commitLeases();
@@ -347,6 +353,7 @@ export class QueueRunner implements Disposable {
       refusedReports,
       deadReports,
       cancelled,
+      readyCount,
       keepsResults: keepResultsMs > 0,
       hasLongDelays: this.#levels.hasJobOptions,
       hasJobUpdates: this.#levels.hasJobUpdates,
@@ -426,14 +433,23 @@ export class QueueRunner implements Disposable {
   #lease(poll: Poll, moment: QueueMoment, share: number = poll.maxJobs): JobView[] {
     const { cache } = this.#options;
     const isLoading = ({ partition }: Job): boolean => this.readers[partition]?.problem === undefined;
-    return this.queue
-      .lease(poll, Math.min(share, poll.maxJobs), moment, (job) => cache.peek(job)?.length, isLoading)
-      .map((job) => {
-        const view = this.view(job);
-        cache.delete(job);
-        return view;
-      });
+    const sizeOf = (job: Job): number | undefined => cache.peek(job)?.length;
+    const jobs = this.queue.lease(poll, Math.min(share, poll.maxJobs), moment, sizeOf, isLoading);
+    this.#waiters.onLeased(jobs.length);
+    return jobs.map((job) => {
+      const view = this.view(job);
+      cache.delete(job);
+      return view;
+    });
   }
+
+  /** Returns how many jobs could start now, or 0 if a poll would get none because their records first have to be read. */
+  #leasableCount(moment: QueueMoment): number {
+    const count = this.queue.readyCount(moment);
+    return count > 0 && this.queue.schedule.next().some(this.#isCached) ? count : 0;
+  }
+
+  readonly #isCached = (job: Entry): boolean => !isStandIn(job) && this.#options.cache.has(job);
 
   /**
    * Shares jobs among the waiting requests and keeps the readers going. Returns when more jobs can start. Pass `advanced` if the queue
@@ -441,14 +457,14 @@ export class QueueRunner implements Disposable {
    */
   #dispatch(isWanted = false, advanced?: QueueMoment): number {
     const { queue } = this;
-    const { cache } = this.#options;
     if (this.#stopping.signal.aborted) return Number.POSITIVE_INFINITY;
     const moment = advanced ?? this.moment();
     if (advanced === undefined) queue.advance(moment);
-    const isCached = (job: Entry): boolean => !isStandIn(job) && cache.has(job);
+    const isCached = this.#isCached;
     let next = moment.settings.isPaused ? [] : queue.schedule.next();
     for (const { poll, poller, end } of this.#waiters) {
-      const share = Math.ceil(queue.readyCount(moment) / this.#waiters.size);
+      if (poll.maxJobs === 0) continue;
+      const share = Math.ceil(queue.readyCount(moment) / (this.#waiters.size - this.#waiters.watcherCount));
       if (share === 0 || !next.some(isCached)) break;
       const isAllowed = poller.isAllowed();
       const jobs = isAllowed ? this.#lease(poll, moment, share) : [];
@@ -464,8 +480,12 @@ export class QueueRunner implements Disposable {
     this.pager.want(missing.filter(isStandIn));
     for (const reader of this.readers) reader.wake();
     if (queue.index.workers.size > 0 || missing.length > 0) this.maintenance.requestTick();
+    const offerAtMs = this.#waiters.offer(
+      this.#waiters.watcherCount > 0 ? this.#leasableCount(moment) : 0,
+      moment.nowMs,
+    );
     const dueInMs = this.#nextStartMs(moment) - moment.wallMs;
-    return dueInMs <= soonMs ? moment.nowMs + dueInMs : Number.POSITIVE_INFINITY;
+    return Math.min(offerAtMs, dueInMs <= soonMs ? moment.nowMs + dueInMs : Number.POSITIVE_INFINITY);
   }
 
   /** Returns the wall-clock time at which a delay or the rate limit next ends. */

@@ -1,4 +1,9 @@
-/** Holds the polls that wait for one queue's jobs, in order of arrival. Each ends exactly once. */
+/**
+ * Holds the polls that wait for one queue's jobs, in order of arrival. Each ends exactly once.
+ *
+ * A watcher is a poll that waits until a job could start, and leases nothing. Each ready job wakes one watcher, so that idle workers
+ * do not all ask for it. That watcher's worker may be busy or dead, so a job that it does not lease promptly wakes all the others.
+ */
 import type { JobReport, Lessee } from '@fleetmq/coordinator';
 import { assert, type Timers, whenAborted } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
@@ -11,6 +16,8 @@ export interface Poll extends Lessee {
   /** Replaces `maxWaitMs` if there are reports. Default 0. */
   readonly lingerMs?: number;
   readonly stopsWaiting: boolean;
+  /** See `watch` in PollJobsRequest. Default false. */
+  readonly watches?: boolean;
 }
 
 export interface Poller {
@@ -29,11 +36,17 @@ interface Waiter {
 }
 
 const waitersMax = 10_000;
+/** How long the watchers that were woken have to lease the ready jobs. */
+const offerMs = 25;
 
 export class WaitingPolls implements Iterable<Waiter> {
   readonly #queueName: string;
   readonly #timers: Timers;
   readonly #waiters = new Set<Waiter>();
+  #watcherCount = 0;
+  /** The ready jobs for which a watcher has been woken. */
+  #offeredCount = 0;
+  #offerEndMs = 0;
 
   constructor(queueName: string, timers: Timers) {
     this.#queueName = queueName;
@@ -42,6 +55,10 @@ export class WaitingPolls implements Iterable<Waiter> {
 
   get size(): number {
     return this.#waiters.size;
+  }
+
+  get watcherCount(): number {
+    return this.#watcherCount;
   }
 
   get isFull(): boolean {
@@ -65,6 +82,26 @@ export class WaitingPolls implements Iterable<Waiter> {
     for (const { poll, end } of this.#waiters) if (poll.workerId === workerId) end([]);
   }
 
+  /** Wakes watchers for the jobs that could start now. Returns the monotonic time at which to call this again. */
+  offer(readyCount: number, nowMs: number): number {
+    if (readyCount === 0) {
+      this.#offeredCount = 0;
+      return Number.POSITIVE_INFINITY;
+    }
+    if (this.#offeredCount === 0) this.#offerEndMs = nowMs + offerMs;
+    for (const { poll, end } of this.#waiters) {
+      if (this.#offeredCount >= readyCount && nowMs < this.#offerEndMs) break;
+      if (poll.maxJobs > 0) continue;
+      this.#offeredCount++;
+      end([]);
+    }
+    return this.#watcherCount > 0 ? this.#offerEndMs : Number.POSITIVE_INFINITY;
+  }
+
+  onLeased(count: number): void {
+    this.#offeredCount = Math.max(0, this.#offeredCount - count);
+  }
+
   /** Throws LIMIT_EXCEEDED. */
   wait(poll: Poll, poller: Poller, waitMs: number): Promise<readonly JobView[]> {
     if (this.isFull) {
@@ -77,6 +114,7 @@ export class WaitingPolls implements Iterable<Waiter> {
       const end = (jobs: readonly JobView[]): void => {
         const wasWaiting = this.#waiters.delete(waiter);
         assert(wasWaiting || jobs.length === 0, 'jobs were leased to a poll that has stopped waiting');
+        if (wasWaiting && poll.maxJobs === 0) this.#watcherCount--;
         timer.cancel();
         for (const stop of stops) stop();
         resolve(jobs);
@@ -85,6 +123,7 @@ export class WaitingPolls implements Iterable<Waiter> {
       const timer = this.#timers.after(waitMs, () => end([]));
       const stops = signals.map((signal) => whenAborted(signal, () => end([])));
       this.#waiters.add(waiter);
+      if (poll.maxJobs === 0) this.#watcherCount++;
     });
   }
 }
