@@ -53,6 +53,31 @@ test('a job that kills its worker is dead after three runs, and takes no others 
   );
 });
 
+test('workers for a prefix run each job once when a broker is killed, with and without a gateway', async () => {
+  const names = Array.from({ length: 20 }, (_, index) => `tenant.${index}`);
+  for (const name of names) await queues.create(name, { replicationFactor: 3, leaseMs: 60_000 });
+  await using direct = await connect({ brokers: fleet.brokers });
+  const jobs = Array.from({ length: 50 }, (_, value) => ({ value: String(value) }));
+  const addTo = (some) => Promise.all(some.map((name) => client.queue(name).addMany(jobs)));
+  await addTo(names.slice(0, 10));
+  const { coordinatorId } = await queues.describe(names[0]);
+  const done = [];
+  let killed: Promise<unknown> | undefined;
+  const handler = async ({ queue, value }) => {
+    if (done.push(`${queue} ${value}`) === 100) killed = fleet.processes.kill('broker', coordinatorId);
+    await killed;
+  };
+  const source = { queuePrefix: 'tenant.', value: codec.string };
+  await using _first = client.work(source, handler, { concurrency: 8 });
+  await using _second = direct.work(source, handler, { concurrency: 8 });
+  await waitFor('the kill', () => killed !== undefined);
+  await killed;
+  await addTo(names.slice(10));
+  for (const name of names) await until(name, isDrained);
+  assert.deepEqual(done.sort(), names.flatMap((name) => jobs.map(({ value }) => `${name} ${value}`)).sort());
+  await fleet.processes.restart('broker', coordinatorId);
+});
+
 test("each job runs once and in its key's order when the coordinator's broker is killed", async () => {
   await queues.create('failover', { partitions: 3, replicationFactor: 3, leaseMs: 60_000 });
   await using direct = await connect({ brokers: fleet.brokers });

@@ -101,6 +101,26 @@ test('over HTTP/1.1, a deleted queue or a closed worker does not disturb the oth
   await assertServed(some);
 });
 
+test('a job wakes one of several idle workers for a prefix', async (t) => {
+  await using stack = new AsyncDisposableStack();
+  for (let count = 0; count < 4; count++)
+    stack.use(await connect({ url: fleet.url })).work({ queuePrefix: 'tenant-' }, (job) => job.queue);
+  await attended(names, 4);
+  const polls = t.mock.method(QueueRunner.prototype, 'poll');
+  // On a busy machine, a worker may be so slow that the others are woken too.
+  await waitFor('a job that only one worker asks for', async () => {
+    polls.mock.resetCalls();
+    await assertServed([names[20]]);
+    await attended([names[20]], 4);
+    return (
+      new Set(
+        polls.mock.calls.filter((call) => call.this.topic.name === names[20]).map((call) => call.arguments[0].workerId),
+      ).size === 1
+    );
+  });
+  await assertServed(names);
+});
+
 test('shared waits follow their queues to other brokers, with and without a gateway', async () => {
   await using direct = await connect({ brokers: fleet.brokers });
   await using routed = await connect({ url: fleet.url });

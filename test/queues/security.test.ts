@@ -111,3 +111,20 @@ test('a worker without WRITE on the stream topic fails its job with advice', asy
   const queue = fleet.client.queue('streamed');
   await assert.rejects(queue.result(await queue.add('x')), /cannot write to tokens, .*needs WRITE on that topic/);
 });
+
+test('a worker for a prefix skips the queues that it may not read, until it may', async () => {
+  const names = ['acl.open.a', 'acl.visible', 'acl.hidden'];
+  for (const name of names) {
+    await queues.create(name);
+    await fleet.client.queue(name).add('x');
+  }
+  await using client = await connectAs('pool', 'READ topic acl.open.*', 'DESCRIBE topic acl.visible');
+  const [runs, errors] = [[], []];
+  client.work({ queuePrefix: 'acl.' }, (job) => runs.push(job.queue), { onError: (error) => errors.push(error) });
+  await waitFor('a job and a refusal', () => runs.length > 0 && errors.length > 0);
+  assert.deepEqual(runs, ['acl.open.a']);
+  await cluster.grant('pool', 'READ topic acl.*');
+  await waitFor('the other jobs', () => runs.length === names.length);
+  assert.deepEqual([errors.length, errors[0].code], [1, 'UNAUTHORIZED']);
+  assert.match(errors[0].message, /skips queue acl\.visible/);
+});

@@ -55,7 +55,9 @@ import { Query } from './query/query.ts';
 import type { QueryRecord } from './query/record.ts';
 import type { QueryRow } from './query/row.ts';
 import type { QueryValidation } from './query/validate.ts';
+import type { PrefixJob, QueuePrefixOptions } from './queues/prefix/options.ts';
 import { Queue, type QueueOptions } from './queues/queue.ts';
+import { Worker, type WorkOptions } from './queues/worker.ts';
 import { type ChannelPool, createChannelPool } from './rpc/channel.ts';
 import { Connection, type ConnectionState } from './rpc/connection.ts';
 import { GatewayClock } from './rpc/gateway-clock.ts';
@@ -481,6 +483,24 @@ export class Client implements AsyncDisposable {
       producer: () => (this.#jobProducer ??= this.producer()),
       own: (create) => this.#own('consumer', create),
     });
+  }
+
+  /**
+   * Starts a worker for all queues whose names start with a prefix, including those that are created later. They share its
+   * `concurrency`: a free slot goes to the queue that is running the fewest jobs here, so one queue's backlog does not delay the
+   * others. The handler and the options are those of `queue.work()`, without `prefetch`.
+   *
+   * @throws INVALID_CONFIG for an invalid or misspelled option. In a browser, `worker.done` may report that instead.
+   * @example
+   * await using worker = client.work({ queuePrefix: 'exports.' }, (job) => run(job.queue, job.value), { concurrency: 16 });
+   */
+  work<Key = string, Value = Uint8Array, Result = unknown, Chunk = string>(
+    source: QueuePrefixOptions<Key, Value, Result, Chunk>,
+    handler: (job: PrefixJob<Key, Value, Chunk | (string extends Chunk ? Uint8Array : never)>) => unknown,
+    options: Omit<WorkOptions, 'prefetch'> = {},
+  ): Worker<Key, Value> {
+    const task = { queue: `${source?.queuePrefix}*`, source: { ...source }, handler };
+    return this.#own('consumer', (deps) => new Worker(task, options, deps));
   }
 
   /**

@@ -187,6 +187,7 @@ export { JobError } from './queues/job-error.ts';
 export type { AddOptions, JobOptions, JobReceipt, NewJob } from './queues/job-options.ts';
 export type { JobRef, JobStatus } from './queues/job-status.ts';
 export type { JobStreamEvent } from './queues/job-stream.ts';
+export type { PrefixJob, QueuePrefixOptions } from './queues/prefix/options.ts';
 export type { Queue, QueueOptions } from './queues/queue.ts';
 export type { ResultOptions } from './queues/result-progress.ts';
 export type { WorkerEvents } from './queues/run-job.ts';

@@ -15,6 +15,7 @@ import { describeThrown } from '../values/thrown.ts';
 import type { LeasedJob } from './poll-calls.ts';
 
 interface StreamOptions {
+  /** Names the worker in messages. */
   readonly queue: string;
   readonly serde: Serde<unknown>;
   /** Aborts when the worker has ended. */
@@ -61,7 +62,7 @@ export class JobWriter {
   }
 
   async #send(job: LeasedJob, index: number, value: Uint8Array | null): Promise<void> {
-    const { queue } = this.#options;
+    const { queue } = job;
     if (job.stream === undefined || job.run === undefined) throw noStreamTopic(queue, job);
     const { topic, queueTopicId } = job.stream;
     const headers: RecordHeader[] = [{ key: chunkIndexHeader, value: encodeText(String(index)) }];

@@ -19,6 +19,8 @@ export interface Job<Key = string, Value = Uint8Array> {
   readonly subject?: string | undefined;
   /** If a schedule added the job, its ID and the time of the occurrence. */
   readonly schedule?: Occurrence | undefined;
+  /** The name of the job's queue. Every job that a worker delivers has it. */
+  readonly queue?: string | undefined;
   /** With `offset`, identifies the job in its queue. */
   readonly partition: number;
   readonly offset: Offset;

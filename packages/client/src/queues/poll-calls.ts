@@ -16,6 +16,7 @@ import type { JobPlace, Poll, Polled } from './worker-loop.ts';
 
 /** A job whose key and value are not decoded yet. */
 export interface LeasedJob extends JobPlace {
+  readonly queue: string;
   readonly key: Uint8Array | undefined;
   readonly value: Uint8Array | undefined;
   readonly headers: readonly RecordHeader[];
@@ -99,7 +100,7 @@ export class PollCalls {
       send: (mayWait) => this.#send(mayWait ? poll : { ...poll, maxWaitMs: 0 }),
       encode: () => ({ case: 'pollJobs', value: this.#encode(poll) }),
       decode: ({ response, atMs }) => this.#accept(decode(response, queue), atMs, false),
-      isEmpty: ({ jobs, cancelled = [] }) => jobs.length + cancelled.length === 0,
+      isEmpty: ({ jobs, cancelled = [], readyCount = 0 }) => jobs.length + cancelled.length + readyCount === 0,
     });
   }
 
@@ -155,7 +156,7 @@ export class PollCalls {
     }
   }
 
-  #encode({ requestId, reports, maxJobs, maxWaitMs, stopsWaiting, mayLinger }: Poll): Uint8Array {
+  #encode({ requestId, reports, maxJobs, maxWaitMs, stopsWaiting, mayLinger, watches }: Poll): Uint8Array {
     const { clientId, queue } = this.#options;
     const request = create(PollJobsRequestSchema, {
       clientId,
@@ -195,6 +196,7 @@ export class PollCalls {
       ...(maxWaitMs > 0 && { maxWait: toDuration(maxWaitMs) }),
       lingerMs: mayLinger ? lingerMs : 0,
       stopWaiting: stopsWaiting,
+      watch: watches === true,
       sendsHeartbeats: this.#sendsHeartbeats,
     });
     return toBinary(PollJobsRequestSchema, request);
@@ -210,6 +212,7 @@ function decode(bytes: Uint8Array, queue: string): Decoded {
     : undefined;
   return {
     jobs: jobs.map(({ partition, offset, record, attempt, addTime, error }) => ({
+      queue,
       partition,
       offset: toOffset(offset),
       key: record?.key,
@@ -227,6 +230,7 @@ function decode(bytes: Uint8Array, queue: string): Decoded {
     leaseMs: lease === undefined ? 0 : durationMs(lease),
     heartbeatMs: heartbeatInterval && durationMs(heartbeatInterval),
     allowsPrefetch: response.allowsPrefetch,
+    readyCount: response.readyJobs,
     coordinatorId: response.coordinatorId,
     waitedMs: response.waited === undefined ? 0 : durationMs(response.waited),
     refusedReports,

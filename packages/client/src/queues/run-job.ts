@@ -76,15 +76,16 @@ const optionHeaders = new Set([
 ]);
 
 export function jobRunner(
-  { queue, serdes, handler }: Task,
+  { serdes, handler }: Task,
   { clock, timers, random, tracing }: ClientPorts,
   { timeoutMs, jitter, events, onError }: RunOptions,
   writer: JobWriter,
 ): WorkerPorts<LeasedJob>['run'] {
   const traced = tracing?.handler((_record, job: Job<unknown, unknown>) => handler(job));
-  const warn = ({ partition, offset }: LeasedJob, text: string, cause?: unknown): void =>
+  const warn = ({ queue, partition, offset }: LeasedJob, text: string, cause?: unknown): void =>
     onError(new DomainError('INVALID_REQUEST', `job ${partition}:${offset} of queue ${queue} ${text}`, { cause }));
   return async (leased, abort, report, store, assertHeld) => {
+    const { queue } = leased;
     const updateProgress = async (value: unknown): Promise<void> => {
       try {
         await report(progressOf(value));
@@ -223,6 +224,7 @@ class DecodedJob implements RunningJob<unknown, unknown, unknown> {
   readonly attempt: number;
   readonly addedAtMs: number;
   readonly lastError: string | undefined;
+  readonly #queue: string;
   readonly #run: number | undefined;
   readonly #abort: LazyAbortController;
   readonly #updateProgress: RunningJob['updateProgress'];
@@ -249,6 +251,7 @@ class DecodedJob implements RunningJob<unknown, unknown, unknown> {
     this.attempt = job.attempt;
     this.addedAtMs = job.addedAtMs;
     this.lastError = job.error === '' ? undefined : job.error;
+    this.#queue = job.queue;
     this.#run = job.run;
     this.#abort = abort;
     this.#updateProgress = updateProgress;
@@ -273,6 +276,10 @@ class DecodedJob implements RunningJob<unknown, unknown, unknown> {
 
   get write(): RunWrites['write'] {
     return this.#write;
+  }
+
+  get queue(): string {
+    return this.#queue;
   }
 
   get run(): number | undefined {

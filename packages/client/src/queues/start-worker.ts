@@ -8,7 +8,7 @@ import { type LeasedJob, PollCalls } from './poll-calls.ts';
 import { jobRunner, type Task } from './run-job.ts';
 import { WorkerLoop, type WorkerPorts } from './worker-loop.ts';
 
-type WorkerSettings = Parameters<typeof jobRunner>[2] & {
+export type WorkerSettings = Parameters<typeof jobRunner>[2] & {
   readonly concurrency: number;
   readonly prefetch: number;
   readonly producerClass: typeof Producer;
@@ -34,13 +34,17 @@ export function startWorker(task: Task, settings: WorkerSettings, deps: Producer
     later,
     poll: (request) => calls.poll(request),
     run: jobRunner(task, ports, settings, writer),
-    onLost(job, why) {
-      if (why === 'cancelled') return new DomainError('CANCELLED', 'the job was cancelled');
-      const error = new LeaseLostError(queue, job, lossTexts[why]);
-      onError(error);
-      return error;
-    },
+    onLost: lossReporter(onError),
     onEnd,
   };
   return new WorkerLoop(concurrency, workerPorts, prefetch);
+}
+
+export function lossReporter(onError: WorkerSettings['onError']): WorkerPorts<LeasedJob>['onLost'] {
+  return (job, why) => {
+    if (why === 'cancelled') return new DomainError('CANCELLED', 'the job was cancelled');
+    const error = new LeaseLostError(job.queue, job, lossTexts[why]);
+    onError(error);
+    return error;
+  };
 }

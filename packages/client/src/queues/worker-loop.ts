@@ -56,6 +56,8 @@ export interface Poll {
   readonly mayLinger?: boolean;
   /** Consulted before each try. If it is false, the try must only fetch what earlier ones have leased. */
   readonly mayLease?: () => boolean;
+  /** Requests `readyCount`. Without `maxJobs`, the request waits until that is above 0. */
+  readonly watches?: boolean;
 }
 
 export interface Polled<Job> {
@@ -64,6 +66,8 @@ export interface Polled<Job> {
   /** If set, the longest that the worker may go without a request while it runs jobs. */
   readonly heartbeatMs?: number | undefined;
   readonly allowsPrefetch?: boolean;
+  /** With `watches`: about how many more jobs could start. A coordinator before release 0.8.0 omits it. */
+  readonly readyCount?: number | undefined;
   /** Indexes into the request's reports. */
   readonly refusedReports: readonly number[];
   readonly deadReports?: readonly number[];
@@ -95,6 +99,8 @@ export interface WorkerPorts<Job> {
   ): Promise<Outcome>;
   /** Announces a lost lease, and returns the reason for the job's signal. */
   onLost(job: Job, why: Loss): unknown;
+  /** Called when a job no longer needs its slot, whether or not it has run. Its last report follows in the next step. */
+  onFinished?(job: Job): void;
   /** Called once: without an error when `stop` has finished, and otherwise with the reason. */
   onEnd(error?: DomainError): void;
 }
@@ -509,6 +515,7 @@ export class WorkerLoop<Job extends JobPlace> {
       this.#releaseUnstarted();
     }
     this.#schedule();
+    this.#ports.onFinished?.(lease.job);
   }
 
   /** A running job keeps its slot until its handler returns or, if cancelled, until its lease ends. */

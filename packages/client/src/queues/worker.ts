@@ -15,6 +15,7 @@ import { sharedAbortController } from '../rpc/signals.ts';
 import { queueSetting } from './job-options.ts';
 import { type QueueCode, queuePart } from './on-demand.ts';
 import type { LeasedJob } from './poll-calls.ts';
+import type { PrefixTask } from './prefix/start-prefix-worker.ts';
 import type { Task, WorkerEvents } from './run-job.ts';
 import type { WorkerLoop } from './worker-loop.ts';
 
@@ -76,7 +77,7 @@ const workSettings: CheckSettings = {
  */
 const releaseMs = 1_000;
 
-/** Leases jobs from a queue and runs them. Create one with `queue.work()`. */
+/** Leases jobs and runs them. Create one with `queue.work()`, or with `client.work()` for all queues with a prefix. */
 export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
   /**
    * Resolves when the worker has been closed or aborted. It rejects if the worker cannot continue, for example with
@@ -95,7 +96,7 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
   /** Set once the worker has been cut short, which is not a failure of the worker. */
   #interruption: DomainError | undefined;
 
-  constructor(task: Task, options: WorkOptions, deps: WorkerDeps) {
+  constructor(task: Task | PrefixTask, options: WorkOptions, deps: WorkerDeps) {
     const checked = checkOptions(deps, 'work()', options, workRules, workSettings);
     const { concurrency = 1, prefetch = 0, closeTimeoutMs = 30_000, jitter = 0, signal, onError = warn } = checked;
     const timeoutMs = checked.timeoutMs ? Math.min(checked.timeoutMs, timerMsMax) : undefined;
@@ -118,7 +119,7 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
       report(error);
       done.reject(error);
     };
-    const start = ({ startWorker }: QueueCode): void => {
+    const start = (code: QueueCode): void => {
       if (ending.signal.aborted) return;
       const settings = {
         concurrency: this.#concurrency,
@@ -128,8 +129,11 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
         events: this.#events,
         producerClass: Producer,
         signal: ending.signal,
+        onError: report,
+        onEnd,
       };
-      this.#loop = startWorker(task, { ...settings, onError: report, onEnd }, deps);
+      this.#loop =
+        'source' in task ? code.startPrefixWorker(task, settings, deps) : code.startWorker(task, settings, deps);
     };
     // Until its code has loaded, the worker holds no jobs and can end at once.
     this.#loop = {
@@ -140,7 +144,7 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
       end: onEnd,
     };
     const code = deps.parts.loaded(queuePart);
-    if (code === undefined) deps.parts.loadWhenOnline(queuePart, ending.signal).then(start, onEnd);
+    if (code === undefined) deps.parts.loadWhenOnline(queuePart, ending.signal).then(start).catch(onEnd);
     else start(code);
     if (signal !== undefined) this.#follow(signal);
   }
