@@ -13,6 +13,7 @@ import { peakMb } from './processes.ts';
 import { quantile } from './statistics.ts';
 import type { Suite } from './suite.ts';
 import { startSingleNode } from './targets/single-node.ts';
+import { tenants } from './tenants.ts';
 
 type Node = Awaited<ReturnType<typeof startSingleNode>>;
 
@@ -163,6 +164,7 @@ export const queuesSuite: Suite = {
     onCluster(startSingleNode, parked),
     onCluster(startSingleNode, idleQueues),
     onCluster(startSingleNode, overdueJobs),
+    onCluster(startSingleNode, tenants),
   ],
 };
 
