@@ -52,6 +52,8 @@ export const searchTerms: Readonly<Record<string, string>> = {
   'using/queues#failures': 'retry with exponential backoff, max attempts, failed jobs, dead letter queue, do not retry',
   'using/queues#rate-limits':
     'throttle jobs per second, API 429, global concurrency, limit jobs that run at the same time',
+  'using/queues#fairness-between-tenants':
+    'multi-tenant, noisy neighbor, fair queue, round robin, a queue per customer',
   'using/queues#schedules': 'cron, repeatable, recurring, interval, time zone',
   'using/queues#following-a-job':
     'job status by ID, progress, return value, wait until finished, cancel or remove a job',

@@ -78,6 +78,17 @@ test('the queue guide works as written', needsBash, async () => {
   await caller.close();
   assert.partialDeepStrictEqual((await queues.describe('webhooks')).settings.rateLimit, { max: 10, perMs: 1000 });
 
+  // Fairness between tenants.
+  const exported = [];
+  await guide.js('queuePrefix', { client, codec, runExport: (queue, value) => exported.push(`${queue} ${value}`) });
+  await using _exporter = guide.value('worker');
+  await guide.js('addExport');
+  const addExport = guide.value('addExport');
+  await Promise.all([addExport('acme', 1), addExport('acme', 2), addExport('zeta', 3)]);
+  await addExport('acme', 4);
+  await waitFor('the exports', () => exported.length === 4);
+  assert.deepEqual(exported.sort(), ['exports.acme 1', 'exports.acme 2', 'exports.acme 4', 'exports.zeta 3']);
+
   await guide.js('emails.schedule(');
   assert.match(guide.logged.at(-1), /digest.*probe/s);
   assert.partialDeepStrictEqual(await emails.schedules(), [{ id: 'digest' }]);
