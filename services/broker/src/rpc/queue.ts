@@ -199,7 +199,7 @@ function pollCall(context: RpcContext): RawCall {
 
 async function poll(context: RpcContext, request: PollJobsRequest, waiting: Waiting): Promise<WaitResult> {
   const { queues, listener, image, metrics, clock, localId, config } = context;
-  const { queue, workerId, requestId, maxJobs, stopWaiting: stopsWaiting } = request;
+  const { queue, workerId, requestId, maxJobs, stopWaiting: stopsWaiting, watch: watches } = request;
   const { features } = image.cluster;
   const reports = reportsFromProto(
     request,
@@ -212,7 +212,7 @@ async function poll(context: RpcContext, request: PollJobsRequest, waiting: Wait
   const arrivedAtMs = clock.monotonicMs();
   let leasedAtMs = arrivedAtMs;
   const polled = await runner.poll(
-    { workerId, requestId, reports, maxJobs, maxWaitMs: waiting.maxWaitMs(), lingerMs, stopsWaiting },
+    { workerId, requestId, reports, maxJobs, maxWaitMs: waiting.maxWaitMs(), lingerMs, stopsWaiting, watches },
     {
       signals: waiting.signals,
       isAllowed: () => waiting.rights.allows('READ', 'topic', queue),
