@@ -652,8 +652,7 @@ export const PollJobsResponseField = {
   waited: 14 as Field<14, 'bytes'>,
   run: 15 as Field<15, 'varint'>,
   streamTopic: 16 as Field<16, 'bytes'>,
-  queueTopicId: 17 as Field<17, 'bytes'>,
-  readyJobs: 18 as Field<18, 'varint'>,
+  readyJobs: 17 as Field<17, 'varint'>,
 } as const;
 
 /** rustmq.client.ProduceBatchRequest */

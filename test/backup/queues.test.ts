@@ -5,6 +5,7 @@ import { globSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { type Client, codec, NonRetriableError, PostponeError } from '@fleetmq/client/node';
+import { chunksOf } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { restore, startBackedUp, storeDirectory } from './cluster.ts';
 
@@ -110,6 +111,36 @@ test('schedules and results are restored', async () => {
   assert.deepEqual([await copy.schedules(), await copy.result(added)], [[schedule], 1]);
   fleet.clock.advance(3_600_000);
   await waitFor('the scheduled job', async () => (await statesOf(client, 'copy')).length === 1);
+});
+
+test('streamed answers and spilled job IDs are restored', async () => {
+  using store = storeDirectory();
+  const options = { broker: { 'queues.memory-bytes': '1MiB' } };
+  const jobs = Array.from({ length: 20_000 }, (_, n) => ({ value: 'old', jobId: `order-${n}` }));
+  {
+    await using old = await startBackedUp(store.path, options);
+    const { client } = old;
+    await client.admin.createTopic('chunks');
+    await client.admin.queues.create('answers', { streamTopic: 'chunks', keepResultsMs: 86_400_000 });
+    await client.admin.queues.create('orders');
+    await using _answers = client.queue('answers').work((job) => job.write('hello'));
+    await using _orders = client.queue('orders').work(() => undefined, { concurrency: 1_000 });
+    await client.queue('answers').result(await client.queue('answers').add('question', { jobId: 'turn' }));
+    for (const some of chunksOf(jobs, 1_000)) await client.queue('orders').addMany(some);
+    const first = { partition: 0, offset: 0 };
+    await waitFor(
+      'every job',
+      async () => (await client.admin.queues.describe('orders')).throughput?.completed === jobs.length,
+    );
+    await waitFor('a spill', async () => (await client.queue('orders').job(first)) === undefined);
+    await client.admin.backup.sync();
+  }
+  await using fresh = await startBackedUp(store.path, options);
+  const { client } = fresh;
+  await restore(client);
+  assert.equal((await Array.fromAsync(client.queue('answers').stream('turn')))[0].chunk, 'hello');
+  await client.queue('orders').addMany([...jobs.filter((_, n) => n % 50 === 0), { value: 'new', jobId: 'order-new' }]);
+  assert.deepEqual(await drain(client, 'orders'), [['new', 1]]);
 });
 
 test('queues whose states are too large for the plan only together each get their own back', async () => {

@@ -15,15 +15,15 @@ const quiet = { onError() {} };
 async function create(name, { config = {}, ...options } = {}) {
   const topic = `${name}-output`;
   await admin.createTopic(topic, { config });
-  const { topicId } = await admin.queues.create(name, { streamTopic: topic, keepResultsMs: 600_000, attempts: 1 });
+  await admin.queues.create(name, { streamTopic: topic, keepResultsMs: 600_000, attempts: 1 });
   const consumer = () =>
     client.consumer({ topic, from: 'earliest', until: 'end', key: codec.string, value: codec.string });
   const read = () => Array.fromAsync(consumer(), (each) => [each.key, headerText(each, 'fleetmq-chunk'), each.value]);
-  return { queue: client.queue(name, options), topic, topicId, read };
+  return { queue: client.queue(name, options), topic, read };
 }
 
 test('each run has a marker and its chunks in order, which are stored before its outcome', async () => {
-  const { queue, topicId, read } = await create('ordered');
+  const { queue, read } = await create('ordered');
   const tokens = Array.from({ length: 5_000 }, (_, index) => `token ${index}`);
   const jobs = [];
   await using _worker = queue.work((job) => {
@@ -31,7 +31,7 @@ test('each run has a marker and its chunks in order, which are stored before its
     for (const token of [...tokens, '', Buffer.from('bytes')]) void job.write(token);
   });
   await queue.result(await queue.add('question'));
-  const [first, second] = jobs.map(({ run }) => `${topicId}/0:0/${run}`);
+  const [first, second] = jobs.map(({ run, addedAtMs }) => `ordered/0:0@${addedAtMs}/${run}`);
   const chunks = [null, ...tokens, '', 'bytes'].map((value, index) => [second, String(index), value]);
   assert.deepEqual(await read(), [[first, '0', null], ...chunks]);
   void jobs[1].write('ignored');
@@ -51,7 +51,7 @@ test('chunks have their codec, and are erased with the subject of their job', as
 });
 
 for (const [name, chunk, message] of [
-  ['object', {}, /cannot encode the chunk with the chunk option/],
+  ['object', {}, /cannot encode the chunk/],
   ['null', null, /it is null/],
   ['large', 'x'.repeat(5_000), /cannot write to large-output, the stream topic of queue large/],
 ]) {
@@ -69,6 +69,19 @@ for (const [name, chunk, message] of [
     assert.deepEqual(values, name === 'large' ? [null, 'before', 'in flight'] : [null, 'before']);
   });
 }
+
+test('a character that is split between chunks arrives whole, and half of one fails the attempt', async () => {
+  const { queue, read } = await create('split', { value: codec.string });
+  await using _worker = queue.work(({ value, write }) => {
+    for (const unit of 'a😀😀'.split('').slice(0, Number(value))) void write(unit);
+  });
+  await queue.result(await queue.add('5'));
+  assert.deepEqual(
+    (await read()).map(([, , value]) => value),
+    [null, 'a', '', '😀', '', '😀'],
+  );
+  await assert.rejects(queue.result(await queue.add('4')), { state: 'dead', message: /lone surrogate/ });
+});
 
 test('the advice for a missing setting and a missing topic leads to a working queue', async () => {
   await admin.queues.create('bare', { keepResultsMs: 600_000, attempts: 1 });

@@ -10,7 +10,7 @@ import { exportedNames, releases } from './testing/release.ts';
 /** The names for users that the next release adds, by entry point. Freezing that release empties this table. */
 const additions = {
   '@fleetmq/client/formats': ['describeShortenedTimes'],
-  '@fleetmq/client/page': ['DomainError', 'JobError', 'codec', 'connect'],
+  '@fleetmq/client/page': ['DomainError', 'JobError', 'codec', 'connect', 'isDomainError'],
 };
 
 const mayGainNames = (entry) => /^@fleetmq\/(client|testkit|nestjs)(\/|$)/.test(entry);

@@ -62,15 +62,14 @@ export class JobWriter {
   }
 
   async #send(job: LeasedJob, index: number, value: Uint8Array | null): Promise<void> {
-    const { queue } = job;
-    if (job.stream === undefined || job.run === undefined) throw noStreamTopic(queue, job);
-    const { topic, queueTopicId } = job.stream;
+    const { queue, streamTopic: topic } = job;
+    if (topic === undefined || job.run === undefined) throw noStreamTopic(queue, job);
     const headers: RecordHeader[] = [{ key: chunkIndexHeader, value: encodeText(String(index)) }];
     const subject = headerBytes(job, subjectHeader);
     if (subject !== undefined) headers.push({ key: subjectHeader, value: subject });
     try {
       this.#producer ??= this.#createProducer();
-      await this.#producer.send(topic, value, { key: streamKeyOf(queueTopicId, job, job.run), headers });
+      await this.#producer.send(topic, value, { key: streamKeyOf(job, job.run), headers });
     } catch (thrown) {
       throw writeFailure(queue, topic, toClientError(thrown));
     }
@@ -111,6 +110,8 @@ export class RunWrites {
   #nextIndex = 1;
   #hasFailed = false;
   #isEnded = false;
+  /** The first half of a character that the last chunk has split. UTF-8 cannot hold it, so it becomes part of the next one. */
+  #half = '';
 
   constructor(ports: RunPorts) {
     this.#ports = ports;
@@ -129,6 +130,27 @@ export class RunWrites {
       refused.catch(() => undefined);
       return refused;
     }
+    if (typeof chunk !== 'string') {
+      this.#endText();
+      return this.#append(chunk);
+    }
+    const text = this.#half + chunk;
+    this.#half = /[\ud800-\udbff]/.test(text.slice(-1)) ? text.slice(-1) : '';
+    return this.#append(text.slice(0, text.length - this.#half.length));
+  }
+
+  end(): void {
+    this.#endText();
+    this.#isEnded = true;
+  }
+
+  /** Half of a character must fail the run, and not be dropped. */
+  #endText(): void {
+    if (this.#half !== '') void this.#append(this.#half);
+    this.#half = '';
+  }
+
+  #append(chunk: unknown): Promise<void> {
     if (this.#hasFailed) return this.#written;
     try {
       this.#follow(this.#ports.send(this.#nextIndex++, this.#ports.encode(chunk)));
@@ -137,10 +159,6 @@ export class RunWrites {
       this.#follow(Promise.reject(error));
     }
     return this.#written;
-  }
-
-  end(): void {
-    this.#isEnded = true;
   }
 
   #follow(sent: Promise<void>): void {
@@ -162,7 +180,7 @@ function encodeChunk(serde: Serde<unknown>, chunk: unknown): Uint8Array {
     if (!isBytes(bytes)) throw new Error('the codec did not return bytes');
     return bytes;
   } catch (cause) {
-    const text = `job.write() cannot encode the chunk with the chunk option of client.queue(): ${describeThrown(cause)}`;
+    const text = `job.write() cannot encode the chunk: ${describeThrown(cause)}`;
     throw new DomainError('INVALID_REQUEST', text, { cause });
   }
 }

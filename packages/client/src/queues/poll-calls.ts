@@ -23,7 +23,7 @@ export interface LeasedJob extends JobPlace {
   readonly attempt: number;
   readonly run: number | undefined;
   /** Present if the queue has a stream topic. */
-  readonly stream: { readonly topic: string; readonly queueTopicId: string } | undefined;
+  readonly streamTopic: string | undefined;
   readonly addedAtMs: number;
   readonly error: string;
   readonly keepsResult: boolean;
@@ -207,9 +207,6 @@ function decode(bytes: Uint8Array, queue: string): Decoded {
   const response = checkBody(fromBinary(PollJobsResponseSchema, bytes), `queue ${queue}`);
   const { jobs, lease, refusedReports, deadReports, cancelledJobs, keepsResults, hasLongDelays, heartbeatInterval } =
     response;
-  const stream = response.streamTopic
-    ? { topic: response.streamTopic, queueTopicId: response.queueTopicId }
-    : undefined;
   return {
     jobs: jobs.map(({ partition, offset, record, attempt, addTime, error }) => ({
       queue,
@@ -220,7 +217,7 @@ function decode(bytes: Uint8Array, queue: string): Decoded {
       headers: record?.headers.map(({ key, value }) => ({ key, value })) ?? [],
       attempt,
       run: Number(response.run) || undefined,
-      stream,
+      streamTopic: response.streamTopic || undefined,
       addedAtMs: addTime === undefined ? 0 : durationMs(addTime),
       error,
       keepsResult: keepsResults,

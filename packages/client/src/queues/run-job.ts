@@ -107,7 +107,7 @@ export function jobRunner(
       warn(leased, `is dead: ${message}`, cause);
       return { outcome: 'rejected', error: boundText(message) };
     }
-    if (leased.stream !== undefined) writes = writer.start(leased, assertHeld);
+    if (leased.streamTopic !== undefined) writes = writer.start(leased, assertHeld);
     if (events.hasListeners('active')) events.emit('active', job).catch(onError);
     const timeout = timeoutMs === undefined ? undefined : startTimeout(timeoutMs, timers, abort);
     const fail = (thrown: unknown): Outcome => {

@@ -61,7 +61,7 @@ export interface JobView<Position extends JobPosition = Job>
 export interface Polled {
   readonly jobs: readonly JobView[];
   readonly run?: number;
-  readonly stream?: { readonly topic: string; readonly queueTopicId: string } | undefined;
+  readonly streamTopic?: string | undefined;
   readonly leaseMs: number;
   readonly refusedReports: readonly number[];
   readonly deadReports: readonly number[];
@@ -266,10 +266,7 @@ export function pollResponse(polled: Polled, { heartbeatMs = 0, coordinatorId = 
     writer.varint(fieldTag(PollJobsResponseField.readyJobs, wireVarint)).varint(polled.readyCount);
   if (jobs.length === 0) return writer.finish();
   writer.varintField(PollJobsResponseField.run, polled.run ?? 0);
-  if (polled.stream !== undefined) {
-    writeText(writer, PollJobsResponseField.streamTopic, polled.stream.topic);
-    writeText(writer, PollJobsResponseField.queueTopicId, polled.stream.queueTopicId);
-  }
+  writeText(writer, PollJobsResponseField.streamTopic, polled.streamTopic ?? '');
   return writer.finish();
 }
 

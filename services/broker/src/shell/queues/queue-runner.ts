@@ -348,7 +348,7 @@ export class QueueRunner implements Disposable {
     return {
       jobs,
       run,
-      stream: streamTopic === undefined ? undefined : { topic: streamTopic, queueTopicId: this.#topic.topicId },
+      streamTopic,
       leaseMs,
       refusedReports,
       deadReports,

@@ -104,7 +104,7 @@ export class WorkCall {
     };
     const response = await askCoordinator(this.#deps, QueueService.method.pollJobs, request, this.#context);
     this.#leaseMs = durationFromProto(response.lease, 'lease') ?? 0;
-    if (response.jobs.length > 0) this.#leasing = response;
+    if (response.jobs.length > 0) this.#leasing = { ...response, queue: this.#params.queue };
     const cancelled = new Set(response.cancelledJobs.map(refOf));
     for (const index of response.refusedReports) {
       const report = reports[index] as Report;

@@ -3,6 +3,8 @@
  *
  * A worker reports a job's outcome only after its chunks are stored, so reading to the topic's end after that gets them all.
  */
+
+import { timestampMs } from '@bufbuild/protobuf/wkt';
 import type { Job } from '@fleetmq/gen/client/queue';
 import { effectiveQueueConfig, type TopicImage } from '@fleetmq/metadata';
 import { DomainError, topicReplaced, whenAborted } from '@fleetmq/shared';
@@ -30,12 +32,12 @@ export class ChunkReader {
   #offsets: number[] = [];
   #sentCursor = '';
 
-  constructor(call: FeedCall, queue: TopicImage, { partition, offset }: Job, order: ChunkOrder) {
+  constructor(call: FeedCall, queue: TopicImage, { partition, offset, addTime }: Job, order: ChunkOrder) {
     this.#call = call;
     this.#queue = queue;
     this.#job = { partition, offset: Number(offset) };
     this.#order = order;
-    this.#prefix = streamPrefixOf(queue.topicId, this.#job);
+    this.#prefix = streamPrefixOf({ ...this.#job, queue: queue.name, addedAtMs: addTime ? timestampMs(addTime) : 0 });
   }
 
   /** Yields the chunks until the job has ended, and returns the result of `awaitEnd`. */

@@ -34,7 +34,7 @@ export interface WorkParams extends Pick<WorkRequest, 'queue' | 'extend' | 'leav
 export interface Worked {
   readonly jobs: readonly Job[];
   /** What the jobs share. */
-  readonly leasing?: Pick<PollJobsResponse, 'run' | 'streamTopic' | 'queueTopicId'> | undefined;
+  readonly leasing?: (Pick<PollJobsResponse, 'run' | 'streamTopic'> & { readonly queue: string }) | undefined;
   readonly cursor: WorkCursor | undefined;
   readonly leaseMs: number;
   readonly lost: readonly { readonly ref: string; readonly cancelled: boolean }[];
@@ -172,10 +172,8 @@ function writeJob(writer: WireWriter, job: Job, leasing: Worked['leasing'], asTe
   writer.varintField(WorkJobField.run, run);
   if (leasing?.streamTopic) {
     writer.textField(WorkJobField.streamTopic, leasing.streamTopic);
-    writer.textField(
-      WorkJobField.streamKey,
-      streamKeyOf(leasing.queueTopicId, { partition, offset: message.offset }, run),
-    );
+    const streamed = { queue: leasing.queue, partition, offset: message.offset, addedAtMs: message.timestampMs };
+    writer.textField(WorkJobField.streamKey, streamKeyOf(streamed, run));
   }
   writer.varintField(WorkJobField.attempt, job.attempt).textField(WorkJobField.lastError, job.error).endMessage(start);
 }
