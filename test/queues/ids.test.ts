@@ -13,6 +13,11 @@ const start = () =>
     settings: { broker: { 'queues.memory-bytes': '1MiB', 'groups.partitions': 1 } },
   });
 
+async function restart(fleet) {
+  await fleet.broker(1).kill();
+  await fleet.broker(1).start();
+}
+
 /** Runs `count` jobs with the IDs `order-N`, and returns the worker and how often each ID has run. */
 async function run(queue, count) {
   const runs = new Map();
@@ -36,8 +41,8 @@ test('IDs that would fill the memory twice are all recognized, also after a rest
   await using work = await run(queue, 100_000);
   const add = async (jobId, options) =>
     (await queue.add('again', { jobId, checkDuplicate: true, ...options })).isDuplicate;
-  for (const restart of [() => undefined, () => fleet.broker(1).restart()]) {
-    await restart();
+  for (const restarts of [false, true]) {
+    if (restarts) await restart(fleet);
     for (const n of [0, 1, 31_000, 64_000, 99_999]) assert.equal(await add(`order-${n}`), true, `order-${n}`);
     assert.equal((await queue.job('order-2')).state, 'completed');
     assert.equal((await queues.describe('payments')).keptIdsMs, undefined);
@@ -59,7 +64,7 @@ test('results that are dropped early are reported, also after a restart, until t
   await client.admin.queues.create('reports', { keepResultsMs: 3_600_000 });
   await using _work = await run(client.queue('reports'), 30_000);
   await client.admin.queues.describe('reports');
-  await fleet.broker(1).restart();
+  await restart(fleet);
   assert.ok((await client.admin.queues.describe('reports')).keptResultsMs < 3_600_000);
   const { subject, message, unhealthy } = await raised(client, 'QUEUE_FORGETS_EARLY');
   assert.deepEqual([subject, unhealthy], ['queue reports', true]);

@@ -1,5 +1,6 @@
 // The few globals that Node and browsers share and that pure code may use.
 interface TextEncoder {
+  encodeInto(text: string, target: Uint8Array): { read: number; written: number };
   encode(text?: string): Uint8Array<ArrayBuffer>;
 }
 declare const TextEncoder: { new (): TextEncoder };

@@ -21,6 +21,15 @@ export interface IdHash {
   readonly second: number;
 }
 
+const utf8 = new TextEncoder();
+const scratch = new Uint8Array(1_024);
+
+/** Returns an ID in UTF-8, which is valid until the next call. Allocating it would cost more than the rest of a lookup. */
+export function bytesOfId(id: string): Uint8Array {
+  const { read, written } = utf8.encodeInto(id, scratch);
+  return read === id.length ? scratch.subarray(0, written) : utf8.encode(id);
+}
+
 export function hashOf(id: Uint8Array): IdHash {
   let first = 0x811c_9dc5;
   let second = 0x9747_b28c;
@@ -54,8 +63,8 @@ export function* idsOf(entries: Uint8Array): Generator<Uint8Array, void> {
 }
 
 /** Returns a finished job that has only the fields of the ID's entry. */
-export function findEntry(entries: Uint8Array, id: string, bytes: Uint8Array): Job | undefined {
-  const reader = seek(entries, bytes)?.reader;
+export function findEntry(entries: Uint8Array, id: string): Job | undefined {
+  const reader = seek(entries, bytesOfId(id))?.reader;
   if (reader === undefined) return undefined;
   const partition = reader.varint();
   const offset = reader.varint();

@@ -11,7 +11,7 @@ import { assert, type WireReader } from '@fleetmq/shared';
 import { partNameOf } from './change-codec.ts';
 import { EvictedIds } from './evicted-ids.ts';
 import { type PageSummary, stateIn } from './evicted-page.ts';
-import { type ReplayedIds } from './id-segment.ts';
+import type { ReplayedIds } from './id-segment.ts';
 import { LoadedPages } from './loaded-pages.ts';
 import {
   changeOf,

@@ -3,7 +3,7 @@
  * never runs unloaded, never waits and never starts over. TigerBeetle prefetches before it commits in the same way.
  *
  * What has been loaded can reveal a further need, as a duplicate's result names its original. The caller therefore loads and tries again
- * until nothing is missing. What a step returns may be evicted as soon as the caller waits, so use it in `map`.
+ * until nothing is missing. What a step returns may be evicted as soon as the caller waits, so use it in `andThen`.
  */
 export class Operation<Result> {
   /** Returns the slots of the state log that must be loaded first. */
@@ -23,7 +23,7 @@ export class Operation<Result> {
   }
 
   /** Continues the step with its result. */
-  map<Next>(next: (result: Result) => Next): Operation<Next> {
+  andThen<Next>(next: (result: Result) => Next): Operation<Next> {
     return new Operation(this.missing, () => next(this.#step()));
   }
 

@@ -11,9 +11,9 @@ import type { Paging } from './paging.ts';
 import type { Expiry } from './removal.ts';
 import type { Results } from './results.ts';
 import type { SameTimes } from './same-times.ts';
-import { type SpilledIds } from './spilled-ids.ts';
+import type { SpilledIds } from './spilled-ids.ts';
 import type { UpdatedValues } from './updated-values.ts';
-import { type Job, type QueueLimits, type QueueMoment } from './values.ts';
+import type { Job, QueueLimits, QueueMoment } from './values.ts';
 
 /** The parts of a queue that hold its jobs and results. */
 export interface QueueState {

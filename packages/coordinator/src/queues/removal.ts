@@ -2,12 +2,12 @@
 import type { Heap } from './heap.ts';
 import type { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
-import { type Losses } from './losses.ts';
+import type { Losses } from './losses.ts';
 import { rememberedBytesMax } from './memory.ts';
 import { pageOffsets } from './record-codec.ts';
 import { removeJob } from './removed-ids.ts';
 import { noticeMs } from './results.ts';
-import { type SpilledIds } from './spilled-ids.ts';
+import type { SpilledIds } from './spilled-ids.ts';
 import { hasUnfinished, jobStatesOf, jobsOf, type TablePage } from './table-page.ts';
 import {
   type Entry,

@@ -7,7 +7,7 @@
  */
 import { assert } from '@fleetmq/shared';
 import type { JobTable } from './job-table.ts';
-import { type Losses } from './losses.ts';
+import type { Losses } from './losses.ts';
 import { evictedResultsBytesMax, keptShare, resultsBytesMax } from './memory.ts';
 import { attachmentKind, openAttachment } from './record-codec.ts';
 import {

@@ -1,6 +1,6 @@
 /** Collects the IDs of a new segment, in the blocks that they will be stored in. */
 import { WireWriter } from '@fleetmq/shared';
-import { blockIndexOf, hashOf, withoutEntry, writeEntry } from './id-block.ts';
+import { blockIndexOf, bytesOfId, hashOf, withoutEntry, writeEntry } from './id-block.ts';
 import type { Job } from './values.ts';
 
 /** An entry with a UUID. */
@@ -11,7 +11,6 @@ const blockBytes = 16_384;
 const slack = 1.25;
 /** IDs that were chosen to share a block must not make it too large for a record. */
 const blockBytesMax = 131_072;
-const utf8 = new TextEncoder();
 
 export class SegmentBuilder {
   idCount = 0;
@@ -36,7 +35,7 @@ export class SegmentBuilder {
 
   add(job: Job): void {
     const { partition, offset, dueMs } = job;
-    const id = utf8.encode(job.id);
+    const id = bytesOfId(job.id);
     const block = this.blocks[blockIndexOf(hashOf(id), this.blocks.length)] as WireWriter;
     const before = block.length;
     writeEntry(block, id, job);

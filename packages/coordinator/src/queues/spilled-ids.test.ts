@@ -52,7 +52,7 @@ test('in any history, a queue that spills its IDs drops exactly the jobs that on
   const property = fc.property(history, fc.constantFrom(0, 30_000), (steps, loadedBytes) => {
     const settings = { deduplicationMs: 5_000 };
     const [plain, here] = [spilling(settings), spilling(settings, { loadedBytes })];
-    let spill;
+    let spill: Iterator<unknown> | undefined;
     const apply = (each, { kind, numbers }) => {
       const [first] = numbers;
       const optionsOf = (n) => ({

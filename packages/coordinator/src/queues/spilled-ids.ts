@@ -5,7 +5,7 @@
  * Segments are never merged, because they expire whole, in about the order in which they were written.
  */
 import { assert } from '@fleetmq/shared';
-import { blockIndexOf, decodeIdBlock, encodeIdBlock, findEntry, hashOf, withoutEntry } from './id-block.ts';
+import { blockIndexOf, bytesOfId, decodeIdBlock, encodeIdBlock, findEntry, hashOf, withoutEntry } from './id-block.ts';
 import { probesOf } from './id-filter.ts';
 import { decodeSegmentHead, encodeSegmentHead, IdSegment, type SegmentHead } from './id-segment.ts';
 import type { JobTable } from './job-table.ts';
@@ -23,7 +23,6 @@ interface Candidate {
 
 /** Blocks are rarely needed twice, so they are evicted beyond this many. */
 const loadedMax = 8;
-const utf8 = new TextEncoder();
 
 export class SpilledIds {
   /** The spill that is in progress. Whatever outdates its work resets this. */
@@ -77,30 +76,32 @@ export class SpilledIds {
 
   /** Returns the slots that `find` and `delete` need. */
   missing(id: string): number[] {
-    return this.#candidatesOf(id).flatMap(({ slot }) => (this.#loaded.has(slot) ? [] : slot));
+    return this.#candidatesOf(id)
+      .map(({ slot }) => slot)
+      .filter((slot) => !this.#loaded.has(slot));
   }
 
   /** Returns the last job that finished with this ID. It is in no page, and may have expired. */
   find(id: string): Job | undefined {
     let last: Job | undefined;
     for (const { segment, slot } of this.#candidatesOf(id)) {
-      const job = findEntry(this.#entriesAt(slot), id, utf8.encode(id));
+      const job = findEntry(this.#entriesAt(slot), id);
       if (job !== undefined && segment.covers(job) && job.dueMs >= (last?.dueMs ?? 0)) last = job;
     }
     return last;
   }
 
   delete(id: string): void {
-    this.builder?.delete(utf8.encode(id));
+    this.builder?.delete(bytesOfId(id));
     for (const { segment, index, slot } of this.#candidatesOf(id)) {
-      const others = withoutEntry(this.#entriesAt(slot), utf8.encode(id));
+      const others = withoutEntry(this.#entriesAt(slot), bytesOfId(id));
       if (others !== undefined) this.#storeBlock(segment, index, slot, others.finish());
     }
   }
 
   /** Call this when a new job takes an expired ID. Its stored entry can stay, but a segment must not get two. */
   onExpired(id: string): void {
-    this.builder?.delete(utf8.encode(id));
+    this.builder?.delete(bytesOfId(id));
   }
 
   /** Frees the IDs of a partition's jobs below this offset. */
@@ -180,7 +181,7 @@ export class SpilledIds {
   #candidatesOf(id: string): readonly Candidate[] {
     if (this.#segments.length === 0 || id === '') return [];
     if (this.#lastLookup?.id === id) return this.#lastLookup.candidates;
-    const hash = hashOf(utf8.encode(id));
+    const hash = hashOf(bytesOfId(id));
     const probes = probesOf(hash);
     const candidates: Candidate[] = [];
     for (const segment of this.#segments) {

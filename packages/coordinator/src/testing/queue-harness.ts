@@ -72,7 +72,7 @@ export class Harness {
   /** Loads what the operation is missing, and returns its result. */
   run(operation) {
     const results = [];
-    const noting = operation.map((result) => results.push(result));
+    const noting = operation.andThen((result) => results.push(result));
     for (let [slot] = noting.attempt(); slot !== undefined; [slot] = noting.attempt()) this.load(slot);
     return results[0];
   }

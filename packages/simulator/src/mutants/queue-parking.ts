@@ -112,7 +112,8 @@ export const queueParkingMutants: readonly FleetMutant[] = [
     apply: () =>
       method(QueueRunner.prototype, 'wake').withArguments((args, { queue }) => {
         const job = queue.schedule.delayed.first;
-        if (queue.suspensions > 0 && job !== undefined && job.standsFor === undefined) queue.discard(job, false);
+        if (queue.suspensions > 0 && job !== undefined && job.standsFor === undefined)
+          (queue as Queue).discard(job, false);
         return args;
       }),
   },

@@ -4,7 +4,7 @@
  */
 
 import type { JobPosition, NewJob, QueueLimits } from '@fleetmq/coordinator';
-import { type MemoryPool, type PoolMember, type SafeQueue } from '@fleetmq/coordinator/internal';
+import type { MemoryPool, PoolMember, SafeQueue } from '@fleetmq/coordinator/internal';
 import { isDomainError, type Logger, Semaphore } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
 import { IdOffsets, idEntryBytes } from '../../domain/id-offsets.ts';

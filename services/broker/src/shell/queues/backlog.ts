@@ -73,7 +73,7 @@ export async function jobWithId(runner: RunningQueue, id: string): Promise<Reado
 
 /** Whether the job repeats one that has been read. */
 function hasOriginal({ queue, pager }: RunningQueue, fields: NewJob): Promise<boolean> {
-  return pager.run(queue.operations.originalOf(fields).map((original) => original !== undefined));
+  return pager.run(queue.operations.originalOf(fields).andThen((original) => original !== undefined));
 }
 
 /** Whether the job at this position was dropped as a duplicate, or will be when it is read. */

@@ -12,7 +12,7 @@ export async function skippedOf(
 ): Promise<JobPosition[]> {
   const skipped: JobPosition[] = [];
   await pager.runEach(positions, (position) =>
-    change(position).map((isChanged) => isChanged || skipped.push(position)),
+    change(position).andThen((isChanged) => isChanged || skipped.push(position)),
   );
   return skipped;
 }
@@ -32,7 +32,7 @@ export async function changeAll(
     for (const page of queue.table.pagesOf(partition, 0, endOffset)) {
       if (!hasStatus(queue, page, statuses)) continue;
       if (isLate()) return count;
-      const changePage = queue.operations.jobsOf(page, statuses).map((jobs) => {
+      const changePage = queue.operations.jobsOf(page, statuses).andThen((jobs) => {
         for (const each of jobs) if (each.job.offset < endOffset && change(each)) count++;
       });
       await pager.run(changePage);

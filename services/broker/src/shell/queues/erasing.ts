@@ -140,7 +140,7 @@ export class ErasureStep {
   async #erase(fields: NewJob): Promise<boolean> {
     const runner = this.#runner;
     const { queue, pager } = runner;
-    const erasure = queue.operations.erasable(fields).map(({ isUnfinished, erase }) => {
+    const erasure = queue.operations.erasable(fields).andThen(({ isUnfinished, erase }) => {
       if (!this.#request.validateOnly) erase(runner.moment());
       if (isUnfinished) this.#count++;
     });
@@ -178,7 +178,7 @@ export class ErasureStep {
     for (const { block, startMs } of starts.sort((left, right) => left.startMs - right.startMs)) {
       await nextSlice(timers);
       const stops = this.#isLate && startMs > cursor.position;
-      const search = queue.operations.results(block).map((loaded) => this.#searchBlock(block, loaded, found));
+      const search = queue.operations.results(block).andThen((loaded) => this.#searchBlock(block, loaded, found));
       if (stops || !(await pager.run(search))) {
         endMs = startMs;
         break;

@@ -44,7 +44,7 @@ export async function getJob(
     return found && fate.kind === 'completed' ? { ...found, id: fate.result?.id ?? '' } : found;
   };
   return await runner.pager.run(
-    runner.queue.operations.lookup(position, runner.moment(), unread?.fields).map(describe),
+    runner.queue.operations.lookup(position, runner.moment(), unread?.fields).andThen(describe),
   );
 }
 
@@ -83,7 +83,7 @@ async function untilEnded(runner: QueueRunner, wait: JobsWait, deadlineMs: numbe
   const subjectOf = (job: JobPosition): JobPosition => originals.get(job) ?? job;
   const isOpen = (job: JobPosition): boolean => isKnownToBeOpen(runner.queue, subjectOf(job));
   const find = (job: JobPosition): Operation<FoundJob | undefined> =>
-    runner.queue.operations.lookup(job, runner.moment()).map((lookup) => {
+    runner.queue.operations.lookup(job, runner.moment()).andThen((lookup) => {
       originals.set(job, lookup.fate.at);
       return endedView(runner, job, lookup);
     });
@@ -134,7 +134,7 @@ export async function endedOf(
   };
   await runner.pager.runEach(
     positions,
-    (position) => find(position).map(collect),
+    (position) => find(position).andThen(collect),
     () => bytes >= jobResponseBytes,
   );
   return ended;

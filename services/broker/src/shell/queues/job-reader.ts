@@ -324,7 +324,7 @@ export class JobReader {
     const add = ({ fields, record }: ReadJob): Operation<void> =>
       queue.operations
         .add(fields, () => wallMs)
-        .map((job) => {
+        .andThen((job) => {
           table.setCursor(partition, fields.offset + 1);
           this.readUpToMs = fields.addedMs;
           if (job !== undefined && caches && runsSoon(job, wallMs)) cache.set(job, record.standaloneBytes.slice());
@@ -418,7 +418,7 @@ export class JobReader {
   async #dropFrom(endOffset: number): Promise<void> {
     const { queue, partition, pager, logger } = this.#options;
     const truncations = this.#truncations;
-    const truncate = queue.operations.drop(partition, endOffset, Number.POSITIVE_INFINITY).map((jobs) => {
+    const truncate = queue.operations.drop(partition, endOffset, Number.POSITIVE_INFINITY).andThen((jobs) => {
       queue.table.setCursor(partition, endOffset);
       queue.results.dropUnread();
       this.#truncations++;

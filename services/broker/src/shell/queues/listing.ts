@@ -76,7 +76,7 @@ export async function listCompleted(
   };
   const blocks = results.index.blocks().filter(({ firstMs }) => start === undefined || firstMs <= start.finishedMs);
   const isTooOld = ({ lastMs }: ResultBlock): boolean => next !== undefined && lastMs < next.finishedMs;
-  await runner.pager.runEach(blocks, (block) => operations.results(block).map(addBlock), isTooOld);
+  await runner.pager.runEach(blocks, (block) => operations.results(block).andThen(addBlock), isTooOld);
   await runner.commit();
   return { jobs: listed.filter((each) => each !== next).map(({ view }) => view), next };
 }
@@ -116,7 +116,7 @@ class PageBuilder {
     for (const page of queue.table.pagesOf(partition, startOffset, endOffset)) {
       if (this.next !== undefined) return;
       if (!hasStatus(queue, page, this.#statuses)) continue;
-      const addPage = queue.operations.jobsOf(page, this.#statuses).map((jobs) => {
+      const addPage = queue.operations.jobsOf(page, this.#statuses).andThen((jobs) => {
         for (const { job } of jobs) {
           if (job.offset >= startOffset && job.offset < endOffset) this.#add({ ...this.#runner.view(job), id: job.id });
         }
@@ -159,7 +159,7 @@ class PageBuilder {
       // A job with an invalid header counts as waiting until it is read.
       this.#add({ ...view, id: fields.id, status: view.status === 'dead' ? 'waiting' : view.status });
     };
-    await runner.pager.run(runner.queue.operations.lookup(fields, runner.moment(), fields).map(add));
+    await runner.pager.run(runner.queue.operations.lookup(fields, runner.moment(), fields).andThen(add));
   }
 
   #add(view: JobView): void {

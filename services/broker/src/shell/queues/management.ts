@@ -1,6 +1,6 @@
 /** What operators do to a queue. Each call sees the jobs that were added before it, and returns only committed state. */
 import { type JobPosition, type NewJob, overviewOf } from '@fleetmq/coordinator';
-import { type LoadedJob } from '@fleetmq/coordinator/internal';
+import type { LoadedJob } from '@fleetmq/coordinator/internal';
 import type { QueueDescription } from '../../wire/queue.ts';
 import { unreadAt } from './backlog.ts';
 import { changeAll, skippedOf } from './bulk-changes.ts';
@@ -112,9 +112,10 @@ async function changeSome(
   const moment = runner.moment();
   const skipped = await skippedOf(runner, positions, (position) => {
     const { operations } = queue;
-    if (action === 'retry') return operations.job(position).map(({ retry }) => retry(moment));
-    if (!cancels) return operations.job(position).map(({ job, remove }) => job?.lease === undefined && remove(moment));
-    return operations.cancellable(position).map(({ job, cancel }) => {
+    if (action === 'retry') return operations.job(position).andThen(({ retry }) => retry(moment));
+    if (!cancels)
+      return operations.job(position).andThen(({ job, remove }) => job?.lease === undefined && remove(moment));
+    return operations.cancellable(position).andThen(({ job, cancel }) => {
       const fields = unread.get(keyOf(position)) ?? job;
       return fields !== undefined && !(skipsRunning && job?.lease !== undefined) && cancel(fields, endOffsets);
     });

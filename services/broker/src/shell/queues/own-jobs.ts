@@ -3,8 +3,8 @@
  * Keys are checked after the last read, in the same step as the state is used. No call waits for a job.
  */
 
-import { type Fate, type JobPosition } from '@fleetmq/coordinator';
-import { type CancellableJob, type Lookup, type Operation } from '@fleetmq/coordinator/internal';
+import type { Fate, JobPosition } from '@fleetmq/coordinator';
+import type { CancellableJob, Lookup, Operation } from '@fleetmq/coordinator/internal';
 import { isDomainError, jobsPerCallMax } from '@fleetmq/shared';
 import { type KeySelection, selectsKey } from '@fleetmq/shared/internal';
 import { grantedPartOf } from '../../domain/job-keys.ts';
@@ -35,7 +35,7 @@ export class OwnJobs {
     await this.#peek([position]);
     const describe = (lookup: Lookup): Promise<FoundJob | undefined> =>
       describeJob(this.#runner, this.#fateOf(position, lookup), this.#peeked.get(nameOf(position)));
-    const found = await this.#runner.pager.run(this.#lookup(position).map(describe));
+    const found = await this.#runner.pager.run(this.#lookup(position).andThen(describe));
     return found && this.#redact(found);
   }
 
@@ -67,7 +67,7 @@ export class OwnJobs {
     await this.#peek(positions);
     const find = (at: JobPosition, lookup: Lookup): FoundJob | undefined =>
       this.#fateOf(at, lookup) ? endedView(runner, at, lookup) : viewOf(runner, { kind: 'unknown', at });
-    const ended = await endedOf(runner, positions, (at) => this.#lookup(at).map((lookup) => find(at, lookup)));
+    const ended = await endedOf(runner, positions, (at) => this.#lookup(at).andThen((lookup) => find(at, lookup)));
     await runner.commit();
     return ended.map((job) => this.#redact(job));
   }
@@ -91,7 +91,7 @@ export class OwnJobs {
       queue.operations
         .cancellable(at)
         .and(this.#lookup(at))
-        .map((loaded) => cancelOwn(at, ...loaded)),
+        .andThen((loaded) => cancelOwn(at, ...loaded)),
     );
     runner.announceCancellations();
     runner.wake();
@@ -124,7 +124,7 @@ export class OwnJobs {
       job ? job.key !== 0 && job.keyText === undefined : fate.kind === 'unread';
     const missing: JobPosition[] = [];
     for (const at of positions) {
-      if (!this.#peeked.has(nameOf(at)) && (await this.#runner.pager.run(this.#lookup(at).map(isMissing))))
+      if (!this.#peeked.has(nameOf(at)) && (await this.#runner.pager.run(this.#lookup(at).andThen(isMissing))))
         missing.push(at);
     }
     for await (const job of peekAt(this.#runner, missing, onePeekBytes)) {
@@ -138,7 +138,7 @@ export class OwnJobs {
   }
 
   #loadAndCheck(position: JobPosition): Promise<boolean> {
-    return this.#runner.pager.run(this.#lookup(position).map(({ keyText }) => this.#owns(position, keyText)));
+    return this.#runner.pager.run(this.#lookup(position).andThen(({ keyText }) => this.#owns(position, keyText)));
   }
 
   #lookup(position: JobPosition): Operation<Lookup> {

@@ -113,7 +113,7 @@ export class Pager implements PoolMember, Disposable {
   /** Loads what the operation is missing, and then runs it once. */
   async run<Result>(operation: Operation<Result>): Promise<Awaited<Result>> {
     const results: Result[] = [];
-    await this.runEach([operation], (each) => each.map((result) => results.push(result)));
+    await this.runEach([operation], (each) => each.andThen((result) => results.push(result)));
     return await (results[0] as Result);
   }
 

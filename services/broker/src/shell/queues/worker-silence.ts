@@ -6,7 +6,7 @@
  * coordinator has been responsive for the length of a lease, however many outages interrupt that time.
  */
 import { type QueueMoment, Suspicions } from '@fleetmq/coordinator';
-import { type SafeQueue } from '@fleetmq/coordinator/internal';
+import type { SafeQueue } from '@fleetmq/coordinator/internal';
 
 /** A queue with running jobs is observed every second, so a shorter gap is normal. */
 const outageMinMs = 1_500;
