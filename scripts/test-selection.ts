@@ -30,6 +30,7 @@ export const extendedTests: readonly string[] = [
   // Long fault and load tests.
   'packages/log/src/{crash,crash-cut,damage,repair,compaction/compaction{,-crash},journal/journal,keys/cost}',
   'packages/simulator',
+  'packages/coordinator/src/queues/memory',
   'services/broker/src/{compaction,full-disk,groups,reset,silence}',
   'test/backup/takeover',
   'test/controllers/membership',
@@ -73,7 +74,7 @@ export const extendedTests: readonly string[] = [
   'test/messages/{access,idle,work-access}',
   'test/metrics/{label-limits,usage}',
   'test/query/{events,query-access}',
-  'test/queues/{admin,control,copies,costs,idle,linger,order,outages,pause,progress,security,writes}',
+  'test/queues/{admin,control,copies,costs,idle,ids,linger,order,outages,pause,progress,security,writes}',
   'test/records/{bad-records,codecs}',
   'test/security/{call-stream,login,oidc,partitions,password-rotation,rotation,trusted-proxies}',
   'test/storage/{journal,maintenance}',

@@ -17,6 +17,8 @@ const idCharacterBytes = 1.5;
 export const typicalJobBytes = 330;
 /** The line of a key that has a due job, with its entry in a map. */
 export const keyLineBytes = 112;
+/** What the jobs that wait for a key add to its line: two heaps. */
+export const blockedLineBytes = 384;
 /** A page without its jobs and its summary. */
 export const pageBytes = 256;
 /** A page's summary without its stand-ins and IDs. */

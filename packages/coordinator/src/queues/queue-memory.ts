@@ -5,7 +5,7 @@
  */
 import type { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
-import { backlogBytesMax, keyLineBytes, pageBytes } from './memory.ts';
+import { backlogBytesMax, pageBytes } from './memory.ts';
 import { type Grant, unlimitedGrant } from './memory-pool.ts';
 import type { Paging } from './paging.ts';
 import type { Expiry } from './removal.ts';
@@ -58,7 +58,7 @@ export class QueueMemory {
   get neededBytes(): number {
     const { table, index, results, values, spilledIds } = this.#queue;
     const jobsBytes = index.unfinishedBytes + index.rememberedBytes + index.progressLength + values.bytes;
-    const indexesBytes = pageBytes * table.pageCount + keyLineBytes * index.schedule.keyCount + this.#sameTimes.bytes;
+    const indexesBytes = pageBytes * table.pageCount + index.schedule.bytes + this.#sameTimes.bytes;
     const bytes = jobsBytes + indexesBytes + results.bytes + spilledIds.bytes + (spilledIds.builder?.bytes ?? 0);
     return Math.max(0, Math.ceil(bytes - this.cachedBytes));
   }

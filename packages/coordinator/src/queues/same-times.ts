@@ -30,6 +30,8 @@ interface Entry extends Intent {
   unshiftedMs: number;
 }
 
+const bucketNameBytes = 64;
+
 export class SameTimes {
   readonly #table: JobTable;
   readonly #entriesMax: number;
@@ -50,7 +52,7 @@ export class SameTimes {
   }
 
   get bytes(): number {
-    return (this.#currentCount + this.#previousCount) * sameTimeBytes;
+    return (this.#currentCount + this.#previousCount) * (sameTimeBytes + bucketNameBytes);
   }
 
   /** Recalls the stored times that this job may depend on, and returns the evicted page at which that has stopped, if any. */

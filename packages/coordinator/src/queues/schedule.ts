@@ -8,6 +8,7 @@
 import { assert } from '@fleetmq/shared';
 import { jobPriorityLevelsMax } from '@fleetmq/shared/internal';
 import { Heap } from './heap.ts';
+import { blockedLineBytes, keyLineBytes } from './memory.ts';
 import {
   isDueEarlier,
   isEarlierSuspect,
@@ -61,6 +62,7 @@ export class Schedule {
   /** The number of overdue stand-ins by rank. */
   readonly #overdueCounts: number[] = new Array(jobPriorityLevelsMax + 1).fill(0);
   #blockedCount = 0;
+  #blockedLineCount = 0;
   readonly #keys = new Map<number, KeyLine>();
   readonly #standInBefore: (job: Entry) => Entry | undefined;
   #wallMs = 0;
@@ -70,9 +72,9 @@ export class Schedule {
     this.#standInBefore = standInBefore;
   }
 
-  /** The number of keys that have a due or started job. */
-  get keyCount(): number {
-    return this.#keys.size;
+  /** The estimated heap of the keys' lines. */
+  get bytes(): number {
+    return keyLineBytes * this.#keys.size + blockedLineBytes * this.#blockedLineCount;
   }
 
   get wallMs(): number {
@@ -185,8 +187,12 @@ export class Schedule {
     job.heap?.remove(job);
     if (line?.front !== job) return;
     const next = line.blocked?.first;
-    if (next === undefined) this.#keys.delete(job.key);
-    else this.#promote(line, next);
+    if (next !== undefined) {
+      this.#promote(line, next);
+      return;
+    }
+    this.#keys.delete(job.key);
+    if (line.blocked !== undefined) this.#blockedLineCount--;
   }
 
   barrierOf(key: number): Barrier | undefined {
@@ -220,7 +226,10 @@ export class Schedule {
   }
 
   #block(line: KeyLine, job: Entry): void {
-    line.blocked ??= new Line(isReadyEarlier);
+    if (line.blocked === undefined) {
+      line.blocked = new Line(isReadyEarlier);
+      this.#blockedLineCount++;
+    }
     line.blocked.push(job);
     this.#blockedCount++;
   }
