@@ -92,8 +92,8 @@ for (const room of rooms) {
   room.set();
   await sleep(5);
 }
-// Each stream is replaced once in this time, as it is every five minutes.
-await measure('present', roomSize, 5 * phaseMs);
+// The gateway replaces each stream after 90 to 120 s, so this has two such cycles.
+await measure('present', roomSize, 210_000);
 for (const room of rooms.filter((_, user) => user % 20 === 0)) {
   stack.use(setInterval(() => room.set('typing', { forMs: 5000 }), 200));
   await sleep(50);
