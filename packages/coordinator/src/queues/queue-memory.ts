@@ -51,15 +51,16 @@ export class QueueMemory {
 
   /** Nothing is evicted below metadata.version 21. */
   get cachedBytes(): number {
-    const { paging, results } = this.#queue;
-    return this.#moment().hasJobUpdates ? paging.bytes + results.index.loadedBytes : 0;
+    const { paging, results, spilledIds } = this.#queue;
+    return this.#moment().hasJobUpdates ? paging.bytes + results.index.loadedBytes + spilledIds.loadedBytes : 0;
   }
 
   get neededBytes(): number {
     const { table, index, results, values, spilledIds } = this.#queue;
     const jobsBytes = index.unfinishedBytes + index.rememberedBytes + index.progressLength + values.bytes;
     const indexesBytes = pageBytes * table.pageCount + index.schedule.bytes + this.#sameTimes.bytes;
-    const bytes = jobsBytes + indexesBytes + results.bytes + spilledIds.bytes + (spilledIds.builder?.bytes ?? 0);
+    const spilledBytes = spilledIds.bytes + spilledIds.loadedBytes + (spilledIds.builder?.bytes ?? 0);
+    const bytes = jobsBytes + indexesBytes + results.bytes + spilledBytes;
     return Math.max(0, Math.ceil(bytes - this.cachedBytes));
   }
 

@@ -66,6 +66,13 @@ export class SpilledIds {
     return this.#segmentsBytes;
   }
 
+  /** The memory of the blocks that can be evicted. */
+  get loadedBytes(): number {
+    let bytes = 0;
+    for (const { length } of this.#loaded.values()) bytes += length;
+    return bytes;
+  }
+
   get oldest(): IdSegment | undefined {
     return this.#segments[0];
   }
