@@ -1,7 +1,8 @@
 /** The options of `connect` that all platforms share, and their validation. */
 import type { Clock, Timers } from '@fleetmq/shared';
 import { type Auth, authRule } from './auth/options.ts';
-import { type CheckMode, checkOptions, is, type Rules } from './options/check-options.ts';
+import { type CheckMode, checkOptions, checkValue, is, type Rules } from './options/check-options.ts';
+import { defaultsRule } from './options/defaults.ts';
 import type { TracingHooks } from './producer/tracing-hooks.ts';
 import { cancelled } from './rpc/errors.ts';
 
@@ -30,8 +31,14 @@ export interface ClientOptions {
    */
   readonly tracing?: { readonly hooks: TracingHooks } | undefined;
   /**
-   * Makes every call of this client refuse an unknown or malformed option, or an unknown field of a record. Recommended
-   * for new programs. Default false, which ignores the keys that may be the application's own.
+   * Selects the defaults that are recommended for new programs. With `'0.8'`, `strict` is true, and a new group starts at
+   * `'earliest'`. In Node, `unavailableTimeoutMs` is Infinity for an event feed, a query with `follow` and a consumer without
+   * `until`. An option that you set yourself takes precedence. Later releases do not change what `'0.8'` means.
+   */
+  readonly defaults?: '0.8' | undefined;
+  /**
+   * Makes every call of this client refuse an unknown or malformed option, or an unknown field of a record. Default true
+   * with `defaults`. Otherwise it is false, which ignores the keys that may be the application's own.
    */
   readonly strict?: boolean | undefined;
   /** Cancels `connect` itself. It has no effect on the client afterwards. */
@@ -51,13 +58,15 @@ export const clientRules: Rules<ClientOptions> = {
   auth: authRule,
   allowPlaintextAuth: is.boolean,
   tracing: is.rule("the result of openTelemetry() from '@fleetmq/client/tracing'", (value) => 'hooks' in Object(value)),
+  defaults: defaultsRule,
   strict: is.boolean,
   signal: is.signal,
   clock: is.objectWith('a clock with wallMs() and monotonicMs()', 'wallMs', 'monotonicMs'),
 };
 
 export function modeOf(options: ClientOptions): CheckMode {
-  return { isStrict: Object(options).strict === true };
+  const { defaults, strict } = Object(options) as ClientOptions;
+  return { isStrict: defaultsRule.accepts(defaults) ? strict !== false : strict === true };
 }
 
 /** Checks the options of a `connect`; `rules` are for those that its platform adds. */
@@ -66,7 +75,9 @@ export function checkConnectOptions<Options extends ClientOptions>(
   rules: NoInfer<Rules<Omit<Options, keyof ClientOptions>>>,
 ): Options {
   const given = Object(options) as Record<string, unknown>;
-  const { url, brokers, tls } = given;
+  const { url, brokers, tls, defaults } = given;
+  // Up to 0.7.0, `defaults` could be the application's own settings, so a lenient client ignores an object with a warning.
+  if (defaults !== undefined && typeof defaults !== 'object') checkValue('defaults', defaults, defaultsRule);
   const mode = modeOf(options);
   // These options are newer than 0.1.0, when `tls: false` could only be the application's own key.
   const isOff = (name: string): boolean =>
@@ -77,7 +88,7 @@ export function checkConnectOptions<Options extends ClientOptions>(
   const hasTls = ('tls' in rules && Boolean(tls)) || String(url ?? brokers).startsWith('https:');
   const advice = 'use an https:// address for TLS';
   const checked = checkOptions(mode, 'connect()', options, allRules, {
-    added: ['strict', 'connectTimeoutMs'],
+    added: ['defaults', 'strict', 'connectTimeoutMs'],
     hints: hasTls ? {} : { ssl: advice, tls: advice },
     shared: url === undefined ? [] : ['broker'],
   });

@@ -41,6 +41,7 @@ import type { LoadOptions, LoadProgress } from './load/options.ts';
 import type { LoadSource } from './load/source.ts';
 import { type CallBounds, checkArgument, checkCloseBounds, checkReadBounds } from './options/call-bounds.ts';
 import { type CheckMode, checkOptions, is, lenient, show } from './options/check-options.ts';
+import { defaultsOf } from './options/defaults.ts';
 import { type AppendOptions, type AppendRecord, checkAppend } from './producer/append.ts';
 import type { AppendReceipt } from './producer/append-sender.ts';
 import { Appender } from './producer/appender.ts';
@@ -120,8 +121,8 @@ export class Client implements AsyncDisposable {
 
   constructor(options: ClientOptions, deps: ClientDeps) {
     // `connect` has checked the keys, among which are those of its platform.
-    const checked = checkOptions(lenient, 'Client', options, clientRules, { added: ['strict'] });
-    this.#mode = modeOf(checked);
+    const checked = checkOptions(lenient, 'Client', options, clientRules, { added: ['defaults', 'strict'] });
+    this.#mode = { ...modeOf(checked), defaults: defaultsOf(checked.defaults, deps.canGoOffline === true) };
     const { clientId = 'fleetmq', timeoutMs = 30_000, clock = ambientPorts.clock } = checked;
     this.#timeoutMs = timeoutMs;
     this.#ownTimeoutMs = checked.timeoutMs;

@@ -54,6 +54,15 @@ async function start(imports, providers = []) {
   return { get: (token) => app.get(token), close: () => app.close(), [Symbol.asyncDispose]: () => app.close() };
 }
 
+test('the module passes `defaults` to its client', async () => {
+  await using app = await start([root({ defaults: '0.8' })]);
+  const client = app.get(Client);
+  await client.admin.createTopic('existing');
+  await client.producer().send('existing', 'old');
+  const consumer = client.consumer({ group: 'new', topic: 'existing', until: 'end', value: codec.string });
+  assert.deepEqual(await Array.fromAsync(consumer, ({ value }) => value), ['old']);
+});
+
 test('a processor gets JSON values and events, and its queue can be registered in another module', async () => {
   const seen = [];
   class Emails {

@@ -13,6 +13,7 @@ import {
   type Rules,
   wholeNumber,
 } from '../options/check-options.ts';
+import { withOutageDefault } from '../options/defaults.ts';
 import type { Later } from '../producer/budget.ts';
 import type { Metadata } from '../rpc/metadata.ts';
 import type { Isolation, PartitionRef, Position } from '../rpc/offsets.ts';
@@ -82,6 +83,7 @@ export interface ReaderOptions<Key, Value> {
    * How long a partition's leader may be unreachable before the consumer fails. Through a gateway, which waits for
    * leaders itself, this limits how long no gateway is reachable. An outage of tiered storage does not count.
    * It may be Infinity. Default 120,000 ms, which in the web client does not run while the client is offline.
+   * In Node, `connect({ defaults: '0.8' })` makes Infinity the default of a consumer without `until`.
    */
   readonly unavailableTimeoutMs?: number;
   /**
@@ -171,7 +173,7 @@ function selectionSettings(given: object): CheckSettings {
   return selects ? { warnings: { partitions: 'use assignment: [{ topic, partition }] instead of topic' } } : {};
 }
 
-/** Validates the options of a consumer without a group, and returns those that are present. */
+/** Validates the options of a consumer without a group, and returns those that are present or that the client's `defaults` set. */
 export function checkConsumerOptions<Key, Value>(
   mode: CheckMode,
   given: ConsumerOptions<Key, Value>,
@@ -198,7 +200,9 @@ export function checkConsumerOptions<Key, Value>(
   if (assignment !== undefined) checkAssignment(mode, assignment, options.from !== undefined);
   if (options.onlyKeys !== undefined || isLast(options.from)) checkKeyRead(options);
   const targets = [topic, topics, assignment].filter((target) => target !== undefined);
-  if (targets.length === 1 && topics?.length !== 0 && assignment?.length !== 0) return options;
+  if (targets.length === 1 && topics?.length !== 0 && assignment?.length !== 0) {
+    return withOutageDefault(mode, options, options.until !== undefined);
+  }
   const text = 'a consumer needs exactly one of topic, topics and assignment, and it must not be empty';
   throw new DomainError('INVALID_REQUEST', text);
 }

@@ -23,10 +23,12 @@ export interface Rule {
 /** One rule for each option, so that the compiler reports an option without one. */
 export type Rules<Options> = { readonly [Name in keyof Options]-?: Rule };
 
-/** How a client treats the keys that a call does not know. The dependencies of its parts extend this. */
+/** How a client treats the keys that a call does not know or is not given. The dependencies of its parts extend this. */
 export interface CheckMode {
   /** See `ClientOptions.strict`. */
   readonly isStrict?: boolean | undefined;
+  /** See `ClientOptions.defaults`. They are applied after the check, because a default would hide a misspelling of its option. */
+  readonly defaults?: { readonly groupFrom: 'earliest'; readonly waitsThroughOutages: boolean } | undefined;
 }
 
 /** For calls that have no client, and for objects that are data rather than options. */

@@ -10,6 +10,7 @@ import { ViewRun } from '../live/view-run.ts';
 import type { ViewOptions } from '../live/view-types.ts';
 import { checkArgument } from '../options/call-bounds.ts';
 import { checkStrictly, checkValue, is } from '../options/check-options.ts';
+import { defaultsRule } from '../options/defaults.ts';
 import type { ConnectionState } from '../rpc/connection.ts';
 import { ambientPorts } from '../rpc/ports.ts';
 import type { Plain, Serde } from '../values/serde.ts';
@@ -35,6 +36,8 @@ export interface PageOptions {
   readonly fetch?: typeof globalThis.fetch | undefined;
   /** Allows a token over `http://` to another host than localhost. */
   readonly allowPlaintextAuth?: boolean | undefined;
+  /** It has no effect, because this client is always strict, has no groups, and its views wait through any outage. */
+  readonly defaults?: '0.8' | undefined;
   /** It has no effect, because this client is always strict. */
   readonly strict?: boolean | undefined;
 }
@@ -50,6 +53,7 @@ const rules = {
   timeoutMs: is.number(1),
   fetch: is.function,
   allowPlaintextAuth: is.boolean,
+  defaults: defaultsRule,
   strict: is.boolean,
 };
 

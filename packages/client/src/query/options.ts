@@ -3,6 +3,7 @@ import { DomainError } from '@fleetmq/shared';
 import { checkPosition, nonEmptyString } from '../consumer/arguments.ts';
 import { readingRules } from '../consumer/options.ts';
 import { type CheckMode, checkOptions, is, type Rule, type Rules } from '../options/check-options.ts';
+import { withOutageDefault } from '../options/defaults.ts';
 import type { Isolation, Position } from '../rpc/offsets.ts';
 import { unavailableRule } from '../rpc/outages.ts';
 import type { Serde } from '../values/serde.ts';
@@ -13,7 +14,7 @@ export interface StreamOptions {
   /**
    * How long the client tries to reconnect after losing its gateway. Default 120,000 ms. The first connection has the
    * client's `timeoutMs` instead, unless this is Infinity. In the web client, neither default runs while an event feed
-   * or a query with `follow` is offline.
+   * or a query with `follow` is offline. In Node, `connect({ defaults: '0.8' })` makes Infinity the default of those two.
    */
   readonly unavailableTimeoutMs?: number | undefined;
   /** Called with the error before each attempt to reconnect. If it throws, the loop fails. */
@@ -182,7 +183,7 @@ export function checkQueryOptions<Key, Value>(
   if (until !== undefined && until !== 'end') checkPosition('until', until);
   if (follow === true && until !== undefined) throw invalid('until cannot be used with follow');
   if (typeof from === typeof until && Number(from) > Number(until)) throw invalid('from is after until');
-  return options;
+  return withOutageDefault(mode, options, follow !== true);
 }
 
 /** Returns the options that are present. */
@@ -190,12 +191,13 @@ export function checkEventsOptions<Key, Value>(
   mode: CheckMode,
   given: EventsOptions<Key, Value>,
 ): EventsOptions<Key, Value> {
-  const options = checkOptions(mode, 'events()', given, eventsRules, {
+  const checked = checkOptions(mode, 'events()', given, eventsRules, {
     added: ['partitions'],
     code: 'INVALID_REQUEST',
     hints,
     demands: { role: 'read' },
   });
+  const options = withOutageDefault(mode, checked, false);
   if (options.from !== undefined) checkPosition('from', options.from);
   if (topicsOf(options).length > 0) return options;
   if (!options.cluster?.length) throw invalid('events() needs topic, topics or cluster');

@@ -2,6 +2,7 @@
 
 import { DomainError } from '@fleetmq/shared';
 import { type CheckMode, checkOptions, is, type Rules } from '../../options/check-options.ts';
+import { withOutageDefault } from '../../options/defaults.ts';
 import type { Position } from '../../rpc/offsets.ts';
 import { checkArgument, nonEmptyString } from '../arguments.ts';
 import { onlyKeysRule } from '../keys.ts';
@@ -21,8 +22,8 @@ export interface GroupConsumerOptions<Key, Value> extends ReaderOptions<Key, Val
   readonly topics?: readonly string[] | RegExp;
   /**
    * Where to start in topics for which the group has no committed offsets. Default `'latest'`, so a new group skips
-   * existing records. Topics and partitions that are created later are read from the beginning. Kafka:
-   * `auto.offset.reset`.
+   * existing records, or `'earliest'` with `connect({ defaults: '0.8' })`. Topics and partitions that are created later
+   * are read from the beginning. Kafka: `auto.offset.reset`.
    */
   readonly from?: Position;
   /**
@@ -111,7 +112,7 @@ const rules: Rules<GroupConsumerOptions<never, never>> = {
   closeTimeoutMs: is.number(1),
 };
 
-/** Validates the options and returns those that are present. Throws INVALID_REQUEST or INVALID_CONFIG. */
+/** Validates the options and returns those that are present or that the client's `defaults` set. Throws INVALID_REQUEST or INVALID_CONFIG. */
 export function checkGroupOptions<Key, Value>(
   mode: CheckMode,
   given: GroupConsumerOptions<Key, Value>,
@@ -132,7 +133,8 @@ export function checkGroupOptions<Key, Value>(
     const endOrCount = is.rule('"end" or { count } in a group', (value) => value === 'end' || 'count' in Object(value));
     checkArgument('until', until, endOrCount);
   }
-  return options;
+  const started = mode.defaults === undefined ? options : { from: mode.defaults.groupFrom, ...options };
+  return withOutageDefault(mode, started, until !== undefined);
 }
 
 /** Applies the defaults to options that have been validated. */

@@ -1,0 +1,25 @@
+/**
+ * The defaults that `connect({ defaults })` selects. A set is named after the release that introduced it and must never
+ * change afterward, because programs rely on it. A later recommendation gets a new name.
+ *
+ * Source: docs/using/recommended-settings.md. A recommendation that depends on the application, such as a job's timeout, has no default.
+ */
+import { type CheckMode, is, type Rule } from './check-options.ts';
+
+export const defaultsRule: Rule = is.rule('the string "0.8"', (value) => value === '0.8');
+
+/** Returns the defaults that the option selects. A client that can go offline already waits for as long as it is offline. */
+export function defaultsOf(name: '0.8' | undefined, canGoOffline: boolean): CheckMode['defaults'] {
+  if (name === undefined) return undefined;
+  return { groupFrom: 'earliest', waitsThroughOutages: !canGoOffline };
+}
+
+/** Adds the client's default `unavailableTimeoutMs` to the checked options of a feed. One that has an end should still fail. */
+export function withOutageDefault<Options extends { readonly unavailableTimeoutMs?: number | undefined }>(
+  mode: CheckMode,
+  options: Options,
+  hasEnd: boolean,
+): Options {
+  if (hasEnd || !mode.defaults?.waitsThroughOutages) return options;
+  return { unavailableTimeoutMs: Number.POSITIVE_INFINITY, ...options };
+}
