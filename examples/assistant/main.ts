@@ -5,7 +5,7 @@ import { servePage } from './serve.ts';
 import { createTopics, startWorker } from './worker.ts';
 
 const url = process.env.FLEETMQ_URL ?? 'http://127.0.0.1:7600';
-await using client = await connect({ url, strict: true });
+await using client = await connect({ url, defaults: '0.8' });
 await createTopics(client);
 
 // To use a real model, pass your own function here. model.ts describes it.

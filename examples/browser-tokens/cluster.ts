@@ -6,7 +6,7 @@ export const url: string = process.env.FLEETMQ_URL ?? 'https://127.0.0.1:7600';
 
 export async function connectAs(username: string, password: string): Promise<Client> {
   const ca = await readFile(process.env.FLEETMQ_TLS_CA ?? '.fleetmq/security/ca.crt');
-  return connect({ url, tls: { ca }, auth: { username, password }, strict: true });
+  return connect({ url, tls: { ca }, auth: { username, password }, defaults: '0.8' });
 }
 
 export function backendPassword(): string {

@@ -47,7 +47,7 @@ function showStatus(state: 'live' | 'failed', message: string): void {
 }
 
 try {
-  const client = await connect({ url: GATEWAY_URL, protocol: 'grpc-web', strict: true });
+  const client = await connect({ url: GATEWAY_URL, protocol: 'grpc-web', defaults: '0.8' });
   // A single partition gives every tab the same order.
   await client.admin.createTopic(topic, { partitions: 1, ifNotExists: true });
   sendOnSubmit(client);

@@ -4,7 +4,7 @@
  */
 import { codec, connect } from '@fleetmq/client/node';
 
-await using client = await connect({ url: process.env.FLEETMQ_URL ?? 'http://127.0.0.1:7600', strict: true });
+await using client = await connect({ url: process.env.FLEETMQ_URL ?? 'http://127.0.0.1:7600', defaults: '0.8' });
 await client.admin.createTopic('invoices', { ifNotExists: true });
 
 // A restart with the same ID aborts the crashed process's transaction and takes over its partitions.
@@ -15,7 +15,7 @@ const consumer = client.consumer({
   instanceId: id,
   topic: 'sales',
   from: 'earliest',
-  until: 'end', // To keep waiting for new sales, replace this with `unavailableTimeoutMs: Infinity`.
+  until: 'end', // Omit this to keep waiting for new sales.
   commit: 'manual',
   value: codec.string,
 });

@@ -5,7 +5,7 @@ import { Outbox } from '@fleetmq/client/outbox';
 import pg from 'pg';
 
 const stopped = Promise.race([once(process, 'SIGINT'), once(process, 'SIGTERM')]);
-await using client = await connect({ url: process.env.FLEETMQ_URL ?? 'http://127.0.0.1:7600', strict: true });
+await using client = await connect({ url: process.env.FLEETMQ_URL ?? 'http://127.0.0.1:7600', defaults: '0.8' });
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, query_timeout: 60_000 });
 pool.on('error', (error) => console.error(`an idle connection has failed: ${error.message}`));
 

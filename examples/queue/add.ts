@@ -3,7 +3,7 @@ import { connect, JobError } from '@fleetmq/client/node';
 import { openWebhooks } from './webhooks.ts';
 
 const receiver = process.env.RECEIVER_URL ?? 'http://127.0.0.1:8090';
-await using client = await connect({ url: process.env.FLEETMQ_URL ?? 'http://127.0.0.1:7600', strict: true });
+await using client = await connect({ url: process.env.FLEETMQ_URL ?? 'http://127.0.0.1:7600', defaults: '0.8' });
 const webhooks = await openWebhooks(client);
 
 // Setting a schedule again changes nothing, so every start can do it.

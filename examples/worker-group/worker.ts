@@ -13,7 +13,7 @@ async function resize({ photo, width }: Job): Promise<void> {
   console.log(`resized ${photo}`);
 }
 
-await using client = await connect({ url: process.env.FLEETMQ_URL ?? 'http://127.0.0.1:7600', strict: true });
+await using client = await connect({ url: process.env.FLEETMQ_URL ?? 'http://127.0.0.1:7600', defaults: '0.8' });
 await client.admin.createTopic('resize-jobs', { partitions: 6, ifNotExists: true });
 await client.admin.createTopic('failed-jobs', { ifNotExists: true });
 
@@ -21,7 +21,6 @@ const consumer = client.consumer({
   group: 'resizers',
   topic: 'resize-jobs',
   from: 'earliest',
-  unavailableTimeoutMs: Number.POSITIVE_INFINITY, // By default, an outage of two minutes ends the consumer.
   value: codec.json<Job>(),
 });
 consumer.on('rebalance', ({ assigned, revoked }) => {
