@@ -42,22 +42,23 @@ for (const [platform, open] of Object.entries({ node: connect, web: connectWeb }
     assert.deepEqual(await readAll(plain, { group: `plain-${platform}` }), []);
   });
 
-  test(`an application's own object under that name is still ignored (${platform})`, async (t) => {
-    t.mock.method(console, 'warn', () => undefined);
-    const own = { url, defaults: { retries: 3 } };
-    await using client = await open(own);
-    assert.deepEqual(await readAll(client, { group: `own-${platform}`, colour: 'red' }), []);
-    await assert.rejects(open({ ...own, strict: true }), { message: /^defaults is an object/ });
+  test(`an application's own key of that name is still ignored, with a warning (${platform})`, async (t) => {
+    const { mock } = t.mock.method(console, 'warn', () => undefined);
+    for (const [index, own] of [{ retries: 3 }, 'production', true].entries()) {
+      await using client = await open({ url, defaults: own });
+      assert.deepEqual(await readAll(client, { group: `own-${platform}-${index}`, colour: 'red' }), []);
+    }
+    if (platform === 'node') assert.match(mock.calls.map((call) => call.arguments).join(), /defaults/);
   });
 }
 
 for (const [platform, open] of Object.entries({ node: connect, web: connectWeb, page: connectPage })) {
-  test(`"0.8" is the only version that is accepted (${platform})`, async () => {
+  test(`"0.8" is the only version that a strict client accepts (${platform})`, async () => {
     await using client = await open({ url, defaults });
     assert.equal(client.connectionState, 'connected');
     for (const value of ['0.9', '0.8.0', '', 0.8, true, false]) {
       const message = `defaults is ${JSON.stringify(value)}, expected the string "0.8"`;
-      await assert.rejects(open({ url, defaults: value }), { code: 'INVALID_CONFIG', message });
+      await assert.rejects(open({ url, defaults: value, strict: true }), { code: 'INVALID_CONFIG', message });
     }
   });
 }

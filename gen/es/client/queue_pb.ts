@@ -834,7 +834,7 @@ export type DescribeQueueResponse = Message<"rustmq.client.DescribeQueueResponse
   runningMax: number;
 
   /**
-   * The number of jobs that have completed. A failover loses the last second's or, below metadata.version 20, all of them.
+   * The number of jobs that have completed. A failover or a restart loses the last second's or, below metadata.version 20, all of them.
    *
    * @generated from field: uint64 completed_jobs = 28;
    */

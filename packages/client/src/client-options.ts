@@ -1,7 +1,7 @@
 /** The options of `connect` that all platforms share, and their validation. */
 import type { Clock, Timers } from '@fleetmq/shared';
 import { type Auth, authRule } from './auth/options.ts';
-import { type CheckMode, checkOptions, checkValue, is, type Rules } from './options/check-options.ts';
+import { type CheckMode, checkOptions, is, type Rules } from './options/check-options.ts';
 import { defaultsRule } from './options/defaults.ts';
 import type { TracingHooks } from './producer/tracing-hooks.ts';
 import { cancelled } from './rpc/errors.ts';
@@ -75,9 +75,7 @@ export function checkConnectOptions<Options extends ClientOptions>(
   rules: NoInfer<Rules<Omit<Options, keyof ClientOptions>>>,
 ): Options {
   const given = Object(options) as Record<string, unknown>;
-  const { url, brokers, tls, defaults } = given;
-  // Up to 0.7.0, `defaults` could be the application's own settings, so a lenient client ignores an object with a warning.
-  if (defaults !== undefined && typeof defaults !== 'object') checkValue('defaults', defaults, defaultsRule);
+  const { url, brokers, tls } = given;
   const mode = modeOf(options);
   // These options are newer than 0.1.0, when `tls: false` could only be the application's own key.
   const isOff = (name: string): boolean =>

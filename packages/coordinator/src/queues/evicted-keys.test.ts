@@ -36,10 +36,22 @@ for (const [name, [settings, optionsOf]] of Object.entries(campaigns)) {
       here.pass(2_000);
       const { neededBytes, cachedBytes } = here.queue.memory;
       assert.equal(here.counts.waiting, count);
-      assert.ok(neededBytes + cachedBytes < 60 * count, `${neededBytes} + ${cachedBytes} bytes`);
+      assert.ok(neededBytes + cachedBytes < 80 * count, `${neededBytes} + ${cachedBytes} bytes`);
     }
   });
 }
+
+test('after a failover, a due campaign is counted as waiting, and an urgent job starts without a load', () => {
+  const here = new Evicting({ hasChangeRecords: true, priorityLevels: 2 });
+  for (let n = 0; n < 1_280; n++) here.add({ key: `user-${n}`, delay: String(1 + ((n * 7_919) % 1_000)) });
+  here.evict();
+  here.timeMs += 2_000;
+  here.replaysWithClock = true;
+  here.failOver();
+  here.add({ key: 'stranger', priority: 1 });
+  const [started] = here.queue.lease({ workerId: 'w', requestId: 1 }, 1, here.moment, () => 1);
+  assert.deepEqual([started.offset, here.counts.waiting, here.queue.loads.maintenance()], [1_280, 1_280, []]);
+});
 
 test('an urgent job waits for the evicted job of its key, and for no other', () => {
   const here = new Tight({ hasChangeRecords: true, priorityLevels: 2 });
@@ -53,6 +65,16 @@ test('an urgent job waits for the evicted job of its key, and for no other', () 
   assert.deepEqual(offsetsOf(here.lease(1)), [0]);
   here.having({ partition: 0, offset: 700 }).discard({ partition: 0, offset: 700 });
   assert.deepEqual(offsetsOf(here.lease(1)), [1_280]);
+});
+
+test("a job does not wait for the pages of its key's later jobs, although those have earlier jobs of a lower priority", () => {
+  const here = new Tight({ hasChangeRecords: true, priorityLevels: 2 });
+  for (let n = 0; n < 1_280; n++)
+    here.add({ key: `user-${n % 128}`, delay: String(n % 2 ? 1 : 10 + n), priority: 1 + (n % 2) });
+  here.pass(2_000);
+  here.loadCount = 0;
+  assert.equal(here.lease(64).length, 64);
+  assert.ok(here.loadCount <= 1, `${here.loadCount} loads`);
 });
 
 test('in any history with many keys, jobs start in the order in which they do without eviction', () => {
@@ -88,6 +110,7 @@ test('in any history with many keys, jobs start in the order in which they do wi
           .get(here)
           .splice(0)
           .map((each) => here.report(each, 'completed'));
+      here.replaysWithClock = first % 4 !== 0;
       if (kind === 'failOver') return here.failOver();
       return numbers.slice(0, first % 60).map((n) => {
         const [receipt] = here.lease(1);

@@ -23,6 +23,7 @@ import {
   type Order,
   passesWhenDue,
   rankOf,
+  readyMsOf,
   returnsEarlier,
   startsEarlier,
 } from './order.ts';
@@ -50,6 +51,8 @@ export interface PageSummary extends Totals {
   readonly idHashes: Uint32Array | undefined;
   /** The short keys of the jobs that have left their lines. */
   readonly keyHashes: Uint32Array | undefined;
+  /** For each of those keys: a time that none of its jobs has its turn before. */
+  readonly keyTurnsMs: readonly number[] | undefined;
   /** The page's later changes concern only the jobs in memory, so a load does not read them. */
   readonly changeCount: number;
   /** After a failover, the jobs from this offset on are read again from the queue's log, so loading the page drops them. */
@@ -75,8 +78,8 @@ interface Group {
   lastBarrier: Barrier | undefined;
 }
 
-/** A page with more stand-ins than this is too large to keep for a long backlog. */
-export const standInsMax = 16;
+/** A page with no more keys than this keeps a stand-in for each. */
+const keysMax = 16;
 
 const noTotals: Totals = {
   runnableCount: 0,
@@ -106,19 +109,48 @@ export function summaryOf(
   const hidden = entries.filter((entry) => !firsts.has(entry));
   const hashes = [...(earlier?.idHashes ?? [])];
   for (const { id } of jobs) if (id !== '') hashes.push(hashOfId(id));
-  const keys = new Set(earlier?.keyHashes);
-  for (const { key } of unlined) keys.add(shortKeyOf(key));
+  const turns = turnsByKey(unlined, earlier);
   const codes = jobs.map(({ offset, state }) => (offset % pageOffsets) + pageOffsets * jobStates.indexOf(state));
   return {
     standIns: Array.from(groups.values(), standInOf),
     states: (earlier?.states ?? '') + String.fromCharCode(...codes),
     hidden: countJobs(hidden, wallMs, earlier?.hidden),
     idHashes: hashes.length === 0 ? undefined : new Uint32Array(hashes),
-    keyHashes: keys.size === 0 ? undefined : Uint32Array.from(keys),
+    keyHashes: turns.size === 0 ? undefined : Uint32Array.from(turns.keys()),
+    keyTurnsMs: turns.size === 0 ? undefined : [...turns.values()],
     changeCount,
     validBefore: earlier?.validBefore,
     ...totalsOf(jobs, earlier),
   };
+}
+
+/**
+ * Returns the jobs that should leave the lines of their keys. Those that were never delayed do not, because a queue reads only as many
+ * of them as it needs.
+ */
+export function linesToLeave(jobs: readonly Job[], wallMs: number): Job[] {
+  const isUnstarted = ({ key, state, attempt }: Job): boolean =>
+    key !== 0 && state === jobState.pending && attempt === 0;
+  const due = jobs.filter((job) => isUnstarted(job) && job.dueMs > job.addedMs && job.dueMs <= wallMs);
+  return new Set(due.map(({ key }) => key)).size > keysMax ? due : [];
+}
+
+/** Jobs without a due time are ordered by their offsets, so no time bounds their turns. */
+function turnsByKey(unlined: Iterable<Entry>, earlier: PageSummary | undefined): Map<number, number> {
+  const turns = new Map(earlier?.keyTurnsMs?.map((turnMs, index) => [earlier.keyHashes?.[index] as number, turnMs]));
+  for (const job of unlined) {
+    const key = shortKeyOf(job.key);
+    const turnMs = isTimed(job) ? readyMsOf(job) : 0;
+    turns.set(key, Math.min(turnMs, turns.get(key) ?? turnMs));
+  }
+  return turns;
+}
+
+/** Returns a stand-in if the page, which may have this job's key, may also have an earlier job with it. */
+export function standInBefore(job: Entry, { standIns, keyHashes, keyTurnsMs }: PageSummary): StandIn | undefined {
+  const turnMs = keyTurnsMs?.[keyHashes?.indexOf(shortKeyOf(job.key)) ?? -1] ?? 0;
+  if (Math.max(readyMsOf(job), job.addedMs) < turnMs) return undefined;
+  return standIns.find((each) => each.standsFor === 'keyed' && !isReadyEarlier(job, each));
 }
 
 export function totalsOf(jobs: readonly Job[], others: Totals = noTotals): Totals {

@@ -28,6 +28,12 @@ export class Heap<Item extends HeapItem<Item>> {
     return [...this.#items];
   }
 
+  /** Returns up to `count` items from all parts of the heap, in no particular order. */
+  sample(count: number): Item[] {
+    const length = Math.min(count, this.size);
+    return Array.from({ length }, (_, index) => this.#items[Math.floor((index * this.size) / length)] as Item);
+  }
+
   /** Returns up to `count` of the first items, in order. */
   firsts(count: number): Item[] {
     const items: Item[] = [];

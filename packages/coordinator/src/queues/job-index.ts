@@ -3,10 +3,10 @@
  * changes, and `update` afterwards.
  */
 import { assert } from '@fleetmq/shared';
-import type { PageSummary } from './evicted-page.ts';
+import { type PageSummary, standInBefore } from './evicted-page.ts';
 import type { JobTable } from './job-table.ts';
-import { bytesOfHashes, bytesOfJob, bytesOfSummary, evictedIdBytes } from './memory.ts';
-import { isOlder, isReadyEarlier } from './order.ts';
+import { bytesOfHashes, bytesOfJob, bytesOfKeys, bytesOfSummary, evictedIdBytes } from './memory.ts';
+import { isOlder } from './order.ts';
 import type { JobChange } from './page-records.ts';
 import { Schedule } from './schedule.ts';
 import { entriesOf, type TablePage } from './table-page.ts';
@@ -108,7 +108,7 @@ export class JobIndex {
   /** Returns the stand-in of a page that may have an earlier job with this job's key. */
   #standInBefore(job: Entry): Entry | undefined {
     for (const { summary } of this.#table.pagesWithKey(job.key)) {
-      const earlier = summary?.standIns.find((each) => each.standsFor === 'keyed' && !isReadyEarlier(job, each));
+      const earlier = summary && standInBefore(job, summary);
       if (earlier !== undefined) return earlier;
     }
     return undefined;
@@ -146,7 +146,7 @@ export class JobIndex {
 
   #countEvicted(summary: PageSummary, sign: number): void {
     const { states, idHashes, keyHashes, standIns } = summary;
-    const bytes = bytesOfSummary(states.length, standIns.length) + bytesOfHashes(idHashes) + bytesOfHashes(keyHashes);
+    const bytes = bytesOfSummary(states.length, standIns.length) + bytesOfHashes(idHashes) + bytesOfKeys(keyHashes);
     const isFinished = summary.rememberedCount === summary.states.length;
     const rememberedBytes = isFinished ? bytes : evictedIdBytes * summary.rememberedCount;
     this.rememberedBytes += sign * rememberedBytes;

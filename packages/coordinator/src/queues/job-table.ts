@@ -9,7 +9,7 @@
  */
 import { assert, type WireReader } from '@fleetmq/shared';
 import { partNameOf } from './change-codec.ts';
-import { EvictedIds } from './evicted-ids.ts';
+import type { EvictedIds } from './evicted-ids.ts';
 import { type PageSummary, stateIn } from './evicted-page.ts';
 import type { ReplayedIds } from './id-segment.ts';
 import { LoadedPages } from './loaded-pages.ts';
@@ -46,7 +46,7 @@ export class JobTable {
   storesChanges: boolean;
   pageCount = 0;
   readonly evictedIds: EvictedIds;
-  readonly evictedKeys: EvictedIds = new EvictedIds();
+  readonly evictedKeys: EvictedIds;
   readonly #topicId: string;
   #cursors: number[] = [];
   /** By partition, and then by page number. */
@@ -78,6 +78,7 @@ export class JobTable {
   constructor(topicId: string, stored: StoredSlots) {
     this.#topicId = topicId;
     this.evictedIds = stored.pages.evictedIds;
+    this.evictedKeys = stored.pages.evictedKeys;
     this.evictedResults = [...stored.evictedResults.values()];
     this.replayedIds = stored.ids;
     this.#version = stored.pages.version;

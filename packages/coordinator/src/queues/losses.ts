@@ -40,9 +40,20 @@ export class Losses {
     this.#isChanged = true;
   }
 
+  /** Call this when what was lost would be gone anyway. A setting that is raised later must not bring the report back. */
+  end(kind: 'ids' | 'results'): void {
+    this.#isChanged ||= this.#lastMs[kind] > 0;
+    this.#lastMs[kind] = 0;
+  }
+
   /** Call this before the changes that have caused a loss are stored. */
-  store({ hasSpilledIds }: QueueMoment): void {
-    if (!this.#isChanged || !hasSpilledIds) return;
+  advance(moment: QueueMoment): void {
+    if (this.#lastMs.ids + this.#lastMs.results > 0) {
+      const { keptIdsMs, keptResultsMs } = this.windows(moment);
+      if (keptIdsMs === undefined) this.end('ids');
+      if (keptResultsMs === undefined) this.end('results');
+    }
+    if (!this.#isChanged || !moment.hasSpilledIds) return;
     this.#isChanged = false;
     this.#slot ??= this.#table.newSlot();
     this.#table.attach(this.#slot, () =>

@@ -69,9 +69,14 @@ export function bytesOfSummary(jobCount: number, standInCount: number): number {
   return summaryBytes + 2 * jobCount + standInCount * (jobBytes + optionBytes);
 }
 
-/** What the IDs or the keys of a summary add to it. */
+/** What the IDs of a summary add to it. */
 export function bytesOfHashes(hashes: Uint32Array | undefined): number {
   return hashes === undefined ? 0 : jobBytes + evictedIdBytes * hashes.length;
+}
+
+/** Each key also has a time. */
+export function bytesOfKeys(hashes: Uint32Array | undefined): number {
+  return bytesOfHashes(hashes) + 8 * (hashes?.length ?? 0);
 }
 
 /** Whether evicting jobs that take this much would free at least a quarter of it. */

@@ -9,7 +9,7 @@
  */
 import { assert } from '@fleetmq/shared';
 import { foldPage } from './change-codec.ts';
-import { isActive, standInsMax, statesOf, summaryOf } from './evicted-page.ts';
+import { isActive, linesToLeave, statesOf, summaryOf } from './evicted-page.ts';
 import type { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
 import type { LoadedPages } from './loaded-pages.ts';
@@ -118,29 +118,20 @@ export class Paging {
   }
 
   #evictPage(page: TablePage, keptBytes: number): Job[] {
-    const { wallMs } = this.#index.schedule;
+    const { schedule } = this.#index;
+    const { wallMs } = schedule;
     const next = nextJobsOf(page, keptBytes, wallMs);
     const stays = (job: Job): boolean => next.has(job) || isActive(job);
     const kept = page.jobs.filter(stays);
     if (kept.length > 0 && !this.#table.storesChanges) return [];
     const gone = page.jobs.filter((job) => !stays(job));
-    const summary = summaryOf(gone, wallMs, page.changeSlots.length, page.summary, this.#unlinedOf(gone));
+    const unlined = linesToLeave(gone, wallMs).filter((job) => schedule.canLeaveLine(job));
+    const summary = summaryOf(gone, wallMs, page.changeSlots.length, page.summary, new Set(unlined));
     if (summary === undefined) return [];
     this.#index.removePage({ jobs: gone, summary: page.summary });
     this.#table.replace(page, kept, summary);
     this.#index.enterPage({ jobs: [], summary });
     return gone;
-  }
-
-  /** Jobs that were never delayed keep their lines, because the queue reads only as many of them as it needs. */
-  #unlinedOf(jobs: readonly Job[]): Set<Job> {
-    const { schedule } = this.#index;
-    const wasDelayed = (job: Job): boolean => job.dueMs > job.addedMs && schedule.isDue(job);
-    const due = jobs.filter(
-      (job) => job.key !== 0 && job.state === jobState.pending && job.attempt === 0 && wasDelayed(job),
-    );
-    const hasManyKeys = new Set(due.map(({ key }) => key)).size > standInsMax;
-    return new Set(hasManyKeys ? due.filter((job) => schedule.canLeaveLine(job)) : []);
   }
 }
 

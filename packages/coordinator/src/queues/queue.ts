@@ -261,6 +261,7 @@ export class Queue implements QueueSteps {
   /** Like `drop`, for all jobs below this offset, but also frees the IDs of the completed ones. */
   purge(partition: number, endOffset: number): void {
     this.spilledIds.dropBefore(partition, endOffset);
+    if (endOffset > 0) this.losses.end('ids');
     dropJobs(this.table, this.index, { partition, startOffset: 0, endOffset, forgetsIds: true });
   }
 
@@ -280,7 +281,7 @@ export class Queue implements QueueSteps {
     const lostBefore = this.losses.counts.ids;
     this.memory.makeRoom();
     this.evictedIdCount += this.losses.counts.ids - lostBefore;
-    this.losses.store(moment);
+    this.losses.advance(moment);
     // At a limit, jobs must not wait for others that cannot be read or loaded.
     const isLimited = this.capacity.readLimit !== undefined || this.capacity.backlogLimit !== undefined;
     this.schedule.unreadFromMs = isLimited ? [] : (moment.unreadFromMs ?? []);

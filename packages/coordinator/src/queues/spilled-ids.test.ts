@@ -160,8 +160,21 @@ test('at its limit, a queue has every ID of the time that it reports, also after
   assert.equal(lostCount, firstKept);
   assert.deepEqual([isTaken(here, `job-${firstKept - 1}`), isTaken(here, `job-${firstKept}`)], [false, true]);
   for (let n = firstKept; n < 128_000; n += 101) assert.ok(isTaken(here, `job-${n}`));
-  here.settings.deduplicationMs = keptIdsMs;
-  assert.equal(windowsOf(here).keptIdsMs, undefined);
+  const { log } = here;
+  const lowerAndRaise = () => {
+    here.settings.deduplicationMs = keptIdsMs;
+    here.pass(0);
+    here.settings.deduplicationMs = dayMs;
+  };
+  for (const end of [lowerAndRaise, () => here.run(here.queue.operations.purge(0, 128_000))]) {
+    here.log = [...log];
+    here.failOver();
+    end();
+    here.pass(0);
+    here.evict();
+    here.failOver();
+    assert.equal(windowsOf(here).keptIdsMs, undefined);
+  }
 });
 
 test('a queue reports the results that it has dropped early, until they would have expired', () => {

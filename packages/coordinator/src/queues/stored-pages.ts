@@ -7,7 +7,7 @@
 import { assert } from '@fleetmq/shared';
 import { foldPage, type PartName } from './change-codec.ts';
 import { EvictedIds } from './evicted-ids.ts';
-import { isActive, type PageSummary, standInsMax, summaryOf } from './evicted-page.ts';
+import { isActive, linesToLeave, type PageSummary, summaryOf } from './evicted-page.ts';
 import { changeOverheadBytes } from './page-records.ts';
 import type { TablePage } from './table-page.ts';
 import type { Job } from './values.ts';
@@ -42,10 +42,12 @@ export interface PendingRead {
 
 /** Keeping a record of this size is cheaper than reading it again. */
 const smallBytes = 256;
+const standInsMax = 24;
 
 export class StoredPages {
   /** It is filled during the replay, because doing so at once would block the event loop for a second per million IDs. */
   readonly evictedIds: EvictedIds = new EvictedIds();
+  readonly evictedKeys: EvictedIds = new EvictedIds();
   /** The highest version of any record. */
   version = 0;
   readonly #parts = new Map<number, Part>();
@@ -135,19 +137,24 @@ export class StoredPages {
     // Only a page that was written at metadata.version 22 may be evicted in part.
     if (jobs.length > 0 && parts.at(-1)?.version === 0) return;
     const gone = all.filter((job) => !isActive(job));
-    const current = summaryOf(gone, this.#wallMs(), parts.length - 1);
-    // Otherwise its overdue jobs count as delayed, and the open queue loads the page in order to evict it with their keys.
+    const wallMs = this.#wallMs();
+    const current = summaryOf(gone, wallMs, parts.length - 1, undefined, new Set(linesToLeave(gone, wallMs)));
+    // Otherwise its overdue jobs count as delayed, and the open queue loads the page once it has memory for their keys.
     const isSmall = current !== undefined && current.standIns.length <= standInsMax;
     const summary = isSmall ? current : summaryOf(gone, 0, parts.length - 1);
     if (summary === undefined) return;
     this.#forgetSummary(page);
     page.evicted = { parts, jobs, summary };
     this.evictedIds.add(parts[0].slot, summary.idHashes);
+    this.evictedKeys.add(parts[0].slot, summary.keyHashes);
     for (const part of parts) part.value = undefined;
   }
 
   #forgetSummary(page: StoredPage): void {
-    if (page.evicted !== undefined) this.evictedIds.delete(page.evicted.parts[0].slot, page.evicted.summary.idHashes);
+    if (page.evicted === undefined) return;
+    const { parts, summary } = page.evicted;
+    this.evictedIds.delete(parts[0].slot, summary.idHashes);
+    this.evictedKeys.delete(parts[0].slot, summary.keyHashes);
     page.evicted = undefined;
   }
 }

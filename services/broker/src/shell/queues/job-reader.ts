@@ -35,6 +35,8 @@ export interface JobReaderOptions {
   readonly pager: Pick<Pager, 'run' | 'runEach' | 'account'>;
   readonly peers: QueuePeers;
   readonly cache: RecordCache;
+  /** Default: the cache's own limit. */
+  readonly cacheBytesMax?: () => number;
   readonly checksum: Checksum;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -257,7 +259,7 @@ export class JobReader {
   /** Returns the job's encoded record. If that has been deleted, it drops the job and returns undefined. */
   async recordOf(
     job: Job,
-    isNearby: (other: Job) => boolean = followersOf(job, this.#options.cache, this.#options.clock.wallMs()),
+    isNearby: (other: Job) => boolean = this.#followersOf(job),
     maxBytes: number = readBytesMax,
   ): Promise<Uint8Array | undefined> {
     const { queue, cache, partition, logger } = this.#options;
@@ -276,6 +278,12 @@ export class JobReader {
       logger.warn({ partition, offset: job.offset }, 'dropped a job whose record is not in the log');
     } else if (queue.table.isUnfinished(job)) throw notReadable(partition, `offset ${job.offset} is not readable yet`);
     return found;
+  }
+
+  #followersOf(job: Job): (other: Job) => boolean {
+    const { queue, cache, cacheBytesMax, clock } = this.#options;
+    const room = { cache, bytesMax: cacheBytesMax?.() ?? cache.maxSize, blockedCount: queue.schedule.blockedCount };
+    return followersOf(job, room, clock.wallMs());
   }
 
   /** Reads jobs from this offset on, or only the `wanted` ones, without adding them. Past the start of an open transaction, some may yet abort. */

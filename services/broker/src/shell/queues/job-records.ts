@@ -16,6 +16,15 @@ import type { LRUCache } from 'lru-cache';
 /** The encoded records of jobs that are about to run. All of a broker's queues share it. */
 export type RecordCache = LRUCache<Job, Uint8Array>;
 
+interface CacheRoom {
+  readonly cache: RecordCache;
+  /** What the memory budget leaves the cache now. */
+  readonly bytesMax: number;
+  /** The jobs that wait for their keys, which are in no heap of the runnable ones. */
+  readonly blockedCount: number;
+}
+
+const sampleCount = 256;
 /** The record of a job that is due later than this is not cached. */
 const soonMs = 10_000;
 
@@ -40,12 +49,17 @@ export function runsSoon({ state, dueMs }: Job, wallMs: number): boolean {
 }
 
 /**
- * Returns whether a job will start so soon after `first` that its record would still be cached. Overdue jobs do not start in the order
- * of the log, so of those only the top of their heap qualifies.
+ * Returns whether a job will start so soon after `first` that its record would still be cached. Overdue jobs do not start in the order of
+ * the log, and caching a whole batch for each would displace the others' records. A sample of the heap shows up to which time they fit.
  */
-export function followersOf(first: Job, cache: RecordCache, wallMs: number): (job: Job) => boolean {
-  const { maxSize, calculatedSize, size } = cache;
-  const fittingCount = calculatedSize > 0 ? (size * maxSize) / calculatedSize : Number.POSITIVE_INFINITY;
-  const isNearTop = ({ dueMs, heapIndex }: Job): boolean => dueMs === 0 || heapIndex < fittingCount / 2;
-  return (job) => isNearTop(job) && rankOf(job) <= rankOf(first) && runsSoon(job, wallMs);
+export function followersOf(first: Job, room: CacheRoom, wallMs: number): (job: Job) => boolean {
+  const { cache, bytesMax, blockedCount } = room;
+  const fittingCount =
+    cache.calculatedSize > 0 ? (cache.size * bytesMax) / cache.calculatedSize : Number.POSITIVE_INFINITY;
+  const share = fittingCount / 2 / ((first.heap?.size ?? 0) + blockedCount);
+  const sample = share < 1 ? (first.heap?.sample(sampleCount) ?? []) : [];
+  sample.sort((left, right) => rankOf(left) - rankOf(right) || left.dueMs - right.dueMs);
+  const last = sample[Math.ceil(share * sample.length)];
+  const untilMs = last === undefined || rankOf(last) > rankOf(first) ? Number.POSITIVE_INFINITY : last.dueMs;
+  return (job) => job.dueMs <= untilMs && rankOf(job) <= rankOf(first) && runsSoon(job, wallMs);
 }

@@ -46,7 +46,7 @@ import { WorkerSilence } from './worker-silence.ts';
 export type QueueHost = CoordinatorHost<QueueCoordinator, QueueRecord>;
 
 export interface QueueRunnerOptions
-  extends Pick<JobReaderOptions, 'peers' | 'cache' | 'checksum' | 'clock' | 'timers' | 'logger'> {
+  extends Pick<JobReaderOptions, 'peers' | 'cache' | 'cacheBytesMax' | 'checksum' | 'clock' | 'timers' | 'logger'> {
   readonly limits: QueueLimits;
   readonly pool: MemoryPool;
   readonly loads: Semaphore;

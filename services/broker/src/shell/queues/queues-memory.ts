@@ -43,9 +43,14 @@ export class QueuesMemory implements Disposable {
     return Math.min(leftBytes, cachedShare * this.neededBytesMax());
   }
 
+  /** The records' part of the cache. */
+  recordsBytesMax(bytesMax: number = this.#share.cachedBytesMax()): number {
+    return Math.min(this.records.maxSize, Math.max(bytesMax / 2, bytesMax - this.pool.cachedBytes));
+  }
+
   #shrink(bytesMax: number): void {
     this.pool.shrink();
-    const leftBytes = Math.max(bytesMax / 2, bytesMax - this.pool.cachedBytes);
+    const leftBytes = this.recordsBytesMax(bytesMax);
     while (this.records.calculatedSize > leftBytes) this.records.pop();
   }
 }

@@ -104,6 +104,7 @@ export class Queues implements Disposable {
       removalLagMs: (topic) => this.#removalLagMs(topic),
       wall: new BoundedWall(options.clock),
       cache: this.#memory.records,
+      cacheBytesMax: () => this.#memory.recordsBytesMax(),
       loads: new Semaphore(loadsMax),
       spills: new Semaphore(1),
       pool: this.#memory.pool,
