@@ -52,7 +52,7 @@ export interface PageSummary extends Totals {
   /** The short keys of the jobs that have left their lines. */
   readonly keyHashes: Uint32Array | undefined;
   /** For each of those keys: a time that none of its jobs has its turn before. */
-  readonly keyTurnsMs: readonly number[] | undefined;
+  readonly keyTurnsMs: Float64Array | undefined;
   /** The page's later changes concern only the jobs in memory, so a load does not read them. */
   readonly changeCount: number;
   /** After a failover, the jobs from this offset on are read again from the queue's log, so loading the page drops them. */
@@ -117,7 +117,7 @@ export function summaryOf(
     hidden: countJobs(hidden, wallMs, earlier?.hidden),
     idHashes: hashes.length === 0 ? undefined : new Uint32Array(hashes),
     keyHashes: turns.size === 0 ? undefined : Uint32Array.from(turns.keys()),
-    keyTurnsMs: turns.size === 0 ? undefined : [...turns.values()],
+    keyTurnsMs: turns.size === 0 ? undefined : Float64Array.from(turns.values()),
     changeCount,
     validBefore: earlier?.validBefore,
     ...totalsOf(jobs, earlier),
@@ -137,7 +137,8 @@ export function linesToLeave(jobs: readonly Job[], wallMs: number): Job[] {
 
 /** Jobs without a due time are ordered by their offsets, so no time bounds their turns. */
 function turnsByKey(unlined: Iterable<Entry>, earlier: PageSummary | undefined): Map<number, number> {
-  const turns = new Map(earlier?.keyTurnsMs?.map((turnMs, index) => [earlier.keyHashes?.[index] as number, turnMs]));
+  const turns = new Map<number, number>();
+  for (const [index, key] of earlier?.keyHashes?.entries() ?? []) turns.set(key, earlier?.keyTurnsMs?.[index] ?? 0);
   for (const job of unlined) {
     const key = shortKeyOf(job.key);
     const turnMs = isTimed(job) ? readyMsOf(job) : 0;

@@ -132,3 +132,13 @@ test('the index of evicted IDs finds each of them while it grows and shrinks', (
   for (const n of numbers) if (n % 2 === 0) ids.delete(n, [hashOfId(`${n}`)]);
   for (const n of numbers) assert.equal(ids.slotsOf(`${n}`).includes(n), n % 2 === 1);
 });
+
+test('a queue that was loaded with more than the budget had left is not asked to give way for that', () => {
+  let bytesMax = 40_000_000;
+  const adopt = (bytes) => {
+    bytesMax += bytes;
+  };
+  const pool = new MemoryPool({ neededBytesMax: () => bytesMax, cachedBytesMax: () => 0, adopt });
+  const loaded = { neededBytes: 50_000_000, cachedBytes: 0 };
+  assert.deepEqual([pool.update(loaded).bytes, pool.update(loaded).bytes], [90_000_000, 90_000_000]);
+});

@@ -26,6 +26,8 @@ export interface PoolMember {
 export interface PoolBudget {
   neededBytesMax(): number;
   cachedBytesMax(): number;
+  /** Reports what a new member has loaded before it joined. */
+  adopt?(bytes: number): void;
 }
 
 /** What one queue may hold, until it asks again. */
@@ -77,6 +79,7 @@ export class MemoryPool {
 
   /** Notes what a member holds now. Its first call adds it to the pool. */
   update(member: PoolMember): Grant {
+    if (!this.#members.has(member)) this.#budget.adopt?.(member.neededBytes);
     this.leave(member);
     this.#candidates.add(member);
     this.#count(member);

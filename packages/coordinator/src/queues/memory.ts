@@ -76,7 +76,7 @@ export function bytesOfHashes(hashes: Uint32Array | undefined): number {
 
 /** Each key also has a time. */
 export function bytesOfKeys(hashes: Uint32Array | undefined): number {
-  return bytesOfHashes(hashes) + 8 * (hashes?.length ?? 0);
+  return hashes === undefined ? 0 : bytesOfHashes(hashes) + jobBytes + 8 * hashes.length;
 }
 
 /** Whether evicting jobs that take this much would free at least a quarter of it. */

@@ -19,6 +19,9 @@ export interface ReplayOptions {
   readonly wallMs?: () => number;
 }
 
+/** Evicting a page leaves ten times its size in garbage, so one call evicts at most this much more than it must. */
+const extraBytesMax = 131_072;
+
 export class StoredSlots {
   /** By slot: the record's offset in the state log. */
   readonly logOffsets: Map<number, number> = new Map();
@@ -57,9 +60,10 @@ export class StoredSlots {
 
   evictDownTo(bytesMax: number): void {
     if (this.#recentBytes <= bytesMax) return;
+    // Evicting more than necessary saves starting an iteration for every record.
+    const targetBytes = bytesMax - Math.min(bytesMax / 2, extraBytesMax);
     for (const slot of this.#recent.keys()) {
-      // Evicting more than necessary saves starting an iteration for every record.
-      if (this.#recentBytes <= bytesMax / 2) return;
+      if (this.#recentBytes <= targetBytes) return;
       this.#forgetRecent(slot);
       if (slot !== cursorsSlot) unlessMalformed(() => this.#evict(slot));
     }

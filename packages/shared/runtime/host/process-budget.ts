@@ -14,7 +14,7 @@ export const idleBytes = 96 * 2 ** 20;
 const idleHeapBytes = 64 * 2 ** 20;
 /** The counts are estimates, and V8 spends most of its time collecting once its heap is nearly full. */
 const heapShare = 3 / 4;
-const checkMs = { limited: 100, unlimited: 250 };
+const unlimitedCheckMs = 250;
 /**
  * By default, V8 lets its heap grow to four times the live size before a full collection, and a busy process never returns
  * that memory. Closed HTTP/2 streams live until then (`closed-stream.ts` in `@fleetmq/rpc`), so unary calls fill all of it.
@@ -42,8 +42,10 @@ export function startProcessBudget(isExplicit: (setting: string) => boolean): Me
   const check = (): void => {
     if (isLimited) governor.check();
     budget.shrinkCaches();
+    schedule();
   };
-  setInterval(check, isLimited ? checkMs.limited : checkMs.unlimited).unref();
+  const schedule = (): void => void setTimeout(check, isLimited ? governor.delayMs : unlimitedCheckMs).unref();
+  schedule();
   return budget;
 }
 

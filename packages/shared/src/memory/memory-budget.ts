@@ -38,6 +38,8 @@ export interface MemoryShare extends Disposable {
   cachedBytesMax(): number;
   /** Whether the use may need this much in all. Up to its floor, this is a single comparison. */
   allows(neededBytes: number): boolean;
+  /** Call this when the use starts to count memory that it has held for a while, and that was therefore measured as nobody's. */
+  adopt(bytes: number): void;
 }
 
 export interface MemoryUsage {
@@ -103,6 +105,9 @@ export class MemoryBudget {
       neededBytesMax: () => Math.floor(Math.max(floorBytes, this.#leftToNeed(member))),
       cachedBytesMax: () => this.#cachedBytesMax(member),
       allows: (bytes) => bytes <= floorBytes || bytes <= this.#leftToNeed(member),
+      adopt: (bytes) => {
+        this.totalBytes += bytes;
+      },
       [Symbol.dispose]: () => {
         if (this.#members.get(name) === member) this.#members.delete(name);
       },

@@ -30,7 +30,7 @@ function simulate() {
       governor.check();
     }
   };
-  return { state, share, run };
+  return { state, share, governor, run };
 }
 
 test('far from the limit, nothing is collected or restricted', () => {
@@ -72,4 +72,25 @@ test('a process that stays near the limit without growing is rarely collected', 
   state.uncounted = 480;
   run(1_000);
   assert.equal(state.collections, 6);
+});
+
+test('memory that a use has loaded before it counts it does not lower what the use may hold', () => {
+  const { state, share, run } = simulate();
+  state.uncounted = 390;
+  run(2);
+  assert.equal(share.neededBytesMax(), 58 * mebibyte);
+  state.counted = 100;
+  state.uncounted = 90;
+  share.adopt(100 * mebibyte);
+  assert.equal(share.neededBytesMax(), 158 * mebibyte);
+});
+
+test('it checks more often near the limit, but gives a collection time to free its memory', () => {
+  const { state, governor, run } = simulate();
+  const delaysMs = [100, 330, 400, 400].map((uncounted) => {
+    state.uncounted = uncounted;
+    run(1);
+    return governor.delayMs;
+  });
+  assert.deepEqual(delaysMs, [100, 20, 100, 20]);
 });

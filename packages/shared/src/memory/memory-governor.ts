@@ -22,6 +22,8 @@ const mebibyte = 2 ** 20;
 const staleAfter = { ms: 15_000, pauses: 20 };
 /** After a collection, the process runs for at least this many times as long, unless it is using up the reserve. */
 const restRatio = 3;
+/** Bulk work can leave more garbage in 100 ms than the reserve holds. */
+const checkMs = { usual: 100, nearLimit: 20 };
 
 /** What the budget leaves free for code, the kernel's buffers and bursts. Collections begin at twice this from the limit. */
 export function memoryReserveOf(limitBytes: number): number {
@@ -47,7 +49,11 @@ export class MemoryGovernor {
     this.#ports = ports;
   }
 
-  /** Call this several times a second. */
+  /** When to call `check` again. */
+  get delayMs(): number {
+    return this.#isSaving && !this.#hasJustCollected ? checkMs.nearLimit : checkMs.usual;
+  }
+
   check(): void {
     const budget = this.#budget;
     const usedBytes = this.#ports.usedBytes();

@@ -74,7 +74,7 @@ export class QueuePool<Job extends JobPlace> {
 
   setConcurrency(concurrency: number): void {
     this.#concurrency = concurrency;
-    this.#turns.resize(concurrency);
+    this.#turns.setSlotCount(concurrency);
     for (const { loop } of this.#queues.values()) loop.setConcurrency(concurrency);
     this.#schedule();
   }

@@ -34,7 +34,7 @@ test('queues that outnumber the slots take turns, and keep their place when they
 test('after a resize, nothing is assigned or taken until the surplus is released', () => {
   const turns = new Turns(4);
   assert.equal(turns.take('a', 5), 4);
-  turns.resize(2);
+  turns.setSlotCount(2);
   turns.want('b', 5);
   turns.release('a', 2);
   assert.deepEqual([assigned(turns), turns.take('b', 1)], [{}, 0]);

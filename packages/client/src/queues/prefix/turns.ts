@@ -25,7 +25,7 @@ export class Turns<Queue> {
     return this.#slotCount - this.#heldCount;
   }
 
-  resize(slotCount: number): void {
+  setSlotCount(slotCount: number): void {
     this.#slotCount = slotCount;
   }
 

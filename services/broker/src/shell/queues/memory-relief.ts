@@ -1,6 +1,6 @@
 /** Brings a queue within its grant without waiting for a worker or a job: it spills the queue's IDs, and lets it give up what it must. */
 import type { SpillStep } from '@fleetmq/coordinator/internal';
-import type { Semaphore } from '@fleetmq/shared';
+import { pause, type Semaphore } from '@fleetmq/shared';
 import { nextSlice, SupervisedTask } from '@fleetmq/shared/internal';
 import type { JobReaderOptions } from './job-reader.ts';
 import { changedPagesMax } from './pager.ts';
@@ -10,6 +10,12 @@ export interface ReliefOptions extends Pick<JobReaderOptions, 'clock' | 'timers'
   /** A spill takes memory before it frees any, so the queues of a broker take turns. */
   readonly spills: Semaphore;
 }
+
+/**
+ * Each read and each commit leaves buffers that only a full collection frees. Without a pause, a spill would leave several times its
+ * segment's size between two checks of the process's memory.
+ */
+const stepPauseMs = 20;
 
 export class MemoryRelief {
   readonly #runner: RunningQueue;
@@ -52,6 +58,7 @@ export class MemoryRelief {
 
   async #spill(): Promise<void> {
     const { queue, pager } = this.#runner;
+    const { timers, signal } = this.#options;
     if (!this.isUnfinished && !queue.memory.wantsSpill) return;
     this.#steps ??= queue.spillIds();
     for (let next = this.#steps.next(); !next.done; next = this.#steps.next()) {
@@ -59,7 +66,8 @@ export class MemoryRelief {
       if (step.kind === 'read') await pager.readAll(step.reads);
       if (step.kind === 'run') await pager.run(step.operation);
       if (step.kind === 'commit' || queue.table.changedPageCount >= changedPagesMax) await this.#runner.commit();
-      this.#options.signal.throwIfAborted();
+      if (step.kind !== 'run') await pause(timers, stepPauseMs, signal);
+      signal.throwIfAborted();
       this.#task.progressed();
     }
     this.#steps = undefined;

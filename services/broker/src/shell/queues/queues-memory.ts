@@ -36,6 +36,10 @@ export class QueuesMemory implements Disposable {
     return this.#share.neededBytesMax();
   }
 
+  adopt(bytes: number): void {
+    this.#share.adopt(bytes);
+  }
+
   /** The pool's part of the cache. It and the records can each claim a half. */
   cachedBytesMax(): number {
     const bytesMax = this.#share.cachedBytesMax();
