@@ -19,7 +19,7 @@ export interface ReplayOptions {
   readonly wallMs?: () => number;
 }
 
-/** Evicting a page leaves ten times its size in garbage, so one call evicts at most this much more than it must. */
+/** Evicting a page decodes its jobs, which then are garbage, so one call evicts at most this much more than it must. */
 const extraBytesMax = 131_072;
 
 export class StoredSlots {
