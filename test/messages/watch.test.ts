@@ -316,12 +316,17 @@ test('server-sent events resume by Last-Event-ID, and tell a browser when to sto
 test("JSON gets the same response from HTTP/2's fast path as from the Connect library over HTTP/1.1", async (t) => {
   await admin.createTopic('json', { partitions: 1 });
   await producer.send('json', 'é😀', { key: 'k' });
+  await admin.createTopic('json-large', { partitions: 1 });
+  await send('json-large', 'k', 'small', '"messages":[\n'.repeat(1_000), 'é'.repeat(10_000));
+  const large = '"feeds":[{"topic":"json-large","keys":["k"],"last":3}],"wait":"1s"';
   const session = connectHttp2(fleet.url);
   t.after(() => session.destroy());
   const path = '/fleetmq.v1.MessageService/Watch';
   const headers = { 'content-type': 'application/connect+json' };
   const requests = [
-    ['{"feeds":[{"topic":"json","allKeys":true,"last":1}],"asText":true,"wait":"1s"}', /"text":"é😀"/],
+    ['{"feeds":[{"topic":"json","keys":["k"],"last":1}],"asText":true,"wait":"1s"}', /"text":"é😀"/],
+    [`{${large},"asText":true}`, /"text":"small".*"text":"é{10000}"/],
+    [`{${large}}`, /"data":"c21hbGw="/],
     ['{"feeds":[{"topic":"missing","allKeys":true}]}', /"code":"not_found"/],
     ['{"feds":[]}', /"code":"invalid_argument".*feds/],
     ['{"feeds":', /"code":"invalid_argument"/],

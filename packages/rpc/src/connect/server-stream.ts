@@ -14,7 +14,7 @@ import { setTrailerStatus, trailerFlag, trailerSerialize } from '@connectrpc/con
 import type { CallEnvironment } from '../call/environment.ts';
 import { toConnectError } from '../call/errors.ts';
 import { methodPath, type ServiceRoutes } from '../call/routes.ts';
-import { joinPieces } from '../lane/frames.ts';
+import { joinPieces, type RawMessage } from '../lane/frames.ts';
 import { ServerCall, type WebFraming } from '../lane/server-call.ts';
 import { parseTimeout, timeoutPattern } from '../lane/timeout.ts';
 import { defaultOptions, isForPlainHttp, ownOptionsOf } from './method-options.ts';
@@ -24,6 +24,11 @@ interface Protocol {
   isSimple(headers: IncomingHttpHeaders): boolean;
   timeoutMs(headers: IncomingHttpHeaders): number | undefined;
   statusFrame(error: ConnectError | undefined): Uint8Array;
+}
+
+/** A response can bring its own JSON, so that many share the text of a large part. It must equal the library's. */
+interface WithJson {
+  json(): RawMessage;
 }
 
 const jsonType = 'application/connect+json';
@@ -83,6 +88,13 @@ function jsonCodecOf(method: DescMethod, { limits }: CallEnvironment): WebFramin
   const library = createMethodSerializationLookup(method, undefined, options.jsonOptions, options);
   return {
     decode: (request) => toBinary(method.input, library.getI(false).parse(request)),
-    encode: (response) => library.getO(false).serialize(fromBinary(method.output, joinPieces(response))),
+    encode: (response) =>
+      hasJson(response)
+        ? response.json()
+        : library.getO(false).serialize(fromBinary(method.output, joinPieces(response))),
   };
+}
+
+function hasJson(response: RawMessage): response is RawMessage & WithJson {
+  return 'json' in response;
 }

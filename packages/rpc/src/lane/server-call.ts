@@ -33,7 +33,7 @@ export interface WebFraming {
   /** Returns the last frame, which takes the place of trailers. */
   statusFrame(error: DomainError | undefined): Uint8Array;
   /** Present if the messages are JSON. It converts them from and to the handler's protobuf, and may throw. */
-  readonly json?: { decode(request: Uint8Array): Uint8Array; encode(response: RawMessage): Uint8Array } | undefined;
+  readonly json?: { decode(request: Uint8Array): Uint8Array; encode(response: RawMessage): RawMessage } | undefined;
 }
 
 export class ServerCall implements CallSource {

@@ -17,7 +17,8 @@ import {
 import { type KeySelection, Roster, subjectHeader, toLatin1, ttlMaxMs, Waiters } from '@fleetmq/shared/internal';
 import type { Seat } from '../../domain/watch/seat.ts';
 import { fetchBounds } from '../../wire/fetch.ts';
-import { encodeDetails, messagesOf, type PlacedMessage } from '../../wire/watch/responses.ts';
+import type { PlacedMessage } from '../../wire/watch/placed-message.ts';
+import { encodeDetails, messagesOf } from '../../wire/watch/responses.ts';
 import { readHistory } from '../keys/history.ts';
 import { ownKeyRead } from '../keys/key-calls.ts';
 import type { KeyFeeds } from '../keys/key-feeds.ts';

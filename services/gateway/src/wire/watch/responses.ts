@@ -9,22 +9,18 @@ import {
   JobState,
   type JobStatusSchema,
 } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { FeedUpdateField, MessageHistoryField, PulledMessageField, WatchResponseField } from '@fleetmq/gen/internal';
-import { type RecordView, viewRecords } from '@fleetmq/record';
+import { FeedUpdateField, MessageHistoryField, WatchResponseField } from '@fleetmq/gen/internal';
+import { viewRecords } from '@fleetmq/record';
 import { type Erasure, erasureOf } from '@fleetmq/record/internal';
-import { boundText, type DomainError, encodeMs, WireWriter } from '@fleetmq/shared';
+import { boundText, type DomainError, WireWriter } from '@fleetmq/shared';
 import { encodeHistoryCursor } from '@fleetmq/shared/internal';
 import { refOf } from '../../domain/messages/work.ts';
 import { fieldHeader } from '../entries.ts';
 import { type HistoryPage, openFrame } from '../keys.ts';
-import { isText, writeMessageFields } from '../messages/message-run.ts';
+import { isText } from '../messages/message-run.ts';
 import { olderOf } from './cursors.ts';
-
-export interface PlacedMessage {
-  readonly partition: number;
-  readonly record: RecordView;
-  readonly appendTimeMs: number;
-}
+import { isLarge, responseJson, shareMessage } from './large-messages.ts';
+import { type PlacedMessage, sizeOf, writePlacedMessage } from './placed-message.ts';
 
 export interface PlacedErasure extends Erasure {
   readonly partition: number;
@@ -87,15 +83,19 @@ export function failureOf({ code, message, retriable }: DomainError, cursor: str
   return { cursor, details: encodeDetails({ error: { code, message: boundText(message), retriable } }), isNews: true };
 }
 
-/** Encodes a WatchResponse. */
+/** Encodes a WatchResponse. One with a large message also has `json`, which the fast path for pages uses. */
 export function encodeUpdate(feed: number, update: Update, asText: boolean): Uint8Array[] {
   const { cursor, messages = [], lag = 0, details = new Uint8Array(0) } = update;
-  const writer = writeMessages(FeedUpdateField.messages, messages, asText);
+  const hasLarge = messages.some(isLarge);
+  const writer = writeMessages(FeedUpdateField.messages, hasLarge ? [] : messages, asText);
   writer.varintField(FeedUpdateField.feed, feed);
   writer.textField(FeedUpdateField.cursor, cursor);
   writer.varintField(FeedUpdateField.lag, Math.min(lag, lagMax));
-  const head = writer.finish();
-  return [fieldHeader(WatchResponseField.updates, head.length + details.length), head, details];
+  const fields = [writer.finish(), details];
+  if (!hasLarge) return responseOf(fields);
+  const shared = messages.map((message) => shareMessage(message, asText));
+  const entries = shared.flatMap(({ binary }) => [fieldHeader(FeedUpdateField.messages, binary.length), binary]);
+  return Object.assign(responseOf([...entries, ...fields]), { json: () => responseJson(shared, fields) });
 }
 
 export function encodeMessageHistory(page: HistoryPage, asText: boolean): Uint8Array {
@@ -130,13 +130,16 @@ export function encodeCancelled(cancelled: boolean): Uint8Array {
   return toBinary(CancelJobResponseSchema, create(CancelJobResponseSchema, { cancelled }));
 }
 
+function responseOf(update: readonly Uint8Array[]): Uint8Array[] {
+  const length = update.reduce((sum, piece) => sum + piece.length, 0);
+  return [fieldHeader(WatchResponseField.updates, length), ...update];
+}
+
 function writeMessages(field: number, messages: readonly PlacedMessage[], asText: boolean): WireWriter {
-  const writer = WireWriter.transient(messages.reduce((size, { record }) => size + record.bytes.length + 48, 128));
-  for (const { partition, record, appendTimeMs } of messages) {
+  const writer = WireWriter.transient(messages.reduce((size, message) => size + sizeOf(message), 128));
+  for (const message of messages) {
     const start = writer.beginMessage(field);
-    writeMessageFields(writer, record, { partition, asText });
-    writer.bytesField(PulledMessageField.storeTime, encodeMs(appendTimeMs));
-    writer.endMessage(start);
+    writePlacedMessage(writer, message, asText).endMessage(start);
   }
   return writer;
 }
