@@ -1,6 +1,18 @@
 /**
  * `npm run shop` takes one application that uses every feature through a table of events. docs/internals/fault-testing.md has the
- * flags. The exit code is 1 after a fault, and 2 for invalid arguments or a missing requirement.
+ * checks. The exit code is 1 after a fault, and 2 for invalid arguments or a missing requirement.
+ *
+ *   --cluster          Runs three machines with separate services. A restart, kill, pause or full disk affects one of them.
+ *   --grow             Grows one server to three, in place of the usual events.
+ *   --events NAME,...  Runs these events instead of all but `rush`. `upgrade` can only be the first.
+ *   --minutes N        Repeats the events in a seeded order for that long, after an upgrade if the seed is odd.
+ *   --seed S           Also chooses machines and the lengths of outages.
+ *   --outage SECONDS   How long a killed server, a missing route or a full disk lasts, which is otherwise 3 to 12 s.
+ *   --rate N           The units per second of each feature, by default 2.
+ *   --memory MIB       The memory limit.
+ *   --out DIRECTORY    Where the run creates its directory, which has the logs and report.json.
+ *   --no-build         Reuses the installs of the previous run.
+ *   --check            Only checks the requirements.
  */
 import { mkdirSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';

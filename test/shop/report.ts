@@ -1,4 +1,14 @@
-/** Measures what the servers use during each event, and formats that as the rows of a table. */
+/**
+ * Measures what the servers use during each event, and formats that as the rows of a table.
+ *
+ * `longest s` is the longest wait of a customer's request. The peak is the resident memory of any server process, which includes
+ * about 58 MiB of mapped files such as Node's executable. The costs are per acknowledged unit. They include idle work and the
+ * checks' own reads, so compare only runs with the same rate.
+ *
+ * With `--grow`, the report marks the faults that hit the controllers' leader. `write s` is the longest delay of the producer whose
+ * gateway stays up, and `moved s` that of the producer that was using the failed machine. `return s` is the longest delay of either
+ * while the machine returns or is replaced, and `load` is the host's load average over the last minute.
+ */
 import { loadavg } from 'node:os';
 import type { Application } from './application.ts';
 import type { Site } from './site/site.ts';

@@ -1,6 +1,6 @@
 /**
  * The invariants that must hold throughout a controllers run, whatever fails: Raft's properties (dissertation, figure
- * 3.2), durability across crashes, and the guarantees to clients and watchers. docs/internals/simulation.md lists them.
+ * 3.2), durability across crashes, and the guarantees to clients and watchers. The files in invariants/ describe them.
  *
  * They observe the messages that a node sends, what it writes and applies, and the state of all nodes after each event.
  * This file routes those observations to the checks, and never changes what it observes.

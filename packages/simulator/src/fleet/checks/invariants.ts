@@ -1,5 +1,5 @@
 /**
- * The invariants that must hold throughout a fleet run, whatever fails; docs/internals/simulation.md lists them. They
+ * The invariants that must hold throughout a fleet run, whatever fails; docs/internals/invariants.md lists them. They
  * observe all brokers after events, the responses to clients and the disks, and never change what they observe.
  */
 import type { BrokerNode, Replica } from '@fleetmq/broker/sim';
