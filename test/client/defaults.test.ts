@@ -42,6 +42,13 @@ for (const [platform, open] of Object.entries({ node: connect, web: connectWeb }
     assert.deepEqual(await readAll(plain, { group: `plain-${platform}` }), []);
   });
 
+  test(`the number 0.8 and the release's full version select the same defaults (${platform})`, async () => {
+    for (const spelling of [0.8, '0.8.0']) {
+      await using client = await open({ url, defaults: spelling });
+      assert.deepEqual(await readAll(client, { group: `${spelling}-${platform}` }), ['old']);
+    }
+  });
+
   test(`an application's own key of that name is still ignored, with a warning (${platform})`, async (t) => {
     const { mock } = t.mock.method(console, 'warn', () => undefined);
     for (const [index, own] of [{ retries: 3 }, 'production', true].entries()) {
@@ -56,7 +63,7 @@ for (const [platform, open] of Object.entries({ node: connect, web: connectWeb, 
   test(`"0.8" is the only version that a strict client accepts (${platform})`, async () => {
     await using client = await open({ url, defaults });
     assert.equal(client.connectionState, 'connected');
-    for (const value of ['0.9', '0.8.0', '', 0.8, true, false]) {
+    for (const value of ['0.9', '', 0.9, true, false]) {
       const message = `defaults is ${JSON.stringify(value)}, expected the string "0.8"`;
       await assert.rejects(open({ url, defaults: value, strict: true }), { code: 'INVALID_CONFIG', message });
     }

@@ -12,6 +12,7 @@ import { JoinService } from '@fleetmq/gen/controller/join';
 import { InvitationSchema } from '@fleetmq/gen/controller/servers';
 import { createLaneTransport } from '@fleetmq/rpc';
 import { waitFor } from '@fleetmq/shared/testing/wait';
+import { untilCanLoseServer } from '../../servers/testing/machines.ts';
 import { network } from '../../servers/testing/network.ts';
 import { blocksToRun, Guide, readyLineOf } from '../testing/guide.ts';
 import { needsLinux } from './testing/machines.ts';
@@ -195,4 +196,19 @@ describe('a cluster of servers', needsLinux, () => {
     const records = client.consumer({ topic: 'orders', from: 'earliest', until: 'end', value: codec.string });
     assert.deepEqual((await Array.fromAsync(records, ({ value }) => value)).sort(), acknowledged.sort());
   });
+});
+
+test("the README's commands, and the one that an invitation suggests, grow an open server", needsLinux, async () => {
+  await using guide = new Guide('README.md');
+  const block = blocksToRun('README.md').find(({ text }) => text.includes('cluster invite'));
+  const [founding, inviting, joining] = block.text.replaceAll('10.0.0.', `${network}10`).split(/ *#.*\n/);
+  const start = (command, machine) => readyLineOf(guide.start(`${command} --data.folder m${machine}`));
+  const inviteAtFirst = () => guide.run(`FLEETMQ_URL=http://${network}101:7600 ${inviting} 2>advice; cat advice`);
+  await start(founding, 1);
+  await inviteAtFirst();
+  await start(joining, 2);
+  const [, suggested] = /run: (.*)/.exec(await inviteAtFirst());
+  await start(suggested.replace('ADDRESS', `${network}103`).replace('FILE', 'invitation'), 3);
+  await using client = await connect({ url: `${network}101:7600` });
+  assert.equal((await untilCanLoseServer(client)).servers.length, 3);
 });

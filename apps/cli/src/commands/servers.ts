@@ -7,6 +7,7 @@ import { Cancelled, Unhealthy } from '../failure.ts';
 import { say } from '../output/notices.ts';
 import { type Column, printOne, table } from '../output/print.ts';
 import { formatBytes } from '../output/words.ts';
+import { parseInvitation } from '../server/cluster/invitation.ts';
 import { type CommonOptions, pause, sayDone, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
 
@@ -49,7 +50,9 @@ export async function invite(
     options,
     `invitation ${created.invitationId} gives one machine full control of the cluster if it is used by ${until}`,
   );
-  await say(terminal, options, 'on that machine, run: fleetmq server --cluster.address ADDRESS --join-file FILE');
+  const isOpen = parseInvitation(Buffer.from(created.invitation))?.ca === '';
+  const command = `fleetmq server --cluster.address ADDRESS --join-file FILE${isOpen ? ' --security.mode open' : ''}`;
+  await say(terminal, options, `on that machine, run: ${command}`);
 }
 
 export async function listInvitations(terminal: Terminal, options: CommonOptions): Promise<void> {

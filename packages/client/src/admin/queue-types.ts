@@ -91,7 +91,10 @@ export interface QueueDescription {
   readonly schedules: number;
   /** Whether jobs are waiting for the rate limit. */
   readonly rateLimited: boolean;
-  /** How many jobs have completed, and the rates of about the last minute. Absent until a job completes or fails. */
+  /**
+   * How many jobs have completed, and the rates of about the last minute. Absent until a job completes or fails. The count loses its
+   * last second in a restart or a failover.
+   */
   readonly throughput?: {
     readonly completed: number;
     readonly completedPerSecond: number;

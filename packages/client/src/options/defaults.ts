@@ -6,7 +6,10 @@
  */
 import { type CheckMode, is, type Rule } from './check-options.ts';
 
-export const defaultsRule: Rule = is.rule('the string "0.8"', (value) => value === '0.8');
+/** A lenient client only warns of another value, and its new groups then skip records. YAML turns an unquoted 0.8 into a number. */
+const spellings: readonly unknown[] = ['0.8', '0.8.0', 0.8];
+
+export const defaultsRule: Rule = is.rule('the string "0.8"', (value) => spellings.includes(value));
 
 /** Returns the defaults that the option selects. A client that can go offline already waits for as long as it is offline. */
 export function defaultsOf(name: '0.8' | undefined, canGoOffline: boolean): CheckMode['defaults'] {
