@@ -15,6 +15,8 @@ const valueBytes = 100;
 /** How late the 1 ms timer may fire without counting as a stall. */
 const toleranceMs = 3;
 const acks = AcknowledgmentLevel.ACK_ALL;
+/** Without a deadline, a call would get the shortened `limits.request-ms`, and would fail on a busy machine. */
+const deadline = { timeoutMs: 30_000 };
 
 export interface Latencies {
   readonly calls: number;
@@ -105,7 +107,10 @@ export class GoodCaller implements AsyncDisposable {
   async #write({ producer }: Way, number: number): Promise<void> {
     const value = `good-${number}-`.padEnd(valueBytes, 'x');
     const records = [{ value: new TextEncoder().encode(value) }];
-    const answer = await producer.produce({ topicPartition: { topic: this.#topic, partition: 0 }, records, acks });
+    const answer = await producer.produce(
+      { topicPartition: { topic: this.#topic, partition: 0 }, records, acks },
+      deadline,
+    );
     if (answer.errorCode !== 0) throw new Error(answer.errorMessage);
     this.acknowledged.set(answer.offset, value);
     if (this.#newest === undefined || answer.offset > this.#newest) this.#newest = answer.offset;
@@ -116,7 +121,7 @@ export class GoodCaller implements AsyncDisposable {
     const fetchOffset = this.#newest;
     if (fetchOffset === undefined) return;
     const topicPartition = { topic: this.#topic, partition: 0 };
-    const answer = await consumer.fetch({ partitions: [{ topicPartition, fetchOffset }], maxBytes: 1 });
+    const answer = await consumer.fetch({ partitions: [{ topicPartition, fetchOffset }], maxBytes: 1 }, deadline);
     const [partition] = answer.partitions;
     if (partition?.errorCode !== 0) throw new Error(partition?.errorMessage ?? 'no answer');
     const value = new TextDecoder().decode(partition.batches[0]?.records[0]?.value);

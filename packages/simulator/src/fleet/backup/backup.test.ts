@@ -60,11 +60,7 @@ test('the removal trial rewrites the chunks of every kind of topic, during resta
 });
 
 test('the erasure trial gets its verdicts after every kind of removal', async () => {
-  const drawn = backup(6);
-  const world = newWorld({ ...fleetSeed(6), ...drawn, backup: { ...drawn.backup, trial: 'erasure' } }, {});
-  await playHistoryTrial(world, undefined);
-  assert.equal(world.failure, undefined, JSON.stringify(world.failure));
-  for (const name of [
+  let missing = [
     'erasures',
     'prunings',
     'deleted topics',
@@ -72,6 +68,14 @@ test('the erasure trial gets its verdicts after every kind of removal', async ()
     'reassignments',
     'restores',
     'verdicts of gone',
-  ])
-    assert.ok(world.counts.get(`removal: ${name}`) > 0, `the trial has not shown "${name}"`);
+  ];
+  // A run takes only a few random steps, so it can leave out a kind.
+  for (let seed = 6; seed < 12 && missing.length > 0; seed++) {
+    const drawn = backup(seed);
+    const world = newWorld({ ...fleetSeed(seed), ...drawn, backup: { ...drawn.backup, trial: 'erasure' } }, {});
+    await playHistoryTrial(world, undefined);
+    assert.equal(world.failure, undefined, JSON.stringify(world.failure));
+    missing = missing.filter((name) => !(world.counts.get(`removal: ${name}`) > 0));
+  }
+  assert.deepEqual(missing, []);
 });
