@@ -243,6 +243,31 @@ test('queue.stream yields a long answer whole, a restart, and the outcome', asyn
   await assert.rejects(Array.fromAsync(queue.stream('never')), { name: 'JobError', state: 'unknown' });
 });
 
+test('a stream is whole and in order although its key has moved between partitions', async () => {
+  const queue = await createQueue('moved');
+  await queue.add('question', { jobId: 'q' });
+  const { jobs, cursor } = await stub.work({ queue: 'moved' });
+  const [{ streamTopic: topic, streamKey: key }] = jobs;
+  // The third chunk is written twice, as after a retry without an idempotency key.
+  for (const [index, partition] of [
+    [1, 2],
+    [2, 1],
+    [3, 1],
+    [3, 0],
+    [4, 2],
+    [5, 0],
+  ])
+    await producer.send({ topic, key, partition, value: `${index}`, headers: { 'fleetmq-chunk': `${index}` } });
+  await stub.work({ queue: 'moved', cursor, leave: true });
+  const feed = { topic: 'moved', job: { jobId: 'q', chunks: true } };
+  const updates = await watch([feed]).rest();
+  assert.equal(textsOf(updates).join(''), '12345');
+  for (const [index, { cursor }] of updates.slice(0, -1).entries()) {
+    const rest = await watch([{ ...feed, cursor }]).rest();
+    assert.equal(textsOf([...updates.slice(0, index + 1), ...rest]).join(''), '12345');
+  }
+});
+
 test('a stream that has lost a chunk fails, and a queue without a stream or results says so', async () => {
   const queue = await createQueue('gap');
   await using _worker = queue.work((job) => void ['a', 'b', 'c'].map(job.write));

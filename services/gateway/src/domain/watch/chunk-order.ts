@@ -1,6 +1,6 @@
 /**
  * Decides which records of a job's stream its reader gets. Each run has its own key, so the runs can arrive in any order, and a
- * worker that has lost its lease can still be writing.
+ * worker that has lost its lease can still be writing. So can the chunks of one run, if added partitions have moved its key.
  *
  * Invariant: since its last reset, the reader has the chunks of one run, in order and without a gap, and that run is the latest seen.
  */
@@ -23,8 +23,9 @@ export interface Delivery<Item> {
 export class ChunkOrder {
   run: number;
   count: number;
-  /** Whether a chunk of this run is missing. The later ones are held back, and a rerun may still replace them all. */
+  /** Whether a chunk of this run was passed over, because an earlier one was missing. A rerun may still replace them all. */
   hasGap: boolean;
+  #highestIndex = 0;
 
   constructor(from?: Pick<ChunkCursor, 'run' | 'count' | 'hasGap'>) {
     this.run = from?.run ?? 0;
@@ -39,14 +40,23 @@ export class ChunkOrder {
       this.run = latestRun;
       this.count = 0;
       this.hasGap = false;
+      this.#highestIndex = 0;
     }
     const chunks: Item[] = [];
     for (const record of records.filter(({ run, isChunk }) => run === latestRun && isChunk)) {
-      this.hasGap ||= record.index !== undefined && record.index !== this.count + 1;
-      if (this.hasGap) break;
+      const { index } = record;
+      this.#highestIndex = Math.max(this.#highestIndex, index ?? 0);
+      this.hasGap ||= index !== undefined && (Number.isNaN(index) || index > this.count + 1);
+      const isNext = index === undefined ? !this.hasGap : index === this.count + 1;
+      if (!isNext) continue;
       chunks.push(record);
       this.count++;
     }
     return { isReset, chunks };
+  }
+
+  /** Call this when all of the job's records have been taken again from the start, which may have closed the gap. */
+  endRereading(): void {
+    this.hasGap = this.#highestIndex !== this.count;
   }
 }

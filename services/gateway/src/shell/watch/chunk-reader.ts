@@ -43,8 +43,9 @@ export class ChunkReader {
 
   /** Yields the chunks until the job has ended, and returns the result of `awaitEnd`. */
   async *read<End>(from: ChunkCursor | undefined, awaitEnd: () => Promise<End>): AsyncGenerator<Update, End> {
-    const { node, context, limited } = this.#call;
-    await this.#start(from);
+    const { context } = this.#call;
+    const isSameJob = from !== undefined && refOf(from.job) === refOf(this.#job);
+    await this.#start(isSameJob ? from.position : undefined);
     const running = new AbortController();
     const stop = (): void => running.abort('ended');
     const stopListening = whenAborted(context.signal, stop);
@@ -52,14 +53,33 @@ export class ChunkReader {
     void end.then(stop, stop).then(stopListening);
     yield* this.#follow(running.signal);
     const outcome = await end;
-    const topic = await this.#findTopic();
-    yield* this.#follow(context.signal, await limited(({ signal }) => findEnds(node.upstreams, topic, signal)));
+    yield* this.#readToEnd();
+    yield* this.#closeGap();
     return outcome;
   }
 
-  async #start(from: ChunkCursor | undefined): Promise<void> {
+  async *#readToEnd(): AsyncGenerator<Update> {
+    const { node, context, limited } = this.#call;
+    const topic = await this.#findTopic();
+    yield* this.#follow(context.signal, await limited(({ signal }) => findEnds(node.upstreams, topic, signal)));
+  }
+
+  /** A chunk that arrived too early was passed over. Reading again needs no buffer, and ends once it finds nothing new. */
+  async *#closeGap(): AsyncGenerator<Update> {
+    const order = this.#order;
+    while (order.hasGap) {
+      const { count } = order;
+      await this.#start({ topicId: this.#topicId, offsets: [] });
+      yield* this.#readToEnd();
+      // An aborted reading is incomplete.
+      this.#call.context.signal.throwIfAborted();
+      order.endRereading();
+      if (order.count === count) return;
+    }
+  }
+
+  async #start(position: ChunkCursor['position'] | undefined): Promise<void> {
     const { node, limited } = this.#call;
-    const position = from !== undefined && refOf(from.job) === refOf(this.#job) ? from.position : undefined;
     this.#topicId = position?.topicId ?? '';
     const topic = await this.#findTopic();
     const ranges = await limited(({ signal }) => findRanges(node.upstreams, logsOf(topic), signal));
