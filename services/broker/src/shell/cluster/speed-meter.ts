@@ -42,6 +42,7 @@ export class SpeedMeter implements AsyncDisposable {
   #writtenAtMs = 0;
   /** The bytes written so far, including those of a probe in flight. */
   #seenBytes = 0;
+  #previousLateMs = 0;
 
   constructor(options: SpeedMeterOptions) {
     this.#options = options;
@@ -79,8 +80,11 @@ export class SpeedMeter implements AsyncDisposable {
   #measure(elapsedMs: number, lateMs: number): Speed {
     const { timedDisk, peers, fetchedBytes } = this.#options;
     // An operation waits for the event loop more than once, and a timer on average for half a turn.
+    // After a pause of the process, timers run first, so an operation that spans the pause counts in the next interval.
+    const excusedMs = Math.max(4 * lateMs, this.#previousLateMs);
+    this.#previousLateMs = lateMs;
     const corrected = (ms: number | undefined): number | undefined =>
-      ms && Math.round(Math.min(Math.max(0, ms - 4 * lateMs), 2 ** 31));
+      ms && Math.round(Math.min(Math.max(0, ms - excusedMs), 2 ** 31));
     const diskMs = this.#diskMs(corrected(timedDisk.takeLatencyMs()));
     const networkMs = corrected(peers.roundTripMs);
     const bytes = timedDisk.writtenBytes + fetchedBytes();

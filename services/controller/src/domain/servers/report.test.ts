@@ -23,4 +23,6 @@ test('the recovery from a failure is an activity, so that a wait for the cluster
   assert.match(activity(), /^server 3 is down/);
   model.start(3);
   assert.equal(activity(), 'replicas are catching up');
+  model.machine.do({ kind: 'demote-broker', ...model.machine.life(3), slow: 'disk' });
+  assert.match(activity(), /^server 3 is demoted until its disk is fast again/);
 });

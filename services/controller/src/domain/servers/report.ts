@@ -64,6 +64,13 @@ function recoveryOf(situation: Situation, isInDoubt: boolean): Step | undefined 
   if (down !== undefined) return { description: describeAbsent(situation, down), isWaiting: true };
   const shortage = fullDisks[0] === undefined ? undefined : obstacleOf(situation, fullDisks[0]);
   if (shortage !== undefined) return { description: shortage, isWaiting: true };
+  const demoted = serversIn(situation, 'member')
+    .map((id) => view.broker(id))
+    .find((broker) => broker?.slow);
+  if (demoted !== undefined) {
+    const description = `server ${demoted.brokerId} is demoted until its ${demoted.slow} is fast again: repair that, or restart it`;
+    return { description, isWaiting: true };
+  }
   const partitions = view.topics().flatMap(({ topicId }) => view.partitions(topicId));
   const isBehind = partitions.some(({ replicas, inSyncReplicas }) => inSyncReplicas.length < replicas.length);
   return isBehind ? { description: 'replicas are catching up' } : undefined;
