@@ -5,7 +5,7 @@ import { runInOrder, runScheduled } from './test-schedule.ts';
 
 const filesIn = (directory) => Array.from({ length: 6 }, (_, index) => `${directory}/${index}.test.ts`);
 const directories = ['packages/log', 'packages/raft', 'test/chaos', 'test/groups', 'test/install', 'test/releases'];
-const files = directories.flatMap(filesIn);
+const files = [...directories.flatMap(filesIn), 'test/shop/memory.test.ts'];
 
 test('three files run at a time, and each runs once', async () => {
   const started = await observe((run) => runScheduled(files, run));
@@ -36,5 +36,6 @@ async function observe(schedule) {
   assert.equal(Math.max(...snapshots.map(({ length }) => length)), 3);
   for (const snapshot of snapshots) assert.ok(snapshot.filter((file) => /chaos|install/.test(file)).length <= 1);
   for (const snapshot of snapshots) assert.ok(snapshot.length <= 2 || !snapshot.some((file) => /chaos/.test(file)));
+  for (const snapshot of snapshots) assert.ok(snapshot.length === 1 || !snapshot.some((file) => /shop/.test(file)));
   return snapshots.map((snapshot) => snapshot.at(-1));
 }

@@ -7,8 +7,9 @@ import { tierOf } from './test-selection.ts';
 /**
  * These limit recovery or response times, or run nine servers, so they run first, one at a time, and with only one other file beside them.
  */
-const timed =
-  /^test\/(chaos\/|data-path\/hostile\.|backup\/disaster\.|liveness\/faults\.|shop\/(cluster|growth|memory)\.)/;
+const timed = /^test\/(chaos\/|data-path\/hostile\.|backup\/disaster\.|liveness\/faults\.|shop\/(cluster|growth)\.)/;
+/** The rush saturates both cores, and its smaller server needs its share of them to collect garbage in time. */
+const alone = /^test\/shop\/memory\./;
 /** These run one at a time, because each keeps every core busy with installs and builds. */
 const exclusive = /^test\/install\//;
 /** The shop mostly waits for its events to pass, so it starts early, while there is other work for the CPU. */
@@ -47,15 +48,18 @@ export async function runInOrder(
 }
 
 function mayRunTogether(files: readonly string[]): boolean {
+  if (files.some((file) => alone.test(file))) return files.length === 1;
   const demanding = files.filter((file) => timed.test(file) || exclusive.test(file));
   return demanding.length <= 1 && files.length <= (files.some((file) => timed.test(file)) ? 2 : 3);
 }
 
 /** Calls `run` once for each file, with a worker number from 0 to 2 that no other running file has. */
 export async function runScheduled(
-  files: readonly string[],
+  allFiles: readonly string[],
   run: (file: string, worker: number) => Promise<void>,
 ): Promise<void> {
+  const files = allFiles.filter((file) => !alone.test(file));
+  const last = allFiles.filter((file) => alone.test(file));
   const first = files.filter((file) => timed.test(file));
   const serial = files.filter((file) => exclusive.test(file));
   const clusters = files.filter((file) => isClusterTest(file) && !timed.test(file) && !exclusive.test(file));
@@ -68,4 +72,5 @@ export async function runScheduled(
   };
   const afterTimed = () => Promise.all([drain(0, serial, clusters, others), drain(2, clusters, others)]);
   await Promise.all([drain(0, first).then(afterTimed), drain(1, others, clusters)]);
+  await drain(0, last);
 }

@@ -1,6 +1,7 @@
 /**
  * Decides which records of a job's stream its reader gets. Each run has its own key, so the runs can arrive in any order, and a
- * worker that has lost its lease can still be writing. So can the chunks of one run, if added partitions have moved its key.
+ * worker that has lost its lease can still be writing. The chunks of one run can arrive out of order too, if added partitions have moved
+ * its key.
  *
  * Invariant: since its last reset, the reader has the chunks of one run, in order and without a gap, and that run is the latest seen.
  */
