@@ -87,6 +87,19 @@ test('a feed of a whole topic has messages without keys, and those of new partit
   assert.deepEqual(await stream.texts(1), ['elsewhere']);
 });
 
+test('a feed of a whole topic resumes from a cursor whose messages the gateway has not cached', async () => {
+  await admin.createTopic('cold', { partitions: 1, config: { erasable: true } });
+  const feed = { topic: 'cold', allKeys: true };
+  const { newer } = await stub.history({ topic: 'cold' });
+  await send('cold', undefined, 'first');
+  await send('cold', 'gone', 'erased');
+  const texts = Array.from({ length: 3_000 }, (_, index) => `${index}`);
+  await producer.send(texts.map((value) => ({ topic: 'cold', key: value, value })));
+  await admin.erase('cold', { key: 'gone' });
+  using stream = watch([{ ...feed, cursor: newer }]);
+  assert.deepEqual(await stream.texts(3_001), ['first', ...texts]);
+});
+
 test("a feed's failure is the call's status, unless the others are to continue", async () => {
   await admin.createTopic('fails', { partitions: 1 });
   const good = { topic: 'fails', keys: ['k'] };

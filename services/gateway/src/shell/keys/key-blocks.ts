@@ -57,10 +57,10 @@ export class KeyBlocks extends CachedBlocks {
     return isComplete;
   }
 
-  /** The block has only the borrower's records. Returns undefined if the leader has no index. */
+  /** The block has only the borrower's records. Returns undefined if the leader has no index, or if every record is selected. */
   async #lookUp(log: Log, offset: number, { selection, signal }: Borrower): Promise<Block | undefined> {
     const { upstreams, lookups } = this.deps;
-    if (!lookups.hasIndex(log)) return undefined;
+    if (!lookups.hasIndex(log) || selection.prefixes.includes('')) return undefined;
     const share = lookupBytes.total / (upstreams.image.topicByName(log.topic)?.partitionCount ?? 1);
     const maxBytes = Math.ceil(Math.min(lookupBytes.max, Math.max(lookupBytes.min, share)));
     const block = new OpenBlock(offset, upstreams.clock.monotonicMs());
