@@ -45,9 +45,9 @@ export class ChunkOrder {
     }
     const chunks: Item[] = [];
     for (const record of records.filter(({ run, isChunk }) => run === latestRun && isChunk)) {
-      const { index } = record;
+      const index = indexOf(record);
       this.#highestIndex = Math.max(this.#highestIndex, index ?? 0);
-      this.hasGap ||= index !== undefined && (Number.isNaN(index) || index > this.count + 1);
+      this.hasGap ||= index !== undefined && index > this.count + 1;
       const isNext = index === undefined ? !this.hasGap : index === this.count + 1;
       if (!isNext) continue;
       chunks.push(record);
@@ -60,4 +60,10 @@ export class ChunkOrder {
   endRereading(): void {
     this.hasGap = this.#highestIndex !== this.count;
   }
+}
+
+/** An invalid number becomes a gap that never closes, so that its chunk is not dropped as a duplicate. */
+function indexOf({ index }: StreamRecord): number | undefined {
+  const isValid = index === undefined || (Number.isInteger(index) && index > 0);
+  return isValid ? index : Number.POSITIVE_INFINITY;
 }
