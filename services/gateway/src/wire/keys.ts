@@ -102,6 +102,11 @@ export const heartbeatMs = { min: 100, max: 30_000 };
 export const historyLimit = { default: 50, max: 10_000 };
 export const maxAgeMs = 30 * 60_000;
 
+/** The key index cannot serve such a selection, because it has no records without a key. */
+export function selectsEveryKey({ prefixes }: KeySelection): boolean {
+  return prefixes.includes('');
+}
+
 /** Throws INVALID_REQUEST, as `readFindLast` does. */
 export function readSubscribeKeys(bytes: Uint8Array): KeySubscriptionRequest {
   const request = decodeRequest(SubscribeKeysRequestSchema, bytes);

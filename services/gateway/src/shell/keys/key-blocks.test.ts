@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { everyKey } from '../../wire/keys.ts';
 import { KeyBlocks } from './key-blocks.ts';
 
 const log = { topic: 't', topicId: 'id', partition: 0 };
-const newReaders = (length) => Array.from({ length }, () => ({}));
+const oneKey = { keys: new Set(['k']), prefixes: [] };
+const newReaders = (length, selection = oneKey) => Array.from({ length }, () => ({ selection }));
 
 /** Returns a function that lets each reader load once, from a leader that makes no progress, and counts the fetches so far. */
 function loader({ mock }, end) {
@@ -28,4 +30,8 @@ test('every 16th reader near the end fills the cache, however often the others r
 
 test('readers that are far from the end do not fill the cache', async (t) => {
   assert.equal(await loader(t, 20_001)(newReaders(40)), 0);
+});
+
+test('a reader of every key reads the log instead of the index', async (t) => {
+  assert.equal(await loader(t, 20_001)(newReaders(1, everyKey)), 1);
 });

@@ -3,6 +3,7 @@
  * reader never gets less than the log has.
  */
 import { type Block, OpenBlock } from '../../domain/keys/block.ts';
+import { selectsEveryKey } from '../../wire/keys.ts';
 import type { Log } from '../follow/log-reads.ts';
 import { type Borrower, CachedBlocks } from './cached-blocks.ts';
 import { lacksIndex } from './key-lookups.ts';
@@ -60,7 +61,7 @@ export class KeyBlocks extends CachedBlocks {
   /** The block has only the borrower's records. Returns undefined if the leader has no index, or if every record is selected. */
   async #lookUp(log: Log, offset: number, { selection, signal }: Borrower): Promise<Block | undefined> {
     const { upstreams, lookups } = this.deps;
-    if (!lookups.hasIndex(log) || selection.prefixes.includes('')) return undefined;
+    if (!lookups.hasIndex(log) || selectsEveryKey(selection)) return undefined;
     const share = lookupBytes.total / (upstreams.image.topicByName(log.topic)?.partitionCount ?? 1);
     const maxBytes = Math.ceil(Math.min(lookupBytes.max, Math.max(lookupBytes.min, share)));
     const block = new OpenBlock(offset, upstreams.clock.monotonicMs());
