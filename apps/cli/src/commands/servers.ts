@@ -7,7 +7,7 @@ import { Cancelled, Unhealthy } from '../failure.ts';
 import { say } from '../output/notices.ts';
 import { type Column, printOne, table } from '../output/print.ts';
 import { formatBytes } from '../output/words.ts';
-import { parseInvitation } from '../server/cluster/invitation.ts';
+import { modeOfInvitation, parseInvitation } from '../server/cluster/invitation.ts';
 import { type CommonOptions, pause, sayDone, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
 
@@ -50,7 +50,8 @@ export async function invite(
     options,
     `invitation ${created.invitationId} gives one machine full control of the cluster if it is used by ${until}`,
   );
-  const isOpen = parseInvitation(Buffer.from(created.invitation))?.ca === '';
+  const invitation = parseInvitation(Buffer.from(created.invitation));
+  const isOpen = invitation !== undefined && modeOfInvitation(invitation) === 'open';
   const command = `fleetmq server --cluster.address ADDRESS --join-file FILE${isOpen ? ' --security.mode open' : ''}`;
   await say(terminal, options, `on that machine, run: ${command}`);
 }

@@ -5,6 +5,7 @@ import { fromBinary } from '@bufbuild/protobuf';
 import { type Invitation, InvitationSchema } from '@fleetmq/gen/controller/servers';
 import { invitationPrefix } from '@fleetmq/metadata/internal';
 import { DomainError } from '@fleetmq/shared';
+import type { Member } from './member-file.ts';
 
 export function readInvitation(path: string): Invitation {
   if (path.includes(invitationPrefix) && path.length > 100 && !path.includes('/'))
@@ -38,4 +39,8 @@ export function parseInvitation(bytes: Buffer): Invitation | undefined {
   } catch {
     return undefined;
   }
+}
+
+export function modeOfInvitation({ ca }: Invitation): Member['mode'] {
+  return ca === '' ? 'open' : 'secured';
 }

@@ -13,6 +13,7 @@ import { supportedFeatures } from '@fleetmq/metadata';
 import { createLaneTransport, fromConnectError } from '@fleetmq/rpc';
 import { connectionFaultOf, DomainError, type ErrorName } from '@fleetmq/shared';
 import { openNodeDisk, type ServiceContext } from '@fleetmq/shared/node';
+import { modeOfInvitation } from './invitation.ts';
 import { type Member, writeMember } from './member-file.ts';
 
 export interface Joiner {
@@ -35,10 +36,6 @@ const joinMs = 60_000;
 const mistakeMs = 6_000;
 /** The leader's own decisions, which no retry changes. */
 const refusals: readonly ErrorName[] = ['UNAUTHENTICATED', 'INVALID_REQUEST', 'UNSUPPORTED_VERSION', 'LIMIT_EXCEEDED'];
-
-export function modeOfInvitation({ ca }: Invitation): Member['mode'] {
-  return ca === '' ? 'open' : 'secured';
-}
 
 export async function joinCluster(invitation: Invitation, joiner: Joiner, context: Context): Promise<Member> {
   const { clusterId, secret } = invitation;
