@@ -9,6 +9,7 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import type { Browser, Page } from 'playwright-core';
 import { launchChromium, needsChromium } from './testing/chromium.ts';
+import { newTab } from './testing/new-tab.ts';
 import { servePage } from './testing/serve-page.ts';
 
 interface RoundTrip {
@@ -39,7 +40,7 @@ describe('a web app in Chromium', needsChromium, () => {
   });
 
   async function openTab(protocol: string, url = site.url): Promise<Page> {
-    const tab = await browser.newPage();
+    const tab = await newTab(browser);
     await tab.goto(`${url}?protocol=${protocol}&gateway=${encodeURIComponent(fleet.url)}`);
     return tab;
   }

@@ -9,6 +9,7 @@ import { connect } from '@fleetmq/client/node';
 import { startTestFleet } from '@fleetmq/testkit';
 import { build } from 'esbuild';
 import { launchChromium, needsChromium } from './testing/chromium.ts';
+import { newTab } from './testing/new-tab.ts';
 
 const { outputFiles, metafile } = await build({
   stdin: {
@@ -51,7 +52,7 @@ test('consumers need nothing more, and other calls fetch their code or say why n
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   await using browser = await launchChromium();
-  const tab = await browser.newPage();
+  const tab = await newTab(browser);
   await tab.goto(`http://127.0.0.1:${server.address().port}/`);
   const run = (body) => tab.evaluate(`connect({ url: '${fleet.url}' }).then(async (client) => { ${body} })`);
 

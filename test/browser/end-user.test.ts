@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { launchChromium, needsChromium } from './testing/chromium.ts';
+import { newTab } from './testing/new-tab.ts';
 import { servePage } from './testing/serve-page.ts';
 
 test('a private job and a private feed outlive two tokens', needsChromium, async (t) => {
@@ -18,7 +19,7 @@ test('a private job and a private feed outlive two tokens', needsChromium, async
   const site = await servePage(new URL('./live-page.ts', import.meta.url));
   t.after(() => site.server.close());
   await using browser = await launchChromium();
-  const tab = await browser.newPage({ ignoreHTTPSErrors: true });
+  const tab = await newTab(browser, { ignoreHTTPSErrors: true });
   const streamTokens = new Set();
   tab.on(
     'request',

@@ -5,6 +5,7 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import type { Browser } from 'playwright-core';
 import { launchChromium, needsChromium } from './testing/chromium.ts';
+import { newTab } from './testing/new-tab.ts';
 import { startProxy } from './testing/proxy.ts';
 import { servePage } from './testing/serve-page.ts';
 
@@ -40,7 +41,7 @@ describe('pages that stay live', needsChromium, () => {
 
   /** Returns a function that runs statements in a new tab. */
   async function openTab(profile, client = 'full', url = fleet.url) {
-    const tab = await profile.newPage();
+    const tab = await newTab(profile);
     await tab.goto(sites[client].url);
     const run = (body) => tab.evaluate(`(async () => { ${body} })()`);
     await run(`window.client = await connect({ url: '${url}' })`);

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { startFleet } from '@fleetmq/testkit';
 import { build, transform } from 'esbuild';
 import { launchChromium, needsChromium } from './testing/chromium.ts';
+import { newTab } from './testing/new-tab.ts';
 import { servePage } from './testing/serve-page.ts';
 
 const target = ['safari16', 'chrome105', 'firefox104'];
@@ -91,7 +92,7 @@ async function openOldTab(t, program: string) {
   const fleet = stack.use(await startFleet({ controllers: 1, brokers: 1 }));
   const site = await servePage(new URL(program, import.meta.url));
   stack.defer(() => void site.server.close());
-  const tab = await stack.use(await launchChromium()).newPage();
+  const tab = await newTab(stack.use(await launchChromium()));
   await tab.addInitScript(removeBuiltIns, newer);
   await tab.goto(site.url);
   return { fleet, tab };

@@ -7,6 +7,7 @@ import { test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { launchChromium, needsChromium } from './testing/chromium.ts';
+import { newTab } from './testing/new-tab.ts';
 import { servePage } from './testing/serve-page.ts';
 
 test('five tabs with 300 rooms and three tables each, then two more', needsChromium, async (t) => {
@@ -52,7 +53,7 @@ test('five tabs with 300 rooms and three tables each, then two more', needsChrom
   const timeoutMs = 600_000;
   const feed = `topic: 'chat', from: { last: 20 }, value: codec.string, unavailableTimeoutMs: ${timeoutMs}`;
   const openTab = async (followed) => {
-    const tab = await profile.newPage();
+    const tab = await newTab(profile);
     await tab.goto(site.url);
     const run = (body) => tab.evaluate(`(async () => { ${body} })()`);
     await run(`

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { launchChromium, needsChromium } from './testing/chromium.ts';
+import { newTab } from './testing/new-tab.ts';
 import { servePage } from './testing/serve-page.ts';
 
 test('a page transforms a topic exactly once in every style of writing', needsChromium, async (t) => {
@@ -12,7 +13,7 @@ test('a page transforms a topic exactly once in every style of writing', needsCh
   const site = await servePage(new URL('./stub-caller-page.ts', import.meta.url));
   t.after(() => site.server.close());
   await using browser = await launchChromium();
-  const tab = await browser.newPage();
+  const tab = await newTab(browser);
   await tab.goto(`${site.url}?gateway=${encodeURIComponent(fleet.url)}`);
   const stateOf = () => tab.evaluate(() => ({ ...window.page, produce: undefined }));
 

@@ -5,6 +5,7 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import type { Browser, Page } from 'playwright-core';
 import { launchChromium, needsChromium } from './testing/chromium.ts';
+import { newTab } from './testing/new-tab.ts';
 import { startProxy } from './testing/proxy.ts';
 import { servePage } from './testing/serve-page.ts';
 
@@ -25,7 +26,7 @@ describe('Watch in Chromium', needsChromium, () => {
   after(() => stack.disposeAsync());
 
   async function openTab(): Promise<Page> {
-    const tab = await browser.newPage();
+    const tab = await newTab(browser);
     await tab.goto(url);
     return tab;
   }

@@ -11,6 +11,7 @@ import { dirname, join } from 'node:path';
 import { after, test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { launchChromium, needsChromium } from '../browser/testing/chromium.ts';
+import { newTab } from '../browser/testing/new-tab.ts';
 import { readPage, root } from './testing/markdown.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'fleetmq-tutorial-'));
@@ -24,7 +25,7 @@ const programs = {
 const started = [];
 let server: { url: string; pid: number; closed: Promise<unknown> };
 const browser = needsChromium.skip ? undefined : await launchChromium();
-const tab = await browser?.newPage();
+const tab = browser && (await newTab(browser));
 
 after(async () => {
   await browser?.close();

@@ -9,6 +9,7 @@ import type { Browser } from 'playwright-core';
 import { servePage } from '../../examples/assistant/serve.ts';
 import { createTopics, startWorker } from '../../examples/assistant/worker.ts';
 import { launchChromium, needsChromium } from '../browser/testing/chromium.ts';
+import { newTab } from '../browser/testing/new-tab.ts';
 import { startProgram } from './testing/programs.ts';
 
 describe('the assistant', needsChromium, () => {
@@ -23,7 +24,7 @@ describe('the assistant', needsChromium, () => {
   after(() => stack.disposeAsync());
 
   async function openTab(url: string) {
-    const tab = await browser.newPage();
+    const tab = await newTab(browser);
     tab.setDefaultTimeout(120_000);
     await tab.goto(url);
     const button = (name: string) => tab.getByRole('button', { name });

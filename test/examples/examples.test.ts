@@ -9,6 +9,7 @@ import { codec } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { launchChromium, needsChromium } from '../browser/testing/chromium.ts';
+import { newTab } from '../browser/testing/new-tab.ts';
 
 const examples = join(import.meta.dirname, '../../examples');
 let fleet: Fleet;
@@ -101,7 +102,7 @@ test('a chat message reaches another tab as text, over gRPC-Web', needsChromium,
   const server = start(t, 'browser/serve.ts');
   const [url] = await waitFor('the page is served', () => /http:\S+(?=\n)/.exec(server.output));
   await using browser = await launchChromium();
-  const [writer, reader] = [await browser.newPage(), await browser.newPage()];
+  const [writer, reader] = [await newTab(browser), await newTab(browser)];
   for (const tab of [writer, reader]) await tab.goto(url);
   await reader.getByText('Live').waitFor();
   await writer.getByLabel('Message', { exact: true }).fill('<i>hello</i>');

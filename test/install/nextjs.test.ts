@@ -15,6 +15,7 @@ import { startFleet } from '@fleetmq/testkit';
 import { build } from 'esbuild';
 import type { Browser } from 'playwright-core';
 import { launchChromium, needsChromium } from '../browser/testing/chromium.ts';
+import { newTab } from '../browser/testing/new-tab.ts';
 import { blocksToRun } from '../docs/testing/guide.ts';
 import { namesIn, readPage, tableRows } from '../docs/testing/markdown.ts';
 import { builtArchives, cache, Project } from './testing/user.ts';
@@ -123,8 +124,8 @@ describe('the Next.js guide', needsChromium, () => {
     fetch(url + path, { ...init, headers: user && { cookie: `user=${user}` } });
 
   /** React reports a hydration mismatch as an uncaught error, or in development on the console. Either fails `shows`. */
-  async function newTab(t, user) {
-    const tab = await browser.newPage({ ignoreHTTPSErrors: true });
+  async function signIn(t, user) {
+    const tab = await newTab(browser, { ignoreHTTPSErrors: true });
     t.after(() => tab.close());
     tab.setDefaultTimeout(0);
     await tab.context().addCookies([{ name: 'user', value: user, url }]);
@@ -160,7 +161,7 @@ describe('the Next.js guide', needsChromium, () => {
 
   test('a page hydrates although the room has changed since its rendering, and stays live', async (t) => {
     const { partition, offset } = await say('lobby', 'erased');
-    const [ann, bob] = [await newTab(t, 'ann'), await newTab(t, 'bob')];
+    const [ann, bob] = [await signIn(t, 'ann'), await signIn(t, 'bob')];
     const changed = Promise.withResolvers();
     await ann.route('**/_next/**', (route) => changed.promise.then(() => route.continue()));
     await ann.goto(`${url}/rooms/lobby`, { waitUntil: 'commit' });
@@ -216,7 +217,7 @@ describe('the Next.js guide', needsChromium, () => {
       window.unmountAll = () => { root.unmount(); app.unmount(); unmount(mounted); };`;
     const stdin = { contents, resolveDir: project.directory };
     const { outputFiles } = await build({ stdin, bundle: true, format: 'esm', write: false });
-    const tab = await newTab(t, 'ann');
+    const tab = await signIn(t, 'ann');
     await tab.goto(`${url}/rooms/others`);
     await tab.shows('header', ['Online: ann']);
     await tab.addScriptTag({ type: 'module', content: outputFiles[0].text });
@@ -229,7 +230,7 @@ describe('the Next.js guide', needsChromium, () => {
   });
 
   test('under next dev, strict mode and edits keep the client and its place in the room', async (t) => {
-    const tab = await newTab(t, 'ann');
+    const tab = await signIn(t, 'ann');
     let tokenCount = 0;
     tab.on('response', (response) => response.url().endsWith('/api/token') && tokenCount++);
     await say('dev', 'before');

@@ -5,6 +5,7 @@ import { crc32 } from 'node:zlib';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import type { Browser } from 'playwright-core';
 import { launchChromium, needsChromium } from '../browser/testing/chromium.ts';
+import { newTab } from '../browser/testing/new-tab.ts';
 import { servePage } from '../browser/testing/serve-page.ts';
 
 describe('StreamingService in Chromium', needsChromium, () => {
@@ -25,7 +26,7 @@ describe('StreamingService in Chromium', needsChromium, () => {
   /** Creates a topic, and returns a function that calls one of the page's functions with it. */
   async function open(t, protocol, topic) {
     await fleet.client.admin.createTopic(topic);
-    const tab = await browser.newPage();
+    const tab = await newTab(browser);
     t.after(() => tab.close());
     await tab.goto(`${site.url}?${new URLSearchParams({ protocol, gateway: fleet.url })}`);
     return (name, argument) => tab.evaluate(([called, ...args]) => window[called](...args), [name, topic, argument]);

@@ -8,6 +8,7 @@ import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import { context, createTraceState, ROOT_CONTEXT, trace } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import { launchChromium, needsChromium } from '../browser/testing/chromium.ts';
+import { newTab } from '../browser/testing/new-tab.ts';
 import { servePage } from '../browser/testing/serve-page.ts';
 import { inSpan, startApp } from './testing/app.ts';
 import { startOtlpReceiver, treeOf } from './testing/otlp-receiver.ts';
@@ -247,7 +248,7 @@ test('a trace runs from a web app in Chromium to its handler', needsChromium, as
   const site = await servePage(new URL('./testing/page.ts', import.meta.url));
   t.after(() => site.server.close());
   await using browser = await launchChromium();
-  const tab = await browser.newPage();
+  const tab = await newTab(browser);
   await tab.goto(site.url);
   const options = { url: fleet.url, receiverUrl: receiver.url, topic: await createTopic('clicks') };
   const { admin, click } = await tab.evaluate((given) => window.traceClick(given), options);

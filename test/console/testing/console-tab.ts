@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import axe from 'axe-core';
 import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core';
+import { newTab } from '../../browser/testing/new-tab.ts';
 
 const laptop = { width: 1360, height: 850 };
 export const phone = { width: 390, height: 800 };
@@ -26,7 +27,7 @@ export class ConsoleTab {
       ...options,
     });
     context.setDefaultTimeout(timeoutMs);
-    return new ConsoleTab(await context.newPage(), url);
+    return new ConsoleTab(await newTab(context), url);
   }
 
   constructor(page: Page, url: string) {
@@ -45,7 +46,7 @@ export class ConsoleTab {
 
   /** Opens another tab of the same browser. */
   async openAnother(): Promise<ConsoleTab> {
-    return new ConsoleTab(await this.page.context().newPage(), this.#url);
+    return new ConsoleTab(await newTab(this.page.context()), this.#url);
   }
 
   async go(route: string): Promise<void> {

@@ -8,6 +8,7 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { build } from 'esbuild';
 import { launchChromium, needsChromium } from '../../browser/testing/chromium.ts';
+import { newTab } from '../../browser/testing/new-tab.ts';
 import { blocksToRun, fragmentFunction, Guide, readyLineOf } from '../testing/guide.ts';
 
 const html = `<!doctype html><script type="importmap">{"imports": {"@fleetmq/client/web": "/web.js", "@fleetmq/client/page": "/page.js"}}</script>
@@ -38,7 +39,7 @@ async function openPage(stack, browser, issueToken) {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   stack.defer(() => server.close().closeAllConnections());
   // The reader accepts the browser's warning about the private CA.
-  const tab = await browser.newPage({ ignoreHTTPSErrors: true });
+  const tab = await newTab(browser, { ignoreHTTPSErrors: true });
   await tab.goto(`http://localhost:${server.address().port}/`);
   const value = (code) => tab.evaluate(`inFragment(${JSON.stringify(code)})`);
   const run = (fragment, scope = {}) =>

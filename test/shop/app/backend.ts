@@ -11,6 +11,7 @@ import { StubHistory } from '@fleetmq/testkit/internal';
 import { RecordRecorder } from '@fleetmq/testkit/records';
 import { build } from 'esbuild';
 import { launchChromium } from '../../browser/testing/chromium.ts';
+import { newTab } from '../../browser/testing/new-tab.ts';
 import { features } from './features.ts';
 import { isOutage } from './outage.ts';
 
@@ -70,7 +71,7 @@ function playCustomers(submit, report) {
 
 async function visitPage(program, user, scope, callbacks = {}) {
   scopes.set(user, scope);
-  const page = await tabs.newPage();
+  const page = await newTab(tabs);
   page.on('pageerror', (cause) => void Promise.reject(new Error(`the page of ${user} has failed`, { cause })));
   screens.set(page, callbacks);
   page.setDefaultTimeout(0);
