@@ -2,7 +2,7 @@
  * Builds a directory in which a release's tests find this checkout's product. The tests, and the manual and examples that they
  * run, come from git history. Everything else is a symbolic link into this checkout, which is never written to.
  */
-import { existsSync, globSync, readdirSync, symlinkSync } from 'node:fs';
+import { existsSync, globSync, readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { run } from './programs.ts';
 import { blackBoxTests, isLeftOut } from './release-tests.ts';
@@ -16,10 +16,30 @@ export async function buildOverlay(commit: string, target: string): Promise<stri
   const paths = [...wholeDirectories, 'README.md', ...blackBoxTests.map((glob) => `:(glob)${glob}`)];
   await run('git', ['archive', '--output', join(target, 'release.tar'), commit, ...paths], { cwd: root });
   await run('tar', ['-xf', 'release.tar'], { cwd: target });
+  await hideNewRpcs(commit, target);
   // The links would add this checkout's tests to the list.
   const files = globSync(blackBoxTests, { cwd: target }).map((file) => file.replaceAll(sep, '/'));
   linkMissing(target, '');
   return files.filter((file) => !isLeftOut(file)).sort();
+}
+
+/**
+ * Some tests call every RPC that they find in gen/, which is this checkout's. They cannot build a valid request for an RPC that was
+ * added later, so this wraps the module that lists the RPCs in one that keeps only the release's.
+ */
+async function hideNewRpcs(commit: string, target: string): Promise<void> {
+  const directory = join(target, 'test/contract/testing');
+  if (!existsSync(join(directory, 'contract.ts'))) return;
+  const marker = '@generated from rpc ';
+  const lines = await run('git', ['grep', '-h', '-o', `${marker}.*`, commit, '--', 'gen/es'], { cwd: root });
+  const released = lines.trim().replaceAll(marker, '').split('\n');
+  const wrapper = `
+    import { methods as all } from './current-contract.ts';
+    export * from './current-contract.ts';
+    const released = ${JSON.stringify(released)};
+    export const methods = all.filter(({ parent, name }) => released.includes(parent.typeName + '.' + name));`;
+  renameSync(join(directory, 'contract.ts'), join(directory, 'current-contract.ts'));
+  writeFileSync(join(directory, 'contract.ts'), wrapper);
 }
 
 function linkMissing(target: string, directory: string): void {

@@ -39,6 +39,19 @@ export const excuses: readonly Excuse[] = [
     error: /- +'disk',/,
     reason: 'A trimmed segment is now rewritten, so it has a date.',
   },
+  {
+    file: 'test/browser/download.test.ts',
+    name: 'the first download has at most 146 KB gzipped',
+    error: /\b14[67]\d{3} bytes/,
+    reason: "The download has grown by about 1 KB, and this checkout's test limits it.",
+  },
+  {
+    file: 'test/browser/old-browsers.test.ts',
+    name: 'the bundle names no newer built-in',
+    // The list of uses has exactly these two lines.
+    error: /\+ \[\n( *\+ +' +\(signal\) => .*AbortSignal\.any\(\[signal\]\).*\n){2} *\+ \]/,
+    reason: 'A worker only tries AbortSignal.any to learn about its platform, and catches the error if it is missing.',
+  },
 ];
 
 /** Tests that use the product from outside, as globs that git also understands. */
