@@ -52,7 +52,9 @@ for (const [name, { needs, blocked, build }] of Object.entries(languages)) {
     });
 
     test('no large write fails at the maximum connection age', async () => {
-      assert.equal(await outcomeOf('load', { 'limits.connection-age-ms': '1s' }), 'OK');
+      // With four writers, two calls are in flight and two have not been sent when GOAWAY arrives.
+      const gateway = { 'limits.connection-age-ms': '1s', 'limits.streams-per-connection': 2 };
+      assert.equal(await outcomeOf('load', gateway), 'OK');
     });
   });
 }

@@ -13,6 +13,7 @@ from fleetmq.common import types_pb2
 scenario, address, topic = sys.argv[1:]
 partition = types_pb2.TopicPartition(topic=topic)
 OWN_CONNECTION = ("grpc.use_local_subchannel_pool", 1)
+RETRY_BUFFER = ("grpc.per_rpc_retry_buffer_size", 4 * 1024 * 1024)
 
 
 def open_channel(*options):
@@ -39,8 +40,8 @@ def channels():
 
 
 def load():
-    """Writes requests that are too large for gRPC to resend, for several lifetimes of a connection."""
-    channel = open_channel()
+    """Writes requests that exceed gRPC's default retry buffer, for several lifetimes of a connection."""
+    channel = open_channel(RETRY_BUFFER)
     end = time.monotonic() + 4
 
     def outcomes(_):
