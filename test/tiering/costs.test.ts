@@ -120,8 +120,9 @@ for (const [name, config, ageMs] of [
     }
     await untilRemote(trickle);
     // The pauses double up to 6 s.
-    const objectsMax = 7 + (performance.now() - startMs) / 6_000;
-    for (const kind of ['chunks', 'remote']) {
+    const offloadsMax = 7 + (performance.now() - startMs) / 6_000;
+    // The segments that the backup already has leave at once, and the rest of their offload in a second object.
+    for (const [kind, objectsMax] of Object.entries({ chunks: offloadsMax, remote: 2 * offloadsMax })) {
       const { length } = objectsOf(store.path, kind).filter((path) => path.includes(topicId));
       assert.ok(length > 0 && length <= objectsMax, `${length} objects in ${kind}`);
     }
