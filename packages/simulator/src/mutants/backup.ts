@@ -11,12 +11,13 @@ import {
   History,
   Identity,
   Lineages,
+  QueueStates,
   Rounds,
   Term,
   UploadBatch,
   Uploader,
 } from '@fleetmq/broker/sim';
-import { Queue, QueueCoordinator } from '@fleetmq/coordinator';
+import { Queue } from '@fleetmq/coordinator';
 import { EvictedIds } from '@fleetmq/coordinator/sim';
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import { removalRules } from '../fleet/backup/removal-model.ts';
@@ -55,6 +56,8 @@ export const briefly = (changed: Partial<BackupSeed>): FleetSeedPart => ({
   partitions: 1,
   faultsMs: 2_000,
   faultEveryMs: 300,
+  // A trial's clusters would stay at the lower level.
+  upgrade: undefined,
   backup: { ...backup, ...changed },
 });
 
@@ -307,7 +310,11 @@ export const backupMutants: readonly FleetMutant[] = [
     caughtBy: 'a restored queue has exactly its unfinished jobs',
     fixed: briefly({ trial: 'queue' }),
     script: restartLeader,
-    apply: () => method(QueueCoordinator.prototype, 'snapshot').withAnswer((values) => values.slice(0, -1)),
+    apply: () =>
+      method(QueueStates.prototype, 'plan').withAnswer((fields) => {
+        fields.storedQueueState?.offsets?.pop();
+        return fields;
+      }),
   },
   {
     name: 'restore-loses-changes',
@@ -316,9 +323,10 @@ export const backupMutants: readonly FleetMutant[] = [
     fixed: briefly({ trial: 'queue' }),
     script: restartLeader,
     apply: () =>
-      method(QueueCoordinator.prototype, 'snapshot').withAnswer((values) =>
-        values.filter((value, slot) => !isChange(value, slot)),
-      ),
+      method(QueueStates.prototype, 'apply').withArguments(([record, ...rest]) => {
+        const isLost = record.value !== undefined && isChange(record.value, record.slot);
+        return [isLost ? { ...record, value: undefined } : record, ...rest];
+      }),
   },
   {
     name: 'interrupted-attempt-fails',

@@ -114,14 +114,17 @@ export const transactionMutants: readonly FleetMutant[] = [
   {
     name: 'zombies-write-on',
     about: 'producer epochs are not compared, so a replaced producer writes into the transaction of its successor',
-    seed: 8,
+    seed: 10,
     caughtBy: 'no producer is fenced without a successor',
     fixed: busy,
     apply: () =>
       together(
-        method(ProducerTable.prototype, 'check').withArguments(([batch, now], table) => {
-          const { producerEpoch = 0 } = table.get(batch.producerId) ?? {};
-          return [{ ...batch, producerEpoch: Math.max(batch.producerEpoch, producerEpoch) }, now];
+        // An old epoch's batch counts as new. If it could be a retry in the new epoch, the sequencer would compare it forever.
+        patch(ProducerTable.prototype, 'check', (real) => {
+          return function (this: ProducerTable, batch, now) {
+            const { producerEpoch = 0 } = this.get(batch.producerId) ?? {};
+            return batch.producerEpoch < producerEpoch ? undefined : real.call(this, batch, now);
+          };
         }),
         method(TransactionCoordinator.prototype, 'enlist').withArguments(([request], coordinator) => {
           const { producerEpoch = request.producerEpoch } = coordinator.find(request.transactionalId) ?? {};
