@@ -19,7 +19,7 @@ test('the heap follows a limit that Node does not see, as it would follow one th
   assert.deepEqual(heapFlags('', undefined, false), []);
 });
 
-test("a stated limit sizes the service's heap and allocator", {
+test("a stated limit sizes the service's heap and allocator, and chooses its compilers", {
   skip: process.platform === 'win32' && 'has no execve',
 }, async (t) => {
   const { mock } = t.mock.method(process, 'execve', () => undefined);
@@ -28,4 +28,9 @@ test("a stated limit sizes the service's heap and allocator", {
   const sizes = args.filter((flag) => flag.startsWith('--max-'));
   assert.deepEqual(sizes, ['--max-semi-space-size=2', '--max-old-space-size=256']);
   assert.equal(variables.MALLOC_ARENA_MAX, '2');
+  assert.ok(args.includes('--no-sparkplug'));
+
+  await server({ env: {}, interrupted: new AbortController().signal }, ['--memory.limit-bytes', '512MiB'], {});
+  const [, largerArgs] = mock.calls[1].arguments;
+  assert.ok(!largerArgs.includes('--no-sparkplug'));
 });
