@@ -123,7 +123,7 @@ export const transactionMutants: readonly FleetMutant[] = [
         patch(ProducerTable.prototype, 'check', (real) => {
           return function (this: ProducerTable, batch, now) {
             const { producerEpoch = 0 } = this.get(batch.producerId) ?? {};
-            return batch.producerEpoch < producerEpoch ? undefined : real.call(this, batch, now);
+            return batch.producerEpoch < producerEpoch ? undefined : Reflect.apply(real, this, [batch, now]);
           };
         }),
         method(TransactionCoordinator.prototype, 'enlist').withArguments(([request], coordinator) => {
