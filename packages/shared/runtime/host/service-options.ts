@@ -12,16 +12,18 @@ export function startupNodeFlags(): string[] {
   return [
     '--disable-warning=ExperimentalWarning',
     semiSpaceFlag(),
-    ...compilerFlags(),
+    ...tightLimitFlags(memoryLimitBytes(), process.versions.node),
     `--v8-pool-size=${Math.max(1, Math.min(4, availableParallelism() - 1))}`,
   ];
 }
 
-/**
- * A tight limit turns off V8's baseline compiler. V8 never discards that compiler's code, nor the bytecode that it came from, so
- * every function that has once been warm would keep both. Hot functions are still optimized.
- */
-function compilerFlags(): string[] {
-  const limitBytes = memoryLimitBytes() ?? Number.POSITIVE_INFINITY;
-  return limitBytes < 512 * 2 ** 20 ? ['--no-sparkplug'] : [];
+/** Returns the V8 flags that trade some speed for memory, if the limit is below 512 MiB. */
+export function tightLimitFlags(limitBytes: number | undefined, nodeVersion: string): string[] {
+  if (limitBytes === undefined || limitBytes >= 512 * 2 ** 20) return [];
+  // V8 keeps the baseline compiler's code, and the bytecode that it came from, for every function that has once been warm.
+  const flags = ['--no-sparkplug'];
+  // While V8 marks for a full collection, it lets the young generation grow far past its limit instead of collecting it.
+  // Later versions of Node no longer have the flag that prevents this, and would refuse to start with it.
+  if (nodeVersion.startsWith('24.')) flags.push('--no-separate-gc-phases');
+  return flags;
 }
