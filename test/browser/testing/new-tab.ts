@@ -2,7 +2,6 @@
  * Opens a blank tab. Playwright's `newPage` has no timeout, so a tab that never finishes starting would use up the time of its whole file.
  * None of the product's code has run in a blank tab, so replacing it cannot hide a fault of the product.
  */
-import { within } from '@fleetmq/testkit/internal';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 
 const attemptsMax = 3;
@@ -14,7 +13,9 @@ export async function newTab(
   timeoutMs = 60_000,
 ): Promise<Page> {
   for (let attempt = 1; attempt <= attemptsMax; attempt++) {
-    const tab = await within(parent.newPage(options), timeoutMs);
+    const timeout = Promise.withResolvers<undefined>();
+    using _timer = setTimeout(timeout.resolve, timeoutMs, undefined);
+    const tab = await Promise.race([parent.newPage(options), timeout.promise]);
     if (tab !== undefined) return tab;
     console.error(`Chromium has not opened a tab within ${timeoutMs} ms (attempt ${attempt} of ${attemptsMax})`);
   }
