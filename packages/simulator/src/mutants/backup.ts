@@ -1,6 +1,6 @@
 /** Mutants of the backup and of restores. */
 import { create } from '@bufbuild/protobuf';
-import { OffsetRuns, RewritePass } from '@fleetmq/broker/internal';
+import { OffsetRuns, QueueStates, RewritePass } from '@fleetmq/broker/internal';
 import {
   Archive,
   Backup,
@@ -11,7 +11,6 @@ import {
   History,
   Identity,
   Lineages,
-  QueueStates,
   Rounds,
   Term,
   UploadBatch,

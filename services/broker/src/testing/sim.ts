@@ -25,7 +25,6 @@ export { Continuity } from '../shell/backup/continuity.ts';
 export { ExpirySchedule } from '../shell/backup/expiry-schedule.ts';
 export { Identity } from '../shell/backup/identity.ts';
 export { planRestore } from '../shell/backup/planner.ts';
-export { QueueStates } from '../shell/backup/queue-states.ts';
 export { Restores } from '../shell/backup/restores.ts';
 export { Rounds } from '../shell/backup/rounds.ts';
 export { Term } from '../shell/backup/term.ts';
