@@ -93,8 +93,7 @@ function openerOf(transport: LaneTransport) {
 
 async function finish(stream, { output }: DescMethod, request: Uint8Array): Promise<Outcome> {
   try {
-    stream.send(request);
-    stream.end();
+    sendUnlessEnded(stream, request);
     for await (const bytes of stream.responses) {
       const response = fromBinary(output, bytes);
       // A controller names the other controllers before it refuses a watch.
@@ -107,6 +106,16 @@ async function finish(stream, { output }: DescMethod, request: Uint8Array): Prom
     return { errors: [error] };
   } finally {
     stream.close();
+  }
+}
+
+/** A stopping server may end a stream before its first request. The responses then tell how it ended. */
+function sendUnlessEnded(stream, request: Uint8Array): void {
+  try {
+    stream.send(request);
+    stream.end();
+  } catch (error) {
+    if (!isDomainError(error) || error.message !== 'the call has ended') throw error;
   }
 }
 

@@ -112,6 +112,8 @@ function variantsOf({ clusterId, queueId, controllerPort, login }: ClusterFacts)
     ResetOffsets: outsider,
     EraseRecords: { key: 'key', offset: 0 },
     EraseSelected: { selector: { subjects: 'ann' } },
+    // The response names the topic only until the broker has cleaned its log after this time.
+    GetErasureStatus: { erasedTime: '2999-01-01T00:00:00Z' },
     KeepMembers: { members: { partitionCount: 1 } },
     JoinClassicGroup: {
       joinId: 'join',
