@@ -117,12 +117,13 @@ describe('pages that stay live', needsChromium, () => {
       await run(`followAll(client, '${topic}'); await client.producer().send('${topic}', 'a', { key: 'k' })`);
       await assertAllSee(run, ['a']);
       await profile.setOffline(true);
-      // Chromium's emulation leaves open responses alone.
-      proxy.cut();
-      await waitForState(run, 'reconnecting');
-      await run(`window.sent = client.producer().send('${topic}', 'c', { key: 'k' })`);
-      await fleet.client.producer().send(topic, 'b', { key: 'k' });
-      await assertAllSee(run, ['a']);
+      // Chromium's emulation leaves requests in flight alone, and they can reach the proxy on a new connection.
+      await proxy.cutDuring(async () => {
+        await waitForState(run, 'reconnecting');
+        await run(`window.sent = client.producer().send('${topic}', 'c', { key: 'k' })`);
+        await fleet.client.producer().send(topic, 'b', { key: 'k' });
+        await assertAllSee(run, ['a']);
+      });
       await profile.setOffline(false);
       await run('await sent');
       await assertAllSee(run, ['a', 'b', 'c']);

@@ -26,7 +26,6 @@ export async function startProxy(target: string, { buffers = false } = {}) {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     /** The headers of each request that it has forwarded. */
     requests,
-    cut: () => server.closeAllConnections(),
     /** Cuts the connections, and also every new one until `action` has finished. */
     async cutDuring(action: () => Promise<unknown>) {
       isDown = true;
