@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Client, createClient } from '@connectrpc/connect';
+import type { Producer } from '@fleetmq/client';
 import { ConsumerService, IsolationLevel } from '@fleetmq/gen/client/consumer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
@@ -14,18 +15,43 @@ import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import { TransactionalProducer } from './testing/transactional-producer.ts';
 
 const groupId = 'doubling';
-const inputs = 300;
 const perTransaction = 7;
 const decoder = new TextDecoder();
+
+/** The topic `in`. Until `end`, it grows as fast as the workers use it up, so they stay busy however long a failover takes. */
+class Input {
+  readonly values: string[] = [];
+  readonly #producer: Producer;
+  readonly #sends: Promise<unknown>[] = [];
+  #hasEnded = false;
+
+  constructor(producer: Producer) {
+    this.#producer = producer;
+  }
+
+  add(count: number): void {
+    if (this.#hasEnded) return;
+    const added = Array.from({ length: count }, (_, i) => String(this.values.length + i));
+    this.values.push(...added);
+    this.#sends.push(this.#producer.send(added.map((value) => ({ topic: 'in', value, partition: 0 }))));
+  }
+
+  async end(): Promise<void> {
+    this.#hasEnded = true;
+    await Promise.all(this.#sends);
+  }
+}
 
 /** Reads `in`, writes to `out`, and commits both together, until there is nothing left or somebody takes its place. What fails is aborted, and done again. */
 class Worker {
   readonly #transport: LaneTransport;
   readonly #consumer: Client<typeof ConsumerService>;
+  readonly #input: Input;
   transactions = 0;
   wasFenced = false;
 
-  constructor(transport: LaneTransport) {
+  constructor(transport: LaneTransport, input: Input) {
+    this.#input = input;
     this.#transport = transport;
     this.#consumer = createClient(ConsumerService, transport);
   }
@@ -43,8 +69,9 @@ class Worker {
   async #work(producer: TransactionalProducer): Promise<boolean> {
     try {
       const from = await this.#committed();
-      if (from >= inputs) return false;
+      if (from >= this.#input.values.length) return false;
       const values = (await readAll(this.#consumer, 'in', from)).slice(0, perTransaction);
+      this.#input.add(values.length);
       for (const value of values) await producer.send('out', Number(value) % 2, value);
       await producer.commitOffset(groupId, 'in', 0, from + values.length);
       await producer.commit();
@@ -98,30 +125,30 @@ test('a consume-transform-produce loop writes each record exactly once', async (
   await using fleet = await startTestFleet({ controllers: 1, brokers: 3, flags });
   await fleet.client.admin.createTopic('in', { partitions: 1, replicationFactor: 3 });
   await fleet.client.admin.createTopic('out', { partitions: 2, replicationFactor: 3 });
-  const values = Array.from({ length: inputs }, (_, i) => String(i));
-  {
-    await using producer = fleet.client.producer();
-    await producer.send(values.map((value) => ({ topic: 'in', value, partition: 0 })));
-  }
+  await using producer = fleet.client.producer();
+  const input = new Input(producer);
+  input.add(100);
+  await producer.flush();
   await using transport = createLaneTransport({ baseUrl: fleet.url });
 
-  const first = new Worker(transport);
+  const first = new Worker(transport, input);
   const firstDone = first.run();
   await waitFor('a few transactions', () => first.transactions >= 5);
   await killLeader(fleet, '__transactions');
   const soFar = first.transactions;
   await waitFor('more transactions', () => first.transactions >= soFar + 5);
-  const second = new Worker(transport);
+  const second = new Worker(transport, input);
   const secondDone = second.run();
   await waitFor('the next worker', () => second.transactions >= 5);
   await killLeader(fleet, 'out');
+  await input.end();
   await Promise.all([firstDone, secondDone]);
   t.diagnostic(`${first.transactions} and ${second.transactions} transactions`);
   assert.ok(first.wasFenced, 'the first worker was fenced by the second');
 
   const consumer = createClient(ConsumerService, transport);
   for (const partition of [0, 1]) {
-    const wanted = values.filter((value) => Number(value) % 2 === partition);
+    const wanted = input.values.filter((value) => Number(value) % 2 === partition);
     assert.deepEqual(await readAll(consumer, 'out', 0, partition), wanted);
   }
 });
