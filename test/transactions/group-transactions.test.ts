@@ -76,8 +76,14 @@ describe('group members in transactions', () => {
 
     await using second = new Transformer(fleet.client, 'second');
     const secondRun = second.run();
-    await fill(600, 1200);
-    await waitFor('both work', () => second.transactions > 2, { timeoutMs: limitMs });
+    // The first could use up any fixed input before the second has its partitions.
+    let count = 600;
+    const haveBothWorked = async () => {
+      await fill(count, count + 100);
+      count += 100;
+      return second.transactions > 2;
+    };
+    await waitFor('both work', haveBothWorked, { timeoutMs: limitMs, intervalMs: 50 });
     assert.deepEqual([first.failures, second.failures], [[], []], 'partitions move between transactions');
 
     // Until a heartbeat tells it, it may begin more transactions; after that only the one that it has in hand fails.
@@ -88,14 +94,15 @@ describe('group members in transactions', () => {
       // As if its session had ended: others have its partitions by the time that it commits.
       await leaveGroup(fleet.url, first.consumer.member);
     };
-    await fill(1200, 1600);
+    await fill(count, count + 400);
+    count += 400;
     const failuresMax = (await failedUnaware.promise) + 1;
-    await waitForOutput(1600);
+    await waitForOutput(count);
     await Promise.all([first.consumer.close(), second.consumer.close()]);
     await Promise.all([firstRun, secondRun]);
     assert.deepEqual([[...new Set(first.failures)], second.failures], [['STALE_EPOCH'], []]);
     assert.ok(first.failures.length <= failuresMax, `${first.failures.length} failed, ${failuresMax} may`);
-    await assertOnce(1600);
+    await assertOnce(count);
   });
 
   test('a transaction that outlasts the rebalance timeout fails, and the next owner writes its output once', async () => {
