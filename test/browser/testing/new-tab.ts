@@ -3,6 +3,7 @@
  * None of the product's code has run in a blank tab, so replacing it cannot hide a fault of the product.
  */
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
+import { within } from '../../../packages/testkit/src/hostile/tally.ts';
 
 const attemptsMax = 3;
 
@@ -13,9 +14,7 @@ export async function newTab(
   timeoutMs = 60_000,
 ): Promise<Page> {
   for (let attempt = 1; attempt <= attemptsMax; attempt++) {
-    const timeout = Promise.withResolvers<undefined>();
-    using _timer = setTimeout(timeout.resolve, timeoutMs, undefined);
-    const tab = await Promise.race([parent.newPage(options), timeout.promise]);
+    const tab = await within(parent.newPage(options), timeoutMs);
     if (tab !== undefined) return tab;
     console.error(`Chromium has not opened a tab within ${timeoutMs} ms (attempt ${attempt} of ${attemptsMax})`);
   }
