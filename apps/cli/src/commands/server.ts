@@ -39,7 +39,8 @@ export async function server(
   const isSeenByNode = limitBytes === Math.min(process.constrainedMemory() || Number.POSITIVE_INFINITY, totalmem());
   const heap = heapFlags(env['NODE_OPTIONS'], limitBytes, isSeenByNode);
   // A flag would override the same flag in NODE_OPTIONS.
-  const nodeFlags = startupNodeFlags().filter((flag) => !env['NODE_OPTIONS']?.includes(flag.replace(/=.*/, '')));
+  const isUnset = (flag: string): boolean => !env['NODE_OPTIONS']?.includes(flag.replace(/=.*/, ''));
+  const nodeFlags = startupNodeFlags(process.versions.node).filter(isUnset);
   const inherited = Object.entries(env).filter(([name]) => !clientVariables.includes(name));
   const args = [...nodeFlags, ...heap, ...process.execArgv, fileURLToPath(main), ...settings];
   const variables = { ...startupEnvironment(), ...Object.fromEntries(inherited) };

@@ -7,23 +7,26 @@ export function startupEnvironment(): Record<string, string> {
   return { UV_THREADPOOL_SIZE: '16', ...allocatorEnvironment() };
 }
 
-/** The reasons for these are in docs/operating/deployment.md, "Process settings". */
-export function startupNodeFlags(): string[] {
+/**
+ * The reasons for these are in docs/operating/deployment.md, "Process settings".
+ * @param nodeVersion The version of the Node that will run the service. Without it, only flags that every version has are returned.
+ */
+export function startupNodeFlags(nodeVersion?: string): string[] {
   return [
     '--disable-warning=ExperimentalWarning',
     semiSpaceFlag(),
-    ...tightLimitFlags(memoryLimitBytes(), process.versions.node),
+    ...tightLimitFlags(memoryLimitBytes(), nodeVersion),
     `--v8-pool-size=${Math.max(1, Math.min(4, availableParallelism() - 1))}`,
   ];
 }
 
 /** Returns the V8 flags that trade some speed for memory, if the limit is below 512 MiB. */
-export function tightLimitFlags(limitBytes: number | undefined, nodeVersion: string): string[] {
+export function tightLimitFlags(limitBytes: number | undefined, nodeVersion: string | undefined): string[] {
   if (limitBytes === undefined || limitBytes >= 512 * 2 ** 20) return [];
   // V8 keeps the baseline compiler's code, and the bytecode that it came from, for every function that has once been warm.
   const flags = ['--no-sparkplug'];
   // While V8 marks for a full collection, it lets the young generation grow far past its limit instead of collecting it.
   // Later versions of Node no longer have the flag that prevents this, and would refuse to start with it.
-  if (nodeVersion.startsWith('24.')) flags.push('--no-separate-gc-phases');
+  if (nodeVersion?.startsWith('24.')) flags.push('--no-separate-gc-phases');
   return flags;
 }
