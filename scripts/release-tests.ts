@@ -2,8 +2,8 @@
 import { posix } from 'node:path';
 import type { Failure, FileResult } from './test-file.ts';
 
-/** 0.7.0. */
-export const lastRelease: string = '51b5200555a60f10aa1cf9fcda264b51108ae9b6';
+/** 0.8.0. */
+export const lastRelease: string = 'bdd0ea92dfa8bca55feaec70d6eb19bdbe5fe35f';
 
 export interface Excuse {
   readonly file: string;
@@ -17,42 +17,7 @@ export interface Excuse {
   readonly mayPass?: boolean;
 }
 
-const hiddenAtOnce = 'An erased record was never promised to a consumer, and now none gets it.';
-
-export const excuses: readonly Excuse[] = [
-  {
-    file: 'test/erasure/erase.test.ts',
-    name: 'every kind of loop reports an erasure in order with the records',
-    error: /- +'a',/,
-    reason: hiddenAtOnce,
-  },
-  {
-    file: 'test/backup/erased.test.ts',
-    name: 'only the chunk with an erased record is rewritten, and a restore to an earlier time still has that record',
-    error: /the rewrite/,
-    reason: `${hiddenAtOnce} The test takes that as the sign that the log has been rewritten, and advances its clock too early.`,
-    mayPass: true,
-  },
-  {
-    file: 'test/backup/erasure-status.test.ts',
-    name: 'what nothing removes has no date: an earlier backup, a kept log, a trimmed segment and a broken store',
-    error: /- +'disk',/,
-    reason: 'A trimmed segment is now rewritten, so it has a date.',
-  },
-  {
-    file: 'test/browser/download.test.ts',
-    name: 'the first download has at most 146 KB gzipped',
-    error: /\b14[67]\d{3} bytes/,
-    reason: "The download has grown by about 1 KB, and this checkout's test limits it.",
-  },
-  {
-    file: 'test/browser/old-browsers.test.ts',
-    name: 'the bundle names no newer built-in',
-    // The list of uses has exactly these two lines.
-    error: /\+ \[\n( *\+ +' +\(signal\) => .*AbortSignal\.any\(\[signal\]\).*\n){2} *\+ \]/,
-    reason: 'A worker only tries AbortSignal.any to learn about its platform, and catches the error if it is missing.',
-  },
-];
+export const excuses: readonly Excuse[] = [];
 
 /** Tests that use the product from outside, as globs that git also understands. */
 export const blackBoxTests: readonly string[] = [
