@@ -16,6 +16,7 @@ const commits = {
   '0.5.0': 'c5763d55',
   '0.6.0': '571d92d8',
   '0.7.0': '51b52005',
+  '0.8.0': 'bdd0ea92',
 };
 const known = MetadataService.method.getClusterMetadata;
 const unknownMethods = [

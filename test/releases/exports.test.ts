@@ -8,10 +8,7 @@ import { test } from 'node:test';
 import { exportedNames, releases } from './testing/release.ts';
 
 /** The names for users that the next release adds, by entry point. Freezing that release empties this table. */
-const additions = {
-  '@fleetmq/client/formats': ['describeShortenedTimes'],
-  '@fleetmq/client/page': ['DomainError', 'JobError', 'codec', 'connect', 'isDomainError'],
-};
+const additions = {};
 
 const mayGainNames = (entry) => /^@fleetmq\/(client|testkit|nestjs)(\/|$)/.test(entry);
 

@@ -5,7 +5,7 @@ import { valuesOf, write } from '../backup/cluster.ts';
 import { startupCaches } from '../deploy/testing/startup-caches.ts';
 import { untilCanLoseServer } from '../servers/testing/machines.ts';
 import { needsLoopbackNetwork } from '../servers/testing/network.ts';
-import { serverValues } from './testing/contents.ts';
+import { inheritedSettings, serverValues } from './testing/contents.ts';
 import { frozenMachines } from './testing/frozen-machines.ts';
 import { releases, unpack } from './testing/release.ts';
 
@@ -43,6 +43,15 @@ for (const { version, servers: frozen } of releases().filter((release) => 'serve
       const join = (invitation) => machines.join(4, invitation, ['--security.mode=open']);
       await assert.rejects(join(frozen.invitations.used), /has already been used/);
       assert.equal((await join(frozen.invitations.unused)).server.id, 4);
+    });
+
+    if (version === '0.7.0') return;
+
+    await t.test('a server that joined still uses the settings that it inherited', async () => {
+      await machines.stop(2);
+      const lines = (await machines.ended(2)).stderr.split('\n');
+      const entry = lines.find((line) => line.includes("using the cluster's settings"));
+      assert.deepEqual(JSON.parse(entry).settings, inheritedSettings);
     });
   });
 }

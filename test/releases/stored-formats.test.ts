@@ -16,6 +16,8 @@ import {
   encodeQueueRecord,
   encodeTransactionRecord,
 } from '../../packages/coordinator/src/index.ts';
+import { decodeIdBlock, encodeIdBlock } from '../../packages/coordinator/src/queues/id-block.ts';
+import { decodeSegmentHead, encodeSegmentHead } from '../../packages/coordinator/src/queues/id-segment.ts';
 import * as queueCodec from '../../packages/coordinator/src/queues/record-codec.ts';
 import { FrameCursor, openBatch, readBatchHeader, viewRecords } from '../../packages/record/src/index.ts';
 import { releases } from './testing/release.ts';
@@ -66,6 +68,20 @@ function checkTransactionRecord(record) {
   assert.deepEqual(encodeTransactionRecord(decodeTransactionRecord(record)), record);
 }
 
+const { attachmentKind } = queueCodec;
+const attachments = {
+  [attachmentKind.schedule]: { schema: queues.QueueScheduleSchema },
+  [attachmentKind.idBlock]: {
+    schema: queues.QueueIdBlockSchema,
+    rewrite: (reader) => encodeIdBlock(decodeIdBlock(reader)),
+  },
+  [attachmentKind.idSegment]: {
+    schema: queues.QueueIdSegmentSchema,
+    rewrite: (reader) => encodeSegmentHead(decodeSegmentHead(reader)),
+  },
+  [attachmentKind.losses]: { schema: queues.QueueLossesSchema },
+};
+
 function checkQueueRecord(record) {
   const { slot } = parse(queues.QueueKeySchema, record.key);
   assert.deepEqual(encodeQueueRecord(decodeQueueRecord(record)), record);
@@ -78,8 +94,10 @@ function checkQueueRecord(record) {
   } else if (attachment === undefined) {
     parse(queues.QueuePageSchema, value);
     assert.deepEqual(queueCodec.encodePage(queueCodec.decodePage(value)), value);
-  } else if (attachment.kind === queueCodec.attachmentKind.schedule) {
-    parse(queues.QueueScheduleSchema, value.subarray(attachment.reader.position));
+  } else if (attachment.kind in attachments) {
+    const { schema, rewrite } = attachments[attachment.kind];
+    parse(schema, value.subarray(attachment.reader.position));
+    if (rewrite !== undefined) assert.deepEqual(rewrite(attachment.reader), value);
   }
 }
 
@@ -95,7 +113,8 @@ for (const release of releases()) {
 }
 
 test('the releases have each kind of record that is checked', () => {
-  const schemas = [groups.GroupKeySchema, ...Object.values(groupValues), queues.QueueScheduleSchema];
+  const schemas = [groups.GroupKeySchema, ...Object.values(groupValues)];
+  schemas.push(...Object.values(attachments).map(({ schema }) => schema));
   schemas.push(transactions.TransactionalProducerSchema, queues.QueueCursorsSchema, queues.QueuePageSchema);
   assert.deepEqual(
     schemas.map(({ name }) => name).filter((name) => !seen.has(name)),

@@ -179,3 +179,44 @@ export const compactableOffset = 4;
 /** Since 0.7.0, an eighth cluster has three servers, whose directories remember these addresses. network.ts gives them to no other test. */
 export const serversNetwork = '127.254.7.';
 export const serverValues = Array.from({ length: 30 }, (_, index) => `order ${index}`);
+
+/** Since 0.8.0, the servers that joined have inherited this setting from the first one. */
+export const inheritedSettings = { 'backup.name': 'inherited' };
+
+/** Since 0.8.0, a ninth cluster has the queues of `metadata.version` 23, and the least memory that a queue can be given. */
+export const spilledSettings = { 'queues.memory-bytes': '1 MiB' };
+
+/** The queue `payments` has completed a job with each of these IDs, and has moved the older IDs to disk. */
+export const paymentIds = Array.from({ length: 5_000 }, (_, index) => `pay-${index}`);
+
+/**
+ * The queue `reports` has completed this many jobs of `ann`, and then the job `last`. The index of their results exceeded the memory, so
+ * it dropped the oldest. Then `ann` was erased.
+ */
+export const reportCount = 26_000;
+
+/** How long these queues are meant to keep IDs and results. */
+export const keptMs = 30 * dayMs;
+
+/** The job `question` of the queue `answers` has written these chunks to the topic `answers-output`, and has this result. */
+export const streamed = { chunks: ['It ', 'is ', '42.'], result: 'answered' };
+
+/**
+ * Since 0.8.0, a tenth cluster has the other data of `metadata.version` 23. The topic `pruned` had these values in one batch. Those before
+ * `prunedStart` were deleted, and then removed from the segment.
+ */
+export const prunedValues = ['deleted first', 'deleted second', 'kept first', 'kept second'];
+export const prunedStart = 2;
+
+/** The topic `beats` has these values, and is left out of the backup. */
+export const beats = ['first beat', 'second beat'];
+
+/**
+ * Each of these transactional IDs has written to the topic of the same name. `named` was initialized by the client `former` and then
+ * by `current`, whose records name it. `keyed` has a write with an idempotency key. Both are still open. `interrupted` was aborted by force.
+ */
+export const transactionalIds = ['named', 'keyed', 'interrupted'];
+
+/** Since 0.8.0, an eleventh cluster is one secured server. Each of these users has created an invitation, and the last was then deleted. */
+export const inviters = ['kept', 'deleted'];
+export const inviterRuleOf = (name) => ({ principal: `User:${name}`, operation: 'ALTER', resourceType: 'cluster' });

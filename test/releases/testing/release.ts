@@ -7,7 +7,8 @@ const directory = dirname(import.meta.dirname);
 
 /**
  * Each has `version`, `exports` (names by entry point) and `files` (see `pack`). Further clusters are `withStore` since 0.4.0,
- * `restored` since 0.5.0, `parked` and `secured` since 0.6.0, and `changed`, `rewritten` and `servers` since 0.7.0.
+ * `restored` since 0.5.0, `parked` and `secured` since 0.6.0, `changed`, `rewritten` and `servers` since 0.7.0, and
+ * `spilled`, `pruned` and `invited` since 0.8.0.
  */
 export function releases() {
   return globSync('*.json.gz', { cwd: directory })

@@ -30,11 +30,14 @@ import {
 } from './contents.ts';
 import { exportedNames, pack } from './release.ts';
 import { writeChanged } from './write-changed.ts';
+import { writeInvited } from './write-invited.ts';
 import { writeParked } from './write-parked.ts';
+import { writePruned } from './write-pruned.ts';
 import { writeRestored } from './write-restored.ts';
 import { writeRewritten } from './write-rewritten.ts';
 import { writeSecured } from './write-secured.ts';
 import { writeServers } from './write-servers.ts';
+import { writeSpilled } from './write-spilled.ts';
 import { writeWithStore } from './write-with-store.ts';
 
 // Failed jobs store their stack traces, which must not name the directories of this machine.
@@ -142,7 +145,10 @@ const secured = await writeSecured(startFleet);
 const changed = await writeChanged(startFleet, library);
 const rewritten = await writeRewritten(startFleet, checkout);
 const servers = await writeServers(checkout);
-const clusters = { withStore, restored, parked, secured, changed, rewritten, servers };
+const spilled = await writeSpilled(startFleet);
+const pruned = await writePruned(startFleet);
+const invited = await writeInvited(checkout);
+const clusters = { withStore, restored, parked, secured, changed, rewritten, servers, spilled, pruned, invited };
 const exports = await exportedNames(checkout);
 const target = new URL(`../${version}.json.gz`, import.meta.url);
 writeFileSync(target, gzipSync(JSON.stringify({ exports, files, ...clusters })));

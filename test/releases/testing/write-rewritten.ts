@@ -4,7 +4,7 @@ import { globSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { mock } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { objectsOf, storeDirectory, valuesOf } from '../../backup/cluster.ts';
+import { objectsOf, storeDirectory } from '../../backup/cluster.ts';
 import {
   compactableOffset,
   dayMs,
@@ -20,6 +20,7 @@ import {
 } from './contents.ts';
 import { appendImport, callImport, createImportTopic } from './import-calls.ts';
 import { pack } from './release.ts';
+import { segmentSearch } from './segments.ts';
 
 const keep = { 'retention.ms': '-1' };
 const topics = {
@@ -46,8 +47,9 @@ export async function writeRewritten(startFleet, checkout) {
     compacting: await startCompactingImport(admin),
   };
   await admin.backup.sync();
-  assert.equal((await valuesOf(client, 'marked')).length, 4, 'the markers have not been applied');
+  const isInMarked = await segmentSearch(client, folder, 'marked');
   await fleet[Symbol.asyncDispose]();
+  for (const { value } of messagesOf('marked')) assert.ok(isInMarked(value), 'the markers have not been applied');
 
   // Certificates expire, and the test kit issues new ones.
   for (const path of globSync(join(folder, 'security/*.{crt,key}'))) rmSync(path);
@@ -62,7 +64,8 @@ async function writeRewrittenChunk({ client, clock }, directory) {
   const unerasedAtMs = clock.wallMs();
   await backup.sync();
   await client.admin.erase('rewritten', { subject: 'ann' });
-  await waitFor('the erasure', async () => (await valuesOf(client, 'rewritten')).length === 2);
+  const isStored = await segmentSearch(client, join(directory, 'data'), 'rewritten');
+  await waitFor('the erasure', () => isStored('last') && !isStored('secret'), { retryErrors: true });
   // A pass that began before the log had recorded the erasure would find nothing, and the next one is a day later.
   await waitFor('the record of the erasure', () => globSync('data/**/erasure', { cwd: directory }).length > 0);
   await backup.sync();

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { globSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { storeDirectory, valuesOf } from '../../backup/cluster.ts';
+import { storeDirectory } from '../../backup/cluster.ts';
 import {
   chat,
   dayMs,
@@ -16,6 +16,7 @@ import {
 } from './contents.ts';
 import { appendImport, callImport, createImportTopic } from './import-calls.ts';
 import { pack } from './release.ts';
+import { segmentSearch } from './segments.ts';
 
 const keep = { 'retention.ms': '-1' };
 const topics = {
@@ -41,8 +42,9 @@ export async function writeSecured(startFleet) {
   await callImport(admin, 'finishImport', { ref: await startImport(admin, 'imported'), topics: ['imported'] });
   const { importId } = await startImport(admin, 'importing');
   await admin.backup.sync();
-  assert.equal((await valuesOf(client, 'chat')).length, chat.length, 'the markers have not been applied');
+  const isInChat = await segmentSearch(client, folder, 'chat');
   await fleet[Symbol.asyncDispose]();
+  assert.ok(chat.map(({ value }) => value).every(isInChat), 'the markers have not been applied');
 
   // Certificates expire, and the test kit issues new ones.
   for (const path of globSync(join(folder, 'security/*.{crt,key}'))) rmSync(path);
@@ -58,7 +60,8 @@ async function writeRooms(client, folder) {
 
   await producer.send(['first', 'secret', 'last'].map((value) => ({ topic: 'erased', key: 'room', value })));
   await client.admin.erase('erased', { key: 'room', offset: 1 });
-  await waitFor('the erasure', async () => !(await valuesOf(client, 'erased')).includes('secret'));
+  const isStored = await segmentSearch(client, folder, 'erased');
+  await waitFor('the erasure', () => isStored('last') && !isStored('secret'), { retryErrors: true });
   for (const pattern of ['**/keys/*.keys', '**/erasure'])
     await waitFor(pattern, () => globSync(pattern, { cwd: folder }).length > 0);
 }

@@ -1,14 +1,15 @@
 /** Writes the eighth cluster of a release fixture, which `servers.test.ts` reads. It is open, so that the fixture has no CA. */
 import { write } from '../../backup/cluster.ts';
 import { untilCanLoseServer } from '../../servers/testing/machines.ts';
-import { dayMs, serverValues } from './contents.ts';
+import { dayMs, inheritedSettings, serverValues } from './contents.ts';
 import { frozenMachines } from './frozen-machines.ts';
 import { pack } from './release.ts';
 
 export async function writeServers(checkout) {
   await using opened = new AsyncDisposableStack();
   const machines = await frozenMachines(opened, { checkout, flags: ['--security.mode=open'] });
-  await machines.found(1);
+  const flags = Object.entries(inheritedSettings).map(([name, value]) => `--${name}=${value}`);
+  await machines.found(1, flags);
   const client = await machines.connect(1);
   const { admin } = client;
   const config = { 'retention.ms': '-1' };
