@@ -231,6 +231,8 @@ export const TransactionalProducerField = {
   isExpired: 11 as Field<11, 'varint'>,
   initializers: 12 as Field<12, 'bytes'>,
   isInterrupted: 13 as Field<13, 'varint'>,
+  initialEpoch: 14 as Field<14, 'varint'>,
+  hasEpochlessWrites: 15 as Field<15, 'varint'>,
 } as const;
 
 /** fleetmq.v1.FeedUpdate */

@@ -260,6 +260,46 @@ describe('Record.transactional_id', () => {
     assert.equal(await write(topicPartition, naming(ids, 'late'), { producerId, producerEpoch }), 'PRODUCER_FENCED');
   });
 
+  test('lets a caller end every transaction with the epoch of InitTransaction, also after a restart', async () => {
+    const topicPartition = await createPartition();
+    const ids = await initialize({ timeout: { seconds: 600 } });
+    const round = async (value, end) => {
+      assert.match(await write(topicPartition, naming(ids, value)), /^stored/);
+      await end();
+      return (await committedValues(rpc, topicPartition)).join('');
+    };
+    const commit = () => rpc.CommitTransaction(ids);
+    assert.equal(await round('a', commit), 'a');
+    assert.equal(await round('b', commit), 'ab');
+    assert.equal(await round('aborted', () => rpc.AbortTransaction(ids)), 'ab');
+    const restartAndCommit = async () => {
+      await fleet.broker(1).stop();
+      await fleet.broker(1).start();
+      await commit();
+    };
+    assert.equal(await round('c', restartAndCommit), 'abc');
+    const expire = async () => {
+      await rpc.ForceAbortTransaction(ids);
+      await assert.rejects(commit(), { details: /was aborted/ });
+      await rpc.AbortTransaction(ids);
+    };
+    assert.equal(await round('expired', expire), 'abc');
+    assert.equal(await round('d', commit), 'abcd');
+  });
+
+  test('makes a commit with a used epoch fail, instead of leaving later writes open', async () => {
+    const topicPartition = await createPartition();
+    const ids = await initialize();
+    ids.producerEpoch = (await rpc.CommitTransaction(ids)).producerEpoch;
+    const { producerEpoch } = await rpc.CommitTransaction(ids);
+    await write(topicPartition, naming(ids, 'a'));
+    await assert.rejects(rpc.CommitTransaction(ids), {
+      details: /Use the epoch that the last commit or abort returned/,
+    });
+    await rpc.CommitTransaction({ ...ids, producerEpoch });
+    assert.deepEqual(await committedValues(rpc, topicPartition), ['a']);
+  });
+
   test('is only a label for any other caller or name, and keeps the order of a stream', async () => {
     const topicPartition = await createPartition();
     const ids = await initialize({ clientId: 'owner' });

@@ -692,7 +692,8 @@ export type CommitTransactionRequest = Message<"rustmq.client.CommitTransactionR
   producerId: bigint;
 
   /**
-   * The transaction's producer epoch.
+   * The transaction's producer epoch. A caller whose writes name the transaction only in Record.transactional_id, and
+   * have no producer_id, can instead always send the epoch that InitTransaction returned.
    *
    * @generated from field: uint32 producer_epoch = 5;
    */
@@ -783,7 +784,7 @@ export type AbortTransactionRequest = Message<"rustmq.client.AbortTransactionReq
   producerId: bigint;
 
   /**
-   * The transaction's producer epoch.
+   * See CommitTransactionRequest.producer_epoch.
    *
    * @generated from field: uint32 producer_epoch = 5;
    */

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file storage/transactions.proto.
  */
 export const file_storage_transactions: GenFile = /*@__PURE__*/
-  fileDesc("ChpzdG9yYWdlL3RyYW5zYWN0aW9ucy5wcm90bxISZmxlZXRtcS5zdG9yYWdlLnYxIioKDlRyYW5zYWN0aW9uS2V5EhgKEHRyYW5zYWN0aW9uYWxfaWQYASABKAkixwIKFVRyYW5zYWN0aW9uYWxQcm9kdWNlchITCgtwcm9kdWNlcl9pZBgBIAEoBBIWCg5wcm9kdWNlcl9lcG9jaBgCIAEoDRISCgp0aW1lb3V0X21zGAMgASgEEg0KBXBoYXNlGAQgASgNEjEKBnRvcGljcxgFIAMoCzIhLmZsZWV0bXEuc3RvcmFnZS52MS5Fbmxpc3RlZFRvcGljEhEKCWdyb3VwX2lkcxgGIAMoCRIVCg1lbmRlZF9vdXRjb21lGAcgASgNEhMKC2VuZGVkX2Vwb2NoGAggASgNEhYKDmluY2FybmF0aW9uX2lkGAkgASgJEhIKCmtlcHRfZXBvY2gYCiABKAQSEgoKaXNfZXhwaXJlZBgLIAEoCBIUCgxpbml0aWFsaXplcnMYDCADKAQSFgoOaXNfaW50ZXJydXB0ZWQYDSABKAgiQwoNRW5saXN0ZWRUb3BpYxIMCgRuYW1lGAEgASgJEhAKCHRvcGljX2lkGAIgASgJEhIKCnBhcnRpdGlvbnMYAyADKA1iBnByb3RvMw");
+  fileDesc("ChpzdG9yYWdlL3RyYW5zYWN0aW9ucy5wcm90bxISZmxlZXRtcS5zdG9yYWdlLnYxIioKDlRyYW5zYWN0aW9uS2V5EhgKEHRyYW5zYWN0aW9uYWxfaWQYASABKAki/AIKFVRyYW5zYWN0aW9uYWxQcm9kdWNlchITCgtwcm9kdWNlcl9pZBgBIAEoBBIWCg5wcm9kdWNlcl9lcG9jaBgCIAEoDRISCgp0aW1lb3V0X21zGAMgASgEEg0KBXBoYXNlGAQgASgNEjEKBnRvcGljcxgFIAMoCzIhLmZsZWV0bXEuc3RvcmFnZS52MS5Fbmxpc3RlZFRvcGljEhEKCWdyb3VwX2lkcxgGIAMoCRIVCg1lbmRlZF9vdXRjb21lGAcgASgNEhMKC2VuZGVkX2Vwb2NoGAggASgNEhYKDmluY2FybmF0aW9uX2lkGAkgASgJEhIKCmtlcHRfZXBvY2gYCiABKAQSEgoKaXNfZXhwaXJlZBgLIAEoCBIUCgxpbml0aWFsaXplcnMYDCADKAQSFgoOaXNfaW50ZXJydXB0ZWQYDSABKAgSFQoNaW5pdGlhbF9lcG9jaBgOIAEoBBIcChRoYXNfZXBvY2hsZXNzX3dyaXRlcxgPIAEoCCJDCg1Fbmxpc3RlZFRvcGljEgwKBG5hbWUYASABKAkSEAoIdG9waWNfaWQYAiABKAkSEgoKcGFydGl0aW9ucxgDIAMoDWIGcHJvdG8z");
 
 /**
  * The key of every record but a barrier, whose first field is a varint instead (see GroupRecordKind).
@@ -131,6 +131,21 @@ export type TransactionalProducer = Message<"fleetmq.storage.v1.TransactionalPro
    * @generated from field: bool is_interrupted = 13;
    */
   isInterrupted: boolean;
+
+  /**
+   * 1 plus the epoch that InitTransaction returned, while the producer may end every transaction with it. From
+   * metadata.version 23. Release 0.8.0 skips this field and the next, and leaves them out when it changes the state.
+   *
+   * @generated from field: uint64 initial_epoch = 14;
+   */
+  initialEpoch: bigint;
+
+  /**
+   * A write without an epoch has been given producer_epoch. From metadata.version 23.
+   *
+   * @generated from field: bool has_epochless_writes = 15;
+   */
+  hasEpochlessWrites: boolean;
 };
 
 /**

@@ -27,4 +27,4 @@ export type { Throughput } from './queues/tally.ts';
 export { startsWithParked, UnfinishedRuns, unfinishedRunsOf } from './queues/unfinished-runs.ts';
 export { updatedValueOf } from './queues/updated-values.ts';
 export { type Entry, isFinished, isStandIn, isSuspect, jobState } from './queues/values.ts';
-export { type NamingCaller, namedTransactionOf } from './transactions/named.ts';
+export { findNamedTransaction, type NamingCaller } from './transactions/named.ts';

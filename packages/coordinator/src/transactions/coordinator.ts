@@ -9,7 +9,8 @@
  * step is stored with the next change or by `settle`; a coordinator that has not seen it repeats the notifications. A
  * late request carries an old epoch, and gets either the original response or an error.
  *
- * Older Kafka clients keep one epoch across transactions. `resolve` finds the transaction that such a client means.
+ * Older Kafka clients keep one epoch across transactions. `resolve` finds the transaction that such a client means, and
+ * `resolveEnd` does so for a caller whose writes have no epoch.
  *
  * Pure: no I/O, clock or randomness. A rejected call throws a DomainError and changes nothing.
  */
@@ -17,6 +18,7 @@
 import { DomainError, formatTopicPartition } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
 import { assertId, type Decision } from '../groups/requests.ts';
+import { epochToEnd, meansLaterEpoch, withoutEpochlessWrites, withoutInitialEpoch } from './initial-epoch.ts';
 import type { TransactionLimits } from './limits.ts';
 import { initializedBy, uninterrupted } from './named.ts';
 import type {
@@ -123,13 +125,14 @@ export class TransactionCoordinator {
       const isSame = request.producerId === producerId;
       if (isSame && isRenewed(known, request.producerEpoch)) return confirmed(known, callerHash);
       if (isAhead(known, request)) return { answer: undefined, records: [] };
-      const isLatest = request.producerEpoch === producerEpoch || request.producerEpoch === known.kept?.producerEpoch;
+      const isLatest = [producerEpoch, known.kept?.producerEpoch, known.initialEpoch].includes(request.producerEpoch);
       if (!isSame || !isLatest) throw fenced(known, request);
     } else if (incarnationId !== '' && incarnationId === known.incarnationId) return repeatedInit(known);
     if (isEnding(known)) return { answer: undefined, records: [] };
     if (known.phase === 'open') return { answer: undefined, records: [recordOf(interrupted(known))] };
     if (producerEpoch >= epochMax) return ready(fresh);
-    const next = { ...initializedBy(withoutKeptEpoch(known), callerHash), timeoutMs, producerEpoch: producerEpoch + 1 };
+    const renewed = { ...withoutEpochlessWrites(withoutKeptEpoch(known)), timeoutMs, producerEpoch: producerEpoch + 1 };
+    const next = initializedBy(renewed, callerHash);
     if (request.producerId === 0n) return ready({ ...next, incarnationId, ended: undefined });
     return ready({ ...next, ended: { producerEpoch: request.producerEpoch, outcome: 'renewed' } });
   }
@@ -158,7 +161,20 @@ export class TransactionCoordinator {
       const text = `the transaction of ${known.transactionalId} has reached its limit of ${partitionsMax} partitions and groups`;
       throw new LimitExceeded(text, { retriable: false, subject: `transaction ${known.transactionalId}` });
     }
-    return { answer: true, records: [recordOf({ ...known, phase: 'open', partitions, groups })] };
+    // Offsets are always committed with the producer's epoch.
+    const hasUsedEpoch = !known.hasEpochlessWrites || groups.size > 0;
+    const producer = hasUsedEpoch ? withoutInitialEpoch(known) : known;
+    return { answer: true, records: [recordOf({ ...producer, phase: 'open', partitions, groups })] };
+  }
+
+  /**
+   * Returns the request with the epoch of the transaction that it means. Resolve a call only once, or it could end two
+   * transactions. Throws PRODUCER_FENCED.
+   */
+  resolveEnd(request: EndRequest): EndRequest {
+    if (request.keepsEpoch) return request;
+    const producerEpoch = epochToEnd(this.find(request.transactionalId), request);
+    return producerEpoch === request.producerEpoch ? request : { ...request, producerEpoch, keepsEpoch: true };
   }
 
   /**
@@ -180,7 +196,7 @@ export class TransactionCoordinator {
       assertOutcome(known.transactionalId, endOf(known), isCommit);
       return { answer: undefined, records: [] };
     }
-    const producer = request.keepsEpoch ? known : withoutKeptEpoch(known);
+    const producer = request.keepsEpoch ? known : followingEpochs(known);
     const next = { ...uninterrupted(producer), phase: isCommit ? 'committing' : 'aborting' } as const;
     // The epoch ends even if nothing was enlisted, because a write may still be in flight.
     return known.phase === 'open' ? { answer: undefined, records: [recordOf(next)] } : ready(finished(next));
@@ -330,8 +346,9 @@ function repeatedInit(known: TransactionalProducer): TransactionDecision<NextIde
 }
 
 /** Whether the epoch already has a successor that its producer asked for, or that replaced its aborted transaction. */
-function isRenewed({ kept, ended }: TransactionalProducer, shownEpoch: number): boolean {
-  if (ended?.producerEpoch !== shownEpoch) return false;
+function isRenewed(known: TransactionalProducer, shownEpoch: number): boolean {
+  const { kept, ended } = known;
+  if (ended?.producerEpoch !== shownEpoch || meansLaterEpoch(known, shownEpoch)) return false;
   return ended.outcome === 'renewed' || (ended.outcome === 'aborted' && kept === undefined);
 }
 
@@ -356,10 +373,18 @@ function interrupted(producer: TransactionalProducer): TransactionalProducer {
  * its `callerHash`, because it may come with a new client ID.
  */
 function confirmed(known: TransactionalProducer, callerHash?: number): TransactionDecision<NextIdentity> {
-  const { producerId, producerEpoch, isInterrupted, initializers } = known;
-  const isNewCaller = callerHash !== undefined && callerHash !== initializers?.[0];
-  const records = isInterrupted || isNewCaller ? [recordOf(initializedBy(uninterrupted(known), callerHash))] : [];
-  return { answer: { producerId, producerEpoch }, records };
+  const { producerId, producerEpoch, isInterrupted, initializers, initialEpoch = producerEpoch } = known;
+  const isNewCaller = callerHash !== initializers?.[0];
+  if (callerHash !== undefined && (isInterrupted || isNewCaller || initialEpoch !== producerEpoch)) {
+    return ready(initializedBy(known, callerHash));
+  }
+  return isInterrupted ? ready(uninterrupted(known)) : { answer: { producerId, producerEpoch }, records: [] };
+}
+
+/** Notes that the producer has ended a transaction with that transaction's own epoch. */
+function followingEpochs(known: TransactionalProducer): TransactionalProducer {
+  const producer = withoutKeptEpoch(known);
+  return known.producerEpoch === known.initialEpoch ? producer : withoutInitialEpoch(producer);
 }
 
 function withoutKeptEpoch({ kept: _, ...producer }: TransactionalProducer): TransactionalProducer {
@@ -388,7 +413,7 @@ function endOf({ phase, producerEpoch }: TransactionalProducer): EndedEpoch {
 
 function finished(producer: TransactionalProducer): TransactionalProducer {
   const { producerEpoch } = producer;
-  const next = idle(producer);
+  const next = idle(withoutEpochlessWrites(producer));
   return { ...next, producerEpoch: producerEpoch + 1, ended: endOf(producer) };
 }
 

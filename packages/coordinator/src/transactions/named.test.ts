@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { namedTransactionOf } from './named.ts';
+import { findNamedTransaction } from './named.ts';
 import { storedTransactions } from './testing/stored.ts';
 
 const transactionalId = 'orders';
@@ -12,7 +12,8 @@ test('a producer that renews its epoch during a transaction is known by its new 
     stored.carryOut(decision);
     return decision.answer;
   };
-  const lookUp = (callerHash) => namedTransactionOf(stored.live.find(transactionalId), { callerHash, producerId: 0n });
+  const lookUp = (callerHash) =>
+    findNamedTransaction([stored.live.find(transactionalId)], { callerHash, producerId: 0n }).answer.identity;
 
   const first = init(1, { producerId: 0n, producerEpoch: 0 });
   stored.carryOut(stored.live.enlist({ transactionalId, ...first, partitions: [], groups: ['billing'] }));

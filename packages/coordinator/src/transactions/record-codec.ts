@@ -76,6 +76,9 @@ function encodeProducer(producer: TransactionalProducer): Uint8Array {
   if (producer.initializers !== undefined)
     writer.bytesField(TransactionalProducerField.initializers, packed(producer.initializers));
   if (producer.isInterrupted) writer.varintField(TransactionalProducerField.isInterrupted, 1);
+  if (producer.initialEpoch !== undefined)
+    writer.varintField(TransactionalProducerField.initialEpoch, producer.initialEpoch + 1);
+  if (producer.hasEpochlessWrites) writer.varintField(TransactionalProducerField.hasEpochlessWrites, 1);
   return writer.finish();
 }
 
@@ -101,6 +104,8 @@ function decodeProducer(reader: WireReader, transactionalId: string): Transactio
   let phase = 0;
   let initializers: number[] | undefined;
   let isInterrupted = false;
+  let initialEpoch = -1;
+  let hasEpochlessWrites = false;
   visitFields(reader, (field, value) => {
     if (field === TransactionalProducerField.producerId) producerId = readUint64(value, 'producer_id');
     else if (field === TransactionalProducerField.producerEpoch)
@@ -118,6 +123,9 @@ function decodeProducer(reader: WireReader, transactionalId: string): Transactio
     else if (field === TransactionalProducerField.isExpired) kept.isExpired = readUint53(value, 'expired') !== 0;
     else if (field === TransactionalProducerField.initializers) initializers = readPacked(value, 'initializers');
     else if (field === TransactionalProducerField.isInterrupted) isInterrupted = readUint53(value, 'interrupted') !== 0;
+    else if (field === TransactionalProducerField.initialEpoch) initialEpoch = readUint53(value, 'initial_epoch') - 1;
+    else if (field === TransactionalProducerField.hasEpochlessWrites)
+      hasEpochlessWrites = readUint53(value, 'has_epochless_writes') !== 0;
   });
   const named = <Name>(names: readonly Name[], number: number, what: string): Name => {
     if (number < names.length) return names[number] as Name;
@@ -137,6 +145,8 @@ function decodeProducer(reader: WireReader, transactionalId: string): Transactio
     ...(kept.producerEpoch >= 0 && { kept }),
     ...(initializers !== undefined && { initializers }),
     ...(isInterrupted ? { isInterrupted } : {}),
+    ...(initialEpoch >= 0 && { initialEpoch }),
+    ...(hasEpochlessWrites ? { hasEpochlessWrites } : {}),
   };
 }
 

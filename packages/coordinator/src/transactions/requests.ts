@@ -34,7 +34,7 @@ export interface EnlistRequest extends TransactionCaller {
 
 export interface EndRequest extends TransactionCaller {
   readonly isCommit: boolean;
-  /** The caller got the epoch from `resolve`, and will not learn the next one. */
+  /** The epoch comes from `resolve` or `resolveEnd`, and the caller will not use the next one. */
   readonly keepsEpoch?: boolean;
 }
 

@@ -46,6 +46,10 @@ export interface TransactionalProducer {
   readonly initializers?: readonly number[];
   /** With `initializers`: the last transaction was aborted without its producer's request, and the producer has not confirmed that. */
   readonly isInterrupted?: true;
+  /** With `initializers`: the epoch that the last init returned, while the producer may use it for every transaction (initial-epoch.ts). */
+  readonly initialEpoch?: number;
+  /** A write without an epoch has been given the current one. */
+  readonly hasEpochlessWrites?: true;
 }
 
 export interface KeptEpoch {

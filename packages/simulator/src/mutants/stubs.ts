@@ -11,6 +11,7 @@ import { IdempotencyWindow } from '@fleetmq/log/internal';
 import type { WriteStyle } from '@fleetmq/testkit/internal';
 import { smallFleet } from '../fleet/seed.ts';
 import { historyRule, orderlyRule, outputTopic } from '../fleet/stubs/ledger.ts';
+import { roundsRule } from '../fleet/stubs/one-epoch-writer.ts';
 import { type CallFaults, type StubSeed, type StubsSeedPart, stubs } from '../fleet/stubs/seed.ts';
 import type { FleetMutant } from './fleet-mutant.ts';
 import { method, patch, together } from './mutant.ts';
@@ -18,7 +19,7 @@ import { method, patch, together } from './mutant.ts';
 const orderly = stubs(2);
 
 function calm(overrides: Partial<StubSeed>, faultsMs = 8_000): StubsSeedPart {
-  const seed = { ...orderly.stubs, partitions: 2, ...overrides };
+  const seed = { ...orderly.stubs, partitions: 2, hasOneEpochWriter: false, ...overrides };
   return { ...orderly, ...smallFleet, sendEveryMs: 2_000, faultsMs, stubs: seed };
 }
 
@@ -124,6 +125,13 @@ export const stubMutants: readonly FleetMutant[] = [
         const { isInterrupted: _, ...producer } = known;
         return producer;
       }),
+  },
+  {
+    name: 'later-commits-are-retries',
+    about: 'a commit with the epoch of the previous transaction succeeds as its retry, and leaves later writes open',
+    caughtBy: roundsRule,
+    fixed: calm({ backlog: 0, hasOneEpochWriter: true, isOrderly: false }),
+    apply: () => patch(TransactionCoordinator.prototype, 'resolveEnd', () => (request) => request),
   },
   {
     name: 'transaction-writes-unreplicated',

@@ -56,26 +56,26 @@ export class StubLedger {
     const inits = this.#inits.filter((init) => init.transactionalId === transactionalId);
     const sinceMs = (inits.find((init) => init.process === process)?.atMs ?? 0) - callsLastMs;
     const isReplaced = inits.some((init) => init.process !== process && init.atMs >= sinceMs);
-    if (!isReplaced) this.#fail('only another process fences a producer', message);
+    if (!isReplaced) this.fail('only another process fences a producer', message);
   }
 
   /** Notes a failure that retrying the call would not resolve. */
   refused(method: string, code: ErrorName, message: string): void {
     this.#world.counts.add(`stubs: ${method} refused: ${code}`);
-    if (this.#isOrderly) this.#fail(orderlyRule, `${method}: ${code}: ${message}`);
+    if (this.#isOrderly) this.fail(orderlyRule, `${method}: ${code}: ${message}`);
   }
 
   /** Notes how many records wait in the buffers of a slow member. */
   buffered(count: number): void {
     if (this.#isOrderly && count > bufferedMax)
-      this.#fail('a stream stays close to its commits', `${count} records wait`);
+      this.fail('a stream stays close to its commits', `${count} records wait`);
   }
 
   handled({ topic, partition, offset, value }: StubRecord): void {
     const isRepeated = this.#handled.has(`${topic} ${value}`);
     this.#handled.add(`${topic} ${value}`);
     this.#world.counts.add(`stubs: ${topic} ${isRepeated ? 'repeated' : 'handled'}`);
-    if (isRepeated && this.#isOrderly) this.#fail(orderlyRule, `${value} at ${topic}/${partition}:${offset}`);
+    if (isRepeated && this.#isOrderly) this.fail(orderlyRule, `${value} at ${topic}/${partition}:${offset}`);
   }
 
   /** Takes all records of both topics, once the transformers have committed every input. */
@@ -83,14 +83,14 @@ export class StubLedger {
     this.history.polls(inputs, inputs);
     this.history.polls(outputs, outputs);
     const { isGood, findings } = checkRecords(this.#events, { findingsMax: 2 });
-    if (!isGood) this.#fail(historyRule, JSON.stringify(findings));
+    if (!isGood) this.fail(historyRule, JSON.stringify(findings));
     const transformed = new Set(outputs.map(({ value }) => value));
     const skipped = inputs.find(({ value }) => !transformed.has(value));
-    if (skipped !== undefined) this.#fail('every input has an output', JSON.stringify(skipped));
+    if (skipped !== undefined) this.fail('every input has an output', JSON.stringify(skipped));
     this.#world.counts.add('stubs: records transformed', outputs.length);
   }
 
-  #fail(rule: string, detail: string): void {
+  fail(rule: string, detail: string): void {
     if (!this.isExcused) this.#world.fail('safety', rule, detail);
   }
 }

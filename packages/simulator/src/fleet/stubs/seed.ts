@@ -28,6 +28,7 @@ export interface StubSeed {
   /** Where a cancellation can be lost, only this ends the stream, because the simulated network never reports an unread one. */
   readonly maxAgeSeconds: number | undefined;
   readonly callFaults: CallFaults;
+  readonly hasOneEpochWriter: boolean;
   /** Whether nodes, disks and the network fail, and members are killed and paused. */
   readonly hasCrashes: boolean;
   /** Members only join and leave, lose responses and abort. No record may then be handled twice, and no call refused. */
@@ -52,6 +53,7 @@ export function stubs(seed: number): StubsSeedPart {
       commitEvery: oneOf(random, [37, 90]),
       maxAgeSeconds: isOrderly ? oneOf(random, [undefined, 15]) : 15,
       callFaults: { discard: 0.02, abort: 0.05, stall: sometimes(0.01), reset: sometimes(0.03) },
+      hasOneEpochWriter: true,
       hasCrashes: !isOrderly,
       isOrderly,
     },

@@ -8,5 +8,6 @@ test('a stubs seed transforms records, and is deterministic', async () => {
   const { failure, counts, traceHash } = await runFleet(options);
   assert.equal(failure, undefined, JSON.stringify(failure));
   assert.ok(counts.get('stubs: records transformed') > 0);
+  assert.ok(counts.get('stubs: commits with an old epoch') > 0);
   assert.equal((await runFleet(options)).traceHash, traceHash);
 });

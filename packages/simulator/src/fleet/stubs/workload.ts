@@ -1,6 +1,7 @@
 /**
  * What the "stubs" scenario adds to a fleet run: callers that have only generated stubs. Producers write to the input topic. Slow
  * members read it in one group, transformers copy it to the output topic in another, and a third group reads that.
+ * One more caller writes transactions to a topic of its own, and never follows an epoch.
  */
 import { type Client, codec } from '@fleetmq/client';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
@@ -16,6 +17,7 @@ import { SimGateway } from '../gateway.ts';
 import { insist, oneOf } from '../operations.ts';
 import { clientNumberOf, type FleetWorld, secondGatewayAddress } from '../world.ts';
 import { handlingMs, inputTopic, outputTopic, StubLedger } from './ledger.ts';
+import { OneEpochWriter, roundsRule, roundsTopic } from './one-epoch-writer.ts';
 import type { StubSeed } from './seed.ts';
 import { StubTransport, transactionSeconds } from './transport.ts';
 
@@ -40,6 +42,7 @@ export class StubWorkload {
   readonly #client: Client;
   readonly #stubs: Stubs;
   readonly #producers: readonly StubProducer[];
+  readonly #writer: OneEpochWriter | undefined;
   readonly #lives: Lives[] = [];
   #produced = 0;
   #ids = 0;
@@ -57,6 +60,7 @@ export class StubWorkload {
     this.#producers = (['key', 'sequence'] as const).flatMap((identity) =>
       [false, true].map((isStreamed) => new StubProducer(this.#stubs, { identity, isStreamed })),
     );
+    this.#writer = seed.hasOneEpochWriter ? this.#newWriter() : undefined;
   }
 
   async prepare(): Promise<void> {
@@ -64,8 +68,9 @@ export class StubWorkload {
     const { partitions, backlog } = this.#seed;
     const config = { 'min.insync.replicas': String(minInsyncReplicas), 'retention.ms': '-1' };
     this.#secondGateway.start();
-    for (const topic of [inputTopic, outputTopic])
-      await this.#client.admin.createTopic(topic, { partitions, replicationFactor, config });
+    const topics = [inputTopic, outputTopic];
+    if (this.#writer !== undefined) topics.push(roundsTopic);
+    for (const topic of topics) await this.#client.admin.createTopic(topic, { partitions, replicationFactor, config });
     while (this.#produced < backlog) await this.#produce(() => backlogBatch);
   }
 
@@ -97,18 +102,35 @@ export class StubWorkload {
     };
   }
 
+  #newWriter(): OneEpochWriter {
+    const { partitions, isOrderly } = this.#seed;
+    const stubs = this.#stubsOf(new SimProcess({ name: 'one-epoch writer', time: this.#world.scheduler.time }));
+    return new OneEpochWriter(this.#world, { stubs, random: this.#world.random('rounds'), partitions, isOrderly });
+  }
+
   async #feed(): Promise<void> {
+    const writing = this.#writer?.run();
     while (!this.#world.isHealed) {
       await this.#produce(() => 1 + Math.floor(this.#random.next() * burstMax));
       await this.#world.scheduler.time.pass(this.#random.next() * 1_500);
     }
     this.#wanted = 'the transformers have not committed every input';
     while ((await this.#transformedCount()) < this.#produced) await this.#world.scheduler.time.pass(500);
+    this.#wanted = 'the caller that keeps its epoch has not ended its round';
+    await writing;
     this.#wanted = 'the topics cannot be read';
     await insist(this.#world, async () => {
       this.#ledger.judge(await this.#readAll(inputTopic), await this.#readAll(outputTopic));
+      await this.#judgeRounds();
     });
     this.#wanted = undefined;
+  }
+
+  async #judgeRounds(): Promise<void> {
+    if (this.#writer === undefined) return;
+    const stored = await this.#readAll(roundsTopic);
+    const wrong = this.#writer.findWrong(stored.map(({ value }) => value));
+    if (wrong !== undefined) this.#ledger.fail(roundsRule, wrong);
   }
 
   /** Sends one write to each partition. */

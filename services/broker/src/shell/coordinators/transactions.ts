@@ -19,7 +19,7 @@ import {
   type TransactionLimits,
   type TransactionRecord,
 } from '@fleetmq/coordinator';
-import { type NamingCaller, namedTransactionOf } from '@fleetmq/coordinator/internal';
+import { findNamedTransaction, type NamingCaller } from '@fleetmq/coordinator/internal';
 import { type ListenerName, partitionOfId, transactionsTopic } from '@fleetmq/metadata';
 import { type DomainError, isDomainError, type Logger } from '@fleetmq/shared';
 import type { Replica } from '../partitions/replica.ts';
@@ -111,7 +111,11 @@ export class Transactions implements Disposable {
   }
 
   end(request: EndRequest, call: TransactionCall): Promise<ProducerIdentity> {
-    return this.#untilEnded(request.transactionalId, call, (coordinator) => coordinator.end(request));
+    let resolved: EndRequest | undefined;
+    return this.#untilEnded(request.transactionalId, call, (coordinator) => {
+      resolved ??= coordinator.resolveEnd(request);
+      return coordinator.end(resolved);
+    });
   }
 
   async enlist(request: EnlistRequest): Promise<void> {
@@ -123,7 +127,7 @@ export class Transactions implements Disposable {
     }
   }
 
-  /** Returns one of these transactions that the caller has initialized, if there is one. Rejects with the errors of `namedTransactionOf`. */
+  /** Returns one of these transactions that the caller has initialized, if there is one. Rejects with the errors of `findNamedTransaction`. */
   async findNamed(ids: readonly string[], caller: NamingCaller): Promise<TransactionCaller | undefined> {
     const partitionCount = this.#options.watch.image.topicByName(transactionsTopic)?.partitionCount ?? 1;
     const byCoordinator = Map.groupBy(ids, (id) => partitionOfId(id, partitionCount));
@@ -134,7 +138,10 @@ export class Transactions implements Disposable {
   async #findNamedAt(ids: readonly string[], caller: NamingCaller): Promise<TransactionCaller | undefined> {
     for (;;) {
       const host = await this.#hostOf(ids[0] as string, 'internal');
-      const found = await host.call((coordinator) => ({ answer: firstNamed(coordinator, ids, caller), records: [] }));
+      const found = await host.call((coordinator) => {
+        const producers = ids.flatMap((id) => coordinator.find(id) ?? []);
+        return findNamedTransaction(producers, caller);
+      });
       // A deposed coordinator may not know the ID, and the records would then outlive an abort. A stale epoch is fenced anyway.
       if (found === undefined) return await host.read(() => undefined);
       const { transactionalId, identity } = found;
@@ -212,11 +219,12 @@ export class Transactions implements Disposable {
     { listener, signal }: TransactionCall,
     decide: (coordinator: TransactionCoordinator) => Decision<NextIdentity, TransactionRecord>,
   ): Promise<ProducerIdentity> {
-    for (;;) {
+    for (let isFirst = true; ; isFirst = false) {
       const host = await this.#hostOf(transactionalId, listener);
       // A caller that has canceled may have retried elsewhere, and this call must not take the next epoch from it.
       signal.throwIfAborted();
-      const next = await host.call(decide);
+      // A deposed coordinator may not know of the caller's latest writes, and would take the call for a retry.
+      const next = await (isFirst ? host.callForCertain(decide) : host.call(decide));
       if (next !== undefined) return next;
       await this.#options.ends.finish(host, transactionalId);
     }
@@ -225,18 +233,6 @@ export class Transactions implements Disposable {
   #hostOf(transactionalId: string, listener: ListenerName): Promise<TransactionHost> {
     return this.#coordinators.hostOf(transactionalId, listener);
   }
-}
-
-function firstNamed(
-  coordinator: TransactionCoordinator,
-  ids: readonly string[],
-  caller: NamingCaller,
-): { readonly transactionalId: string; readonly identity: ProducerIdentity | 'ending' } | undefined {
-  for (const transactionalId of ids) {
-    const identity = namedTransactionOf(coordinator.find(transactionalId), caller);
-    if (identity !== undefined) return { transactionalId, identity };
-  }
-  return undefined;
 }
 
 /** Rethrows any other error. */
