@@ -443,6 +443,7 @@ export const AppendRequestField = {
   topicId: 32 as Field<32, 'bytes'>,
   partitionCount: 33 as Field<33, 'varint'>,
   retainedOffset: 34 as Field<34, 'varint'>,
+  defaultTimestamps: 36 as Field<36, 'varint'>,
 } as const;
 
 /** rustmq.client.AppendResponse */
@@ -680,6 +681,7 @@ export const ProduceBatchResponseField = {
 export const ProducePartitionDataField = {
   topicPartition: 1 as Field<1, 'bytes'>,
   batch: 2 as Field<2, 'bytes'>,
+  defaultTimestamps: 3 as Field<3, 'varint'>,
 } as const;
 
 /** rustmq.client.ProducePartitionResponse */
@@ -719,6 +721,7 @@ export const ProduceRequestField = {
   batch: 17 as Field<17, 'bytes'>,
   resumesSequence: 18 as Field<18, 'varint'>,
   isRetry: 19 as Field<19, 'varint'>,
+  defaultTimestamps: 20 as Field<20, 'varint'>,
 } as const;
 
 /** rustmq.client.ProduceResponse */
@@ -1053,6 +1056,7 @@ export const ProduceRequestTag = {
   batch: 138,
   resumesSequence: 144,
   isRetry: 152,
+  defaultTimestamps: 160,
 } as const;
 
 /** rustmq.common.Header */

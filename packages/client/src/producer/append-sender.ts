@@ -115,6 +115,7 @@ export class AppendSender {
       retainedOffset,
       partitionCount = 0,
     } = append;
+    const { gatewayClock } = this.#deps.ports;
     const offset = BigInt(expectedOffset ?? 0);
     const condition: Request['condition'] = keys
       ? { case: 'unchangedKeys', value: { offset, keys } }
@@ -123,9 +124,10 @@ export class AppendSender {
       clientId: this.#deps.clientId,
       topicPartition: { topic, partition },
       records: records.map((record) => {
-        const { key, value, headers = [], timestampMs } = this.#deps.ports.gatewayClock?.corrected(record) ?? record;
-        return { key, value, headers: [...headers], timestamp: timestampFromMs(timestampMs) };
+        const { key, value, headers = [], timestampMs, isUndated } = gatewayClock?.corrected(record) ?? record;
+        return { key, value, headers: [...headers], timestamp: isUndated ? undefined : timestampFromMs(timestampMs) };
       }),
+      defaultTimestamps: gatewayClock !== undefined && records.every(({ hasOwnTime }) => hasOwnTime === false),
       partitionCount,
       retainedOffset: retainedOffset === undefined ? undefined : BigInt(retainedOffset),
       condition: expectedOffset === undefined ? { case: 'anyOffset', value: true } : condition,

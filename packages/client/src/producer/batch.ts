@@ -52,6 +52,8 @@ export interface OutgoingRecord {
   readonly timestampMs: number;
   /** Whether the caller chose the timestamp. */
   readonly hasOwnTime?: boolean;
+  /** Whether to leave the timestamp out, so that the record gets its append time. */
+  readonly isUndated?: boolean;
   /** See `Metadata.subject`. */
   author?: string | undefined;
   /** Present if the caller chose the partition. */
@@ -75,6 +77,8 @@ export class ProducerBatch {
   #lease: Lease | undefined;
   #recordCount = 0;
   #cost = 0;
+  #hasDefaultTimes = true;
+  #isUndated = false;
   #contexts: unknown[] | undefined;
   #settling: PromiseWithResolvers<Outcome> | undefined;
   /** The indexes of the records whose callers hold a promise. */
@@ -100,6 +104,16 @@ export class ProducerBatch {
   /** The bytes that the batch's records reserve in the budget. */
   get cost(): number {
     return this.#cost;
+  }
+
+  /** Whether the callers chose none of the timestamps. */
+  get hasDefaultTimes(): boolean {
+    return this.#hasDefaultTimes;
+  }
+
+  /** Whether the records have no timestamps. They are not mixed with others, whose timestamps would decide when they expire. */
+  get isUndated(): boolean {
+    return this.#isUndated;
   }
 
   /** The callers' contexts by record index, or undefined if no record has one. */
@@ -137,7 +151,11 @@ export class ProducerBatch {
 
   append(record: OutgoingRecord, isAwaited: boolean): void {
     assert(this.#builder !== undefined, 'a record comes to a closed batch');
-    this.#builder.append(record.key, record.value, record.headers, record.timestampMs);
+    const { key, value, headers, timestampMs, hasOwnTime, isUndated = false } = record;
+    assert(this.#recordCount === 0 || isUndated === this.#isUndated, 'a batch mixes dated and undated records');
+    this.#builder.append(key, value, headers, isUndated ? undefined : timestampMs);
+    this.#hasDefaultTimes &&= hasOwnTime === false;
+    this.#isUndated = isUndated;
     this.count(record, isAwaited);
   }
 
@@ -220,6 +238,8 @@ export class ProducerBatch {
     part.#bytes = built.bytes;
     part.#recordCount = recordCount;
     part.#cost = cost;
+    part.#hasDefaultTimes = this.#hasDefaultTimes;
+    part.#isUndated = this.#isUndated;
     part.#contexts = this.#contexts?.slice(from, from + recordCount);
     const within = (indexes: number[]): number[] =>
       indexes.map((index) => index - from).filter((index) => index >= 0 && index < recordCount);
@@ -235,10 +255,14 @@ export class ProducerBatch {
   ): void {
     const [awaited, pinned] = [new Set(this.#awaited), new Set(this.#pinned)];
     const costBefore = (index: number): number => Math.floor((this.#cost * index) / this.#recordCount);
+    const times = { hasOwnTime: !this.#hasDefaultTimes, isUndated: this.#isUndated };
     const places = records.map((record, index) => {
       const partition = pinned.has(index) ? this.partition : undefined;
       const cost = costBefore(index + 1) - costBefore(index);
-      const batch = place({ ...record, partition, cost, context: this.#contexts?.[index] }, awaited.has(index));
+      const batch = place(
+        { ...record, ...times, partition, cost, context: this.#contexts?.[index] },
+        awaited.has(index),
+      );
       if (!(batch instanceof ProducerBatch)) return batch;
       batch.settled(); // Callers look at it later, when it may have settled.
       return { batch, index: batch.recordCount - 1 };

@@ -88,11 +88,12 @@ export class PartitionQueue {
   }
 
   /** Whether this record would open a new batch; a sticky partitioner then moves on. */
-  opensBatchWith({ key, value, headerBytes }: OutgoingRecord): boolean {
+  opensBatchWith({ key, value, headerBytes, isUndated = false }: OutgoingRecord): boolean {
     const open = this.#open;
     return (
       open === undefined ||
       open.byteLength >= this.#batchBytes ||
+      open.isUndated !== isUndated ||
       !open.hasRoomFor(key?.length ?? 0, value?.length ?? 0, headerBytes)
     );
   }

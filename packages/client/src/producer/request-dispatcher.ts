@@ -45,7 +45,7 @@ export interface CarriedRequest {
 }
 
 export interface RequestDispatcherOptions {
-  readonly ports: Pick<ProducerPorts, 'clock' | 'timers' | 'tracing' | 'denials'>;
+  readonly ports: Pick<ProducerPorts, 'clock' | 'gatewayClock' | 'timers' | 'tracing' | 'denials'>;
   readonly clientId: string;
   readonly transactionalId: string | undefined;
   readonly acks: Acks;
@@ -94,9 +94,16 @@ export class RequestDispatcher {
       const records = entry.batch.loose();
       if (records === undefined) return undefined;
       const { topic, partition } = queue;
-      loose.push({ topic, partition, records, identity: entry.identity, baseSequence: entry.baseSequence });
+      const { identity, baseSequence } = entry;
+      const hasDefaultTimes = this.#hasDefaultTimes(entry.batch);
+      loose.push({ topic, partition, records, identity, baseSequence, hasDefaultTimes });
     }
     return loose;
+  }
+
+  /** A caller that has supplied its own clock has chosen its times. */
+  #hasDefaultTimes(batch: ProducerBatch): boolean {
+    return batch.hasDefaultTimes && this.#options.ports.gatewayClock !== undefined;
   }
 
   async #stream(request: CarriedRequest, loose: readonly LoosePart[]): Promise<void> {
@@ -137,6 +144,7 @@ export class RequestDispatcher {
         topic: queue.topic,
         partition: queue.partition,
         batch: entry.batch.wire(entry),
+        hasDefaultTimes: this.#hasDefaultTimes(entry.batch),
       })),
     );
     this.#countCalls(parts, 1);

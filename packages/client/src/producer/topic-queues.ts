@@ -327,11 +327,12 @@ export class TopicQueues {
     try {
       if (this.#ended !== undefined) throw this.#ended;
       assertJobFits(record, state.view);
+      const outgoing = this.#deps.ports.gatewayClock?.corrected(record) ?? record;
       const number =
         fixedPartition(state.view, record, partitioner) ??
         state.sticky.choose(
           state.view,
-          (current) => state.queues[current]?.opensBatchWith(record) !== false,
+          (current) => state.queues[current]?.opensBatchWith(outgoing) !== false,
           (candidate) => state.queues[candidate]?.isHeldUp === true,
         );
       state.queues[number] ??= this.#newQueue(state, number);
@@ -339,7 +340,7 @@ export class TopicQueues {
       state.lastQueue = queue;
       if (record.key === undefined) warnOfKeylessRecord(metadata, state.view);
       if (queue.isBetweenBatches) metadata.refreshIfOlder(record.topic, refreshAgeMs);
-      const batch = queue.append(this.#deps.ports.gatewayClock?.corrected(record) ?? record, onPlaced !== undefined);
+      const batch = queue.append(outgoing, onPlaced !== undefined);
       record.trace?.placed({ batch, index: batch.recordCount - 1 });
       onPlaced?.({ batch, index: batch.recordCount - 1 });
       const isDue = budget.hasWaiters || batch.byteLength >= this.#options.batchBytes;

@@ -38,6 +38,7 @@ export interface ProducePart {
   readonly partition: number;
   /** The RecordBatch, as pieces. */
   readonly batch: readonly Uint8Array[];
+  readonly hasDefaultTimes?: boolean;
 }
 
 export interface LoosePart {
@@ -48,6 +49,7 @@ export interface LoosePart {
   readonly identity: { readonly producerId: bigint; readonly producerEpoch: number } | undefined;
   /** Sent only with an identity. */
   readonly baseSequence: number;
+  readonly hasDefaultTimes?: boolean;
 }
 
 export interface ProduceHead {
@@ -62,14 +64,16 @@ export interface ProduceHead {
 /** Encodes a ProduceBatchRequest. */
 export function encodeProduceBatch(head: ProduceHead, parts: readonly ProducePart[]): Uint8Array[] {
   const pieces = [encodeHead(head)];
-  for (const { topic, partition, batch } of parts) {
+  for (const { topic, partition, batch, hasDefaultTimes = false } of parts) {
     const place = encodeTopicPartition({ topic, partition });
     let batchLength = 0;
     for (const piece of batch) batchLength += piece.length;
-    const length = 1 + varintSize(place.length) + place.length + 1 + varintSize(batchLength) + batchLength;
+    const flagLength = hasDefaultTimes ? 2 : 0;
+    const length = 1 + varintSize(place.length) + place.length + flagLength + 1 + varintSize(batchLength) + batchLength;
     const lead = WireWriter.transient(64 + place.length);
     lead.bytesHeader(ProduceBatchRequestField.partitions, length);
     lead.bytesField(ProducePartitionDataField.topicPartition, place);
+    lead.varintField(ProducePartitionDataField.defaultTimestamps, Number(hasDefaultTimes));
     lead.bytesHeader(ProducePartitionDataField.batch, batchLength);
     pieces.push(lead.finish(), ...batch);
   }
@@ -79,7 +83,7 @@ export function encodeProduceBatch(head: ProduceHead, parts: readonly ProducePar
 /** Encodes a batch as a ProduceRequest, with unbatched records and the producer identity in separate fields. */
 export function encodeProduce(
   head: ProduceHead,
-  { topic, partition, records, identity, baseSequence }: LoosePart,
+  { topic, partition, records, identity, baseSequence, hasDefaultTimes = false }: LoosePart,
   correlationId: number,
   trace?: TraceHeaders,
 ): Uint8Array[] {
@@ -92,6 +96,7 @@ export function encodeProduce(
   writer.varintField(ProduceRequestField.customAckCount, customAckCount(acks));
   writer.bytesField(ProduceRequestField.timeout, encodeMs(timeoutMs));
   writer.varintField(ProduceRequestField.correlationId, correlationId);
+  writer.varintField(ProduceRequestField.defaultTimestamps, Number(hasDefaultTimes));
   if (identity !== undefined) {
     writer.varint64Field(ProduceRequestField.producerId, identity.producerId);
     writer.varintField(ProduceRequestField.producerEpoch, identity.producerEpoch);

@@ -1,7 +1,7 @@
 /**
- * Replaces the default timestamps of a device whose clock is wrong, because brokers refuse a record from the future and
- * delete an old one early. It learns the gateway's time from topic metadata. A clock that has always been right keeps its
- * timestamps exactly.
+ * Leaves out the default timestamps of a device whose clock has differed from the gateway's, because brokers refuse a record from the
+ * future and delete an old one early. Such a record gets its append time. The client never estimates the servers' time, because
+ * either clock may be the wrong one, and may be corrected at any moment. A clock that has always agreed keeps its timestamps.
  *
  * A job's `at` probably comes from the same wrong clock, as in `Date.now() + ms`, so the job of such a device is due after the delay.
  */
@@ -16,16 +16,15 @@ const validMs = 60_000;
 export class GatewayClock {
   readonly #clock: Clock;
   #comparedAtMs: number | undefined;
-  /** Undefined until the device's clock has been wrong. */
-  #offsetMs: number | undefined;
+  #hasDiffered = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** Takes the time in a response, which is 0 from a broker or an older gateway, and the device's time at the request. */
+  /** Takes the time in a topic's metadata, which is 0 from a broker or an older gateway, and the device's time at the request. */
   compare(gatewayMs: number, sentAtMs: number): void {
-    if (gatewayMs === 0) {
+    if (gatewayMs === 0 || this.#hasDiffered) {
       this.#comparedAtMs = undefined;
       return;
     }
@@ -34,8 +33,7 @@ export class GatewayClock {
       throw new DomainError('NOT_AVAILABLE', 'the device slept, or its clock changed, during a metadata request');
     }
     this.#comparedAtMs = nowMs;
-    const deviceMs = gatewayMs - (this.#offsetMs ?? 0);
-    if (deviceMs < sentAtMs - toleranceMs || deviceMs > nowMs + toleranceMs) this.#offsetMs = gatewayMs - nowMs;
+    this.#hasDiffered = gatewayMs < sentAtMs - toleranceMs || gatewayMs > nowMs + toleranceMs;
   }
 
   /** Whether the metadata must be refreshed before the record gets its timestamp. */
@@ -44,16 +42,16 @@ export class GatewayClock {
   }
 
   corrected<Record extends Timed>(record: Record): Record {
-    if (this.#offsetMs === undefined || record.hasOwnTime !== false) return record;
-    const timestampMs = Math.floor(this.#clock.wallMs() + this.#offsetMs);
-    if (!record.isJob || record.headers === undefined) return { ...record, timestampMs };
-    return { ...record, timestampMs, headers: withoutDueTime(record.headers) };
+    if (!this.#hasDiffered || record.hasOwnTime !== false) return record;
+    if (!record.isJob || record.headers === undefined) return { ...record, isUndated: true };
+    return { ...record, isUndated: true, headers: withoutDueTime(record.headers) };
   }
 }
 
 interface Timed {
   readonly timestampMs: number;
   readonly hasOwnTime?: boolean;
+  readonly isUndated?: boolean;
   readonly isJob?: boolean;
   readonly headers?: readonly RecordHeader[] | undefined;
 }

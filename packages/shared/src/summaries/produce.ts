@@ -44,6 +44,7 @@ export interface ProduceSummary {
   readonly baseSequence: number;
   readonly resumesSequence: boolean;
   readonly isRetry: boolean;
+  readonly hasDefaultTimes: boolean;
   readonly transactional: boolean;
   /** Empty unless the producer is transactional. */
   readonly transactionalId: string;
@@ -70,6 +71,7 @@ const requestFields: FieldTable<ProduceSummary> = {
   [ProduceRequestField.batch]: property('batch', 'batch', readSpan),
   [ProduceRequestField.resumesSequence]: property('resumesSequence', 'resumes_sequence', readBool),
   [ProduceRequestField.isRetry]: property('isRetry', 'is_retry', readBool),
+  [ProduceRequestField.defaultTimestamps]: property('hasDefaultTimes', 'default_timestamps', readBool),
 };
 
 /** Reading throws INVALID_REQUEST or UNSUPPORTED_VERSION. */
@@ -92,6 +94,7 @@ function parseRequest(request: Uint8Array): ProduceSummary {
     baseSequence: 0,
     resumesSequence: false,
     isRetry: false,
+    hasDefaultTimes: false,
     transactional: false,
     transactionalId: '',
   };

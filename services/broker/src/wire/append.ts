@@ -26,6 +26,7 @@ export function decodeAppend(request: Uint8Array): ProduceParams {
   let topicId = '';
   let partitionCount = 0;
   let retainedOffset: number | undefined;
+  let hasDefaultTimes = false;
   visitFields(new WireReader(request), (field, reader) => {
     if (field === AppendRequestField.expectedOffset) expected = readUint53(reader, 'expected_offset');
     else if (field === AppendRequestField.anyOffset) expected = readBool(reader, 'any_offset') ? 'any' : undefined;
@@ -33,6 +34,7 @@ export function decodeAppend(request: Uint8Array): ProduceParams {
     else if (field === AppendRequestField.partitionCount) partitionCount = readUint53(reader, 'partition_count');
     else if (field === AppendRequestField.retainedOffset) retainedOffset = readUint53(reader, 'retained_offset');
     else if (field === AppendRequestField.unchangedKeys) expected = readUnchangedKeys(reader);
+    else if (field === AppendRequestField.defaultTimestamps) hasDefaultTimes = readBool(reader, 'default_timestamps');
   });
   if (expected === undefined)
     throw new DomainError('INVALID_REQUEST', 'Append needs expected_offset or any_offset, or else unchanged_keys');
@@ -45,7 +47,7 @@ export function decodeAppend(request: Uint8Array): ProduceParams {
   };
   // The other fields of a ProduceRequest are unknown fields here, and must have no effect.
   const fixed = { acks: ackLevel.all, transactional: false, transactionalId: '', batch: undefined };
-  return { ...params, ...fixed, condition };
+  return { ...params, ...fixed, condition, hasDefaultTimes };
 }
 
 export function encodeAppendResponse(outcome: ProduceOutcome, recordCount: number): Uint8Array {

@@ -91,6 +91,7 @@ export interface ProduceBatchEntry {
   readonly target: TopicPartitionName;
   /** The RecordBatch as it was received, or an empty array if there is none. */
   readonly batch: Uint8Array;
+  readonly hasDefaultTimes?: boolean | undefined;
 }
 
 export interface ProduceBatchParams {
@@ -147,13 +148,16 @@ const noBatch: Uint8Array = new Uint8Array(0);
 function readEntry(reader: WireReader): ProduceBatchEntry {
   let target = noTopicPartition;
   let batch = noBatch;
+  let hasDefaultTimes = false;
   for (const entry = readMessage(reader, 'partitions'); !entry.done; ) {
     const field = entry.next();
     if (field === ProducePartitionDataField.topicPartition) target = readTopicPartition(entry);
     else if (field === ProducePartitionDataField.batch) batch = readBytes(entry, 'batch');
+    else if (field === ProducePartitionDataField.defaultTimestamps)
+      hasDefaultTimes = readBool(entry, 'default_timestamps');
     else entry.skip(entry.wireType);
   }
-  return { target, batch };
+  return { target, batch, hasDefaultTimes };
 }
 
 /** The result of producing one batch. */

@@ -73,6 +73,19 @@ async function refusedRecords(send) {
   return (response.partitions?.[0] ?? response).recordErrors.length;
 }
 
+/** Writes a record with each of these ages, and returns whether it has kept its timestamp. */
+async function keepsTimes(rpc, retention, agesMs) {
+  const place = { topic: unique(), partition: 0 };
+  await rpc.CreateTopic({ name: place.topic, config: { 'retention.ms': retention } });
+  const { logAppendTime } = await produce(rpc, { topicPartition: place });
+  for (const ageMs of agesMs) {
+    const timestamp = duration(Number(logAppendTime) - ageMs);
+    await produce(rpc, { topicPartition: place, records: [{ timestamp }], defaultTimestamps: true });
+  }
+  const { partitions } = await rpc.Fetch({ partitions: [{ topicPartition: place, fetchOffset: 1 }] });
+  return partitions[0].batches.map(({ usesAppendTime }) => !usesAppendTime);
+}
+
 export const options = { topics: { log: { partitions: 1 }, checked: { partitions: 1 }, trimmed: { partitions: 1 } } };
 
 export async function prepare(rpc, { fleet }) {
@@ -171,6 +184,15 @@ export const rows = [
         send(rpc, { acks: 'ACK_CUSTOM', customAckCount: n }),
       ),
     ),
+  ),
+  atGateway(
+    'ProduceRequest.default_timestamps',
+    "by more than 3 min or a tenth of the topic's retention.ms",
+    async (rpc) => {
+      assert.deepEqual(await keepsTimes(rpc, '7d', [120_000, 181_000]), [true, false]);
+      assert.deepEqual(await keepsTimes(rpc, '1000s', [40_000, 101_000]), [true, false]);
+      assert.deepEqual(await keepsTimes(rpc, '-1', [86_400_000]), [true]);
+    },
   ),
   claim(
     'ProduceBatchRequest.partitions',

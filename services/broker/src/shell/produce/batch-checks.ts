@@ -8,10 +8,12 @@ import {
   assertTimestamp,
   buildLooseBatch,
   type UncheckedBatch,
+  wouldExpireEarly,
 } from '../../domain/produce.ts';
 import type { RecordTimes } from '../../domain/record-times.ts';
 import type { ProduceParams } from '../../wire/produce.ts';
 import type { AppendRequest } from './append-command.ts';
+import type { Write } from './write.ts';
 
 /** A prebuilt batch, or the request whose unbatched records make one. */
 export type Content = Uint8Array | ProduceParams;
@@ -20,6 +22,7 @@ interface BatchChecksOptions {
   readonly checksum: Checksum;
   readonly batchLimits: BatchLimits;
   readonly namedTransactions: { readonly isEnabled: boolean };
+  readonly canStoreAppendTime: () => boolean;
 }
 
 export class BatchChecks {
@@ -34,14 +37,17 @@ export class BatchChecks {
     this.#limits = options.batchLimits;
   }
 
-  validate(content: Content, config: TopicConfig, ask: AppendRequest, now: WallReading): ValidatedBatch {
+  validate(content: Content, config: TopicConfig, write: Write, now: WallReading): ValidatedBatch {
+    const { ask, hasDefaultTimes } = write;
     const { bytes, header } = batchOf(content, config, now.latestMs);
     const batch = validateProduced(bytes, this.#limitsFor(config, ask), this.#options.checksum, header);
     if (batch.continuedEpochs !== 0 && !ask.isTranscoded) {
       throw new DomainError('INVALID_REQUEST', "continued_epochs is reserved for a gateway's Kafka clients");
     }
     assertPartOfTransaction(ask.transactionalId ?? '', batch.attributes);
-    if (config.usesAppendTime) return { ...batch, usesAppendTime: true };
+    const isTooOld = hasDefaultTimes && wouldExpireEarly(batch.maxTimestampMs, now, config.retentionMs);
+    if (config.usesAppendTime || (isTooOld && this.#options.canStoreAppendTime()))
+      return { ...batch, usesAppendTime: true };
     if (ask.isOwn !== true) this.#recordTimes.onBatch(batch.maxTimestampMs, now, now.monotonicMs);
     try {
       assertTimestamp(batch.maxTimestampMs, now, config);

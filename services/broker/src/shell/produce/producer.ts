@@ -72,6 +72,8 @@ export interface ProducerOptions {
   readonly bulkWrites: BulkWrites;
   readonly conditions: Pick<AppendConditions, 'admit'>;
   readonly schemas: Pick<SchemaEnforcer, 'check'>;
+  /** Whether the cluster has the level at which a batch can have its append time in place of its timestamps. */
+  readonly canStoreAppendTime: () => boolean;
   /** The limits on a batch other than its size, which is a topic setting. */
   readonly batchLimits: BatchLimits;
   /** Throws NOT_AVAILABLE while this broker is catching up or fenced, and SHUTTING_DOWN while it is stopping. */
@@ -118,9 +120,10 @@ export class Producer {
   appendBatches(ask: AppendRequest, entries: readonly ProduceBatchEntry[], tell: TellOutcomes, lease?: Lease): void {
     const request = new RequestOutcomes(entries.length, this.#observer, tell);
     const nowMs = this.#beginStep();
-    entries.forEach(({ target, batch }, index) => {
+    entries.forEach(({ target, batch, hasDefaultTimes = false }, index) => {
       const write = new Write(request, index, target, ask, nowMs);
       write.lease = lease;
+      write.hasDefaultTimes = hasDefaultTimes;
       this.#accept(write, batch, batch.length, lease);
     });
     this.#countProduced();
@@ -161,10 +164,12 @@ export class Producer {
       resumesSequence: isTranscoded && params.resumesSequence,
     };
     if (batch !== undefined) {
-      this.appendBatch(ask, batch, tell, lease);
+      this.appendBatches(ask, [{ target, batch, hasDefaultTimes: params.hasDefaultTimes }], firstTo(tell), lease);
       return;
     }
-    this.#accept(this.#onlyWrite(ask, tell), params, params.records.bytes, lease);
+    const write = this.#onlyWrite(ask, tell);
+    write.hasDefaultTimes = params.hasDefaultTimes;
+    this.#accept(write, params, params.records.bytes, lease);
     this.#countProduced();
   }
 
@@ -232,7 +237,7 @@ export class Producer {
       // A job's ID and key affect the jobs of every partition.
       if (replica.config.isQueue) ask.rights?.require('WRITE', 'topic', replica.topic);
       const rule = this.#ruleOf(replica, leaderOf(replica), ask);
-      const batch = this.#checks.validate(content, replica.config, ask, this.#now);
+      const batch = this.#checks.validate(content, replica.config, write, this.#now);
       if (namedTransactions.concerns(batch) && !this.#admitNamed(write, replica, batch)) return;
       const needsVerifying = replica.config.enforcesSchema || verification.concerns(replica.name, batch);
       if (needsVerifying && !this.#admitVerified(write, replica, batch)) return;

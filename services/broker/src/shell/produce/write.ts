@@ -46,6 +46,8 @@ export class Write implements AckWaiter {
   ask: AppendRequest;
   /** Covers the batch's memory. */
   lease: Lease | undefined;
+  /** See `ProduceRequest.default_timestamps`. */
+  hasDefaultTimes = false;
   /** The monotonic time from which `ask.callMs` counts. */
   readonly #receivedMs: number;
   endOffset = 0;
