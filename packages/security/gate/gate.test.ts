@@ -15,6 +15,7 @@ import { DomainError, silentLogger } from '@fleetmq/shared';
 import { HandClock } from '@fleetmq/shared/testing';
 import {
   AccessGate,
+  admitCall,
   callerHeaders,
   ownCallValues,
   protectClientRoutes,
@@ -291,6 +292,27 @@ test('each request of a typed stream is checked, and its handler is aborted when
   await nextTurn();
   put({ ...acl('READ', 'topic', '*'), allow: false });
   await ended;
+});
+
+test('a request that the gate has checked cannot be changed', async () => {
+  const { gate } = start('secured', acl('READ', 'topic', 'orders'));
+  const { openQuery } = StreamingService.method;
+  const newRequest = () => create(openQuery.input, { query: { topics: ['orders'], pageToken: Uint8Array.of(1) } });
+  const echo = (request) => ReadableStream.from([request]);
+  const routes = [{ service: StreamingService, typed: { openQuery: echo }, raw: [] }];
+  const [{ typed }] = protectClientRoutes(gate, { authenticate: () => alice, isValid: () => true }, routes);
+  const { signal } = new AbortController();
+  const context = { signal, requestHeader: new Headers(), values: createContextValues() };
+  const [served] = await Array.fromAsync(typed.openQuery(newRequest(), context));
+
+  const translated = newRequest();
+  admitCall(gate, alice, { method: openQuery, connection: {}, values: createContextValues() }, translated);
+  for (const request of [served, translated]) {
+    assert.throws(() => request.query.topics.push('payments'), TypeError);
+    assert.throws(() => Object.assign(request.query, { partitions: [1] }), TypeError);
+    assert.throws(() => Object.assign(request, { query: undefined }), TypeError);
+    assert.deepEqual(request, newRequest());
+  }
 });
 
 test("a context without an admission has no rights, unlike a call in open mode and a node's own work", async () => {

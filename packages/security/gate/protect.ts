@@ -1,12 +1,13 @@
 /**
  * Puts a listener's routes behind the gate. The listener admits each call by its headers, before it reads the request.
  * The wrapped handlers check what the request names, and admit the call themselves if no listener has.
+ * A decoded request is frozen before that check, so a typed handler serves the request that was checked.
  * In open mode, every call is admitted and only quotas apply.
  */
 import { type DescMethod, type JsonObject, type Message, ScalarType, toJson } from '@bufbuild/protobuf';
 import type { Gate, GateCall, ServiceRoutes } from '@fleetmq/rpc';
 import type { Caller } from '@fleetmq/security';
-import { isSubjectRevoked } from '@fleetmq/security/internal';
+import { freezeRequest, isSubjectRevoked } from '@fleetmq/security/internal';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { AccessGate, Credentials } from './access-gate.ts';
 import { type Admission, admissionKey, unrestrictedAdmission } from './admission.ts';
@@ -45,7 +46,7 @@ export function protectInternalRoutes(gate: AccessGate, routes: readonly Service
 
 /**
  * Admits a call that a node makes for a client of another protocol, who logged in once for the whole connection. With
- * `request`, the resources that it names are checked too. Throws UNAUTHORIZED.
+ * `request`, the resources that it names are checked too, and it is frozen. Throws UNAUTHORIZED.
  */
 export function admitCall(gate: AccessGate, caller: Caller | undefined, call: GateCall, request?: unknown): void {
   if (gate.options.mode === 'open') {
@@ -54,7 +55,8 @@ export function admitCall(gate: AccessGate, caller: Caller | undefined, call: Ga
   }
   if (caller === undefined) throw new DomainError('UNAUTHENTICATED', 'the client has not logged in');
   void gate.admitClient(call, { authenticate: () => caller, isValid: () => true });
-  if (request !== undefined) gate.checkRequest(call, call.values.get(admissionKey) as Admission, request);
+  if (request !== undefined)
+    gate.checkRequest(call, call.values.get(admissionKey) as Admission, freezeRequest(request));
 }
 
 function protect(listener: Listener, routes: readonly ServiceRoutes[]): readonly ServiceRoutes[] {
@@ -172,6 +174,8 @@ class GuardedCall implements Disposable {
     const { needs, sender } = ruleOf(method);
     if (needs === undefined && sender === undefined && !this.#isAudited) return input;
     const request = decoded(method, input);
+    // A raw handler gets only the bytes, so freezing this copy would protect nothing.
+    if (needs !== undefined && request === input) freezeRequest(request);
     this.#gate.checkRequest(this.#call, this.#admission, request);
     if (this.#isAudited) this.#change = request as Message;
     return input;

@@ -2,6 +2,7 @@
 export { hasKafkaRules } from './authorizer.ts';
 export * from './distinguished-name.ts';
 export * from './end-user.ts';
+export * from './freeze-request.ts';
 export * from './kafka-rules.ts';
 export * from './member-grant.ts';
 export * from './reserve.ts';
