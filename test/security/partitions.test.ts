@@ -8,8 +8,9 @@ import { QueueService } from '@fleetmq/gen/client/queue';
 import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import * as kafka from '@fleetmq/kafka/messages';
 import { kafkaBatch } from '@fleetmq/kafka/testing/batches';
-import { connectWire, errorOf } from '../kafka/testing/wire-client.ts';
+import { errorOf } from '../kafka/testing/wire-client.ts';
 import { clientListeners, grantOf, outcomeOf, recordFor, startAccessCluster } from './testing/access-cluster.ts';
+import { connectWithToken } from './testing/kafka-login.ts';
 
 const cluster = await startAccessCluster();
 after(() => cluster[Symbol.asyncDispose]());
@@ -36,13 +37,6 @@ async function limitedBy(limit: string, config = {}) {
   const scope = [...on('1'), ...others].map(grantOf);
   const { token } = limit === 'a scope' ? await fleet.client.createToken({ scope }) : user;
   return { topic, token, open: (listener = 'gateway') => connect({ ...routes[listener], tls, auth: { token } }) };
-}
-
-async function kafkaClient(token: string) {
-  const client = await connectWire(fleet.url, tls);
-  await client.call(kafka.SaslHandshake, { mechanism: 'OAUTHBEARER' });
-  await client.call(kafka.SaslAuthenticate, { authBytes: Buffer.from(`n,,\x01auth=Bearer ${token}\x01\x01`) });
-  return client;
 }
 
 const read = { from: 'earliest', until: 'end', value: codec.string };
@@ -151,7 +145,7 @@ for (const limit of ['an allow rule', 'a deny rule', 'a scope']) {
 
     test("has the same limits in Kafka's protocol", async () => {
       const { topic: name, token } = await limitedBy(limit);
-      using client = await kafkaClient(token);
+      using client = await connectWithToken(fleet, token);
       const partitions = [0, 1].map((index) => ({
         index,
         partition: index,
@@ -252,7 +246,7 @@ test("neither an older client nor Kafka's tools take a rule for partitions for a
     await assert.rejects(cluster.root.admin[call]({ acls: [{ ...sent, partitions: [] }] }), /needs partitions/);
   }
 
-  using tools = await kafkaClient(await cluster.login(fleet.security.user, fleet.security.password));
+  using tools = await connectWithToken(fleet, await cluster.login(fleet.security.user, fleet.security.password));
   const any = { resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1 };
   const filter = { ...any, resourceNameFilter: null, hostFilter: null, principalFilter: principal };
   assert.equal((await tools.call(kafka.DeleteAcls, { filters: [filter] })).filterResults[0].matchingAcls.length, 1);

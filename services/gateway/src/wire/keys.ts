@@ -30,14 +30,22 @@ export interface KeyRead {
   readonly topicId: string;
   readonly selection: KeySelection;
   /** Empty for all of them. */
-  readonly partitions: readonly { readonly partition: number }[];
+  readonly partitions: readonly number[];
+  /** Also reads all other partitions that the topic has when the request is admitted. */
+  readonly includesOtherPartitions?: boolean;
   readonly skipsDeniedKeys?: boolean;
 }
 
 export interface KeySubscriptionRequest extends KeyRead {
-  readonly partitions: readonly Readonly<Record<'partition' | 'offset' | 'awaitedOffset', number>>[];
+  /** One for each of `partitions`. */
+  readonly starts: readonly KeyStart[];
   readonly heartbeatMs: number;
   readonly maxAgeMs: number;
+}
+
+export interface KeyStart {
+  readonly offset: number;
+  readonly awaitedOffset: number;
 }
 
 /** What a subscription to keys has to report. */
@@ -111,18 +119,16 @@ export function selectsEveryKey({ prefixes }: KeySelection): boolean {
 export function readSubscribeKeys(bytes: Uint8Array): KeySubscriptionRequest {
   const request = decodeRequest(SubscribeKeysRequestSchema, bytes);
   const { clientId, topic, topicId } = request;
-  checkCommon(
-    clientId,
-    request.partitions.map(({ partition }) => partition),
-  );
+  const partitions = request.partitions.map(({ partition }) => partition);
+  checkCommon(clientId, partitions);
   const wantedMs = durationFromProto(request.heartbeatInterval, 'heartbeat_interval') || heartbeatMs.max;
   return {
     clientId,
     topic,
     topicId,
     selection: readSelection(request.selection ?? { keys: [], prefixes: [] }),
-    partitions: request.partitions.map(({ partition, offset, awaitedOffset }) => ({
-      partition,
+    partitions,
+    starts: request.partitions.map(({ offset, awaitedOffset }) => ({
       offset: toSafeInteger<number>(offset, 'offset'),
       awaitedOffset: toSafeInteger<number>(awaitedOffset, 'awaited_offset'),
     })),
@@ -146,7 +152,7 @@ export function readFindLast(bytes: Uint8Array): LastRequest {
     topic,
     topicId: '',
     selection: selection === undefined ? everyKey : readSelection(selection),
-    partitions: partitions.map((partition) => ({ partition })),
+    partitions,
     hasSelection: selection !== undefined,
     count,
     // `Number` would round the largest offsets up to 2^64, which no request to a broker can hold.
@@ -170,7 +176,7 @@ export function readHistoryRequest(bytes: Uint8Array): HistoryRequest {
     topic,
     topicId,
     selection: readSelection(request.selection ?? { keys: [], prefixes: [] }),
-    partitions: endOffsets.map((_, partition) => ({ partition })),
+    partitions: [...endOffsets.keys()],
     limit,
     isPerKey: perKey,
     endOffsets,

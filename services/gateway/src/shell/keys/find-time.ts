@@ -38,7 +38,7 @@ export async function findTime(
   const { clock } = feeds.upstreams;
   const untilMs = clock.monotonicMs() + timeoutMs;
   const common = { topic: topic.name, topicId: topic.topicId, selection: request.selection };
-  const cuts = await mapConcurrently([...request.partitions.entries()], partitionsAtOnce, ([index, { partition }]) => {
+  const cuts = await mapConcurrently([...request.partitions.entries()], partitionsAtOnce, ([index, partition]) => {
     const lookUp: LookUp = async (lookup, range) => {
       const [found] = await feeds.lookups.lookUp({ ...common, ...lookup }, [{ partition, ...range }], context.signal);
       if (found instanceof Error) throw found;

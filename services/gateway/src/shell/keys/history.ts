@@ -1,5 +1,5 @@
 /** Serves History and FindLast from the leaders' key indexes, so that both cost what they return. */
-import { DomainError } from '@fleetmq/shared';
+import { assert, DomainError } from '@fleetmq/shared';
 import { NewestPage, type PlacedRecord } from '../../domain/keys/newest.ts';
 import type { Lookup, LookupRange } from '../../wire/key-lookup.ts';
 import type { HistoryPage, HistoryRequest, LastOffsets, LastRequest } from '../../wire/keys.ts';
@@ -33,10 +33,10 @@ const deadlineDefaultMs = 30_000;
 
 export async function findLast(feeds: KeyFeeds, call: KeyCall<LastRequest>, recordsMax: number): Promise<LastOffsets> {
   const { request, topic, context } = call;
-  const { partitions, endOffsets, count } = request;
-  const hasIndex = partitions.every(({ partition }) => feeds.lookups.hasIndex({ topicId: topic.topicId, partition }));
+  const { partitions, count } = request;
+  const hasIndex = partitions.every((partition) => feeds.lookups.hasIndex({ topicId: topic.topicId, partition }));
   if (!request.hasSelection || !hasIndex) return await scanLast(feeds, call, recordsMax);
-  const ranges = partitions.map(({ partition }, index) => ({ partition, to: endOffsets[index] }));
+  const ranges = rangesOf(request);
   const timeoutMs = budgetMs(context.deadlineMs, deadlineDefaultMs) / 2;
   try {
     if (request.timeMs !== undefined) return await findTime(feeds, call, request.timeMs, timeoutMs);
@@ -63,9 +63,7 @@ export async function readHistory(
 
 async function readNewest(feeds: KeyFeeds, call: KeyCall<HistoryRequest>, bytesMax: number): Promise<HistoryPage> {
   const { request, topic, context } = call;
-  const given = request.endOffsets.map((to, partition) => ({ partition, to }));
-  const ranges =
-    given.length > 0 ? given : Array.from({ length: topic.partitionCount }, (_, partition) => ({ partition }));
+  const ranges = rangesOf(request);
   const timeoutMs = budgetMs(context.deadlineMs, deadlineDefaultMs) / 2;
   const { page, isPartial, ...offsets } = await findNewest(feeds, call, {
     ranges,
@@ -123,7 +121,12 @@ async function readPerKey(feeds: KeyFeeds, call: KeyCall<HistoryRequest>, bytesM
   const { request, topic, context } = call;
   const endOffsets =
     request.endOffsets.length > 0 ? request.endOffsets : await findEnds(feeds.upstreams, topic, context.signal);
-  const wanted = request.unfinished.length > 0 ? request.unfinished : endOffsets.map((_, partition) => ({ partition }));
+  const admitted = new Set(request.partitions);
+  assert(
+    request.unfinished.every(({ partition }) => admitted.has(partition)),
+    'History continues only in partitions that were admitted',
+  );
+  const wanted = request.unfinished.length > 0 ? request.unfinished : rangesOf(request);
   const ranges = wanted.map((range): LookupRange => ({ ...range, to: endOffsets[range.partition] }));
   const lookup = { ...lookupOf(call), order: 'newest-per-key', limit: request.limit, maxBytes: bytesMax } as const;
   const results = await feeds.lookups.lookUp(lookup, ranges, context.signal);
@@ -144,6 +147,10 @@ async function readPerKey(feeds: KeyFeeds, call: KeyCall<HistoryRequest>, bytesM
     if (found.continuation !== undefined) unfinished.push({ partition, continuation: found.continuation });
   }
   return { topic, records, startOffsets: [], endOffsets, hasOlder: false, unfinished };
+}
+
+function rangesOf({ partitions, endOffsets }: LastRequest | HistoryRequest): LookupRange[] {
+  return partitions.map((partition, index) => ({ partition, to: endOffsets[index] }));
 }
 
 function lookupOf({ topic, request }: KeyCall<LastRequest | HistoryRequest>): Omit<Lookup, 'order'> {

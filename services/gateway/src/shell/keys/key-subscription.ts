@@ -9,7 +9,7 @@ import { assert, DomainError, type Timer, whenAborted } from '@fleetmq/shared';
 import { type KeySelection, nextSlice } from '@fleetmq/shared/internal';
 import { valueAgeMaxMs } from '../../domain/cache-age.ts';
 import type { Block, KeyedRecord } from '../../domain/keys/block.ts';
-import type { KeySubscriptionRequest, KeyUpdate, PartitionUpdate } from '../../wire/keys.ts';
+import type { KeyStart, KeySubscriptionRequest, KeyUpdate, PartitionUpdate } from '../../wire/keys.ts';
 import { nextHeartbeatAtMs, type Pacer } from '../pacer.ts';
 import { type Borrower, blocksPerTurn } from './cached-blocks.ts';
 import type { KeyBlocks } from './key-blocks.ts';
@@ -53,11 +53,13 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
     this.#topic = topic.name;
     this.#oldestMs = clock.monotonicMs() - valueAgeMaxMs(image, topic.name);
     this.#deniedKeys = call.deniedKeys;
-    const numbers = request.partitions.map(({ partition }) => partition);
+    const { partitions, starts } = request;
+    assert(starts.length === partitions.length, 'a subscription to keys has one start for each admitted partition');
     const hasScope = isScoped(rightsOf(context));
     this.#pacer = hasScope ? feeds.pacers.scoped : feeds.pacers.general;
-    const unsubscribe = feeds.subscribe(topic, numbers, this, hasScope);
-    for (const { partition, offset, awaitedOffset } of request.partitions) {
+    const unsubscribe = feeds.subscribe(topic, partitions, this, hasScope);
+    for (const [index, partition] of partitions.entries()) {
+      const { offset, awaitedOffset } = starts[index] as KeyStart;
       const feed = feeds.feedOf({ topicId: topic.topicId, partition }) as KeyFeed;
       const reader = new KeyReader(this, feed, offset, awaitedOffset);
       this.#readers.set(partition, reader);

@@ -3,7 +3,7 @@
  * maximum age, a change of memberships, new partitions or a corrupt batch. Each time, the caller is authorized again.
  */
 import { UnreadableFrameError } from '@fleetmq/record';
-import { DomainError } from '@fleetmq/shared';
+import { assert, DomainError } from '@fleetmq/shared';
 import { fromLatin1, nextSlice } from '@fleetmq/shared/internal';
 import { heartbeatMs, type KeyRead, type KeyUpdate, maxAgeMs } from '../../wire/keys.ts';
 import { addFrame, type Entries } from '../../wire/watch/responses.ts';
@@ -12,8 +12,8 @@ import type { KeyFeeds } from '../keys/key-feeds.ts';
 import { KeySubscription } from '../keys/key-subscription.ts';
 
 export interface Following {
-  /** Authorizes a subscription to this many partitions. The signal of its context ends the reading. */
-  readonly admit: (partitionCount: number) => KeyCall<KeyRead> | Promise<KeyCall<KeyRead>>;
+  /** Authorizes a subscription to all partitions that the topic has now. The signal of its context ends the reading. */
+  readonly admit: () => Promise<KeyCall<KeyRead>>;
   /** By partition. They move past each step before it is yielded. */
   readonly offsets: number[];
   /** Ends the reading once it has reached these offsets. */
@@ -32,17 +32,18 @@ const decoder = new TextDecoder();
 export async function* followKeys(keys: KeyFeeds, { admit, offsets, ends }: Following): AsyncGenerator<Step> {
   const isDone = (): boolean => ends?.every((end, partition) => (offsets[partition] ?? 0) >= end) === true;
   while (!isDone()) {
-    const call = await admit(offsets.length);
+    const call = await admit();
     if (call.context.signal.aborted) return;
+    const { partitions } = call.request;
+    // Otherwise, each subscription would end at once to add the others.
+    assert(partitions.length === call.topic.partitionCount, 'keys are followed in all partitions of their topic');
     // A new partition has only newer records.
-    while (offsets.length < call.topic.partitionCount) offsets.push(0);
-    const partitions = offsets.map((offset, partition) => ({
-      partition,
-      offset,
+    while (offsets.length < partitions.length) offsets.push(0);
+    const starts = partitions.map((partition) => ({
+      offset: offsets[partition] as number,
       awaitedOffset: ends?.[partition] ?? 0,
     }));
-    const request = { ...call.request, partitions, heartbeatMs: heartbeatMs.max, maxAgeMs };
-    using subscription = new KeySubscription(keys, { ...call, request });
+    using subscription = new KeySubscription(keys, call.with({ starts, heartbeatMs: heartbeatMs.max, maxAgeMs }));
     for (let update = await subscription.next(); update !== undefined; update = await subscription.next()) {
       yield stepOf(update, offsets);
       if (isDone() || needsNewSubscription(update, offsets)) break;

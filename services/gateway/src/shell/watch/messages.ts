@@ -41,10 +41,8 @@ export async function* watchMessages(
     const details = encodeDetails({ older: page ? olderOf(page) : '', warnings });
     yield { cursor: sentCursor, messages: page ? messagesOf(page) : [], details, isNews: true };
   }
-  const admit = (length: number): Promise<KeyCall<KeyRead>> => {
-    const partitions = Array.from({ length }, (_, partition) => ({ partition }));
-    return admitKeyRead(node, { ...read, topicId, partitions }, context);
-  };
+  const admit = (): Promise<KeyCall<KeyRead>> =>
+    admitKeyRead(node, { ...read, topicId, partitions: [...offsets.keys()], includesOtherPartitions: true }, context);
   for await (const step of followKeys(node.keys, { admit, offsets })) {
     const cursor = encodeHistoryCursor({ topicId, offsets });
     const { messages, erasures, deniedKeys, lag } = step;
@@ -72,16 +70,15 @@ export async function readMessageHistory(
 
 async function findStart(node: GatewayNode, call: KeyCall<KeyRead>, { selection, last }: MessageFeed): Promise<Start> {
   const { topic, context } = call;
-  const { topicId, partitionCount } = topic;
+  const { topicId } = topic;
   if (last === 0) return { topicId, offsets: await findEnds(node.upstreams, topic, context.signal) };
   if (selection !== undefined) {
-    const request = { ...call.request, limit: last, isPerKey: false, endOffsets: [], unfinished: [] };
-    const page = await readHistory(node.keys, { ...call, request }, fetchBounds.bytesDefault);
+    const newest = call.with({ limit: last, isPerKey: false, endOffsets: [], unfinished: [] });
+    const page = await readHistory(node.keys, newest, fetchBounds.bytesDefault);
     return { topicId, offsets: page.endOffsets, page };
   }
-  const partitions = Array.from({ length: partitionCount }, (_, partition) => ({ partition }));
-  const request = { ...call.request, partitions, hasSelection: false, count: last, endOffsets: [] };
-  const { offsets, isPartial } = await findLast(node.keys, { ...call, request }, node.config.keys['search-records']);
+  const search = call.with({ hasSelection: false, count: last, endOffsets: [] });
+  const { offsets, isPartial } = await findLast(node.keys, search, node.config.keys['search-records']);
   return {
     topicId,
     offsets,

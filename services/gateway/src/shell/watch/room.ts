@@ -116,8 +116,8 @@ export class Room {
     let newest: readonly number[] | undefined;
     let endOffsets: readonly number[] = [];
     for (const limit of pageLimits) {
-      const request = { ...call.request, limit, isPerKey: false, endOffsets, unfinished: [] };
-      const page = await readHistory(this.#keys, { ...call, request }, fetchBounds.bytesDefault);
+      const read = call.with({ limit, isPerKey: false, endOffsets, unfinished: [] });
+      const page = await readHistory(this.#keys, read, fetchBounds.bytesDefault);
       const messages = messagesOf(page);
       for (const message of messages) this.#add(message);
       newest ??= page.endOffsets;

@@ -66,7 +66,7 @@ export function readHistoryQuery(bytes: Uint8Array): HistoryRequest & ReadOption
     topic,
     topicId,
     selection: selectionOf(request) ?? { keys: new Set(), prefixes: [] },
-    partitions: endOffsets.map((_, partition) => ({ partition })),
+    partitions: [...endOffsets.keys()],
     limit,
     isPerKey: perKey,
     endOffsets,

@@ -25,7 +25,7 @@ export async function scanLast(
   recordsMax: number,
 ): Promise<LastOffsets> {
   const { selection, count } = request;
-  const logs = request.partitions.map(({ partition }) => ({ topic: topic.name, topicId: topic.topicId, partition }));
+  const logs = request.partitions.map((partition) => ({ topic: topic.name, topicId: topic.topicId, partition }));
   const ranges = (await findRanges(feeds.upstreams, logs, signal)).map(({ start, end }, index) => ({
     start,
     end: Math.max(start, Math.min(end, request.endOffsets[index] ?? end)),
