@@ -243,3 +243,18 @@ test('Publish never chooses a new partition that is denied', async () => {
   const deniedKey = [...'abcdefghij'].find((each) => partitionOfKey(Buffer.from(each), 3) === 2);
   await assert.rejects(messages.publish({ topic, messages: [{ key: deniedKey, text: 'v' }] }), /partition 2/);
 });
+
+test("a waiting Pull gets nothing from the gateway's cache once it has lost the partition", async () => {
+  const { messages, topic } = await callLimitedBy('nothing');
+  const { cursor } = await messages.pull({ topic });
+  const request = { topic, cursor, wait: { seconds: 30n } };
+  // With this many, further calls wait without a fetch of their own, in which the leader would check them.
+  const crowd = Array.from({ length: 16 }, () => root.messages.pull(request));
+  await root.messages.history({ topic });
+  const waiting = messages.pull(request).then((response) => `${response.messages.length} messages`, String);
+  await messages.history({ topic });
+  await deny(topic, `READ topic ${topic} 0`);
+  await write(topic, 0);
+  assert.match(await waiting, /partition 0: a deny rule applies/);
+  for (const response of await Promise.all(crowd)) assert.equal(response.messages.length, 1);
+});

@@ -83,7 +83,7 @@ export class MessageReader {
       const key = this.#keyOf(read, position);
       while (!page.isFull) {
         const run = this.#cache.find(key, position.offset);
-        if (run === undefined) break;
+        if (run === undefined || !isStillAllowed(read, position)) break;
         page.take(run, position);
       }
       if (page.isFull) return;
@@ -150,7 +150,7 @@ export class MessageReader {
     return true;
   }
 
-  /** The gate has authorized each caller that reads from the cache. */
+  /** `read` checks each caller before it takes anything from the cache. */
   #cacheArrival({ topic, partition }: Log, arrival: Arrival, asText: boolean): void {
     const { from, logName, sentAtMs } = arrival;
     const open = (bytes: Uint8Array): OpenBatch => openBatch(bytes, { codecs: nodeCodecs });
@@ -277,6 +277,13 @@ export class MessageReader {
     );
     return false;
   }
+}
+
+/** No broker sees a read from the cache, and the caller may have lost its permission while it waited. Records any denial. */
+function isStillAllowed({ cursor, context, failures }: Read, { partition }: KnownPosition): boolean {
+  const denial = rightsOf(context).denial('READ', 'topic', cursor.topic, partition);
+  if (denial !== undefined) failures.set(partition, denial);
+  return denial === undefined;
 }
 
 function logOf({ cursor: { topic, topicId } }: Read, { partition }: KnownPosition): Log {
