@@ -22,6 +22,7 @@ for (const path of globSync(['*/package.json', '{packages,services,apps}/*/packa
   } else rmSync(to, { recursive: true });
 }
 for (const file of globSync(contractFiles, { cwd: source })) cpSync(join(source, file), join(target, file));
+for (const file of ['LICENSE', 'NOTICE']) cpSync(join(source, file), join(target, file));
 
 function compile(from: string, to: string): void {
   const code = withExtension(readFileSync(from, 'utf8'), 'js');

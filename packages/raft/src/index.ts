@@ -1,3 +1,7 @@
+/**
+ * Most of this package was translated from etcd's Raft library, and changed. That library is copyright The etcd Authors, and is
+ * licensed under the Apache License 2.0. See the file NOTICE.
+ */
 export { type RaftConfig, type RaftOptions, type ReadOnlyOption, resolveConfig } from './config.ts';
 export * from './describe.ts';
 export { entriesSize, entrySize, limitEntries, payloadSize } from './entry-size.ts';

@@ -1,5 +1,5 @@
 /**
- * Runs our own transcripts, and those in the directory that RAFT_TESTDATA names, such as the test data of etcd's Raft
+ * Runs this package's transcripts, and those in the directory that RAFT_TESTDATA names, such as the test data of etcd's Raft
  * library. A file passes if it matches byte for byte (level 2). Level 1 ignores log lines and must never fail.
  */
 import assert from 'node:assert/strict';
@@ -27,7 +27,7 @@ function checkFolder(folder: string): void {
 
 const ownFolder = join(import.meta.dirname, 'testdata');
 
-describe('our own transcripts', () => checkFolder(ownFolder));
+describe("this package's transcripts", () => checkFolder(ownFolder));
 
 const foreignFolder = process.env['RAFT_TESTDATA'];
 if (foreignFolder === undefined || !existsSync(foreignFolder)) {
