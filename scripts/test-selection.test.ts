@@ -4,21 +4,40 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { lastRelease } from './release-tests.ts';
 import { preparations } from './test-preparation.ts';
-import { extendedTests, findTestFiles, isListed, preReleaseTests, tierOf } from './test-selection.ts';
+import {
+  extendedTests,
+  findTestFiles,
+  fullOnlyTests,
+  isFullOnly,
+  isListed,
+  preReleaseTests,
+  tierOf,
+} from './test-selection.ts';
 import { root } from './tools.ts';
 
 const files = findTestFiles();
 
 test('every entry in the lists of tests matches a file', () => {
   assert.deepEqual(
-    [...extendedTests, ...preReleaseTests].filter((entry) => !files.some((file) => isListed(file, [entry]))),
+    [...extendedTests, ...preReleaseTests, ...fullOnlyTests].filter(
+      (entry) => !files.some((file) => isListed(file, [entry])),
+    ),
     [],
   );
 });
 
+test('what only a full run covers is a pre-release test, and a simulation or the long form of another', () => {
+  for (const file of files.filter(isFullOnly)) {
+    assert.equal(tierOf(file), 'pre-release', file);
+    if (file.startsWith('packages/simulator/')) continue;
+    const shortForm = file.replace('.test.ts', '.short.test.ts');
+    assert.ok(files.includes(shortForm) && !isFullOnly(shortForm), file);
+  }
+});
+
 test('a test that uses a toolchain or installs packages is not in the default tier, and has a preparation', () => {
   const users = files.filter((file) =>
-    /\/(toolchains|testing\/user)\.ts';/.test(readFileSync(join(root, file), 'utf8')),
+    /\/(toolchains|testing\/(manager-cases|user))\.ts';/.test(readFileSync(join(root, file), 'utf8')),
   );
   assert.ok(users.length > 0);
   for (const file of users)

@@ -82,7 +82,7 @@ export const extendedTests: readonly string[] = [
 ];
 
 /**
- * The tests of which `.ci/run` runs only some, in the order of test-priority.ts. This list outranks the one above. It must not have
+ * The tests of which `.ci/run` runs those that fit, as test-priority.ts decides. This list outranks the one above. It must not have
  * the end-to-end tests that ARCHITECTURE.md's table names for each feature.
  */
 export const preReleaseTests: readonly string[] = [
@@ -112,7 +112,9 @@ export const preReleaseTests: readonly string[] = [
   'test/tiering/{capacity,clones,costs,faults,kafka,readers,restore,status,upkeep}',
   'test/transactions/{group-transactions,transactions-kill}',
   'test/{liveness,queues}/faults',
-  // These run whole seeds to test the simulator itself, and CI runs seeds of every scenario anyway.
+  // The short forms of the four longest tests.
+  'test/{install/managers,shop/{cluster,growth,memory}}.short',
+  // These run whole seeds of the simulator.
   'packages/simulator/src/fleet/{backends,backup,health,illness,kafka,queues,rooms,stubs,tables,tiering}',
   'packages/simulator/src/{main,controllers/controllers,fleet/{cases/load,changed,coordinated,fleet,habits,operated}}',
   // Exhaustive tests that start many programs or visit every screen.
@@ -148,6 +150,16 @@ export const preReleaseTests: readonly string[] = [
   'test/tracing/servers',
 ];
 
+/** The pre-release tests that a run with a deadline leaves to `.ci/run full`, because it covers their subjects in less time. */
+export const fullOnlyTests: readonly string[] = [
+  // Each of these takes about a quarter of an hour, and has a short form beside it.
+  'test/{install/managers,shop/{cluster,growth,memory}}',
+  // These run random seeds of a scenario, as the `simulations` stage does, and its seeds show every outcome that they require.
+  // A file with a scripted case, a seed that once failed or a rarer outcome does not belong here.
+  'packages/simulator/src/controllers/controllers',
+  'packages/simulator/src/fleet/{backends/backends,coordinated,fleet,health/health,queues/queues,stubs/stubs}',
+];
+
 export function findTestFiles(): string[] {
   const exclude = (path: string): boolean => /(^|\/)(node_modules|dist)(\/|$)/.test(withSlashes(path));
   return globSync('{apps,bench,gen,packages,scripts,services,test}/**/*.test.ts', { cwd: root, exclude })
@@ -162,6 +174,10 @@ export function isUnitTest(file: string): boolean {
 export function tierOf(file: string): 'default' | 'extended' | 'pre-release' {
   if (isListed(file, preReleaseTests)) return 'pre-release';
   return isListed(file, extendedTests) ? 'extended' : 'default';
+}
+
+export function isFullOnly(file: string): boolean {
+  return isListed(file, fullOnlyTests);
 }
 
 export function isListed(file: string, patterns: readonly string[]): boolean {

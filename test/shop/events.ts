@@ -15,6 +15,7 @@ interface Scene {
   /** The seed chooses the machine that fails, and how long it stays so. */
   readonly machine: Machine;
   readonly outageMs: number;
+  readonly rushRoundsMax?: number;
 }
 
 export const events: Record<string, (scene: Scene) => Promise<unknown>> = {
@@ -96,7 +97,7 @@ export const events: Record<string, (scene: Scene) => Promise<unknown>> = {
     application.start();
   },
 
-  rush: ({ site, machine }) => rush(site, () => restartInTurn(site, machine.services)),
+  rush: ({ site, machine, rushRoundsMax }) => rush(site, () => restartInTurn(site, machine.services), rushRoundsMax),
 };
 
 async function restartInTurn(site: Site, services: Machine['services']): Promise<void> {

@@ -25,8 +25,22 @@ const faults = {
   },
 };
 
+/** The faults that follow the growth, in order. `index` is that of the machine that fails. */
+const faultPlan = [
+  ...Object.entries(faults).flatMap(([kind, begin]) => [0, 1, 2].map((index) => ({ kind, begin, index }))),
+  { kind: 'full-disk', begin: fillDisk, index: 2 },
+  { kind: 'replace', begin: destroy, index: 0 },
+].map(({ kind, begin, index }) => ({ name: `${kind} ${index + 1}`, begin, index }));
+
+export const growthFaultNames: readonly string[] = faultPlan.map(({ name }) => name);
+
 /** Yields each event's name and delays when it has ended. */
-export async function* growthEvents(site: Site, application: Application, outageMs: () => number) {
+export async function* growthEvents(
+  site: Site,
+  application: Application,
+  outageMs: () => number,
+  faultNames: readonly string[] = growthFaultNames,
+) {
   await upgrade(site);
   yield { event: 'upgrade' };
 
@@ -37,11 +51,9 @@ export async function* growthEvents(site: Site, application: Application, outage
   yield { event: 'grow', writeMs: await probe.finish() };
   assert.equal(application.count('failed'), failedBefore, 'no request fails while the cluster grows');
 
-  for (const [name, begin] of Object.entries(faults)) {
-    for (const index of site.machines.keys()) yield await suffer(site, { name, begin, index, outageMs: outageMs() });
+  for (const fault of faultPlan.filter(({ name }) => faultNames.includes(name))) {
+    yield await suffer(site, { ...fault, outageMs: outageMs() });
   }
-  yield await suffer(site, { name: 'full-disk', begin: fillDisk, index: 2, outageMs: outageMs() });
-  yield await suffer(site, { name: 'replace', begin: destroy, index: 0, outageMs: outageMs() });
 }
 
 /** One restart brings both the new release and the address. */
@@ -88,7 +100,7 @@ async function destroy(site: Site, machine: Machine) {
 async function suffer(site: Site, { name, begin, index, outageMs }) {
   const probes = await Promise.all([index + 1, index].map((first) => startProbe(site, first)));
   const role = (await balanceLeaders(site)) === index + 1 ? ' (leader)' : '';
-  const event = `${name} ${index + 1}${role}`;
+  const event = `${name}${role}`;
   const takeLongest = () => Promise.all(probes.map((probe) => probe.takeLongestMs()));
   await takeLongest();
   writeFileSync('events.log', `${new Date().toISOString()} ${event}\n`, { flag: 'a' });

@@ -12,11 +12,17 @@ import { createRunGroup, removeGroup } from './site/cgroups.ts';
 const names = Object.keys(events).filter((name) => name !== 'rush');
 export const defaults = { isCluster: false, grows: false, names, seed: 1, unitsPerSecond: 2, memoryMiB: 512 };
 
+interface Variations {
+  readonly minutes?: number;
+  readonly outageSeconds?: number;
+  /** Names the faults that follow the growth, such as `kill 2`. By default, all of them do. */
+  readonly growthFaultNames?: readonly string[];
+  /** Restarts the server after this many rounds of the rush, even if the queues hold less than the memory limit. */
+  readonly rushRoundsMax?: number;
+}
+
 /** Resolves with whether the shop passed. The directory `out` receives the logs and report.json. */
-export async function launchShop(
-  out: string,
-  options: Partial<typeof defaults> & { minutes?: number; outageSeconds?: number },
-): Promise<boolean> {
+export async function launchShop(out: string, options: Partial<typeof defaults> & Variations): Promise<boolean> {
   using scratch = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-site-'));
   const group = createRunGroup(basename(scratch.path));
   const program = [

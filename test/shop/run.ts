@@ -17,9 +17,8 @@ import { createMeter, createTable } from './report.ts';
 import { Site } from './site/site.ts';
 
 assert.equal(process.pid, 1, 'start this with `npm run shop`');
-const { isCluster, grows, names, minutes, outageSeconds, seed, unitsPerSecond, memoryMiB, group } = JSON.parse(
-  process.argv[2],
-);
+const options = JSON.parse(process.argv[2]);
+const { isCluster, grows, names, minutes, outageSeconds, seed, unitsPerSecond, memoryMiB, group } = options;
 const random = seededRandom(seed);
 const below = (count: number) => Math.floor(random.next() * count);
 const outageMs = () => 1_000 * (outageSeconds ?? 3 + below(10));
@@ -37,7 +36,8 @@ await site.open();
 await setUpShop(site);
 application.start();
 await check({ event: 'start' });
-for await (const outcome of grows ? growthEvents(site, application, outageMs) : namedEvents()) await check(outcome);
+const outcomes = grows ? growthEvents(site, application, outageMs, options.growthFaultNames) : namedEvents();
+for await (const outcome of outcomes) await check(outcome);
 const usedPerUnit = Math.round(rows.at(-1).usedBytes / application.count('acknowledged'));
 print(`The shop has passed ${rows.length - 1} events. The disks hold ${usedPerUnit} bytes per unit.`);
 process.exit(0);
@@ -46,7 +46,7 @@ async function* namedEvents() {
   for (const name of minutes === undefined ? names : seededOrder()) {
     const machine = site.machines[below(site.machines.length)];
     writeFileSync('events.log', `${new Date().toISOString()} ${name} ${machine.services[0].host}\n`, { flag: 'a' });
-    await events[name]({ site, application, machine, outageMs: outageMs() });
+    await events[name]({ site, application, machine, outageMs: outageMs(), rushRoundsMax: options.rushRoundsMax });
     yield { event: name };
   }
 }

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { testSeed as seed } from '@fleetmq/shared/testing/seed';
+import fc from 'fast-check';
 import { launchShop } from './launch.ts';
 import { missingRequirement } from './requirements.ts';
 
@@ -14,4 +15,9 @@ export function testShop(name: string, options: Parameters<typeof launchShop>[1]
     assert.ok(await launchShop(out, { ...options, seed, unitsPerSecond: 0.5 }), `the logs are in ${out}`);
     rmSync(out, { recursive: true });
   });
+}
+
+/** Chooses the part of a long test that its short form runs. The names keep their order. */
+export function chooseBySeed(names: readonly string[], count: number): string[] {
+  return fc.sample(fc.subarray([...names], { minLength: count, maxLength: count }), { seed, numRuns: 1 })[0];
 }
