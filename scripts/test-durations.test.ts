@@ -3,7 +3,7 @@ import { mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { formatSlowest, recordDurations } from './test-durations.ts';
+import { expectedMsOf, formatSlowest, recordDurations, updateSeconds } from './test-durations.ts';
 
 const results = Array.from({ length: 12 }, (_, n) => ({ file: `${n}.test.ts`, tookMs: n * 1_000, cpuMs: n * 500 }));
 
@@ -16,6 +16,18 @@ test('a run replaces the durations of its own files only', () => {
     '1.test.ts': { tookMs: 1_000, cpuMs: 500 },
     '2.test.ts': { tookMs: 7, cpuMs: 1_000 },
   });
+});
+
+test('an update takes what was measured, keeps the other files, and drops those that are gone', () => {
+  const committed = { measured: 5, unmeasured: 6, gone: 7 };
+  const measured = { measured: { tookMs: 8_200 }, added: { tookMs: 40 }, other: { tookMs: 1 } };
+  const updated = updateSeconds(['added', 'measured', 'new', 'unmeasured'], committed, measured);
+  assert.deepEqual(updated, { added: 1, measured: 9, unmeasured: 6 });
+});
+
+test('a file without a committed duration is expected to take a minute', () => {
+  assert.equal(expectedMsOf('known', { known: 5 }), 5_000);
+  assert.equal(expectedMsOf('new', { known: 5 }), 60_000);
 });
 
 test('the table has the ten slowest files, from the slowest', () => {

@@ -1,78 +1,69 @@
 /**
- * Orders tests for a run that has no time for all of them. It alternates between the subjects that recent commits touched, so that
- * one large subject cannot take all the time, and gives every fourth turn to the other tests, whose order changes with the commit.
+ * Decides which test files a run with a deadline admits, and which of them starts next. The runner asks again whenever a file has
+ * ended, so the choice follows the machine's real speed.
+ *
+ * Files are admitted in an order that rotates with the number of commits, so no file is always the one that does not fit. Of those
+ * admitted, the longest starts first, so the run does not end with idle workers that wait for one long file.
  */
-import { execFileSync } from 'node:child_process';
-import { hash } from 'node:crypto';
-import { root } from './tools.ts';
+import { demandsOf, mayRunTogether, workerCount } from './test-schedule.ts';
 
-const recentCommits = 50;
-const touchedPerOther = 3;
-/** Each of these takes about a quarter of an hour, so it would use up a short run and still not finish. */
-const longest = /^test\/(install\/managers|shop\/(cluster|growth|memory))\./;
+/** Multiples of this spread evenly between 0 and 1, so that even consecutive commits admit very different files. */
+const goldenFraction = (Math.sqrt(5) - 1) / 2;
+/** The run counts as having had this much work at the expected speed, so that its first short file cannot decide the slowdown. */
+const assumedWorkMs = 60_000;
 
-/** Each pattern matches the paths of a subject's sources, pages and tests. A path can have several subjects. */
-export const subjects: Readonly<Record<string, RegExp>> = {
-  backup: /backup|restore|\/stores?\//,
-  brokers: /broker\/src\/[^/]+$|replica|shell\/(cluster|partitions)|chaos\/fleet/,
-  console: /console/,
-  contract: /^proto\/|contract\/|\/wire\//,
-  controllers: /controller|raft|quorum|metadata|rebalance|reassignment|partition-limits/,
-  'data path': /^packages\/(record|rpc)\/|produce|fetch|data-path|client\/isolation/,
-  disks: /^packages\/log\/|disk|storage-guard|repair|corrupt|lost-files|\/host\b|broker\/src\/faults/,
-  erasing: /eras(e|ing|ure)|removal/,
-  groups: /group|consum|liveness|transaction|recreated-topic/,
-  health: /conditions|health|monitoring|runbooks/,
-  installs: /install(?!.*(nestjs|nextjs|outbox))|^scripts\/(package|prepare)|^apps\/cli\/bin\//,
-  kafka: /kafka|\/import\//,
-  nestjs: /nestjs/,
-  'other languages':
-    /languages|foreign|stubs\/|cli\/src\/.*proto\b|\/messages\/|examples\/(backlog|curl|go|java|python|workers)/,
-  outbox: /\/outbox/,
-  pages: /browser|end-users|nextjs|client\/src\/(history|live|rpc|web)|\/(feeds|keys|rooms)\/|examples\/chat/,
-  'queries and loads': /query|\/load|streaming|guides\/data/,
-  queues: /queue|job/,
-  releases: /releases\/|upgrade|feature-level|metadata\/src\/features/,
-  routing: /\/routing\/|rpc\/gateway|gateway-cuts/,
-  schemas: /schema/,
-  security: /secur|auth|certificate|scram|guides\/settings/,
-  simulator: /simulator/,
-  'starts and stops': /cli\/src\/(dev|server)|lifecycle|shell\/node|deploy|bad-start|shutdown|restart|servers|shop/,
-  tables: /\/table/,
-  'test kit': /testkit/,
-  tiering: /tier/,
-  tracing: /tracing|telemetry/,
-};
-
-export interface Changes {
-  readonly commit: string;
-  /** A path appears once for each commit that changed it. */
-  readonly paths: readonly string[];
+export interface Estimate {
+  readonly file: string;
+  /** How long the file will take from now on, on this machine. */
+  readonly ms: number;
 }
 
-export function readRecentChanges(): Changes {
-  const git = (...args: string[]): string => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim();
-  const paths = git('log', `--max-count=${recentCommits}`, '--name-only', '--format=').split(/\n+/);
-  return { commit: git('rev-parse', 'HEAD'), paths };
+export interface RunState {
+  /** The files that have not started, in the order of `rotate`. */
+  readonly waiting: readonly Estimate[];
+  readonly running: readonly Estimate[];
+  readonly leftMs: number;
 }
 
-export function prioritize(files: readonly string[], { commit, paths }: Changes): string[] {
-  const rankOf = (file: string): string => hash('sha256', commit + file);
-  const rotated = files.toSorted((left, right) => rankOf(left).localeCompare(rankOf(right)));
-  const touched = touchedTests(rotated, paths);
-  const others = rotated.filter((file) => !touched.includes(file));
-  const order: string[] = [];
-  while (order.length < files.length) order.push(...touched.splice(0, touchedPerOther), ...others.splice(0, 1));
-  return order.sort((left, right) => Number(longest.test(left)) - Number(longest.test(right)));
+export function rotate<Item>(items: readonly Item[], commitCount: number): Item[] {
+  const first = Math.floor(((commitCount * goldenFraction) % 1) * items.length);
+  return [...items.slice(first), ...items.slice(0, first)];
 }
 
-/** The tests that were changed come first. Each subject then gets turns in proportion to its changes. */
-function touchedTests(files: readonly string[], paths: readonly string[]): string[] {
-  const turns = Object.values(subjects).flatMap((pattern) => {
-    const changes = paths.filter((path) => pattern.test(path)).length;
-    if (changes === 0) return [];
-    return files.filter((file) => pattern.test(file)).map((file, index) => ({ file, turn: (index + 1) / changes }));
-  });
-  turns.sort((left, right) => left.turn - right.turn);
-  return [...new Set([...files.filter((file) => paths.includes(file)), ...turns.map(({ file }) => file)])];
+/** How many times longer than their recorded durations the finished files have taken. */
+export function slowdownOf(finished: { readonly recordedMs: number; readonly tookMs: number }): number {
+  return (finished.tookMs + assumedWorkMs) / (finished.recordedMs + assumedWorkMs);
+}
+
+/** Returns undefined if no file should start before a running one has ended. If none is running, the run is then over. */
+export function nextFile(state: RunState): string | undefined {
+  const running = state.running.map(({ file }) => file);
+  const isSerialTurnTaken = running.some((file) => demandsOf(file).isSerial);
+  const longestFirst = admit(state).sort((left, right) => workMsOf(right) - workMsOf(left));
+  const next = longestFirst.find(({ file }) => !(isSerialTurnTaken && demandsOf(file).isSerial));
+  // No shorter file may take the idle workers, or one that needs several would never find enough of them.
+  return next !== undefined && mayRunTogether([...running, next.file]) ? next.file : undefined;
+}
+
+/** Takes each file for which the workers have time left. The serial files must also fit one after another. */
+function admit({ waiting, running, leftMs }: RunState): Estimate[] {
+  const planned = [...running];
+  for (const candidate of waiting) {
+    const all = [...planned, candidate];
+    const inSequence = demandsOf(candidate.file).isSerial
+      ? all.filter(({ file }) => demandsOf(file).isSerial)
+      : [candidate];
+    const fits = sum(all.map(workMsOf)) <= workerCount * leftMs && sum(inSequence.map(({ ms }) => ms)) <= leftMs;
+    if (fits) planned.push(candidate);
+  }
+  return planned.slice(running.length);
+}
+
+/** A file that keeps other workers idle counts for their time too. */
+function workMsOf({ file, ms }: Estimate): number {
+  return ms * demandsOf(file).workers;
+}
+
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
 }

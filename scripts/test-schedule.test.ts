@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { runInOrder, runScheduled } from './test-schedule.ts';
+import { runUntilDeadline } from './test-deadline.ts';
+import { runScheduled } from './test-schedule.ts';
 
 const filesIn = (directory) => Array.from({ length: 6 }, (_, index) => `${directory}/${index}.test.ts`);
 const directories = ['packages/log', 'packages/raft', 'test/chaos', 'test/groups', 'test/install', 'test/releases'];
@@ -12,10 +13,9 @@ test('three files run at a time, and each runs once', async () => {
   assert.deepEqual(started.toSorted(), files);
 });
 
-test('a run with a deadline keeps its order under the same rules, and starts nothing once the time is over', async () => {
-  let startsLeft = 33;
-  const started = await observe((run) => runInOrder(files, run, () => startsLeft-- > 0));
-  assert.deepEqual(started, files.slice(0, 33));
+test('a run with a deadline follows the same rules', async () => {
+  const started = await observe((run) => runUntilDeadline({ files, recordedMsOf: () => 1, leftMs: () => 1_000, run }));
+  assert.deepEqual(started.toSorted(), files);
 });
 
 /** Checks which files run together, and returns them in the order in which they started. */
@@ -30,6 +30,7 @@ async function observe(schedule) {
     for (let turns = 0; turns < 5; turns++) await turn();
     running.delete(file);
     workers.delete(worker);
+    return 1;
   };
   await schedule(run);
   assert.equal(running.size, 0);

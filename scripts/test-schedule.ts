@@ -4,6 +4,8 @@
  */
 import { tierOf } from './test-selection.ts';
 
+export const workerCount = 3;
+
 /**
  * These limit recovery or response times, or run nine servers, so they run first, one at a time, and with only one other file beside them.
  */
@@ -26,37 +28,24 @@ export function timeoutMsOf(file: string): number {
   return tierOf(file) === 'default' ? 450_000 : 900_000;
 }
 
-/** Starts the files in the given order, under the same rules as `runScheduled`, for as long as `hasTime` returns true. */
-export async function runInOrder(
-  files: readonly string[],
-  run: (file: string, worker: number) => Promise<void>,
-  hasTime: () => boolean,
-): Promise<void> {
-  const idleWorkers = [0, 1, 2];
-  const running = new Map<string, Promise<void>>();
-  const start = async (file: string, worker: number): Promise<void> => {
-    await run(file, worker);
-    running.delete(file);
-    idleWorkers.push(worker);
-  };
-  for (const file of files) {
-    while (!mayRunTogether([...running.keys(), file])) await Promise.race(running.values());
-    if (!hasTime()) break;
-    running.set(file, start(file, idleWorkers.pop() as number));
-  }
-  await Promise.all(running.values());
+/** How many workers a file uses or keeps idle, and whether it is among the serial files, of which only one runs at a time. */
+export function demandsOf(file: string): { readonly workers: number; readonly isSerial: boolean } {
+  if (alone.test(file)) return { workers: workerCount, isSerial: true };
+  if (timed.test(file)) return { workers: 2, isSerial: true };
+  return { workers: 1, isSerial: exclusive.test(file) };
 }
 
-function mayRunTogether(files: readonly string[]): boolean {
-  if (files.some((file) => alone.test(file))) return files.length === 1;
-  const demanding = files.filter((file) => timed.test(file) || exclusive.test(file));
-  return demanding.length <= 1 && files.length <= (files.some((file) => timed.test(file)) ? 2 : 3);
+/** States the rules that `runScheduled` follows, for a run that chooses its own order. */
+export function mayRunTogether(files: readonly string[]): boolean {
+  const demands = files.map(demandsOf);
+  const workers = demands.reduce((total, each) => total + each.workers, 0);
+  return workers <= workerCount && demands.filter(({ isSerial }) => isSerial).length <= 1;
 }
 
 /** Calls `run` once for each file, with a worker number from 0 to 2 that no other running file has. */
 export async function runScheduled(
   allFiles: readonly string[],
-  run: (file: string, worker: number) => Promise<void>,
+  run: (file: string, worker: number) => Promise<unknown>,
 ): Promise<void> {
   const files = allFiles.filter((file) => !alone.test(file));
   const last = allFiles.filter((file) => alone.test(file));

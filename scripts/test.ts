@@ -7,22 +7,25 @@
  * - PATH selects the files of any tier whose path contains it. Their services then run from the sources instead of
  *   bundles, so stack traces name the right lines.
  * - `--strict` fails on a skipped test unless test-skips.ts lists it. Without it, skipped tests are only reported.
- * - `--seconds` runs as many files as fit into that time, in the order of test-priority.ts, and lists the others.
+ * - `--seconds` runs the files that test-priority.ts fits into that time, and reports their share and the others. Without a PATH, it
+ *   does not select the files that test-selection.ts keeps for a full run.
  * - `--journal` records each file that passes, and counts those that it has recorded without running them again.
  *
  * The last line is `N passed, N failed`. The exit code is 1 if anything failed, and 2 for invalid arguments.
  */
+import { execFileSync } from 'node:child_process';
 import { basename, dirname } from 'node:path';
 import { parseArgs } from 'node:util';
 import { bundlePrograms, loaderEnvironment } from './test-bundles.ts';
-import { formatSlowest, recordDurations } from './test-durations.ts';
+import { runUntilDeadline } from './test-deadline.ts';
+import { expectedMsOf, formatSlowest, readCommittedSeconds, recordDurations } from './test-durations.ts';
 import { type FileResult, formatFailure, runTestFile, stopRunningTests } from './test-file.ts';
 import { formatResumed, TestJournal } from './test-journal.ts';
 import { type Preparation, preparations, preparationTimeoutMs, prepare } from './test-preparation.ts';
-import { prioritize, readRecentChanges } from './test-priority.ts';
-import { runInOrder, runScheduled, timeoutMsOf } from './test-schedule.ts';
+import { rotate } from './test-priority.ts';
+import { runScheduled, timeoutMsOf } from './test-schedule.ts';
 import { scratchDirectory } from './test-scratch.ts';
-import { applyFilters, findTestFiles, isUnitTest, tierOf } from './test-selection.ts';
+import { applyFilters, findTestFiles, isFullOnly, isUnitTest, tierOf } from './test-selection.ts';
 import { formatSkip, isExpectedSkip } from './test-skips.ts';
 import { formatSeconds, print, refuse, root } from './tools.ts';
 
@@ -51,10 +54,12 @@ const { earlier, remaining } = journal?.split(selected) ?? { earlier: [], remain
 print(...formatResumed(earlier, remaining));
 for (const result of earlier) record(result);
 const finished = await runAll(remaining);
-recordDurations(finished);
+// A failure can end a file early or make it hang, so its duration would mislead.
+recordDurations(finished.filter(({ failed }) => failed === 0));
 print(
   ...formatSlowest(finished),
   ...formatLeftOut(),
+  ...formatShare(),
   ...skips,
   ...reminders,
   `${totals.passed} passed, ${totals.failed} failed`,
@@ -85,6 +90,7 @@ function readArguments() {
 }
 
 function isCandidate(file: string): boolean {
+  if (flags.seconds !== undefined && filters.length === 0 && isFullOnly(file)) return false;
   if (flags.unit) return isUnitTest(file);
   if (flags.extended) return tierOf(file) === 'extended';
   if (flags['pre-release']) return tierOf(file) === 'pre-release';
@@ -125,27 +131,47 @@ async function runAll(files: readonly string[]): Promise<FileResult[]> {
   const cached = loaderEnvironment(scratch.path);
   const groups = Map.groupBy(files, groupOf);
   const results = new Map<string, FileResult[]>();
-  const run = async (file: string, worker: number): Promise<void> => {
+  const run = async (file: string, worker: number): Promise<number> => {
     await prepareFor([file]);
     const group = groupOf(file);
     // Installed packages must work with an unmodified Node.
     const env = { ...(group !== 'test/install' && cached), FLEET_TEST_WORKER: String(worker) };
     const result = judgeSkips(await runTestFile(file, withinDeadline(timeoutMsOf(file)), env));
-    if (!hasTime()) return void interrupted.push(file);
+    if (!hasTime()) {
+      interrupted.push(file);
+      return result.tookMs;
+    }
     const soFar = [...(results.get(group) ?? []), result];
     results.set(group, soFar);
     record(result);
     journal?.record(result);
     if (flags.seconds !== undefined) showGroup(file.padEnd(64), [result]);
     else if (soFar.length === groups.get(group)?.length) showGroup(group, soFar);
+    return result.tookMs;
   };
   if (flags.seconds === undefined) {
     await prepareFor(files);
     await runScheduled(files, run);
   } else {
-    await runInOrder(prioritize(files, readRecentChanges()), run, hasTime);
+    const committed = readCommittedSeconds();
+    await runUntilDeadline({
+      files: rotate(files, countCommits()),
+      recordedMsOf: (file) => expectedMsOf(file, committed),
+      leftMs: () => deadlineMs - performance.now(),
+      run,
+    });
   }
   return [...results.values()].flat();
+}
+
+function countCommits(): number {
+  return Number(execFileSync('git', ['rev-list', '--count', 'HEAD'], { cwd: root, encoding: 'utf8' }));
+}
+
+function formatShare(): string[] {
+  if (flags.seconds === undefined) return [];
+  const count = earlier.length + finished.length;
+  return [`ran ${count} of ${selected.length} files (${Math.floor((100 * count) / selected.length)}%)`];
 }
 
 function formatLeftOut(): string[] {
