@@ -58,6 +58,17 @@ jobs:
         run: apt-get update && apt-get install -y --no-install-recommends python3-pip python3-venv
       - run: .ci/run ${{ inputs.scope }} ${{ matrix.stage }}
 
+  # This uses the runner's own Docker, whose published ports a job in a container could not reach.
+  compose:
+    name: the README's cluster in Docker
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: .ci/run compose
+
   macos:
     name: the README's commands on macOS
     runs-on: macos-15
