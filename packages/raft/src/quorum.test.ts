@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { jointCommitted, jointVote, jointVoters, majorityCommitted, majorityVote } from './quorum.ts';
+import { jointCommitted, jointVote, jointVoters, majorityCommitted, majorityVote } from './index.ts';
 
 const ids = fc.uniqueArray(fc.integer({ min: 1, max: 9 }), { maxLength: 7 });
 const acks = fc.dictionary(

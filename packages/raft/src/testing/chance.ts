@@ -1,6 +1,6 @@
 /** The random choices of a simulated cluster: its nodes' options and the frequency of each kind of event. */
 import type { Random } from '@fleetmq/shared';
-import type { RaftOptions } from '../config.ts';
+import type { RaftOptions } from '../index.ts';
 
 export class Dice {
   readonly #random: Random;

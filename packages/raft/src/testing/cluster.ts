@@ -7,22 +7,24 @@
  * A crash keeps completed writes and loses the rest. With async writes, it also discards the node's storage queues.
  */
 import { assert, seededRandom } from '@fleetmq/shared';
-import type { ConfChange, ConfChangeSingle } from '../membership/conf-change.ts';
-import { asJointChange, decodeConfChange } from '../membership/conf-change.ts';
 import {
+  asJointChange,
+  type ConfChange,
+  type ConfChangeSingle,
   type ConfState,
+  decodeConfChange,
   type Entry,
   emptyBytes,
   emptyConfState,
   type HardState,
   isEmptyHardState,
   isLocalThread,
+  jointVoters,
   type Message,
   type NodeId,
+  Raft,
   type Snapshot,
-} from '../messages.ts';
-import { jointVoters } from '../quorum.ts';
-import { Raft } from '../raft.ts';
+} from '../index.ts';
 import { Dice, drawEvent, drawRules, drawWeather, type Rules, type Weather } from './chance.ts';
 import { Disk, firstIndex, type Host, nextState, numberBytes, stateBytes, stateOf } from './host.ts';
 import { Promises } from './promises.ts';

@@ -2,9 +2,15 @@
  * A node of the simulated cluster: its disk, its core, and a state machine that holds a hash of all applied entries.
  */
 import type { LogIndex } from '@fleetmq/shared';
-import { MemoryStorage } from '../memory-storage.ts';
-import type { ConfState, Entry, Message, NodeId, Snapshot } from '../messages.ts';
-import type { Raft } from '../raft.ts';
+import {
+  type ConfState,
+  type Entry,
+  MemoryStorage,
+  type Message,
+  type NodeId,
+  type Raft,
+  type Snapshot,
+} from '../index.ts';
 
 /** The index of the snapshot that every initial voter starts from. */
 export const firstIndex = 5 as LogIndex;

@@ -1,18 +1,18 @@
 /** Helpers for testing one node without a network. The test writes the node's storage and plays the other nodes. */
 import { assert, type LogIndex, type Term } from '@fleetmq/shared';
-import type { RaftOptions } from '../config.ts';
-import { MemoryStorage } from '../memory-storage.ts';
 import {
   createMessage,
   type Entry,
   emptyBytes,
   emptyConfState,
+  MemoryStorage,
   type Message,
   type MessageType,
   type NodeId,
-} from '../messages.ts';
-import { Raft } from '../raft.ts';
-import type { Ready } from '../ready.ts';
+  Raft,
+  type RaftOptions,
+  type Ready,
+} from '../index.ts';
 
 export const term = (value: number): Term => value as Term;
 export const index = (value: number): LogIndex => value as LogIndex;

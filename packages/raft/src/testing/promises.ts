@@ -6,8 +6,7 @@
  * - A read index is at least what any node had committed when the read was requested (linearizability).
  */
 import { assert, type LogIndex } from '@fleetmq/shared';
-import type { Entry, Message, NodeId } from '../messages.ts';
-import type { RaftStatus } from '../status.ts';
+import type { Entry, Message, NodeId, RaftStatus } from '../index.ts';
 import { firstIndex, numberBytes, numberOf } from './host.ts';
 
 export class Promises {
