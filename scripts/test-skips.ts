@@ -4,10 +4,7 @@
  */
 import type { Skip } from './test-file.ts';
 
-const expectedSkips: readonly Pick<Skip, 'file' | 'name'>[] = [
-  // Runs the transcripts of another Raft implementation, which are not part of this repository.
-  { file: 'packages/raft/src/transcripts.test.ts', name: 'transcripts of RAFT_TESTDATA' },
-];
+const expectedSkips: readonly Pick<Skip, 'file' | 'name'>[] = [];
 
 export function isExpectedSkip(skip: Skip): boolean {
   return expectedSkips.some(({ file, name }) => file === skip.file && name === skip.name);

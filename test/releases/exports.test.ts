@@ -10,6 +10,9 @@ import { exportedNames, releases } from './testing/release.ts';
 /** The names for users that the next release adds, by entry point. Freezing that release empties this table. */
 const additions = {};
 
+/** This entry point was reserved for the simulator, and exported the classes of a Raft core that has been replaced. */
+const withdrawn = '@fleetmq/raft/sim';
+
 const mayGainNames = (entry) => /^@fleetmq\/(client|testkit|nestjs)(\/|$)/.test(entry);
 
 const current = await exportedNames(join(import.meta.dirname, '../..'));
@@ -18,6 +21,7 @@ const frozen = releases();
 for (const { version, exports } of frozen) {
   test(`every name that release ${version} exported is still exported`, () => {
     for (const [entry, names] of Object.entries(exports)) {
+      if (entry === withdrawn) continue;
       assert.ok(entry in current, `${entry} is gone`);
       assert.deepEqual(
         names.filter((name) => !current[entry].includes(name)),

@@ -1,29 +1,49 @@
-/**
- * Most of this package was translated from etcd's Raft library, and changed. That library is copyright The etcd Authors, and is
- * licensed under the Apache License 2.0. See the file NOTICE.
- */
-export { type RaftConfig, type RaftOptions, type ReadOnlyOption, resolveConfig } from './config.ts';
-export * from './describe.ts';
-export { entriesSize, entrySize, limitEntries, payloadSize } from './entry-size.ts';
-export { type RaftLogger, silentRaftLogger } from './logger.ts';
-export * from './membership/conf-change.ts';
-export * from './membership/describe-config.ts';
-export { MemoryStorage } from './memory-storage.ts';
-export * from './messages.ts';
-export type { Progress, ProgressState } from './progress.ts';
+/** A Raft core without I/O. docs/internals/raft.md specifies it, and credits its sources. */
+export * from './describe/members.ts';
+export * from './describe/messages.ts';
+export type { Ready } from './host/ready.ts';
+export { MemoryStorage } from './log/memory-storage.ts';
+export type { RaftStorage } from './log/storage.ts';
+export { type RaftLogFields, type RaftLogger, silentRaftLogger } from './logger.ts';
 export {
-  isVoter,
-  type JointConfig,
-  jointCommitted,
-  jointVote,
-  jointVoters,
-  type MajorityConfig,
-  majorityCommitted,
-  majorityVote,
-  type VoteResult,
-} from './quorum.ts';
-export { Raft, type SnapshotOutcome } from './raft.ts';
-export type { Ready } from './ready.ts';
-export type { RaftStatus, RaftSummary } from './status.ts';
-export type { RaftStorage } from './storage.ts';
-export type { ProgressMap, TrackerConfig } from './tracker.ts';
+  asJointChange,
+  type ConfChange,
+  type ConfChangeSingle,
+  type ConfChangeTransition,
+  type ConfChangeType,
+  entersJoint,
+  type JointConfChange,
+  leaveJointChange,
+  leavesJoint,
+  type OneStepConfChange,
+} from './membership/conf-change.ts';
+export * from './membership/conf-change-codec.ts';
+export * from './membership/quorum.ts';
+export * from './options.ts';
+export * from './raft.ts';
+export type * from './status.ts';
+export {
+  type Entry,
+  type EntryId,
+  type EntryType,
+  emptyBytes,
+  entriesSize,
+  entrySize,
+  lastIndexOf,
+  limitEntries,
+  payloadSize,
+} from './values/entry.ts';
+export {
+  appendThread,
+  applyThread,
+  higherIndex,
+  isLocalThread,
+  lowerIndex,
+  type NodeId,
+  noIndex,
+  noNode,
+  noTerm,
+  shift,
+} from './values/ids.ts';
+export * from './values/message.ts';
+export * from './values/state.ts';

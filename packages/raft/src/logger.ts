@@ -1,13 +1,15 @@
+/** The values that belong to a log line, such as a term or a node's ID. */
+export type RaftLogFields = Readonly<Record<string, number | string | boolean | readonly number[]>>;
+
 /**
- * The core's logging port, which takes one formatted line per call. It uses debug for flow control, info for changes of
- * role, term, vote or configuration, warn for what an operator should investigate, and error for misuse. Node IDs are
- * hexadecimal.
+ * The core's logging port. It uses info for elections, transfers, snapshots and configurations, warn for what an operator should
+ * investigate, and error for misuse. A line is a fixed sentence, and its values are in `fields`.
  */
 export interface RaftLogger {
-  debug(line: string): void;
-  info(line: string): void;
-  warn(line: string): void;
-  error(line: string): void;
+  debug(line: string, fields?: RaftLogFields): void;
+  info(line: string, fields?: RaftLogFields): void;
+  warn(line: string, fields?: RaftLogFields): void;
+  error(line: string, fields?: RaftLogFields): void;
 }
 
 export const silentRaftLogger: RaftLogger = {
@@ -16,8 +18,3 @@ export const silentRaftLogger: RaftLogger = {
   warn: () => undefined,
   error: () => undefined,
 };
-
-/** Formats a node ID for log lines. */
-export function hex(id: number): string {
-  return id.toString(16);
-}

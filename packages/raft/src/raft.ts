@@ -1,77 +1,46 @@
-/**
- * The host's interface to a Raft node: calls go in, and a Ready comes out. It has no promises, timers or I/O, and takes
- * one call at a time.
- *
- * A node starts from the contents of its storage. To bootstrap a cluster, give each initial voter's storage the same
- * snapshot (an index above 0, the configuration and the state). A node that joins later starts with empty storage and
- * learns its configuration from the leader's snapshot or log.
- *
- * Calls that can be rejected return a DomainError instead of throwing. An AssertionFailure means a bug or lost data,
- * and the node must not be used again.
- *
- * Sources: D. Ongaro's dissertation (2014); the shape and behavior of etcd's RawNode.
- */
-import { assert, type DomainError, type LogIndex } from '@fleetmq/shared';
-import { type RaftOptions, resolveConfig } from './config.ts';
-import { createCore, type RaftCore } from './core.ts';
-import { hex } from './logger.ts';
-import type { ConfChange } from './membership/conf-change.ts';
-import { applyConfChange, restoreMembership } from './membership/membership.ts';
-import { type ConfState, createMessage, isEmptyHardState, type Message, type NodeId, noNode } from './messages.ts';
-import { createConfChangeProposal, createProposal } from './proposals.ts';
-import { jointVoters } from './quorum.ts';
-import { createReadyState, hasReady, type Ready, type ReadyState, takeReady } from './ready.ts';
-import { becomeFollower } from './roles.ts';
-import { type RaftStatus, type RaftSummary, statusOf, summaryOf } from './status.ts';
-import { step } from './step.ts';
-import { tick } from './tick.ts';
-import { refusalOf } from './validate-message.ts';
+/** The calls of a Raft node, which docs/internals/raft.md specifies. */
+import { DomainError, type LogIndex } from '@fleetmq/shared';
+import { Handover } from './host/handover.ts';
+import type { Ready } from './host/ready.ts';
+import { asJointChange, type ConfChange } from './membership/conf-change.ts';
+import { encodeConfChange } from './membership/conf-change-codec.ts';
+import { faultIn } from './message-checks.ts';
+import { NodeState } from './node-state.ts';
+import { type RaftOptions, resolveConfig } from './options.ts';
+import { Protocol } from './protocol.ts';
+import type { RaftStatus, RaftSummary } from './status.ts';
+import type { Proposal } from './values/entry.ts';
+import { type NodeId, noIndex, noNode, noTerm } from './values/ids.ts';
+import type { Message } from './values/message.ts';
+import type { ConfState } from './values/state.ts';
 
 export type SnapshotOutcome = 'finished' | 'failed';
 
+/** A Raft node: calls go in, and a Ready comes out. It has no promises, timers or I/O, and takes one call at a time. */
 export class Raft {
-  readonly #core: RaftCore;
-  readonly #ready: ReadyState;
+  readonly #node: NodeState;
+  readonly #protocol: Protocol;
+  readonly #handover: Handover;
 
   /** Throws INVALID_CONFIG if an option is out of range, or INVALID_REQUEST if the stored configuration is invalid. */
   constructor(options: RaftOptions) {
-    const config = resolveConfig(options);
-    const core = createCore(config);
-    const { hardState, confState } = config.storage.initialState();
-    const { index, term } = core.log.lastEntryId();
-    restoreMembership(core, confState);
-    if (!isEmptyHardState(hardState)) {
-      core.log.loadCommit(hardState.commit, core.id);
-      core.term = hardState.term;
-      core.vote = hardState.vote;
-    }
-    if (config.applied > 0) {
-      // Applied entries were committed, even if the commit index did not reach the disk in time.
-      core.log.commitTo(config.applied as LogIndex);
-      core.log.appliedTo(config.applied as LogIndex, 0);
-    }
-    core.configIndex = core.log.applied;
-    becomeFollower(core, core.term, noNode);
-    const peers = jointVoters(core.tracker.config.voters).map(hex).join(',');
-    config.logger.info(
-      `newRaft ${hex(core.id)} [peers: [${peers}], term: ${core.term}, commit: ${core.log.committed}, applied: ${core.log.applied}, lastindex: ${index}, lastterm: ${term}]`,
-    );
-    this.#core = core;
-    this.#ready = createReadyState(core);
+    this.#node = new NodeState(resolveConfig(options));
+    this.#protocol = new Protocol(this.#node);
+    this.#handover = new Handover(this.#node, this.#protocol);
   }
 
   get id(): NodeId {
-    return this.#core.id;
+    return this.#node.id;
   }
 
   /** Advances logical time by one tick. */
   tick(): void {
-    tick(this.#core);
+    this.#protocol.tick();
   }
 
   /** Starts an election now. */
   campaign(): void {
-    step(this.#core, createMessage('MsgHup'));
+    this.#protocol.campaign();
   }
 
   /**
@@ -80,7 +49,9 @@ export class Raft {
    * NOT_AVAILABLE for a forwarded request that will get no response.
    */
   step(message: Message): DomainError | undefined {
-    return refusalOf(this.#core, message) ?? step(this.#core, message);
+    const fault = faultIn(message, this.#node.configuration);
+    if (fault === undefined) return this.#protocol.receive(message);
+    return new DomainError('INVALID_REQUEST', `the Raft message from node ${message.from} is invalid: ${fault}`);
   }
 
   /**
@@ -88,8 +59,7 @@ export class Raft {
    * PROPOSAL_DROPPED if it is rejected immediately.
    */
   propose(data: Uint8Array): DomainError | undefined {
-    const entries = [createProposal({ type: 'EntryNormal', data })];
-    return step(this.#core, createMessage('MsgProp', { from: this.#core.id, entries }));
+    return this.#propose({ type: 'EntryNormal', data });
   }
 
   /**
@@ -97,7 +67,7 @@ export class Raft {
    * becomes an empty entry.
    */
   proposeConfChange(change: ConfChange): DomainError | undefined {
-    return step(this.#core, createMessage('MsgProp', { entries: [createConfChangeProposal(change)] }));
+    return this.#propose(encodeConfChange(change));
   }
 
   /**
@@ -108,7 +78,9 @@ export class Raft {
    * writes. The host must then apply no further entries until the snapshot is installed, and skip those that it covers.
    */
   applyConfChange(change: ConfChange, index: LogIndex): ConfState | undefined {
-    return applyConfChange(this.#core, change, index);
+    if (this.#node.membership.covers(index)) return undefined;
+    this.#protocol.applyChange(asJointChange(change), index);
+    return this.#node.configuration.toConfState();
   }
 
   /**
@@ -117,59 +89,69 @@ export class Raft {
    * NOT_AVAILABLE if no leader is known, or LIMIT_EXCEEDED if too many reads are pending.
    */
   readIndex(context: Uint8Array): DomainError | undefined {
-    return step(this.#core, createMessage('MsgReadIndex', { context }));
+    return this.#protocol.role.requests.read(context, this.id);
   }
 
   /** Asks the leader to transfer leadership to this voter. The attempt is abandoned after one election timeout. */
   transferLeader(target: NodeId): void {
-    step(this.#core, createMessage('MsgTransferLeader', { from: target }));
+    this.#protocol.role.requests.transfer(target);
   }
 
   /** Makes a follower forget its leader without waiting for a timeout, so that it can vote despite check-quorum. */
   forgetLeader(): void {
-    step(this.#core, createMessage('MsgForgetLeader'));
+    this.#protocol.forgetLeader();
   }
 
   /** Reports that the last message to this member was not delivered. */
   reportUnreachable(id: NodeId): void {
-    step(this.#core, createMessage('MsgUnreachable', { from: id }));
+    this.#protocol.leader?.replicator.progressOf(id)?.unreachable();
   }
 
   /** Reports the outcome of sending a MsgSnap to this member. */
   reportSnapshot(id: NodeId, outcome: SnapshotOutcome): void {
-    step(this.#core, createMessage('MsgSnapStatus', { from: id, reject: outcome === 'failed' }));
+    this.#protocol.leader?.replicator.progressOf(id)?.snapshotEnded(outcome !== 'failed');
   }
 
   hasReady(): boolean {
-    return hasReady(this.#core, this.#ready);
+    return this.#handover.hasWork;
   }
 
-  /** Returns all outstanding work. ready.ts describes the order in which it must be done. */
+  /** Returns all outstanding work. The manual describes the order in which it must be done. */
   ready(): Ready {
-    assert(this.#ready.stepsOnAdvance.length === 0, 'two accepted Ready structs without call to Advance');
-    return takeReady(this.#core, this.#ready);
+    return this.#handover.take();
   }
 
   /** Reports that the last Ready is done. With async storage writes, the storage responses replace this call. */
   advance(): void {
-    assert(!this.#core.config.asyncStorageWrites, 'advance must not be called when using asyncStorageWrites');
-    const steps = this.#ready.stepsOnAdvance;
-    this.#ready.stepsOnAdvance = [];
-    for (const message of steps) step(this.#core, message);
+    this.#handover.advance();
   }
 
   /** Returns the full status. It copies each member's progress, so it is meant for occasional calls. */
   status(): RaftStatus {
-    return statusOf(this.#core);
+    const { log, configuration } = this.#node;
+    const { leader } = this.#protocol;
+    return {
+      ...this.summary(),
+      pendingSnapshot: log.pendingSnapshot?.index ?? noIndex,
+      leadTransferee: leader?.transferTarget ?? noNode,
+      config: configuration.toStatus(),
+      progress: leader?.replicator.report() ?? new Map(),
+    };
   }
 
   /** Returns the part of the status that is cheap enough for frequent calls. */
   summary(): RaftSummary {
-    return summaryOf(this.#core);
+    const { id, term, vote, log, applier } = this.#node;
+    const { name: role, leader: lead } = this.#protocol.role;
+    return { id, role, lead, term, vote, commit: log.commit, applied: applier.applied, lastIndex: log.lastIndex };
   }
 
   /** Overrides the randomized election timeout, in ticks, until the role changes. This is for tests. */
   setRandomizedElectionTimeout(ticks: number): void {
-    this.#core.randomizedElectionTimeout = ticks;
+    this.#node.timer.timeoutTicks = ticks;
+  }
+
+  #propose({ type, data }: Proposal): DomainError | undefined {
+    return this.#protocol.role.requests.propose([{ term: noTerm, index: noIndex, type, data }], this.id);
   }
 }

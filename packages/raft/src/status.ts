@@ -1,9 +1,9 @@
-/** The status of a core, for operators and callers. It consists of copies, so it cannot be used to modify the core. */
+/** What a node reports about itself. A status is a copy, so it does not change when the node does. */
 import type { LogIndex } from '@fleetmq/shared';
-import type { RaftCore } from './core.ts';
-import { type HardState, type NodeId, noIndex, type SoftState } from './messages.ts';
-import type { Progress } from './progress.ts';
-import type { ProgressMap, TrackerConfig } from './tracker.ts';
+import type { JointConfig } from './membership/quorum.ts';
+import type { Inflights } from './roles/inflights.ts';
+import type { NodeId } from './values/ids.ts';
+import type { HardState, SoftState } from './values/state.ts';
 
 /** The part of the status that can be reported without copying anything. */
 export interface RaftSummary extends SoftState, HardState {
@@ -22,21 +22,36 @@ export interface RaftStatus extends RaftSummary {
   readonly progress: ProgressMap;
 }
 
-export function summaryOf(core: RaftCore): RaftSummary {
-  const { id, lead, role, term, vote, log } = core;
-  return { id, lead, role, term, vote, commit: log.committed, applied: log.applied, lastIndex: log.lastIndex() };
+export interface TrackerConfig {
+  readonly voters: JointConfig;
+  /** Whether the joint configuration is left automatically once it has been applied. */
+  readonly autoLeave: boolean;
+  readonly learners: ReadonlySet<NodeId>;
+  /** Voters of the outgoing half that become learners when the joint configuration is left. */
+  readonly learnersNext: ReadonlySet<NodeId>;
 }
 
-export function statusOf(core: RaftCore): RaftStatus {
-  const isLeader = core.role === 'StateLeader';
-  const members: [NodeId, Progress][] = isLeader
-    ? [...core.tracker.progress].map(([id, progress]) => [id, progress.clone()])
-    : [];
-  return {
-    ...summaryOf(core),
-    pendingSnapshot: core.log.unstable.snapshot?.index ?? noIndex,
-    leadTransferee: core.leadTransferee,
-    config: core.tracker.config,
-    progress: new Map(members),
-  };
+export type ProgressMap = ReadonlyMap<NodeId, Progress>;
+
+export type ProgressState = 'StateProbe' | 'StateReplicate' | 'StateSnapshot';
+
+/** What a leader knows about one member. */
+export interface Progress {
+  /** The follower's log is known to match the leader's up to here. */
+  match: LogIndex;
+  /** The index of the next entry to send. The entries between `match` and `next` are in flight. */
+  next: LogIndex;
+  state: ProgressState;
+  /** In StateSnapshot, the index of the snapshot that was sent. */
+  pendingSnapshot: LogIndex;
+  /** Whether the member has responded since the last quorum check. */
+  recentActive: boolean;
+  /** While this is set, no append is sent. An append response or the next heartbeat response clears it. */
+  appendsPaused: boolean;
+  isLearner: boolean;
+  readonly inflights: Inflights;
+  /** Whether the state is StateSnapshot or `appendsPaused` is set. */
+  readonly isPaused: boolean;
+  /** Returns a deep copy. */
+  clone(): Progress;
 }

@@ -82,7 +82,7 @@ const contradictions: Partial<ConfState>[] = [
 ];
 for (const lists of contradictions) {
   test(`a node refuses the stored configuration ${JSON.stringify(lists)}`, () => {
-    assert.throws(() => new TestNode(lists), AssertionFailure);
+    assert.throws(() => new TestNode(lists), { code: 'INVALID_REQUEST' });
   });
 }
 

@@ -28,6 +28,7 @@ const invalid: [string, MessageType, Fields][] = [
   ['a snapshot at index 0', 'MsgSnap', { snapshot: snapshot(0, 0) }],
   ['only learners', 'MsgSnap', { snapshot: snapshot(2, 20, { learners: [1] }) }],
   ['a sole voter that is also a learner', 'MsgSnap', { snapshot: snapshot(2, 20, { voters: [1], learners: [1] }) }],
+  ['a voter that is listed twice', 'MsgSnap', { snapshot: snapshot(2, 20, { voters: [1, 2, 2] }) }],
 ];
 
 const localTypes: MessageType[] = [

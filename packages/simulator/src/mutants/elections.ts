@@ -1,9 +1,8 @@
 /** Mutants of elections: who may vote, who wins, and when an election starts. */
-import { RaftDriver, RaftIdentity, RaftInbox } from '@fleetmq/controller/sim';
-import { RaftLog, Tracker } from '@fleetmq/raft/sim';
-import type { LogIndex } from '@fleetmq/shared';
+import { RaftIdentity, RaftInbox } from '@fleetmq/controller/sim';
+import { Configuration, Leader, Log } from '@fleetmq/raft/internal';
 import { calmNetwork } from '../seed.ts';
-import { type Mutant, method, patch, together, twist } from './mutant.ts';
+import { type Mutant, method, patch, twist } from './mutant.ts';
 import {
   askLongerLogForVote,
   campaignWithShorterLog,
@@ -29,9 +28,9 @@ export const electionMutants: readonly Mutant[] = [
     about: 'a candidate wins with one vote less than a majority',
     caughtBy: 'a leader has the votes of a majority',
     apply: () =>
-      method(Tracker.prototype, 'tallyVotes').withAnswer((tally, { config }) => {
-        const needed = Math.floor(config.voters.incoming.size / 2);
-        return tally.granted >= Math.max(1, needed) ? { ...tally, result: 'VoteWon' } : tally;
+      method(Configuration.prototype, 'tally').withArguments(([votes], { voters }) => {
+        const silent = [...voters.incoming].find((id) => !votes.has(id));
+        return [silent === undefined ? votes : new Map(votes).set(silent, true)];
       }),
   },
   {
@@ -51,7 +50,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     name: 'stranger-accepted',
     about: 'a wiped disk keeps its old identity',
-    caughtBy: { crash: /tocommit\(\d+\) is out of range/ },
+    caughtBy: { crash: /this node has lost entries/ },
     seed: 4,
     fixed: { faults: ['wiped-disk', 'isolate', 'isolate-leader', 'kill'] },
     apply: () =>
@@ -74,14 +73,14 @@ export const electionMutants: readonly Mutant[] = [
     about: "a voter does not check that the candidate's log is up to date",
     caughtBy: 'a leader has every committed entry',
     script: campaignWithShorterLog,
-    apply: () => patch(RaftLog.prototype, 'isUpToDate', () => () => true),
+    apply: () => patch(Log.prototype, 'isAheadOf', () => () => false),
   },
   {
     name: 'no-check-quorum',
     about: 'a leader that cannot reach a majority keeps leading',
     caughtBy: 'a leader without a majority steps down',
     script: isolateLeader,
-    apply: () => patch(Tracker.prototype, 'isQuorumActive', () => () => true),
+    apply: () => patch(Leader.prototype, 'checkQuorum', () => () => 'continues'),
   },
   {
     name: 'no-lease',
@@ -101,24 +100,6 @@ export const electionMutants: readonly Mutant[] = [
     caughtBy: 'leadership goes only to a node with the whole log',
     seed: 2,
     fixed: { faults: ['transfer', 'slow-disk'] },
-    apply: applyHastyTransfer,
+    apply: () => patch(Leader.prototype, 'hasWholeLog', () => () => true),
   },
 ];
-
-/** While a leadership transfer starts, makes the leader's log appear to end where the target's does. */
-function applyHastyTransfer(): () => void {
-  let end: LogIndex | undefined;
-  return together(
-    patch(
-      RaftDriver.prototype,
-      'transferLeader',
-      (real) =>
-        function transferLeader(this: RaftDriver, target) {
-          end = this.status().progress.get(target)?.match;
-          real.call(this as never, target as never);
-          end = undefined;
-        },
-    ),
-    method(RaftLog.prototype, 'lastIndex').withAnswer((last) => end ?? last),
-  );
-}

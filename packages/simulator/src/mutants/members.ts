@@ -1,7 +1,7 @@
 /** Mutants of Raft membership changes: quorums, adding and removing members, and the order of changes. */
 import { ConfProposals, LeadershipState, RaftDriver, SnapshotReceiver } from '@fleetmq/controller/sim';
 import { majorityCommitted, majorityVote, type NodeId } from '@fleetmq/raft';
-import { Tracker } from '@fleetmq/raft/sim';
+import { Configuration, Leader } from '@fleetmq/raft/internal';
 import type { LogIndex } from '@fleetmq/shared';
 import type { SeedPart } from '../seed.ts';
 import { type Mutant, method, patch, patchGetter, together, twist } from './mutant.ts';
@@ -13,35 +13,22 @@ import {
   loseOutgoingMajority,
 } from './scripts/members.ts';
 
-/** The highest index that a majority of `voters` has acknowledged. */
-function committedBy(voters: ReadonlySet<NodeId>, { progress }: Tracker): LogIndex {
-  return majorityCommitted(voters, (id) => progress.get(id)?.match) as LogIndex;
-}
-
-/** Makes only the given voters count in elections. */
-function decideElections(votersOf: (tracker: Tracker) => ReadonlySet<NodeId>): () => void {
-  const votes = new WeakMap<Tracker, Map<NodeId, boolean>>();
+/** Makes a leader commit what a majority of the chosen members has acknowledged. */
+function commitByMajorityOf(choose: (configuration: Configuration) => Iterable<NodeId>): () => void {
+  let isCommitting = false;
   return together(
-    patch(
-      Tracker.prototype,
-      'resetVotes',
-      (real) =>
-        function resetVotes(this: Tracker) {
-          votes.set(this, new Map());
-          real.call(this as never);
-        },
-    ),
-    patch(
-      Tracker.prototype,
-      'recordVote',
-      (real) =>
-        function recordVote(this: Tracker, id, granted) {
-          votes.get(this)?.set(id, granted);
-          real.call(this as never, id as never, granted as never);
-        },
-    ),
-    method(Tracker.prototype, 'tallyVotes').withAnswer((tally, tracker) => {
-      return { ...tally, result: majorityVote(votersOf(tracker), votes.get(tracker) ?? new Map()) };
+    patch(Leader.prototype, 'quorumIndex', (real) => {
+      return function quorumIndex(this: Leader) {
+        isCommitting = true;
+        const index: LogIndex = Reflect.apply(real, this, []);
+        isCommitting = false;
+        return index;
+      };
+    }),
+    patch(Configuration.prototype, 'reachedByQuorum', (real) => {
+      return function reachedByQuorum(this: Configuration, reached) {
+        return isCommitting ? majorityCommitted(new Set(choose(this)), reached) : Reflect.apply(real, this, [reached]);
+      };
     }),
   );
 }
@@ -86,15 +73,7 @@ export const memberMutants: readonly Mutant[] = [
     caughtBy: 'committed is durable on a majority',
     seed: 9,
     fixed: restless,
-    apply: () =>
-      patch(
-        Tracker.prototype,
-        'committed',
-        () =>
-          function committed(this: Tracker) {
-            return committedBy(this.config.voters.incoming, this);
-          },
-      ),
+    apply: () => commitByMajorityOf(({ voters }) => voters.incoming),
   },
   {
     name: 'joint-election-by-one-half',
@@ -102,23 +81,24 @@ export const memberMutants: readonly Mutant[] = [
     caughtBy: 'the term rises only after a majority of pre-votes',
     fixed: { spares: 1 },
     script: loseOutgoingMajority,
-    apply: () => decideElections(({ config }) => config.voters.incoming),
+    apply: () =>
+      patch(Configuration.prototype, 'tally', () => {
+        return function tally(this: Configuration, votes) {
+          return majorityVote(this.voters.incoming, votes);
+        };
+      }),
   },
   {
     name: 'learner-counts',
     about: 'acknowledgments from learners count toward a commit',
     caughtBy: 'committed is durable on a majority',
-    seed: 2,
+    seed: 5,
     fixed: restless,
     apply: () =>
-      patch(
-        Tracker.prototype,
-        'committed',
-        () =>
-          function committed(this: Tracker) {
-            return committedBy(new Set([...this.config.voters.incoming, ...this.config.learners]), this);
-          },
-      ),
+      commitByMajorityOf((configuration) => {
+        const { voters, learners } = configuration.toConfState();
+        return [...voters, ...learners];
+      }),
   },
   {
     name: 'second-change-at-once',

@@ -1,9 +1,9 @@
 /** Mutants of Raft log replication and reads: commitment, conflicts and read confirmation. */
 
-import { noIndex, noTerm } from '@fleetmq/raft';
-import { RaftLog, ReadQueue, Tracker, Unstable } from '@fleetmq/raft/sim';
+import { noIndex } from '@fleetmq/raft';
+import { Follower, Leader, LeaderReads, Log } from '@fleetmq/raft/internal';
 import type { LogIndex } from '@fleetmq/shared';
-import { type Mutant, method, patch, twist } from './mutant.ts';
+import { type Mutant, method, patch, together, twist } from './mutant.ts';
 import {
   inheritUncommittedEntry,
   readFromDeposedLeader,
@@ -17,32 +17,24 @@ export const replicationMutants: readonly Mutant[] = [
     about: 'an entry counts as committed with one acknowledgment less than a majority',
     caughtBy: 'committed is durable on a majority',
     apply: () =>
-      patch(
-        Tracker.prototype,
-        'committed',
-        () =>
-          function committed(this: Tracker) {
-            const matches = [...this.config.voters.incoming].map((id) => this.progress.get(id)?.match ?? 0);
-            matches.sort((left, right) => right - left);
-            return matches[Math.max(0, Math.floor(matches.length / 2) - 1)] as LogIndex;
-          },
-      ),
+      method(Leader.prototype, 'quorumIndex').withAnswer((_, { replicator }) => {
+        const voters = [...replicator.report().values()].filter(({ isLearner }) => !isLearner);
+        const highestFirst = voters.map(({ match }) => match).sort((left, right) => right - left);
+        return highestFirst[Math.max(0, Math.floor(voters.length / 2) - 1)] as LogIndex;
+      }),
   },
   {
     name: 'old-terms-committed',
     about: 'a leader commits entries of earlier terms by counting',
     caughtBy: 'a leader commits by counting entries of its own term alone',
     script: inheritUncommittedEntry,
-    apply: () =>
-      method(RaftLog.prototype, 'maybeCommit').withArguments(([{ index, term }], log) => [
-        { index, term: log.term(index) ?? term },
-      ]),
+    apply: () => patch(Leader.prototype, 'isOfOwnTerm', () => () => true),
   },
   {
     name: 'follower-commits-all',
     about: 'a follower applies what it has, committed or not',
     caughtBy: 'committed is durable on a majority',
-    apply: () => method(RaftLog.prototype, 'commitTo').withArguments((_, log) => [log.lastIndex()]),
+    apply: () => method(Log.prototype, 'raiseCommit').withArguments((_, log) => [log.lastIndex]),
   },
   {
     name: 'conflict-kept',
@@ -50,18 +42,9 @@ export const replicationMutants: readonly Mutant[] = [
     caughtBy: 'the same command at the same index',
     script: returnWithShorterConflict,
     apply: () =>
-      patch(
-        Unstable.prototype,
-        'truncateAndAppend',
-        (real) =>
-          function truncateAndAppend(this: Unstable, entries) {
-            const end = this.offset + this.length;
-            const fresh = entries.filter(({ index }) => index >= end);
-            const kept = fresh.length === 0 && entries.length > 0 && this.length > 0 ? [] : fresh;
-            const first = kept[0] ?? (this.length === 0 ? entries[0] : undefined);
-            if (first !== undefined) real.call(this as never, (kept.length > 0 ? kept : entries) as never);
-          },
-      ),
+      method(Log.prototype, 'merge').withArguments(([entries], log) => [
+        entries.filter(({ index }) => index > log.lastIndex),
+      ]),
   },
   {
     name: 'read-without-quorum',
@@ -76,20 +59,7 @@ export const replicationMutants: readonly Mutant[] = [
     caughtBy: 'a read is confirmed by a majority of its term',
     fixed: { controllers: 5 },
     script: readFromDeposedLeader,
-    apply: () =>
-      patch(
-        ReadQueue.prototype,
-        'takeConfirmed',
-        (real) =>
-          function takeConfirmed(this: ReadQueue, voters) {
-            for (const id of voters.incoming) {
-              const alone = { incoming: new Set([id]), outgoing: new Set<number>() };
-              const taken = real.call(this as never, alone as never) as ReturnType<ReadQueue['takeConfirmed']>;
-              if (taken.length > 0) return taken;
-            }
-            return [];
-          },
-      ),
+    apply: () => patch(LeaderReads.prototype, 'confirmedSequence', () => () => Number.POSITIVE_INFINITY),
   },
   {
     name: 'previous-not-compared',
@@ -97,16 +67,31 @@ export const replicationMutants: readonly Mutant[] = [
     caughtBy: 'the same command at the same index',
     fixed: { electionMs: 2_000 },
     script: returnAfterTwoElections,
-    apply: () =>
-      method(RaftLog.prototype, 'maybeAppend').withArguments(([{ previous, entries }, commit], log) => {
-        const term = log.term(previous.index) ?? previous.term;
-        return [{ previous: { ...previous, term }, entries }, commit];
-      }),
+    apply: skipPreviousTerm,
   },
   {
     name: 'asks-from-the-beginning',
     about: 'a follower requests entries that it has already compacted',
     caughtBy: 'a follower never requests compacted entries',
-    apply: () => patch(RaftLog.prototype, 'findConflictByTerm', () => () => ({ index: noIndex, term: noTerm })),
+    apply: () => patch(Log.prototype, 'lastPossibleMatch', () => () => noIndex),
   },
 ];
+
+/** The first entry that a follower looks for in its log, when it gets an append, is the preceding one. */
+function skipPreviousTerm(): () => void {
+  let isPrevious = false;
+  return together(
+    patch(Follower.prototype, 'follow', (real) => {
+      return function follow(this: Follower, message) {
+        isPrevious = message.type === 'MsgApp';
+        Reflect.apply(real, this, [message]);
+        isPrevious = false;
+      };
+    }),
+    method(Log.prototype, 'has').withArguments(([{ index, term }], log) => {
+      const expected = isPrevious ? (log.termAt(index) ?? term) : term;
+      isPrevious = false;
+      return [{ index, term: expected }];
+    }),
+  );
+}

@@ -44,6 +44,13 @@ export class Terms {
   }
 }
 
+/** Returns the fields that the Raft core logs when a node wins an election. */
+function electionsIn(log: string): { readonly term: number; readonly electedId: number }[] {
+  // A kill can leave a line incomplete, so the lines are not parsed as JSON.
+  const matches = log.matchAll(/"term":(\d+),"electedId":(\d+)[,}]/g);
+  return Array.from(matches, ([, term, electedId]) => ({ term: Number(term), electedId: Number(electedId) }));
+}
+
 export class Leaders implements AsyncDisposable {
   readonly terms: Terms = new Terms();
   readonly #cluster: Cluster;
@@ -81,9 +88,8 @@ export class Leaders implements AsyncDisposable {
   /** Adds the elections recorded in the controllers' logs. */
   readLogs(): void {
     for (const seat of this.#cluster.seats) {
-      for (const [, id, term] of this.#cluster.readLog(seat).matchAll(/"([0-9a-f]+) became leader at term (\d+)"/g)) {
-        this.terms.note(Number(term), Number.parseInt(id as string, 16), `the log of controller ${seat.id}`);
-      }
+      for (const { term, electedId } of electionsIn(this.#cluster.readLog(seat)))
+        this.terms.note(term, electedId, `the log of controller ${seat.id}`);
     }
   }
 

@@ -328,8 +328,8 @@ function addressOf(addresses: AddressBook, id: number): PeerAddress {
 function raftLogger(logger: Logger): RaftLogger {
   return {
     debug: () => undefined,
-    info: (line) => logger.debug({}, line),
-    warn: (line) => logger.warn({}, line),
-    error: (line) => logger.error({}, line),
+    info: (line, fields = {}) => logger.debug(fields, line),
+    warn: (line, fields = {}) => logger.warn(fields, line),
+    error: (line, fields = {}) => logger.error(fields, line),
   };
 }

@@ -1,0 +1,125 @@
+/** Converts configuration changes to and from the data of log entries, which proto/storage/raft.proto specifies. */
+import { ConfChangeSingleTag, ConfChangeTag, JointConfChangeTag } from '@fleetmq/gen/internal';
+import { DomainError, WireReader, WireWriter } from '@fleetmq/shared';
+import { type EntryType, emptyBytes } from '../values/entry.ts';
+import type {
+  ConfChange,
+  ConfChangeSingle,
+  ConfChangeTransition,
+  ConfChangeType,
+  JointConfChange,
+  OneStepConfChange,
+} from './conf-change.ts';
+
+/** The position in each list is the stored number. */
+const types: readonly ConfChangeType[] = [
+  'ConfChangeAddNode',
+  'ConfChangeRemoveNode',
+  'ConfChangeUpdateNode',
+  'ConfChangeAddLearnerNode',
+];
+const transitions: readonly ConfChangeTransition[] = [
+  'ConfChangeTransitionAuto',
+  'ConfChangeTransitionJointImplicit',
+  'ConfChangeTransitionJointExplicit',
+];
+
+/** The one-step form and an operation of the joint form have the same two fields under different numbers. */
+type OperationTags = Readonly<Record<keyof ConfChangeSingle, number>>;
+
+/** Encodes a change as the type and data of a log entry. The format has every number, even a 0. */
+export function encodeConfChange(change: ConfChange): { readonly type: EntryType; readonly data: Uint8Array } {
+  const writer = new WireWriter();
+  const finish = (contextTag: number): Uint8Array => {
+    if (change.context.length > 0) writeBytes(writer, contextTag, change.context);
+    return writer.finish().slice();
+  };
+  if (change.kind === 'one-step') {
+    writer.varint(ConfChangeTag.id).varint(0);
+    writeOperation(writer, ConfChangeTag, change);
+    return { type: 'EntryConfChange', data: finish(ConfChangeTag.context) };
+  }
+  writer.varint(JointConfChangeTag.transition).varint(transitions.indexOf(change.transition));
+  for (const operation of change.changes) {
+    const nested = writeOperation(new WireWriter(32), ConfChangeSingleTag, operation);
+    writeBytes(writer, JointConfChangeTag.changes, nested.finish());
+  }
+  return { type: 'EntryConfChangeV2', data: finish(JointConfChangeTag.context) };
+}
+
+function writeOperation(writer: WireWriter, tags: OperationTags, { type, nodeId }: ConfChangeSingle): WireWriter {
+  writer.varint(tags.type).varint(types.indexOf(type));
+  return writer.varint(tags.nodeId).varint(nodeId);
+}
+
+function writeBytes(writer: WireWriter, tag: number, bytes: Uint8Array): void {
+  writer.varint(tag).varint(bytes.length).raw(bytes);
+}
+
+/** Throws INVALID_REQUEST if the bytes are not a valid configuration change, or if the entry is a normal one. */
+export function decodeConfChange(type: EntryType, data: Uint8Array): ConfChange {
+  if (type === 'EntryConfChange') return readOneStep(new WireReader(data));
+  if (type === 'EntryConfChangeV2') return readJoint(new WireReader(data));
+  throw new DomainError('INVALID_REQUEST', `an entry of type ${type} has no configuration change`);
+}
+
+function readOneStep(reader: WireReader): OneStepConfChange {
+  let context = emptyBytes;
+  const readContext = (): void => {
+    context = reader.view().slice();
+  };
+  const operation = readOperation(reader, ConfChangeTag, { [ConfChangeTag.context]: readContext });
+  return { kind: 'one-step', ...operation, context };
+}
+
+function readJoint(reader: WireReader): JointConfChange {
+  let transition: ConfChangeTransition = 'ConfChangeTransitionAuto';
+  let context = emptyBytes;
+  const changes: ConfChangeSingle[] = [];
+  readTags(reader, {
+    [JointConfChangeTag.transition]: () => {
+      transition = readName(reader, transitions, 'transition');
+    },
+    [JointConfChangeTag.changes]: () => {
+      changes.push(readOperation(new WireReader(reader.view()), ConfChangeSingleTag));
+    },
+    [JointConfChangeTag.context]: () => {
+      context = reader.view().slice();
+    },
+  });
+  return { kind: 'joint', transition, changes, context };
+}
+
+type TagReaders = Readonly<Record<number, () => void>>;
+
+function readOperation(reader: WireReader, tags: OperationTags, others: TagReaders = {}): ConfChangeSingle {
+  let type: ConfChangeType = 'ConfChangeAddNode';
+  let nodeId = 0;
+  readTags(reader, {
+    ...others,
+    [tags.type]: () => {
+      type = readName(reader, types, 'configuration change type');
+    },
+    [tags.nodeId]: () => {
+      nodeId = reader.varint();
+    },
+  });
+  return { type, nodeId };
+}
+
+/** Skips any other tag, including that of a known field with another wire type. */
+function readTags(reader: WireReader, readers: TagReaders): void {
+  while (!reader.done) {
+    const tag = reader.varint();
+    const read = readers[tag];
+    if (read === undefined) reader.skip(tag % 8);
+    else read();
+  }
+}
+
+function readName<Name>(reader: WireReader, names: readonly Name[], what: string): Name {
+  const number = reader.varint();
+  const name = names[number];
+  if (name === undefined) throw new DomainError('INVALID_REQUEST', `${number} is not a valid ${what}`);
+  return name;
+}

@@ -1,0 +1,56 @@
+/**
+ * The arithmetic of majorities. A joint configuration decides only what both of its halves decide, and an empty half agrees with
+ * everything, so the same functions serve a configuration that is not joint.
+ */
+import { type NodeId, sortedIds } from '../values/ids.ts';
+
+export type MajorityConfig = ReadonlySet<NodeId>;
+
+export interface JointConfig {
+  readonly incoming: MajorityConfig;
+  /** Empty unless a membership change is in progress. */
+  readonly outgoing: MajorityConfig;
+}
+
+export type VoteResult = 'VotePending' | 'VoteLost' | 'VoteWon';
+
+/** Returns the number that a voter has acknowledged, or undefined if it has not reported one. */
+export type AckedLookup = (id: NodeId) => number | undefined;
+
+/** Returns the largest number that a majority has acknowledged, or Infinity if there are no voters. */
+export function majorityCommitted(config: MajorityConfig, acked: AckedLookup): number {
+  const highestFirst = Array.from(config, (id) => acked(id) ?? 0).sort((left, right) => right - left);
+  const majority = Math.floor(config.size / 2) + 1;
+  return highestFirst[majority - 1] ?? Number.POSITIVE_INFINITY;
+}
+
+export function jointCommitted({ incoming, outgoing }: JointConfig, acked: AckedLookup): number {
+  return Math.min(majorityCommitted(incoming, acked), majorityCommitted(outgoing, acked));
+}
+
+const noVoters: MajorityConfig = new Set();
+
+/**
+ * A vote is won once a majority has granted it, lost once that is impossible, and pending otherwise. Votes from nodes
+ * outside `config` do not count.
+ */
+export function majorityVote(config: MajorityConfig, votes: ReadonlyMap<NodeId, boolean>): VoteResult {
+  return jointVote({ incoming: config, outgoing: noVoters }, votes);
+}
+
+/** The vote is decided if the missing responses cannot change its result. */
+export function jointVote(config: JointConfig, votes: ReadonlyMap<NodeId, boolean>): VoteResult {
+  const winsIfOthers = (grant: boolean): boolean => jointCommitted(config, (id) => Number(votes.get(id) ?? grant)) > 0;
+  if (winsIfOthers(false)) return 'VoteWon';
+  return winsIfOthers(true) ? 'VotePending' : 'VoteLost';
+}
+
+/** Returns the voters of both halves, in ascending order. */
+export function jointVoters({ incoming, outgoing }: JointConfig): NodeId[] {
+  return sortedIds(incoming, outgoing);
+}
+
+/** Whether `id` is in either half. */
+export function isVoter({ incoming, outgoing }: JointConfig, id: NodeId): boolean {
+  return incoming.has(id) || outgoing.has(id);
+}

@@ -1,0 +1,113 @@
+/**
+ * A follower copies the log of its term's leader (dissertation, sections 3.5 and 5.1). It acknowledges only what it knows to match
+ * that log, and only once it is durable.
+ */
+import { DomainError, type LogIndex } from '@fleetmq/shared';
+import type { NodeState } from '../node-state.ts';
+import { emptyBytes } from '../values/entry.ts';
+import { lowerIndex, type NodeId, noIndex, noNode, noTerm, shift } from '../values/ids.ts';
+import type { Message } from '../values/message.ts';
+import { isMember, type Snapshot } from '../values/state.ts';
+import { leaderless, type RequestHandler } from './requests.ts';
+
+export class Follower {
+  readonly name = 'StateFollower';
+  /** 0 if no leader is known. */
+  leader: NodeId = noNode;
+  readonly #node: NodeState;
+
+  constructor(node: NodeState) {
+    this.#node = node;
+  }
+
+  get requests(): RequestHandler {
+    return this.leader === noNode ? leaderless : forwarderTo(this.leader, this.#node);
+  }
+
+  /** Takes an append, a heartbeat or a snapshot of the current term. */
+  follow(message: Message): void {
+    this.leader = message.from;
+    this.#node.timer.restart();
+    if (message.type === 'MsgApp') this.#append(message);
+    else if (message.type === 'MsgHeartbeat') this.#heartbeat(message);
+    else this.#snapshot(message.snapshot as Snapshot);
+  }
+
+  completeRead({ index, context = emptyBytes }: Message): void {
+    this.#node.outbox.completeRead({ index, context });
+  }
+
+  #append(append: Message): void {
+    const { log } = this.#node;
+    // The preceding entry may be compacted, but everything that is committed matches.
+    if (append.index < log.commit) this.#acknowledge(log.commit);
+    else if (log.has({ index: append.index, term: append.logTerm })) this.#accept(append);
+    else this.#reject(append);
+  }
+
+  #accept({ index, entries, commit }: Message): void {
+    const { log } = this.#node;
+    const matched = shift(index, entries.length);
+    log.merge(entries);
+    // Any entries after the append may be from another leader.
+    log.raiseCommit(lowerIndex(commit, matched));
+    this.#acknowledge(matched);
+  }
+
+  #heartbeat({ commit, readSequence }: Message): void {
+    this.#node.log.raiseCommit(commit);
+    this.#node.send('MsgHeartbeatResp', this.leader, { readSequence });
+  }
+
+  #snapshot(snapshot: Snapshot): void {
+    if (snapshot.index > this.#node.log.commit) this.#catchUpTo(snapshot);
+    this.#acknowledge(this.#node.log.commit);
+  }
+
+  #catchUpTo(snapshot: Snapshot): void {
+    const { id, log, membership, logger } = this.#node;
+    const fields = { leaderId: this.leader, index: snapshot.index };
+    if (!isMember(snapshot.confState, id)) {
+      logger.warn('ignored a snapshot whose configuration does not include this node', fields);
+    } else if (log.has(snapshot)) {
+      // The entries after the snapshot may have been acknowledged, so they must stay.
+      log.raiseCommit(snapshot.index);
+    } else {
+      log.replaceWith(snapshot);
+      membership.adopt(snapshot);
+      logger.info("replaced the log with the leader's snapshot", fields);
+    }
+  }
+
+  #acknowledge(index: LogIndex): void {
+    this.#node.promise('MsgAppResp', this.leader, { index });
+  }
+
+  #reject({ index, logTerm: term }: Message): void {
+    const { log } = this.#node;
+    const rejectHint = log.lastPossibleMatch({ index: lowerIndex(index, log.lastIndex), term });
+    const logTerm = rejectHint === noIndex ? noTerm : (log.termAt(rejectHint) ?? noTerm);
+    this.#node.promise('MsgAppResp', this.leader, { index, reject: true, rejectHint, logTerm });
+  }
+}
+
+/** Proposals and reads have no term, because any leader can serve them. */
+function forwarderTo(leader: NodeId, node: NodeState): RequestHandler {
+  return {
+    propose(entries, origin) {
+      if (node.options.disableProposalForwarding) {
+        const text = `only the leader accepts proposals, and that is node ${leader}`;
+        return new DomainError('PROPOSAL_DROPPED', text, { leaderHint: String(leader) });
+      }
+      node.send('MsgProp', leader, { from: origin, term: noTerm, entries });
+      return undefined;
+    },
+    read(context, origin) {
+      node.send('MsgReadIndex', leader, { from: origin, term: noTerm, context });
+      return undefined;
+    },
+    transfer(target) {
+      node.send('MsgTransferLeader', leader, { from: target || node.id });
+    },
+  };
+}

@@ -1,0 +1,101 @@
+/**
+ * A leader's linearizable reads, which bypass the log (dissertation, section 6.4). A read gets the commit index, and completes once a
+ * quorum has shown that it knew no newer leader after the read had arrived.
+ *
+ * Reads are numbered, and every heartbeat carries the newest number. A response confirms all reads up to that number, so any later
+ * heartbeat makes up for a lost one.
+ */
+import type { DomainError, LogIndex } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
+import type { NodeState } from '../node-state.ts';
+import { emptyBytes } from '../values/entry.ts';
+import type { NodeId } from '../values/ids.ts';
+import type { Replicator } from './replicator.ts';
+
+interface Read {
+  readonly context: Uint8Array;
+  readonly origin: NodeId;
+}
+
+interface NumberedRead extends Read {
+  readonly index: LogIndex;
+  readonly sequence: number;
+}
+
+export class LeaderReads {
+  readonly #node: NodeState;
+  readonly #replicator: Replicator;
+  /** Until the leader has committed an entry of its term, its commit index may lag that of an earlier leader. */
+  readonly #early: Read[] = [];
+  readonly #unconfirmed: NumberedRead[] = [];
+  /** The highest number that each node has confirmed. */
+  readonly #confirmed = new Map<NodeId, number>();
+  #lastSequence = 0;
+
+  constructor(node: NodeState, replicator: Replicator) {
+    this.#node = node;
+    this.#replicator = replicator;
+  }
+
+  /** The number for the next heartbeats, which is 0 if no read needs them. */
+  get sequence(): number {
+    return this.#unconfirmed.at(-1)?.sequence ?? 0;
+  }
+
+  add(context: Uint8Array | undefined, origin: NodeId): DomainError | undefined {
+    const { log, term, outbox, options, logger } = this.#node;
+    const limit = options.maxPendingReads;
+    if (this.#early.length + this.#unconfirmed.length + outbox.readStateCount >= limit) {
+      logger.warn('refused a read, because too many are waiting for confirmation', { limit });
+      return new LimitExceeded(`the leader already has ${limit} reads that are waiting for confirmation`);
+    }
+    const read = { context: context ?? emptyBytes, origin };
+    if (log.has({ index: log.commit, term })) this.#start(read);
+    else this.#early.push(read);
+    return undefined;
+  }
+
+  /** Call this when the leader has committed an entry of its term. */
+  startEarlyReads(): void {
+    for (const read of this.#early.splice(0)) this.#start(read);
+  }
+
+  /** Takes the number in a heartbeat response. */
+  confirm(id: NodeId, sequence: number): void {
+    if (sequence === 0) return;
+    this.#note(id, sequence);
+    this.completeConfirmed();
+  }
+
+  completeConfirmed(): void {
+    const reached = this.confirmedSequence();
+    const count = this.#unconfirmed.findLastIndex(({ sequence }) => sequence <= reached) + 1;
+    for (const read of this.#unconfirmed.splice(0, count)) this.#complete(read, read.index);
+  }
+
+  /** Returns the highest number that a quorum has confirmed. */
+  confirmedSequence(): number {
+    return this.#node.configuration.reachedByQuorum((id) => this.#confirmed.get(id));
+  }
+
+  #start(read: Read): void {
+    const { id, log, configuration, options } = this.#node;
+    if (options.readOnlyOption === 'lease-based' || configuration.isSoleVoter(id)) {
+      this.#complete(read, log.commit);
+      return;
+    }
+    const sequence = ++this.#lastSequence;
+    this.#unconfirmed.push({ ...read, index: log.commit, sequence });
+    this.#note(id, sequence);
+    this.#replicator.sendHeartbeats(sequence);
+  }
+
+  #note(id: NodeId, sequence: number): void {
+    this.#confirmed.set(id, Math.max(sequence, this.#confirmed.get(id) ?? 0));
+  }
+
+  #complete({ context, origin }: Read, index: LogIndex): void {
+    if (origin === this.#node.id) this.#node.outbox.completeRead({ index, context });
+    else this.#node.send('MsgReadIndexResp', origin, { index, context });
+  }
+}

@@ -1,0 +1,195 @@
+/**
+ * A leader appends to its log, and decides what is committed (dissertation, sections 3.5 and 3.6.2). It only commits an entry of its
+ * own term by counting, because a later leader could still replace an older one. Its own log counts only once it is durable.
+ *
+ * All of its state belongs to one term, and is dropped with it.
+ */
+import { assert, DomainError, isDomainError, type LogIndex } from '@fleetmq/shared';
+import type { JointConfChange } from '../membership/conf-change.ts';
+import type { NodeState } from '../node-state.ts';
+import { type Entry, emptyBytes, type Proposal } from '../values/entry.ts';
+import { type NodeId, noNode } from '../values/ids.ts';
+import type { Message } from '../values/message.ts';
+import { LeaderReads } from './leader-reads.ts';
+import type { MemberProgress } from './member-progress.ts';
+import { emptyProposal, ProposalGate } from './proposal-gate.ts';
+import { Replicator } from './replicator.ts';
+import type { RequestHandler } from './requests.ts';
+
+/** Whether the node still leads after an event. */
+export type Tenure = 'continues' | 'ends';
+
+/** Empty data decodes as the change that leaves a joint configuration, and no size limit refuses it. */
+const leaveJoint: Proposal = { type: 'EntryConfChangeV2', data: emptyBytes };
+
+export class Leader implements RequestHandler {
+  readonly name = 'StateLeader';
+  readonly leader: NodeId;
+  readonly requests: RequestHandler = this;
+  readonly replicator: Replicator;
+  readonly #node: NodeState;
+  readonly #gate: ProposalGate;
+  readonly #reads: LeaderReads;
+  /** The number of ticks since the election. */
+  #ticks = 0;
+  #transfer: { readonly target: NodeId; readonly untilTick: number } | undefined;
+
+  constructor(node: NodeState) {
+    this.leader = node.id;
+    this.replicator = new Replicator(node);
+    this.#node = node;
+    this.#gate = new ProposalGate(node);
+    this.#reads = new LeaderReads(node, this.replicator);
+  }
+
+  /** Appends an empty entry, with which the inherited entries can be committed. */
+  beginTerm(): void {
+    const refusal = this.#append([emptyProposal]);
+    assert(refusal === undefined, 'an empty entry is never refused');
+  }
+
+  get transferTarget(): NodeId {
+    return this.#transfer?.target ?? noNode;
+  }
+
+  tick(): Tenure {
+    const { checkQuorum, electionTicks, heartbeatTicks } = this.#node.options;
+    this.#ticks++;
+    if (this.#ticks === this.#transfer?.untilTick) this.#abandonTransfer('it took longer than an election timeout');
+    const isCheckDue = checkQuorum && this.#ticks % electionTicks === 0;
+    if (isCheckDue && this.checkQuorum() === 'ends') return 'ends';
+    if (this.#ticks % heartbeatTicks === 0) this.sendHeartbeats();
+    return 'continues';
+  }
+
+  sendHeartbeats(): void {
+    this.replicator.sendHeartbeats(this.#reads.sequence);
+  }
+
+  /** A leader that has lost its quorum steps down, so that its clients look for another (dissertation, section 6.2). */
+  checkQuorum(): Tenure {
+    const { configuration, term, logger } = this.#node;
+    const { others } = this.replicator;
+    const hasQuorum = configuration.reachedByQuorum((id) => Number(this.replicator.progressOf(id)?.isActive ?? 0)) > 0;
+    if (!hasQuorum) {
+      const silentIds = others.filter(({ isActive }) => !isActive).map(({ id }) => id);
+      logger.warn('the leader steps down, because no majority has responded for an election timeout', {
+        term,
+        silentIds,
+      });
+    }
+    for (const member of others) member.isActive = false;
+    return hasQuorum ? 'continues' : 'ends';
+  }
+
+  propose(proposals: readonly Proposal[]): DomainError | undefined {
+    const { id, configuration } = this.#node;
+    if (!configuration.isMember(id))
+      return new DomainError('PROPOSAL_DROPPED', 'the leader has been removed, and accepts no more proposals');
+    // The target could otherwise never catch up.
+    if (this.#transfer !== undefined)
+      return new DomainError('PROPOSAL_DROPPED', `the leadership is being transferred to node ${this.transferTarget}`);
+    return this.#append(proposals);
+  }
+
+  read(context: Uint8Array | undefined, origin: NodeId): DomainError | undefined {
+    return this.#reads.add(context, origin);
+  }
+
+  /** The leader brings the target up to date, and then tells it to start an election (dissertation, section 3.10). */
+  transfer(target: NodeId): void {
+    const { id, configuration, options, logger } = this.#node;
+    if (!configuration.isVoter(target) || target === this.transferTarget) return;
+    this.#abandonTransfer('another target was requested');
+    if (target === id) return;
+    this.#transfer = { target, untilTick: this.#ticks + options.electionTicks };
+    logger.info('transferring the leadership', { targetId: target });
+    const member = this.replicator.progressOf(target) as MemberProgress;
+    if (this.hasWholeLog(member)) this.#node.send('MsgTimeoutNow', target);
+    else this.replicator.offer(member, 'even-if-empty');
+  }
+
+  hasWholeLog({ match }: MemberProgress): boolean {
+    return match === this.#node.log.lastIndex;
+  }
+
+  /** Takes a response to an append or a heartbeat. */
+  receive(response: Message): void {
+    const member = this.replicator.progressOf(response.from);
+    if (member === undefined) return;
+    member.isActive = true;
+    if (response.type === 'MsgHeartbeatResp') this.#heartbeatAnswered(member, response.readSequence);
+    else if (response.reject) this.replicator.backUp(member, response);
+    else if (member.acknowledged(response.index, this.#node.log.compactedIndex)) this.#progressed(member);
+  }
+
+  /** Call this when the change has been applied. */
+  reconfigure(change: JointConfChange): Tenure {
+    const { configuration, isVoter, options } = this.#node;
+    this.replicator.reconfigure(change);
+    if (!isVoter) return options.stepDownOnRemoval ? 'ends' : 'continues';
+    // A smaller quorum may already have agreed, and a new member needs its first probe.
+    if (!this.#commit()) this.replicator.offerToAll('only-entries');
+    this.#reads.completeConfirmed();
+    if (!configuration.isVoter(this.transferTarget)) this.#abandonTransfer('its target is no longer a voter');
+    return 'continues';
+  }
+
+  /** Call this when the host has applied these entries, or a snapshot. */
+  applied(entries: readonly Entry[]): void {
+    this.#gate.applied(entries);
+    // If the proposal is refused, this leader or the next tries again when it next applies something.
+    if (this.#node.configuration.autoLeave && !this.#gate.isChangeInFlight) this.propose([leaveJoint]);
+  }
+
+  /** Returns the highest index that a quorum has stored. */
+  quorumIndex(): LogIndex {
+    return this.#node.configuration.reachedByQuorum((id) => this.replicator.progressOf(id)?.match) as LogIndex;
+  }
+
+  isOfOwnTerm(index: LogIndex): boolean {
+    return this.#node.log.has({ index, term: this.#node.term });
+  }
+
+  #append(proposals: readonly Proposal[]): DomainError | undefined {
+    const { id, log } = this.#node;
+    const entries = this.#gate.admit(proposals);
+    if (isDomainError(entries)) return entries;
+    log.merge(entries);
+    // The followers write in parallel with the leader (dissertation, section 10.2.1).
+    this.#node.promise('MsgAppResp', id, { index: log.lastIndex });
+    this.replicator.offerToAll('even-if-empty');
+    return undefined;
+  }
+
+  /** Returns whether the commit index has risen, in which case it is announced. */
+  #commit(): boolean {
+    const index = this.quorumIndex();
+    if (!this.isOfOwnTerm(index) || !this.#node.log.raiseCommit(index)) return false;
+    this.#reads.startEarlyReads();
+    this.replicator.offerToAll('even-if-empty');
+    return true;
+  }
+
+  #progressed(member: MemberProgress): void {
+    const { id, log } = this.#node;
+    const isAnnounced = this.#commit();
+    if (member.id === id) return;
+    if (!isAnnounced && member.wouldLearnFrom(log.commit)) this.replicator.offer(member, 'even-if-empty');
+    this.replicator.fillWindow(member);
+    if (member.id === this.transferTarget && this.hasWholeLog(member)) this.#node.send('MsgTimeoutNow', member.id);
+  }
+
+  #heartbeatAnswered(member: MemberProgress, readSequence: number): void {
+    member.heartbeatAnswered();
+    // Only the response to an append ends probing, even if the member has everything.
+    if (member.isProbed || member.match < this.#node.log.lastIndex) this.replicator.offer(member, 'even-if-empty');
+    this.#reads.confirm(member.id, readSequence);
+  }
+
+  #abandonTransfer(reason: string): void {
+    if (this.#transfer === undefined) return;
+    this.#node.logger.info('abandoned a transfer of the leadership', { targetId: this.#transfer.target, reason });
+    this.#transfer = undefined;
+  }
+}

@@ -1,0 +1,66 @@
+/**
+ * Log entries and their sizes. Neither the core nor the host changes an entry after passing it on, so the log, the messages and
+ * the storage share entries without copying them.
+ */
+import { type LogIndex, type Term, varintSize } from '@fleetmq/shared';
+
+/**
+ * `EntryNormal` carries a command, or empty data for the no-op at the start of a term. The other two carry a
+ * configuration change in its one-step and joint forms respectively.
+ */
+export type EntryType = 'EntryNormal' | 'EntryConfChange' | 'EntryConfChangeV2';
+
+export interface Entry {
+  readonly term: Term;
+  readonly index: LogIndex;
+  readonly type: EntryType;
+  readonly data: Uint8Array;
+}
+
+/** An index and a term together identify an entry and all the entries before it (the log matching property). */
+export interface EntryId {
+  readonly index: LogIndex;
+  readonly term: Term;
+}
+
+/** An entry that no leader has given a term and an index yet. */
+export type Proposal = Pick<Entry, 'type' | 'data'>;
+
+export const emptyBytes: Uint8Array = new Uint8Array(0);
+
+/** The tags of the type, the term and the index, and the type's value. */
+const fixedBytes = 4;
+
+/** Returns the index of the last entry. `entries` must not be empty. */
+export function lastIndexOf(entries: readonly Entry[]): LogIndex {
+  return (entries.at(-1) as Entry).index;
+}
+
+export function isConfChange({ type }: Proposal): boolean {
+  return type === 'EntryConfChange' || type === 'EntryConfChangeV2';
+}
+
+/** Returns the encoded size, which is that of a protobuf message with the entry's four fields. */
+export function entrySize({ term, index, data }: Entry): number {
+  const dataField = data.length === 0 ? 0 : 1 + varintSize(data.length) + data.length;
+  return fixedBytes + varintSize(term) + varintSize(index) + dataField;
+}
+
+export function entriesSize(entries: readonly Entry[]): number {
+  return entries.reduce((total, entry) => total + entrySize(entry), 0);
+}
+
+/** Returns the total length of the entries' data. */
+export function payloadSize(entries: readonly Proposal[] | readonly Entry[]): number {
+  return entries.reduce((total, { data }) => total + data.length, 0);
+}
+
+/** Returns the longest prefix whose encoded size is at most `maxBytes`. The first entry is always included. */
+export function limitEntries(entries: readonly Entry[], maxBytes: number): readonly Entry[] {
+  let total = 0;
+  const firstExcluded = entries.findIndex((entry, position) => {
+    total += entrySize(entry);
+    return position > 0 && total > maxBytes;
+  });
+  return firstExcluded < 0 ? entries : entries.slice(0, firstExcluded);
+}
