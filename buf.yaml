@@ -6,7 +6,7 @@ lint:
   use:
     - STANDARD
   ignore:
-    # The gRPC project's health checking and reflection files are kept as published.
+    # The declarations of gRPC's health checking and reflection are that project's protocol, so they cannot change.
     - proto/grpc
   except:
     # The rustmq.* packages have no version suffix, and their directories omit the prefix. Generated clients depend on
