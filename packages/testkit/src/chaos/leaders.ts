@@ -5,6 +5,7 @@
 import { ControllerRaftService } from '@fleetmq/gen/controller/raft';
 import { apiVersion } from '@fleetmq/metadata';
 import type { RpcPool } from '@fleetmq/rpc';
+import { assert } from '@fleetmq/shared';
 import { createClientPool, directCaller, urlOf } from './callers.ts';
 import type { Cluster, Seat } from './cluster.ts';
 
@@ -87,10 +88,9 @@ export class Leaders implements AsyncDisposable {
 
   /** Adds the elections recorded in the controllers' logs. */
   readLogs(): void {
-    for (const seat of this.#cluster.seats) {
-      for (const { term, electedId } of electionsIn(this.#cluster.readLog(seat)))
-        this.terms.note(term, electedId, `the log of controller ${seat.id}`);
-    }
+    const elections = this.#cluster.seats.flatMap((seat) => electionsIn(this.#cluster.readLog(seat)));
+    assert(elections.length > 0, 'the controllers log their elections');
+    for (const { term, electedId } of elections) this.terms.note(term, electedId, `the log of controller ${electedId}`);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
