@@ -1,4 +1,4 @@
-/** Finds the messages that no correct peer would send. A peer's bug or a stray message must not stop this node, or change its state. */
+/** Finds the malformed and stray messages, which must not change a node's state. Beyond these checks, Raft trusts its peers. */
 import { type Configuration, contradictionIn } from './membership/configuration.ts';
 import { isLocalThread, noTerm } from './values/ids.ts';
 import { isLocalType, isResponseType, type Message, type MessageType } from './values/message.ts';
@@ -36,11 +36,10 @@ function faultInContents(message: Message): string | undefined {
 }
 
 function faultInEntries({ index, logTerm, term, entries }: Message): string | undefined {
-  let previous = { index, term: logTerm };
-  for (const entry of entries) {
-    if (entry.index !== previous.index + 1) return `its entry at index ${entry.index} follows index ${previous.index}`;
-    if (entry.term < previous.term) return `its entry of term ${entry.term} follows one of term ${previous.term}`;
-    previous = entry;
-  }
-  return previous.term > term ? `it is of term ${term}, but refers to an entry of term ${previous.term}` : undefined;
+  const areConsecutive = entries.every((entry, position) => entry.index === index + 1 + position);
+  if (!areConsecutive) return `its entries do not count up from index ${index + 1}`;
+  // A leader's own term is at least that of its last entry.
+  const terms = [logTerm, ...entries.map((entry) => entry.term), term];
+  const isSorted = terms.every((each, position) => each >= (terms[position - 1] ?? each));
+  return isSorted ? undefined : `the terms of its entries do not rise from ${logTerm} to at most ${term}`;
 }

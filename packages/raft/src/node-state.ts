@@ -84,12 +84,12 @@ export class NodeState {
 
   /** Sends a message that promises nothing. By default, it is from this node and has its term. */
   send(type: MessageType, to: NodeId, fields?: MessageFields): void {
-    assert(to !== this.id, 'a node tells itself only what has become durable');
+    assert(to !== this.id, 'a message from a node to itself must wait until it is durable');
     this.outbox.send(this.#message(type, to, fields));
   }
 
   /** Like `send`, but the message waits until the node's term, vote and log are durable. */
-  promise(type: MessageType, to: NodeId, fields?: MessageFields): void {
+  sendWhenDurable(type: MessageType, to: NodeId, fields?: MessageFields): void {
     this.outbox.hold(this.#message(type, to, fields));
   }
 

@@ -5,8 +5,8 @@ import { type RaftLogger, silentRaftLogger } from './logger.ts';
 import { applyThread, type NodeId } from './values/ids.ts';
 
 /**
- * With `safe`, a read completes after a quorum has confirmed the leadership. With `lease-based`, it completes
- * immediately, which is correct only if the host can guarantee that all clocks run at the same rate.
+ * With `safe`, a read completes after a quorum has confirmed the leadership. With `lease-based`, it completes immediately, so it can be
+ * stale during a transfer, and until a leader that is cut off has noticed that.
  */
 export type ReadOnlyOption = 'safe' | 'lease-based';
 
@@ -18,43 +18,34 @@ export interface RaftOptions {
   readonly random: () => number;
   /** By default, nothing is logged. */
   readonly logger?: RaftLogger;
-  /**
-   * The election timeout. A follower starts an election after this many ticks without contact from a leader, randomized
-   * to up to twice as many. Default 10.
-   */
+  /** Each node waits for its leader for a random number of ticks, from this to just under twice as many. Default 10. */
   readonly electionTicks?: number;
-  /** The number of ticks between a leader's heartbeats. It must be less than `electionTicks`. Default 1. */
+  /** A leader sends heartbeats once in this many ticks, which must be fewer than `electionTicks`. Default 1. */
   readonly heartbeatTicks?: number;
-  /** The index up to which the host's state machine has applied the log. Default: the last compacted index. */
+  /** Where the host's state machine stands at startup. The core hands out only later entries. Default: the last compacted index. */
   readonly applied?: number;
   /**
    * Sends appends and applies as messages to two queues in the host, which responds when each is done. Default false.
    */
   readonly asyncStorageWrites?: boolean;
-  /**
-   * The maximum encoded size of the entries in one append. A single entry may exceed it, and 0 means one entry per
-   * append. Default 1 MiB.
-   */
+  /** Appends are cut to this many encoded bytes, as by `limitEntries`. Default 1 MiB. */
   readonly maxSizePerMsg?: number;
-  /**
-   * The maximum encoded size of the entries that have been handed out for applying but not yet acknowledged. A single
-   * entry may exceed it. Default 4 MiB.
-   */
+  /** The host's budget, in encoded bytes, for entries that it has been handed and has not yet applied. Default 4 MiB. */
   readonly maxCommittedSizePerReady?: number;
-  /** The maximum payload size of a leader's uncommitted tail. Further proposals are rejected. Default 64 MiB. */
+  /** A leader refuses proposals while this many bytes of earlier ones wait to be applied. Default 64 MiB. */
   readonly maxUncommittedEntriesSize?: number;
-  /** The maximum number of appends in flight to one follower. Default 256. */
+  /** A member gets no further entries while it has this many appends to acknowledge. Default 256. */
   readonly maxInflightMsgs?: number;
-  /** The maximum payload size in flight to one follower. It must be at least `maxSizePerMsg`. Default 16 MiB. */
+  /** Likewise for the payload of those appends. It must be at least `maxSizePerMsg`. Default 16 MiB. */
   readonly maxInflightBytes?: number;
   /** The maximum number of reads pending on a leader. Further reads are rejected. Default 4096. */
   readonly maxPendingReads?: number;
   /**
-   * Makes a leader step down if a majority is not active, and makes a node ignore vote requests while it is in contact
-   * with a leader. Default true.
+   * Ties a leadership to contact in both directions: a leader keeps its office only while a quorum responds, and a node that hears from
+   * its leader helps no challenger. Default true.
    */
   readonly checkQuorum?: boolean;
-  /** Holds a pre-vote before incrementing the term, so that a rejoining node causes no disruption. Default true. */
+  /** A candidate first finds out whether it could win, and raises the term only then. Default true. */
   readonly preVote?: boolean;
   /**
    * With async storage writes, holds back vote requests until the term and log are durable, as is done for responses.
@@ -65,11 +56,11 @@ export interface RaftOptions {
   readonly durableVoteRequests?: boolean;
   /** `lease-based` requires `checkQuorum`. Default `safe`. */
   readonly readOnlyOption?: ReadOnlyOption;
-  /** Makes followers reject proposals instead of forwarding them to the leader. Default true. */
+  /** With false, a follower passes proposals on. With true, its caller gets an error that names the leader. Default true. */
   readonly disableProposalForwarding?: boolean;
-  /** Accepts configuration changes without checking them against the active configuration. Default false. */
+  /** With true, the host alone is responsible for proposing one valid change at a time. Default false. */
   readonly disableConfChangeValidation?: boolean;
-  /** Makes a leader step down when it is removed or demoted to a learner. Default true. */
+  /** With false, a leader stays in office after it has lost its vote in a configuration change. Default true. */
   readonly stepDownOnRemoval?: boolean;
 }
 
@@ -102,7 +93,8 @@ type NumericOption = { [Name in keyof RaftConfig]: RaftConfig[Name] extends numb
 
 /** Fills in the defaults and validates the options. Throws INVALID_CONFIG. */
 export function resolveConfig(options: RaftOptions): RaftConfig {
-  const config: RaftConfig = { ...defaults, ...options };
+  const given = Object.entries(options).filter(([, value]) => value !== undefined);
+  const config = { ...defaults, ...Object.fromEntries(given) } as RaftConfig;
   const requireInteger = (name: NumericOption, least: number): void => {
     if (Number.isSafeInteger(config[name]) && config[name] >= least) return;
     throw invalid(name, config[name], `an integer of ${least} or more`);

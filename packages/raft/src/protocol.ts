@@ -1,6 +1,6 @@
 /**
  * Moves a node between its roles, and gives each message to the role that it concerns. A role holds only its own state, and a change
- * of role replaces it with a new one, so nothing is ever reset. Roles see only messages of the current term (dissertation, section 3.3).
+ * of role replaces it with a new one, so nothing is ever reset.
  */
 import { assert, type DomainError, type LogIndex, type Term } from '@fleetmq/shared';
 import type { JointConfChange } from './membership/conf-change.ts';
@@ -9,10 +9,11 @@ import { Candidate, type Round } from './roles/candidate.ts';
 import { Follower } from './roles/follower.ts';
 import { Leader, type Tenure } from './roles/leader.ts';
 import { Voter } from './roles/voter.ts';
+import { judgeTerm } from './term-rules.ts';
 import { type Entry, type EntryId, lastIndexOf } from './values/entry.ts';
 import { noNode, noTerm } from './values/ids.ts';
 import type { Message } from './values/message.ts';
-import type { Snapshot, SoftState } from './values/state.ts';
+import type { SoftState } from './values/state.ts';
 
 export class Protocol {
   readonly #node: NodeState;
@@ -45,21 +46,20 @@ export class Protocol {
 
   #timeOut(): void {
     if (this.#isEligible) this.campaign();
-    // Its clients should look elsewhere, although it cannot replace the leader itself.
+    // This node cannot replace the silent leader, but it must stop directing clients there.
     else if (this.#role instanceof Follower) this.#role.leader = noNode;
   }
 
   campaign(round: Round = this.#node.options.preVote ? 'pre-vote' : 'election'): void {
-    const { applier, logger, term } = this.#node;
     if (this.#role instanceof Leader) return;
-    if (!this.#isEligible) {
-      logger.warn('cannot start an election: this node is not a voter, or is installing a snapshot', { term });
-    } else if (applier.hasUnappliedChange()) {
-      // It would count the wrong voters.
-      logger.warn('cannot start an election until a committed configuration change is applied', { term });
-    } else {
+    // With a change left to apply, it would count the wrong voters.
+    if (this.#isEligible && !this.#node.applier.hasUnappliedChange()) {
       this.#startRound(round);
+      return;
     }
+    const { term, isVoter, log, applier, logger } = this.#node;
+    const fields = { term, isVoter, applied: applier.applied, commit: log.commit };
+    logger.warn('no election is started, because only a voter with an up-to-date configuration may lead', fields);
   }
 
   forgetLeader(): void {
@@ -79,24 +79,19 @@ export class Protocol {
 
   /** Takes a valid message. Returns the error of a forwarded proposal or read. */
   receive(message: Message): DomainError | undefined {
-    const { term } = this.#node;
+    const node = this.#node;
     if (message.committedEntry !== undefined) this.#learnCommitted(message.committedEntry);
-    if (message.term !== noTerm && message.term < term) {
-      this.#receiveStale(message);
-      return undefined;
-    }
-    if (message.term > term) {
-      if (this.#isBlockedByLease(message)) return undefined;
-      if (!namesFutureTerm(message)) this.#follow(message.term);
-    }
-    return this.#dispatch(message);
+    const mayStaySilent = node.options.checkQuorum || node.options.preVote;
+    const verdict = judgeTerm(message, { term: node.term, hasLease: this.#hasLease, mayStaySilent });
+    if (verdict === 'depose') node.sendWhenDurable('MsgAppResp', message.from);
+    if (verdict === 'adopt') this.#follow(message.term);
+    return verdict === 'handle' || verdict === 'adopt' ? this.#dispatch(message) : undefined;
   }
 
-  /** A node that hears from its leader helps nobody to depose it, unless that leader has asked for it (dissertation, section 4.2.3). */
-  #isBlockedByLease({ type, transfer }: Message): boolean {
+  get #hasLease(): boolean {
     const { options, timer } = this.#node;
-    if (!options.checkQuorum || transfer || (type !== 'MsgVote' && type !== 'MsgPreVote')) return false;
-    return this.#role instanceof Leader || (this.#role.leader !== noNode && timer.isFresh);
+    const hasLiveLeader = this.#role instanceof Leader || (this.#role.leader !== noNode && timer.isFresh);
+    return options.checkQuorum && hasLiveLeader;
   }
 
   get #isEligible(): boolean {
@@ -143,42 +138,35 @@ export class Protocol {
     return undefined;
   }
 
-  #receiveLocal({ type, index, logTerm, snapshot, entries }: Message): void {
-    if (type === 'MsgStorageAppendResp') {
-      this.#node.log.entriesWritten({ index, term: logTerm });
-      this.#snapshotWritten(snapshot);
-    }
+  #receiveLocal(message: Message): void {
+    const { type, entries } = message;
+    if (type === 'MsgStorageAppendResp') this.#written(message);
     if (type === 'MsgStorageApplyResp' && entries.length > 0) this.#applied(lastIndexOf(entries), entries);
-    // A host's queue may also pass these in place of a call or a tick.
+    // These have calls and timers of their own, but are also accepted as messages from one of the host's queues.
     if (type === 'MsgHup') this.campaign();
     if (type === 'MsgForgetLeader') this.forgetLeader();
     if (type === 'MsgBeat') this.leader?.sendHeartbeats();
     if (type === 'MsgCheckQuorum') this.#afterLeading(this.leader?.checkQuorum());
   }
 
-  #receiveStale(message: Message): void {
-    const { type, from, snapshot } = message;
-    const { checkQuorum, preVote } = this.#node.options;
-    // These options can keep this node from ever requesting a vote, from which the stale leader would learn the term.
-    if ((type === 'MsgApp' || type === 'MsgHeartbeat') && (checkQuorum || preVote))
-      this.#node.promise('MsgAppResp', from);
-    if (type === 'MsgPreVote') this.#voter.reject(message);
-    // A write's entries may have been replaced and restored since, by writes that are still in flight. A snapshot is committed.
-    if (type === 'MsgStorageAppendResp') this.#snapshotWritten(snapshot);
+  /**
+   * A write of an earlier term says nothing about the entries, because later leaders may have replaced and restored them, and the
+   * storage would then still be about to lose them. Its snapshot does count, because nobody replaces what is committed.
+   */
+  #written({ term, index, logTerm, snapshot }: Message): void {
+    const { log } = this.#node;
+    if (term === noTerm || term === this.#node.term) log.entriesWritten({ index, term: logTerm });
+    if (snapshot === undefined) return;
+    log.snapshotWritten(snapshot.index);
+    this.#applied(snapshot.index, []);
   }
 
-  /** What is committed stays so, which makes the message's term irrelevant. See `Voter.reject`. */
+  /** Takes the committed entry that a non-voter's rejection names. It is true in every term, so even a stale message counts. */
   #learnCommitted(entry: EntryId): void {
     const { log, applier } = this.#node;
     if (this.#role instanceof Leader || entry.term === noTerm || !log.has(entry)) return;
     const hasRisen = log.raiseCommit(entry.index);
     if (hasRisen && this.#role instanceof Candidate && applier.hasUnappliedChange()) this.#follow();
-  }
-
-  #snapshotWritten(snapshot: Snapshot | undefined): void {
-    if (snapshot === undefined) return;
-    this.#node.log.snapshotWritten(snapshot.index);
-    this.#applied(snapshot.index, []);
   }
 
   #applied(index: LogIndex, entries: readonly Entry[]): void {
@@ -230,9 +218,4 @@ export class Protocol {
     this.#role = leader;
     leader.beginTerm();
   }
-}
-
-/** A pre-vote and its grant name the term that the candidate would start, which nobody has entered. */
-function namesFutureTerm({ type, reject }: Message): boolean {
-  return type === 'MsgPreVote' || (type === 'MsgPreVoteResp' && !reject);
 }

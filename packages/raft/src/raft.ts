@@ -33,12 +33,12 @@ export class Raft {
     return this.#node.id;
   }
 
-  /** Advances logical time by one tick. */
+  /** The node has no clock, and measures every timeout in calls of this method. */
   tick(): void {
     this.#protocol.tick();
   }
 
-  /** Starts an election now. */
+  /** Starts an election without waiting for a timeout. */
   campaign(): void {
     this.#protocol.campaign();
   }
@@ -55,8 +55,8 @@ export class Raft {
   }
 
   /**
-   * Proposes appending `data` to the log. The proposal has succeeded only once its entry is committed. Returns
-   * PROPOSAL_DROPPED if it is rejected immediately.
+   * Asks the leader to make `data` an entry. Returns PROPOSAL_DROPPED if that is refused at once. Otherwise only a committed entry shows
+   * that it has succeeded.
    */
   propose(data: Uint8Array): DomainError | undefined {
     return this.#propose({ type: 'EntryNormal', data });
@@ -71,11 +71,11 @@ export class Raft {
   }
 
   /**
-   * The host must call this for each committed configuration change, when it applies the entry at `index`. To reject a
-   * change, it applies it with node IDs of 0. Returns the new configuration, for use in snapshots.
+   * Activates the change in the committed entry at `index`, and returns the configuration that the host's snapshots need from then on. A
+   * host passes every such entry. Node IDs of 0 turn the operations into no-ops.
    *
-   * Returns undefined if a snapshot that includes this change is being installed, which happens only with async storage
-   * writes. The host must then apply no further entries until the snapshot is installed, and skip those that it covers.
+   * Returns undefined if the active configuration already includes that index. If that is because a snapshot has overtaken the entry, the
+   * host must apply nothing more until the snapshot is installed, and then skip the entries that it covers.
    */
   applyConfChange(change: ConfChange, index: LogIndex): ConfState | undefined {
     if (this.#node.membership.covers(index)) return undefined;
@@ -97,17 +97,17 @@ export class Raft {
     this.#protocol.role.requests.transfer(target);
   }
 
-  /** Makes a follower forget its leader without waiting for a timeout, so that it can vote despite check-quorum. */
+  /** Ends a follower's lease early, for a host that knows by other means that the leader is gone. */
   forgetLeader(): void {
     this.#protocol.forgetLeader();
   }
 
-  /** Reports that the last message to this member was not delivered. */
+  /** A host calls this when its transport has lost a message, so that the leader stops streaming appends into a gap. */
   reportUnreachable(id: NodeId): void {
     this.#protocol.leader?.replicator.progressOf(id)?.unreachable();
   }
 
-  /** Reports the outcome of sending a MsgSnap to this member. */
+  /** A host must call this when it has finished or abandoned sending a MsgSnap, because the member gets no appends until then. */
   reportSnapshot(id: NodeId, outcome: SnapshotOutcome): void {
     this.#protocol.leader?.replicator.progressOf(id)?.snapshotEnded(outcome !== 'failed');
   }
@@ -116,12 +116,12 @@ export class Raft {
     return this.#handover.hasWork;
   }
 
-  /** Returns all outstanding work. The manual describes the order in which it must be done. */
+  /** Takes everything that the host has to write, send and apply. docs/internals/raft.md gives the order. */
   ready(): Ready {
     return this.#handover.take();
   }
 
-  /** Reports that the last Ready is done. With async storage writes, the storage responses replace this call. */
+  /** With synchronous storage, the host calls this when it has done the work of a Ready. */
   advance(): void {
     this.#handover.advance();
   }
@@ -146,7 +146,7 @@ export class Raft {
     return { id, role, lead, term, vote, commit: log.commit, applied: applier.applied, lastIndex: log.lastIndex };
   }
 
-  /** Overrides the randomized election timeout, in ticks, until the role changes. This is for tests. */
+  /** Replaces the election timeout, in ticks, until the node next draws one. This is for tests. */
   setRandomizedElectionTimeout(ticks: number): void {
     this.#node.timer.timeoutTicks = ticks;
   }

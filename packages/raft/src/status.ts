@@ -18,13 +18,13 @@ export interface RaftStatus extends RaftSummary {
   /** The target of the leadership transfer in progress, or 0 if there is none. */
   readonly leadTransferee: NodeId;
   readonly config: TrackerConfig;
-  /** Each member's progress. It is empty unless this node is the leader. */
+  /** Only a leader has entries here, one for each member. */
   readonly progress: ProgressMap;
 }
 
 export interface TrackerConfig {
   readonly voters: JointConfig;
-  /** Whether the joint configuration is left automatically once it has been applied. */
+  /** Whether a leader proposes the end of the joint configuration without its host. */
   readonly autoLeave: boolean;
   readonly learners: ReadonlySet<NodeId>;
   /** Voters of the outgoing half that become learners when the joint configuration is left. */
@@ -37,16 +37,16 @@ export type ProgressState = 'StateProbe' | 'StateReplicate' | 'StateSnapshot';
 
 /** What a leader knows about one member. */
 export interface Progress {
-  /** The follower's log is known to match the leader's up to here. */
+  /** The highest index that the member has acknowledged in this term. */
   match: LogIndex;
-  /** The index of the next entry to send. The entries between `match` and `next` are in flight. */
+  /** Where the member's next append will start. */
   next: LogIndex;
   state: ProgressState;
   /** In StateSnapshot, the index of the snapshot that was sent. */
   pendingSnapshot: LogIndex;
   /** Whether the member has responded since the last quorum check. */
   recentActive: boolean;
-  /** While this is set, no append is sent. An append response or the next heartbeat response clears it. */
+  /** Whether the leader waits for a response before it sends another append. */
   appendsPaused: boolean;
   isLearner: boolean;
   readonly inflights: Inflights;

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { type ConfChange, leaveJointChange } from '../index.ts';
 import { assertHas, testBothModes } from './testing/expect.ts';
 import { TestCluster } from './testing/test-cluster.ts';
-import { settledLeader } from './testing/test-node.ts';
+import { settledLeader, TestNode } from './testing/test-node.ts';
 import {
   addLearner,
   addVoter,
@@ -53,16 +53,21 @@ test('a member keeps its progress through a demotion, but not through a removal'
   assertHas(leader.progress(4), { state: 'StateProbe', match: 0 });
 });
 
-testBothModes('a learner that missed its promotion still decides an election', (mode) => {
-  const cluster = new TestCluster({ ...mode, voters: [1, 2], learners: [3] });
-  cluster.isolate(3);
-  change(cluster, oneStep(addVoter(3)));
-  cluster.isolate(1);
-  assert.deepEqual(cluster.node(3).confState.learners, [3]);
-  cluster.failOverTo(2);
-  assert.equal(cluster.node(2).status.role, 'StateLeader');
-  assert.deepEqual(cluster.node(3).confState.voters, [1, 2, 3]);
-});
+testBothModes(
+  "the vote of a node that still takes itself for a learner counts in its candidate's configuration",
+  (mode) => {
+    const candidate = new TestNode({ ...mode, voters: [1, 5, 6, 7, 8], preVote: false });
+    const promoted = [7, 8].map((id) => new TestNode({ ...mode, id, voters: [1, 5, 6], learners: [7, 8] }));
+    candidate.raft.campaign();
+    const requests = candidate.drain();
+    for (const node of promoted) {
+      assert.equal(candidate.status.role, 'StateCandidate');
+      node.raft.step(requests.find(({ to }) => to === node.raft.id));
+      for (const response of node.drain()) candidate.raft.step(response);
+    }
+    assert.equal(candidate.status.role, 'StateLeader');
+  },
+);
 
 testBothModes('an explicit joint configuration needs both halves until the host leaves it', (mode) => {
   const cluster = new TestCluster({ ...mode, learners: [4] });
@@ -81,12 +86,14 @@ testBothModes('an explicit joint configuration needs both halves until the host 
   assert.deepEqual(leader.commands, ['joint', 'alone']);
 });
 
-test('removing a voter commits what the smaller quorum already has', () => {
-  const leader = settledLeader({ voters: [1, 2] });
-  leader.raft.proposeConfChange(oneStep(remove(2)));
-  leader.raft.propose(bytes('a'));
-  leader.receive('MsgAppResp', { index: 12 });
-  assert.deepEqual(leader.commands, ['a']);
+test('leaving a joint configuration commits what only its outgoing half was holding back', () => {
+  const leader = settledLeader({ voters: [1, 4, 5], votersOutgoing: [1, 2, 3] });
+  leader.raft.proposeConfChange(leaveJointChange);
+  for (const command of ['x', 'y', 'z']) leader.raft.propose(bytes(command));
+  leader.receive('MsgAppResp', { from: 5, index: 14 });
+  assert.equal(leader.status.commit, 11);
+  leader.receive('MsgAppResp', { from: 3, index: 12 });
+  assert.deepEqual(leader.commands, ['x', 'y']);
 });
 
 for (const [what, operation] of [

@@ -100,3 +100,14 @@ test('the logger hears of an election, and is warned when the leader loses its q
   node.tick(10);
   assert.equal(typeof warnings.at(-1), 'string');
 });
+
+test('an option that is undefined gets its default', () => {
+  const needed = { id: 1, storage: new MemoryStorage(), random: () => 0 };
+  const config = resolveConfig({
+    ...needed,
+    durableVoteRequests: undefined,
+    maxSizePerMsg: undefined,
+    logger: undefined,
+  });
+  assert.deepEqual(config, resolveConfig(needed));
+});

@@ -77,18 +77,18 @@ for (const [index, logTerm, rejectHint, hintTerm] of hints) {
   });
 }
 
-// The leader's log has the terms 1, 3, 3, 5 and 5 at the indexes 11 to 15, and it first probes after index 15.
+// The leader's log has the terms 4, 4, 4, 9 and 20 at the indexes 11 to 15, and it first probes after index 15.
 const probes: [rejectHint: number, logTerm: number, probe: number][] = [
-  [14, 5, 14],
-  [15, 4, 13],
-  [15, 2, 11],
+  [14, 9, 14],
+  [14, 8, 13],
+  [15, 3, 10],
   [12, 0, 12],
-  [15, 6, 14],
+  [15, 21, 14],
   [40, 1, 14],
 ];
 for (const [rejectHint, logTerm, probe] of probes) {
   test(`after the hint ${logTerm}/${rejectHint}, the leader probes after index ${probe}`, () => {
-    const leader = new TestNode({ log: [1, 3, 3, 5, 5] });
+    const leader = new TestNode({ log: [4, 4, 4, 9, 20] });
     leader.win();
     const sent = leader.receive('MsgAppResp', { index: 15, reject: true, rejectHint, logTerm });
     assert.deepEqual(routes(sent), ['MsgApp to 2']);

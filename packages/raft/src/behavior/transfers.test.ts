@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { assertHas, testBothModes } from './testing/expect.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 import { settledFollower, settledLeader, TestNode } from './testing/test-node.ts';
-import { addLearner, bytes, message, oneStep, remove, routes } from './testing/values.ts';
+import { addLearner, auto, bytes, explicit, message, remove, routes } from './testing/values.ts';
 
 testBothModes('a target that is up to date takes over despite the lease, without a pre-vote', (mode) => {
   const cluster = new TestCluster(mode);
@@ -76,19 +76,16 @@ for (const [what, target, sent, now, later] of secondRequests) {
   });
 }
 
-for (const [what, operation] of [
-  ['removed', remove(3)],
-  ['demoted', addLearner(3)],
-] as const) {
-  test(`a transfer is abandoned when its target is ${what}`, () => {
-    const leader = settledLeader();
-    leader.raft.proposeConfChange(oneStep(operation));
-    leader.raft.transferLeader(3);
-    assert.equal(leader.status.leadTransferee, 3);
-    leader.receive('MsgAppResp', { index: 12 });
-    assert.equal(leader.status.leadTransferee, 0);
-  });
-}
+test('a transfer lasts while its target is an outgoing voter, and proposals resume when it no longer is', () => {
+  const leader = new TestNode({ voters: [1, 2, 3, 4, 5] });
+  leader.win();
+  leader.raft.transferLeader(5);
+  leader.raft.applyConfChange(explicit(addLearner(5), remove(4)), 11);
+  assertHas(leader.raft.propose(bytes('a')), { code: 'PROPOSAL_DROPPED' });
+  leader.raft.applyConfChange(auto(), 12);
+  assert.equal(leader.status.leadTransferee, 0);
+  assert.equal(leader.raft.propose(bytes('a')), undefined);
+});
 
 test('a follower forwards a request in the name of the target', () => {
   const cluster = new TestCluster();

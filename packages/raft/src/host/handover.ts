@@ -1,6 +1,6 @@
 /**
- * Collects a node's outstanding work into a Ready, each piece once, together with the messages that its completion releases. With
- * asynchronous storage, the host delivers those. Otherwise the ones for the node itself wait here for `advance()`.
+ * Collects a node's outstanding work into a Ready, each piece once. Some messages are due only when that work is done. With asynchronous
+ * storage, they travel with the work, and the host delivers them. With synchronous storage, those for the node itself wait here for `advance()`.
  */
 import { assert } from '@fleetmq/shared';
 import type { NodeState } from '../node-state.ts';
@@ -75,7 +75,7 @@ export class Handover {
     return !isEqualHardState(this.#node.hardState, this.#reportedHard);
   }
 
-  /** A write completes the whole tail, because the completion of an earlier one is ignored if the term has changed since. */
+  /** Each completion names the end of the whole log, so it also covers any earlier write whose completion was ignored after a change of term. */
   #completionsOf({ snapshot, committedEntries: entries }: Work, held: readonly Message[]): Completions {
     const { id: to, term, log } = this.#node;
     const last = log.stableIndex < log.lastIndex ? log.last : undefined;

@@ -4,21 +4,20 @@ import type { Message } from '../values/message.ts';
 import type { HardState, ReadState, Snapshot, SoftState } from '../values/state.ts';
 
 export interface Ready {
-  /** Set only if it has changed since the last Ready. */
+  /** This and `hardState` are undefined if the host already has their current values. */
   readonly softState: SoftState | undefined;
-  /** Set only if it has changed since the last Ready. */
   readonly hardState: HardState | undefined;
   readonly readStates: readonly ReadState[];
-  /** The entries to write to storage. */
+  /**
+   * They overwrite the stored log from the first one's index. If one is a configuration change, it must not survive a crash without the
+   * commit index that goes with it.
+   */
   readonly entries: readonly Entry[];
-  /** The snapshot to write and apply. If it is set, `committedEntries` is empty. */
+  /** The leader's snapshot, which replaces the stored log and the state machine. It always needs a sync, and comes without `committedEntries`. */
   readonly snapshot: Snapshot | undefined;
-  /** The entries to apply to the state machine. */
+  /** The next commands and configuration changes for the state machine. */
   readonly committedEntries: readonly Entry[];
   readonly messages: readonly Message[];
-  /**
-   * Whether the term, vote or log changed, in which case the write must be durable before messages are sent. A change
-   * to the commit index alone needs no sync.
-   */
+  /** Whether `entries` or `hardState` has something that `messages` may promise. A new commit index is not such a thing. */
   readonly mustSync: boolean;
 }

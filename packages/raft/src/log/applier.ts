@@ -1,6 +1,6 @@
 /**
- * Hands the committed entries to the host in order, each once, and limits how many bytes it has yet to apply. The applied index
- * never passes the commit index.
+ * Hands the committed entries to the host in order, each once. The host has a budget of bytes, which a batch uses up and its
+ * completion gives back, so a slow state machine does not fill the memory. The applied index never passes the commit index.
  */
 import { assert, type LogIndex } from '@fleetmq/shared';
 import type { RaftConfig } from '../options.ts';
@@ -10,20 +10,31 @@ import type { Log } from './log.ts';
 
 type ApplierOptions = Pick<RaftConfig, 'asyncStorageWrites' | 'maxCommittedSizePerReady'>;
 
+/** The entries after one index, up to and including another. */
+interface Range {
+  readonly after: LogIndex;
+  readonly last: LogIndex;
+}
+
+/** What the host has been handed, and has not yet reported as applied. */
+interface Backlog {
+  readonly last: LogIndex;
+  readonly bytes: number;
+  /** The next entry is known not to fit, even if some of the budget is left. */
+  readonly isFull?: boolean;
+}
+
 export class Applier {
   readonly #log: Log;
   readonly #options: ApplierOptions;
   #applied: LogIndex;
-  #handedIndex: LogIndex;
-  #outstandingBytes = 0;
-  /** The last batch was cut short, so the next entry does not fit until the host has made progress. */
-  #isWaiting = false;
+  #backlog: Backlog;
 
   constructor(log: Log, applied: LogIndex, options: ApplierOptions) {
     this.#log = log;
     this.#options = options;
     this.#applied = applied;
-    this.#handedIndex = applied;
+    this.#backlog = { last: applied, bytes: 0 };
   }
 
   get applied(): LogIndex {
@@ -31,47 +42,52 @@ export class Applier {
   }
 
   get hasBatch(): boolean {
-    const isFull = this.#isWaiting || this.#outstandingBytes >= this.#options.maxCommittedSizePerReady;
-    return !isFull && this.#log.pendingSnapshot === undefined && this.#handedIndex < this.#lastToApply;
-  }
-
-  /** A host that writes in the background could otherwise apply an entry, crash, and restart with a log that lacks it. */
-  get #lastToApply(): LogIndex {
-    const { commit, stableIndex } = this.#log;
-    return this.#options.asyncStorageWrites ? lowerIndex(commit, stableIndex) : commit;
+    return this.#due() !== undefined;
   }
 
   takeBatch(): readonly Entry[] {
-    if (!this.hasBatch) return [];
-    const last = this.#lastToApply;
-    const batch = this.#read(this.#handedIndex, last, this.#options.maxCommittedSizePerReady - this.#outstandingBytes);
-    this.#handedIndex = lastIndexOf(batch);
-    this.#outstandingBytes += entriesSize(batch);
-    this.#isWaiting = this.#handedIndex < last;
+    const due = this.#due();
+    if (due === undefined) return [];
+    const batch = this.#read(due, this.#budgetBytes);
+    const last = lastIndexOf(batch);
+    this.#backlog = { last, bytes: this.#backlog.bytes + entriesSize(batch), isFull: last < due.last };
     return batch;
   }
 
   /** Notes that the host has applied these entries, or a snapshot if there are none, up to the index. */
   done(index: LogIndex, entries: readonly Entry[]): void {
     assert(index <= this.#log.commit, () => `the host has applied index ${index}, which is not committed`);
+    const { last, bytes } = this.#backlog;
+    this.#backlog = { last: higherIndex(last, index), bytes: Math.max(0, bytes - entriesSize(entries)) };
+    // A snapshot can overtake a batch.
     this.#applied = higherIndex(this.#applied, index);
-    this.#handedIndex = higherIndex(this.#handedIndex, index);
-    this.#outstandingBytes = Math.max(0, this.#outstandingBytes - entriesSize(entries));
-    this.#isWaiting = false;
   }
 
   /** Whether a configuration change is committed and not yet applied, so that the active configuration may be outdated. */
   hasUnappliedChange(): boolean {
-    const { commit } = this.#log;
-    for (let seen = this.#applied; seen < commit; ) {
-      const entries = this.#read(seen, commit, this.#options.maxCommittedSizePerReady);
+    const last = this.#log.commit;
+    for (let after = this.#applied; after < last; ) {
+      const entries = this.#read({ after, last }, this.#options.maxCommittedSizePerReady);
       if (entries.some(isConfChange)) return true;
-      seen = lastIndexOf(entries);
+      after = lastIndexOf(entries);
     }
     return false;
   }
 
-  #read(after: LogIndex, last: LogIndex, maxBytes: number): readonly Entry[] {
+  get #budgetBytes(): number {
+    return this.#backlog.isFull ? 0 : this.#options.maxCommittedSizePerReady - this.#backlog.bytes;
+  }
+
+  /** Returns the entries that the host may apply next, if there are any and it has the budget for some. */
+  #due(): Range | undefined {
+    const { commit, stableIndex, pendingSnapshot } = this.#log;
+    // A host's two queues are independent, so it could apply an unwritten entry, crash, and restart with a log that lacks it.
+    const last = this.#options.asyncStorageWrites ? lowerIndex(commit, stableIndex) : commit;
+    const after = this.#backlog.last;
+    return after < last && this.#budgetBytes > 0 && pendingSnapshot === undefined ? { after, last } : undefined;
+  }
+
+  #read({ after, last }: Range, maxBytes: number): readonly Entry[] {
     const entries = this.#log.read(shift(after, 1), last, maxBytes);
     assert(entries !== undefined, () => `the host has compacted index ${after + 1} before it was applied`);
     return entries;

@@ -8,9 +8,10 @@
  * The commit index never decreases or passes the end, and no entry at or before it is ever replaced.
  */
 import { assert, type LogIndex, type Term } from '@fleetmq/shared';
-import { type Entry, type EntryId, entriesSize, entrySize } from '../values/entry.ts';
+import type { Entry, EntryId } from '../values/entry.ts';
 import { lowerIndex, noIndex, shift } from '../values/ids.ts';
 import type { Snapshot } from '../values/state.ts';
+import { EntryRun } from './entry-run.ts';
 import type { RaftStorage } from './storage.ts';
 
 /** What the host has yet to be asked to write. */
@@ -22,29 +23,28 @@ export interface Unwritten {
 export class Log {
   readonly #storage: RaftStorage;
   #commit: LogIndex = noIndex;
-  /** The tail follows this index. */
-  #stableIndex: LogIndex;
-  #tail: Entry[] = [];
+  #tail: EntryRun;
   /** The host has been handed everything up to here. */
   #handedIndex: LogIndex;
   #pending: { readonly snapshot: Snapshot; isHanded: boolean } | undefined;
 
   constructor(storage: RaftStorage) {
     this.#storage = storage;
-    this.#stableIndex = storage.lastIndex();
-    this.#handedIndex = this.#stableIndex;
+    this.#tail = new EntryRun(storage.lastIndex());
+    this.#handedIndex = this.#tail.last;
   }
 
   get commit(): LogIndex {
     return this.#commit;
   }
 
+  /** The tail follows this index. */
   get stableIndex(): LogIndex {
-    return this.#stableIndex;
+    return this.#tail.after;
   }
 
   get lastIndex(): LogIndex {
-    return shift(this.#stableIndex, this.#tail.length);
+    return this.#tail.last;
   }
 
   get last(): EntryId {
@@ -66,7 +66,7 @@ export class Log {
 
   /** Returns undefined before the last compacted entry, and after the last entry. */
   termAt(index: LogIndex): Term | undefined {
-    if (index > this.#stableIndex) return this.#tail[this.#positionOf(index)]?.term;
+    if (index > this.stableIndex) return this.#tail.at(index)?.term;
     const snapshot = this.#pending?.snapshot;
     if (snapshot === undefined || index > snapshot.index) return this.#storage.term(index);
     return index === snapshot.index ? snapshot.term : undefined;
@@ -102,25 +102,16 @@ export class Log {
   /** Returns as many of the entries from `first` to `last` as fit, but at least one. Returns undefined if `first` is compacted. */
   read(first: LogIndex, last: LogIndex, maxBytes: number): readonly Entry[] | undefined {
     assert(first <= last && last <= this.lastIndex, 'a read of the log is within it, and is not empty');
-    if (first <= this.compactedIndex) return undefined;
-    if (first > this.#stableIndex) return this.#withTail([], first, last, maxBytes);
-    const end = shift(lowerIndex(last, this.#stableIndex), 1);
-    const stored = this.#storage.entries(first, end, maxBytes);
-    if (stored === undefined) return undefined;
-    assert(stored.length > 0, () => `the storage has no entry at index ${first}`);
-    const isComplete = stored.length === end - first;
-    return isComplete && end <= last ? this.#withTail(stored, end, last, maxBytes) : stored;
+    const stored = this.#readStored(first, lowerIndex(last, this.stableIndex), maxBytes);
+    // If the storage has stopped early, the tail lacks the next index and adds nothing.
+    return stored && this.#tail.collect(first + stored.length, last, maxBytes, stored);
   }
 
-  #withTail(stored: readonly Entry[], first: LogIndex, last: LogIndex, maxBytes: number): Entry[] {
-    const entries = [...stored];
-    let bytes = entriesSize(stored);
-    for (let position = this.#positionOf(first); position <= this.#positionOf(last); position++) {
-      const entry = this.#tail[position] as Entry;
-      bytes += entrySize(entry);
-      if (bytes > maxBytes && entries.length > 0) break;
-      entries.push(entry);
-    }
+  #readStored(first: LogIndex, last: LogIndex, maxBytes: number): readonly Entry[] | undefined {
+    if (first <= this.compactedIndex) return undefined;
+    if (first > last) return [];
+    const entries = this.#storage.entries(first, shift(last, 1), maxBytes);
+    assert(entries?.length !== 0, () => `the storage has no entry at index ${first}`);
     return entries;
   }
 
@@ -130,19 +121,15 @@ export class Log {
     if (start < 0) return;
     const kept = shift((entries[start] as Entry).index, -1);
     assert(kept >= this.#commit, () => `the committed entry at index ${kept + 1} would be replaced`);
-    assert(kept <= this.lastIndex, 'new entries leave no gap in the log');
-    this.#stableIndex = lowerIndex(this.#stableIndex, kept);
+    this.#tail.overwrite(entries.slice(start));
     this.#handedIndex = lowerIndex(this.#handedIndex, kept);
-    this.#tail.length = kept - this.#stableIndex;
-    for (const entry of entries.slice(start)) this.#tail.push(entry);
   }
 
   /** Replaces the whole log. */
   replaceWith(snapshot: Snapshot): void {
     assert(snapshot.index > this.#commit, 'a snapshot replaces a log only if it commits more');
     this.#pending = { snapshot, isHanded: false };
-    this.#tail = [];
-    this.#stableIndex = snapshot.index;
+    this.#tail = new EntryRun(snapshot.index);
     this.#handedIndex = snapshot.index;
     this.#commit = snapshot.index;
   }
@@ -164,7 +151,7 @@ export class Log {
 
   /** Returns each entry and snapshot once. */
   takeUnwritten(): Unwritten {
-    const entries = this.#tail.slice(this.#handedIndex - this.#stableIndex);
+    const entries = this.#tail.collect(this.#handedIndex + 1, this.lastIndex, Number.POSITIVE_INFINITY);
     const snapshot = this.#pending?.isHanded === false ? this.#pending.snapshot : undefined;
     this.#handedIndex = this.lastIndex;
     if (this.#pending !== undefined) this.#pending.isHanded = true;
@@ -173,18 +160,13 @@ export class Log {
 
   /** Notes that the storage has the log up to this entry. It has no effect if that entry has left the tail since. */
   entriesWritten(last: EntryId): void {
-    if (last.index <= this.#stableIndex || !this.has(last)) return;
-    this.#tail = this.#tail.slice(last.index - this.#stableIndex);
-    this.#stableIndex = last.index;
+    if (this.#tail.at(last.index)?.term !== last.term) return;
+    this.#tail.dropThrough(last.index);
     if (this.#handedIndex < last.index) this.#handedIndex = last.index;
   }
 
-  /** It has no effect if a newer snapshot has arrived since. */
+  /** Notes that the storage has the snapshot at this index. A newer one that has arrived since stays pending. */
   snapshotWritten(index: LogIndex): void {
     if (this.#pending?.snapshot.index === index) this.#pending = undefined;
-  }
-
-  #positionOf(index: LogIndex): number {
-    return index - this.#stableIndex - 1;
   }
 }

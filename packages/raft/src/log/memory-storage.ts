@@ -1,37 +1,36 @@
 /** An in-memory RaftStorage, for tests and as the in-memory part of a host's storage. */
 import { assert, DomainError, type LogIndex, type Term } from '@fleetmq/shared';
-import { type Entry, type EntryId, emptyBytes, limitEntries } from '../values/entry.ts';
+import { type Entry, emptyBytes } from '../values/entry.ts';
 import { noIndex, noTerm, shift } from '../values/ids.ts';
 import { type ConfState, emptyConfState, emptyHardState, type HardState, type Snapshot } from '../values/state.ts';
+import { EntryRun } from './entry-run.ts';
 import type { RaftStorage } from './storage.ts';
 
 export class MemoryStorage implements RaftStorage {
   #hardState: HardState = emptyHardState;
   #snapshot: Snapshot = { index: noIndex, term: noTerm, confState: emptyConfState, data: emptyBytes };
-  /** The last compacted entry, which `#entries` follow. */
-  #base: EntryId = { index: noIndex, term: noTerm };
-  #entries: Entry[] = [];
+  #run = new EntryRun(noIndex);
+  /** The term of the entry before the run. */
+  #compactedTerm: Term = noTerm;
 
   initialState(): { hardState: HardState; confState: ConfState } {
     return { hardState: this.#hardState, confState: this.#snapshot.confState };
   }
 
   entries(low: LogIndex, high: LogIndex, maxBytes: number): readonly Entry[] | undefined {
-    if (low <= this.#base.index) return undefined;
-    this.#assertStored(shift(high, -1));
-    return limitEntries(this.#entries.slice(this.#positionOf(low), this.#positionOf(high)), maxBytes);
+    return low > this.#run.after ? this.#run.collect(low, this.#withinLog(shift(high, -1)), maxBytes) : undefined;
   }
 
   term(index: LogIndex): Term | undefined {
-    return index === this.#base.index ? this.#base.term : this.#entries[this.#positionOf(index)]?.term;
+    return index === this.#run.after ? this.#compactedTerm : this.#run.at(index)?.term;
   }
 
   lastIndex(): LogIndex {
-    return shift(this.#base.index, this.#entries.length);
+    return this.#run.last;
   }
 
   firstIndex(): LogIndex {
-    return shift(this.#base.index, 1);
+    return shift(this.#run.after, 1);
   }
 
   snapshot(): Snapshot | undefined {
@@ -42,56 +41,40 @@ export class MemoryStorage implements RaftStorage {
     this.#hardState = state;
   }
 
-  /**
-   * Appends entries, replacing any from the first one's index onward and skipping those that have been compacted.
-   * Leaving a gap after the last entry is a bug in the caller.
-   */
+  /** Takes a Ready's entries. Compacted ones are skipped, and the others overwrite the log, which they must not leave a gap in. */
   append(entries: readonly Entry[]): void {
-    const kept = entries.filter(({ index }) => index > this.#base.index);
-    const [first] = kept;
-    if (first === undefined) return;
-    this.#assertStored(shift(first.index, -1));
-    this.#entries.length = this.#positionOf(first.index);
-    for (const entry of kept) this.#entries.push(entry);
+    this.#run.overwrite(entries.filter(({ index }) => index > this.#run.after));
   }
 
-  /** Replaces the log and snapshot with a snapshot from another node. Throws STALE_EPOCH if it is not newer. */
+  /** Takes a Ready's snapshot, after which the log is empty. Throws STALE_EPOCH unless it is newer than the stored one. */
   applySnapshot(snapshot: Snapshot): void {
     if (this.#snapshot.index !== noIndex) this.#requireNewer(snapshot.index);
     this.#snapshot = snapshot;
-    this.#base = { index: snapshot.index, term: snapshot.term };
-    this.#entries = [];
+    this.#run = new EntryRun(snapshot.index);
+    this.#compactedTerm = snapshot.term;
   }
 
-  /** Creates a snapshot of the state after `index`, keeping the log. Throws STALE_EPOCH if it would not be newer. */
+  /** Stores the host's own snapshot, and leaves the log alone. Throws STALE_EPOCH unless it is newer than the stored one. */
   createSnapshot(index: LogIndex, confState: ConfState, data: Uint8Array): Snapshot {
     this.#requireNewer(index);
-    this.#assertStored(index);
-    this.#snapshot = { index, term: this.term(index) ?? noTerm, confState, data };
+    this.#snapshot = { index, term: this.term(this.#withinLog(index)) ?? noTerm, confState, data };
     return this.#snapshot;
   }
 
-  /**
-   * Discards the entries up to and including `index`, which must have been applied. Throws INVALID_REQUEST if `index`
-   * has already been compacted.
-   */
+  /** Frees applied entries, so that the log then starts after `index`. Throws INVALID_REQUEST if it already does. */
   compact(index: LogIndex): void {
-    if (index <= this.#base.index) {
+    const last = this.#run.at(this.#withinLog(index));
+    if (last === undefined) {
       const text = `cannot compact up to index ${index}: the log already starts at ${this.firstIndex()}`;
       throw new DomainError('INVALID_REQUEST', text);
     }
-    this.#assertStored(index);
-    const position = this.#positionOf(index);
-    this.#base = { index, term: (this.#entries[position] as Entry).term };
-    this.#entries = this.#entries.slice(position + 1);
+    this.#run.dropThrough(index);
+    this.#compactedTerm = last.term;
   }
 
-  #positionOf(index: LogIndex): number {
-    return index - this.#base.index - 1;
-  }
-
-  #assertStored(index: LogIndex): void {
-    assert(index <= this.lastIndex(), () => `the stored log ends at index ${this.lastIndex()}, and lacks ${index}`);
+  #withinLog(index: LogIndex): LogIndex {
+    assert(index <= this.#run.last, () => `the stored log ends at index ${this.#run.last}, and lacks ${index}`);
+    return index;
   }
 
   #requireNewer(index: LogIndex): void {

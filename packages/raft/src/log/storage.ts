@@ -3,10 +3,7 @@ import type { LogIndex, Term } from '@fleetmq/shared';
 import type { Entry } from '../values/entry.ts';
 import type { ConfState, HardState, Snapshot } from '../values/state.ts';
 
-/**
- * All calls are synchronous, and must reflect a write once the host has acknowledged it. A method that cannot return a result
- * throws, and the core must not be used again.
- */
+/** Every method is synchronous, and includes the writes that the host has reported as done. An exception from one of them is fatal for the node. */
 export interface RaftStorage {
   /**
    * Returns the state at startup, which is `emptyHardState` and `emptyConfState` for a new node. The configuration must
@@ -15,19 +12,15 @@ export interface RaftStorage {
    */
   initialState(): { readonly hardState: HardState; readonly confState: ConfState };
   /**
-   * Returns the longest prefix of the entries in [low, high) that fits in `maxBytes` of encoded size, but at least one
-   * entry. Returns undefined if `low` has been compacted. The core calls this only with firstIndex <= low < high <=
-   * lastIndex + 1, unless a compaction has intervened. Neither side may modify the result.
+   * Reads from `low` to just before `high`, and cuts the result as `limitEntries` does. The range is never empty, and never reaches past the
+   * log's end. Returns undefined if compaction has removed its start. Neither side may modify the result.
    */
   entries(low: LogIndex, high: LogIndex, maxBytes: number): readonly Entry[] | undefined;
-  /**
-   * Returns the term of the entry at `index`, from firstIndex - 1 (the last compacted entry) to lastIndex. Returns
-   * undefined outside that range.
-   */
+  /** The storage knows the terms of its entries, and of the one just before them. For any other index, it returns undefined. */
   term(index: LogIndex): Term | undefined;
-  /** Returns the index of the last entry, or of the snapshot if no entry follows it, or 0 if there is neither. */
+  /** Where the log ends. Without entries, that is one before `firstIndex()`. */
   lastIndex(): LogIndex;
-  /** Returns the index just after the last compacted entry, or 1 for a new node. */
+  /** Where the log starts, which is 1 until it is first compacted. */
   firstIndex(): LogIndex;
   /**
    * Returns a snapshot for a member that needs compacted entries. Its index must be at least firstIndex - 1, and its

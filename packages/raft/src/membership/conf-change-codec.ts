@@ -24,7 +24,7 @@ const transitions: readonly ConfChangeTransition[] = [
   'ConfChangeTransitionJointExplicit',
 ];
 
-/** The one-step form and an operation of the joint form have the same two fields under different numbers. */
+/** A one-step change and an operation of a joint change both have a type and a node ID, but under different field numbers. */
 type OperationTags = Readonly<Record<keyof ConfChangeSingle, number>>;
 
 /** Encodes a change as the type and data of a log entry. The format has every number, even a 0. */
@@ -66,7 +66,7 @@ export function decodeConfChange(type: EntryType, data: Uint8Array): ConfChange 
 function readOneStep(reader: WireReader): OneStepConfChange {
   let context = emptyBytes;
   const readContext = (): void => {
-    context = reader.view().slice();
+    context = new Uint8Array(reader.view());
   };
   const operation = readOperation(reader, ConfChangeTag, { [ConfChangeTag.context]: readContext });
   return { kind: 'one-step', ...operation, context };
@@ -84,7 +84,7 @@ function readJoint(reader: WireReader): JointConfChange {
       changes.push(readOperation(new WireReader(reader.view()), ConfChangeSingleTag));
     },
     [JointConfChangeTag.context]: () => {
-      context = reader.view().slice();
+      context = new Uint8Array(reader.view());
     },
   });
   return { kind: 'joint', transition, changes, context };

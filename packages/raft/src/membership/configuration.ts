@@ -2,8 +2,8 @@
  * A configuration, as an immutable value: who is a member, what a quorum has agreed to, and what follows from a change
  * (dissertation, chapter 4).
  *
- * It stores only the outgoing voters and the standing that each node is meant to have, as a voter or a learner. A learner that is
- * still an outgoing voter is the `learnersNext` of a `ConfState`, so no node can be both at once.
+ * It stores the outgoing voters, and for each node whether it is meant to be a voter or a learner. Such a learner counts as a voter for as
+ * long as it is in the outgoing half, and a `ConfState` then lists it in `learnersNext`.
  */
 import { assert } from '@fleetmq/shared';
 import type { TrackerConfig } from '../status.ts';
@@ -30,7 +30,7 @@ export class Configuration {
     assert(this.isJoint || !autoLeave, 'only a joint configuration is left automatically');
   }
 
-  /** The state must have no `contradictionIn` it. */
+  /** The caller must first check the state with `contradictionIn`. */
   static of(state: ConfState): Configuration {
     const standings = new Map<NodeId, 'voter' | 'learner'>();
     for (const id of state.voters) standings.set(id, 'voter');
@@ -68,9 +68,11 @@ export class Configuration {
   after(change: JointConfChange): Configuration | string {
     const effect = effectOf(change);
     if (effect === 'leave')
-      return this.isJoint ? new Configuration(this.#standings, [], false) : 'there is no joint configuration to leave';
-    if (this.isJoint) return 'the joint configuration must be left first';
-    if (effect !== 'simple' && this.members.length === 0) return 'an empty configuration cannot become joint';
+      return this.isJoint
+        ? new Configuration(this.#standings, [], false)
+        : 'nothing is left to leave, because there is no outgoing half';
+    if (this.isJoint) return 'the previous change still has its outgoing voters';
+    if (effect !== 'simple' && this.members.length === 0) return 'there are no voters who could form an outgoing half';
     const standings = changed(this.#standings, change.changes);
     if (idsWith(standings, 'voter').length === 0) return 'no voter would remain';
     const outgoing = effect === 'simple' ? [] : this.voters.incoming;

@@ -30,10 +30,7 @@ export function jointCommitted({ incoming, outgoing }: JointConfig, acked: Acked
 
 const noVoters: MajorityConfig = new Set();
 
-/**
- * A vote is won once a majority has granted it, lost once that is impossible, and pending otherwise. Votes from nodes
- * outside `config` do not count.
- */
+/** Decides an election among these voters. Anyone else's vote is ignored. */
 export function majorityVote(config: MajorityConfig, votes: ReadonlyMap<NodeId, boolean>): VoteResult {
   return jointVote({ incoming: config, outgoing: noVoters }, votes);
 }

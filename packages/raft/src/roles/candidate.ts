@@ -42,9 +42,9 @@ export class Candidate {
     const { index, term: logTerm } = log.last;
     const request = { term, index, logTerm, transfer: this.#round === 'transfer' };
     for (const id of configuration.members.filter((member) => configuration.isVoter(member))) {
-      if (id === node.id) node.promise(this.#responseType, id, { term });
+      if (id === node.id) node.sendWhenDurable(this.#responseType, id, { term });
       else if (this.isPreVote) node.send('MsgPreVote', id, request);
-      else if (options.durableVoteRequests) node.promise('MsgVote', id, request);
+      else if (options.durableVoteRequests) node.sendWhenDurable('MsgVote', id, request);
       else node.send('MsgVote', id, request);
     }
   }

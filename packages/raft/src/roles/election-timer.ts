@@ -13,7 +13,7 @@ export class ElectionTimer {
     this.redraw();
   }
 
-  /** Whether less than the shortest timeout has passed, so that no other node can have timed out on the same leader. */
+  /** Whether less than the shortest timeout has passed. */
   get isFresh(): boolean {
     return this.#elapsedTicks < this.#options.electionTicks;
   }

@@ -39,7 +39,7 @@ export class Follower {
 
   #append(append: Message): void {
     const { log } = this.#node;
-    // The preceding entry may be compacted, but everything that is committed matches.
+    // Such an append may refer to a compacted entry. The leader has all committed ones, so it can continue from the commit index.
     if (append.index < log.commit) this.#acknowledge(log.commit);
     else if (log.has({ index: append.index, term: append.logTerm })) this.#accept(append);
     else this.#reject(append);
@@ -80,14 +80,14 @@ export class Follower {
   }
 
   #acknowledge(index: LogIndex): void {
-    this.#node.promise('MsgAppResp', this.leader, { index });
+    this.#node.sendWhenDurable('MsgAppResp', this.leader, { index });
   }
 
   #reject({ index, logTerm: term }: Message): void {
     const { log } = this.#node;
     const rejectHint = log.lastPossibleMatch({ index: lowerIndex(index, log.lastIndex), term });
     const logTerm = rejectHint === noIndex ? noTerm : (log.termAt(rejectHint) ?? noTerm);
-    this.#node.promise('MsgAppResp', this.leader, { index, reject: true, rejectHint, logTerm });
+    this.#node.sendWhenDurable('MsgAppResp', this.leader, { index, reject: true, rejectHint, logTerm });
   }
 }
 

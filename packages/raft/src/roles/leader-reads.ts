@@ -68,8 +68,9 @@ export class LeaderReads {
   }
 
   completeConfirmed(): void {
-    const reached = this.confirmedSequence();
-    const count = this.#unconfirmed.findLastIndex(({ sequence }) => sequence <= reached) + 1;
+    const [oldest] = this.#unconfirmed;
+    // The numbers are consecutive.
+    const count = oldest === undefined ? 0 : Math.max(0, this.confirmedSequence() - oldest.sequence + 1);
     for (const read of this.#unconfirmed.splice(0, count)) this.#complete(read, read.index);
   }
 

@@ -8,8 +8,9 @@ import { assert, DomainError, isDomainError, type LogIndex } from '@fleetmq/shar
 import type { JointConfChange } from '../membership/conf-change.ts';
 import type { NodeState } from '../node-state.ts';
 import { type Entry, emptyBytes, type Proposal } from '../values/entry.ts';
-import { type NodeId, noNode } from '../values/ids.ts';
+import { type NodeId, noNode, noTerm } from '../values/ids.ts';
 import type { Message } from '../values/message.ts';
+import { Searching } from './flows.ts';
 import { LeaderReads } from './leader-reads.ts';
 import type { MemberProgress } from './member-progress.ts';
 import { emptyProposal, ProposalGate } from './proposal-gate.ts';
@@ -19,7 +20,7 @@ import type { RequestHandler } from './requests.ts';
 /** Whether the node still leads after an event. */
 export type Tenure = 'continues' | 'ends';
 
-/** Empty data decodes as the change that leaves a joint configuration, and no size limit refuses it. */
+/** Missing fields are zero, so an entry needs no data to say "no operations", and the limit on bytes never applies to it. */
 const leaveJoint: Proposal = { type: 'EntryConfChangeV2', data: emptyBytes };
 
 export class Leader implements RequestHandler {
@@ -45,7 +46,7 @@ export class Leader implements RequestHandler {
   /** Appends an empty entry, with which the inherited entries can be committed. */
   beginTerm(): void {
     const refusal = this.#append([emptyProposal]);
-    assert(refusal === undefined, 'an empty entry is never refused');
+    assert(refusal === undefined, 'every term begins with an entry of its own');
   }
 
   get transferTarget(): NodeId {
@@ -86,7 +87,7 @@ export class Leader implements RequestHandler {
     const { id, configuration } = this.#node;
     if (!configuration.isMember(id))
       return new DomainError('PROPOSAL_DROPPED', 'the leader has been removed, and accepts no more proposals');
-    // The target could otherwise never catch up.
+    // A transfer needs a log that stops growing.
     if (this.#transfer !== undefined)
       return new DomainError('PROPOSAL_DROPPED', `the leadership is being transferred to node ${this.transferTarget}`);
     return this.#append(proposals);
@@ -106,7 +107,7 @@ export class Leader implements RequestHandler {
     logger.info('transferring the leadership', { targetId: target });
     const member = this.replicator.progressOf(target) as MemberProgress;
     if (this.hasWholeLog(member)) this.#node.send('MsgTimeoutNow', target);
-    else this.replicator.offer(member, 'even-if-empty');
+    else this.replicator.contact([member]);
   }
 
   hasWholeLog({ match }: MemberProgress): boolean {
@@ -119,7 +120,7 @@ export class Leader implements RequestHandler {
     if (member === undefined) return;
     member.isActive = true;
     if (response.type === 'MsgHeartbeatResp') this.#heartbeatAnswered(member, response.readSequence);
-    else if (response.reject) this.replicator.backUp(member, response);
+    else if (response.reject) this.#rejected(member, response);
     else if (member.acknowledged(response.index, this.#node.log.compactedIndex)) this.#progressed(member);
   }
 
@@ -129,7 +130,7 @@ export class Leader implements RequestHandler {
     this.replicator.reconfigure(change);
     if (!isVoter) return options.stepDownOnRemoval ? 'ends' : 'continues';
     // A smaller quorum may already have agreed, and a new member needs its first probe.
-    if (!this.#commit()) this.replicator.offerToAll('only-entries');
+    if (!this.#commit()) for (const member of this.replicator.others) this.replicator.supply(member, 1);
     this.#reads.completeConfirmed();
     if (!configuration.isVoter(this.transferTarget)) this.#abandonTransfer('its target is no longer a voter');
     return 'continues';
@@ -138,7 +139,7 @@ export class Leader implements RequestHandler {
   /** Call this when the host has applied these entries, or a snapshot. */
   applied(entries: readonly Entry[]): void {
     this.#gate.applied(entries);
-    // If the proposal is refused, this leader or the next tries again when it next applies something.
+    // A refusal needs no handling, because the configuration still asks to be left at the next call.
     if (this.#node.configuration.autoLeave && !this.#gate.isChangeInFlight) this.propose([leaveJoint]);
   }
 
@@ -157,8 +158,8 @@ export class Leader implements RequestHandler {
     if (isDomainError(entries)) return entries;
     log.merge(entries);
     // The followers write in parallel with the leader (dissertation, section 10.2.1).
-    this.#node.promise('MsgAppResp', id, { index: log.lastIndex });
-    this.replicator.offerToAll('even-if-empty');
+    this.#node.sendWhenDurable('MsgAppResp', id, { index: log.lastIndex });
+    this.replicator.contact();
     return undefined;
   }
 
@@ -167,7 +168,7 @@ export class Leader implements RequestHandler {
     const index = this.quorumIndex();
     if (!this.isOfOwnTerm(index) || !this.#node.log.raiseCommit(index)) return false;
     this.#reads.startEarlyReads();
-    this.replicator.offerToAll('even-if-empty');
+    this.replicator.contact();
     return true;
   }
 
@@ -175,15 +176,24 @@ export class Leader implements RequestHandler {
     const { id, log } = this.#node;
     const isAnnounced = this.#commit();
     if (member.id === id) return;
-    if (!isAnnounced && member.wouldLearnFrom(log.commit)) this.replicator.offer(member, 'even-if-empty');
-    this.replicator.fillWindow(member);
+    const usableCommit = Math.min(log.commit, member.flow.position);
+    if (!isAnnounced && member.announcedCommit < usableCommit) this.replicator.contact([member]);
+    this.replicator.supply(member);
     if (member.id === this.transferTarget && this.hasWholeLog(member)) this.#node.send('MsgTimeoutNow', member.id);
+  }
+
+  /** The leader's own terms narrow the hint further, so a diverging tail costs about one round trip for each term in it. */
+  #rejected(member: MemberProgress, { index, rejectHint, logTerm }: Message): void {
+    const hint = { index: rejectHint, term: logTerm };
+    const possibleMatch = logTerm === noTerm ? rejectHint : this.#node.log.lastPossibleMatch(hint);
+    if (member.rejected(index, possibleMatch)) this.replicator.contact([member]);
   }
 
   #heartbeatAnswered(member: MemberProgress, readSequence: number): void {
     member.heartbeatAnswered();
-    // Only the response to an append ends probing, even if the member has everything.
-    if (member.isProbed || member.match < this.#node.log.lastIndex) this.replicator.offer(member, 'even-if-empty');
+    // Only the response to an append ends a search, even if the member has everything.
+    const needsAppend = member.flow instanceof Searching || member.match < this.#node.log.lastIndex;
+    if (needsAppend) this.replicator.contact([member]);
     this.#reads.confirm(member.id, readSequence);
   }
 

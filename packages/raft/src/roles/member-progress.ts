@@ -1,15 +1,11 @@
-/**
- * What a leader knows about one member's log, and how much it may send to it. `match` never decreases, and `next` is always past it.
- *
- * While the leader *probes*, `next` is a guess, and one append at a time tests it. Once the logs match, it *replicates*, with a window
- * of appends in flight (dissertation, section 10.2.2). It sends nothing while a *snapshot* is in flight.
- */
+/** What a leader has learned about one member in this term, and which of the flows supplies it. `match` never decreases. */
 import { assert, type LogIndex } from '@fleetmq/shared';
 import type { RaftConfig } from '../options.ts';
-import type { Progress, ProgressState } from '../status.ts';
-import { type Entry, lastIndexOf, payloadSize } from '../values/entry.ts';
+import type { Progress } from '../status.ts';
 import { higherIndex, lowerIndex, type NodeId, noIndex, shift } from '../values/ids.ts';
+import { type Flow, Installing, Searching, Streaming } from './flows.ts';
 import { Inflights } from './inflights.ts';
+import type { Update } from './updates.ts';
 
 type WindowLimits = Pick<RaftConfig, 'maxInflightMsgs' | 'maxInflightBytes'>;
 
@@ -19,136 +15,100 @@ export class MemberProgress {
   isActive = false;
   /** The commit index in the last message to the member. */
   announcedCommit: LogIndex = noIndex;
-  readonly #window: Inflights;
-  #state: ProgressState = 'StateProbe';
+  readonly #limits: WindowLimits;
   #match: LogIndex = noIndex;
-  #next: LogIndex;
-  /** Appends wait for a response. */
-  #isWaiting = false;
-  #snapshotIndex: LogIndex = noIndex;
+  #flow: Flow;
 
-  constructor(id: NodeId, next: LogIndex, limits: WindowLimits) {
+  /** The first append follows the entry at `guess`. */
+  constructor(id: NodeId, guess: LogIndex, limits: WindowLimits) {
     this.id = id;
-    this.#next = next;
-    this.#window = new Inflights(limits.maxInflightMsgs, limits.maxInflightBytes);
+    this.#limits = limits;
+    this.#flow = new Searching(guess);
   }
 
   get match(): LogIndex {
     return this.#match;
   }
 
-  get next(): LogIndex {
-    return this.#next;
+  get flow(): Flow {
+    return this.#flow;
   }
 
-  get isProbed(): boolean {
-    return this.#state === 'StateProbe';
+  /** The flow, if it allows a message now. */
+  get openFlow(): Searching | Streaming | undefined {
+    return this.#flow instanceof Installing || this.#flow.isWaiting ? undefined : this.#flow;
   }
 
-  get isPaused(): boolean {
-    return this.#isWaiting || this.#state === 'StateSnapshot';
+  sent(update: Update): void {
+    const flow = this.openFlow;
+    assert(flow !== undefined, 'a member gets no update while its flow waits');
+    if ('entries' in update) flow.sent(update.entries);
+    else this.#flow = new Installing(update.snapshot.index);
+    this.announcedCommit = 'entries' in update ? update.commit : update.snapshot.index;
   }
 
-  get isWindowFull(): boolean {
-    return this.#window.isFull;
-  }
-
-  /** Whether an append would let the member commit more of what it has been sent. */
-  wouldLearnFrom(commit: LogIndex): boolean {
-    return this.announcedCommit < Math.min(commit, this.#next - 1);
-  }
-
-  appendSent(entries: readonly Entry[], commit: LogIndex): void {
-    assert(!this.isPaused, 'a paused member gets no append');
-    this.announcedCommit = commit;
-    if (this.isProbed) {
-      this.#isWaiting = entries.length > 0;
-      return;
-    }
-    if (entries.length > 0) {
-      this.#window.add(lastIndexOf(entries), payloadSize(entries));
-      this.#next = shift(lastIndexOf(entries), 1);
-    }
-    this.#isWaiting = this.#window.isFull;
-  }
-
-  snapshotSent(index: LogIndex): void {
-    this.#enter('StateSnapshot', index);
-    this.#snapshotIndex = index;
-    this.announcedCommit = index;
-  }
-
-  /** The member then gets no append until it has responded, because it may still be installing the snapshot. */
-  snapshotEnded(isDelivered: boolean): void {
-    if (this.#state !== 'StateSnapshot') return;
-    this.#probeAfter(isDelivered ? higherIndex(this.#match, this.#snapshotIndex) : this.#match);
-    this.#isWaiting = true;
-  }
-
-  /** The appends in flight are probably lost. */
-  unreachable(): void {
-    if (this.#state === 'StateReplicate') this.#probeAfter(this.#match);
-  }
-
-  /** Each heartbeat response allows one more append, in case the last one or its response was lost. */
-  heartbeatAnswered(): void {
-    this.#isWaiting = false;
-  }
-
-  /** Returns false if the acknowledgment says nothing new. */
+  /** Returns false if the acknowledgment says nothing new. One of `match` itself is new if it ends a search. */
   acknowledged(index: LogIndex, compactedIndex: LogIndex): boolean {
-    const endsProbe = this.isProbed && index === this.#match;
-    if (index <= this.#match && !endsProbe) return false;
+    const lowestNews = this.#flow instanceof Searching ? this.#match : this.#match + 1;
+    if (index < lowestNews) return false;
+    const stream = (): Streaming => new Streaming(index, this.#newWindow());
     this.#match = index;
-    this.#next = higherIndex(this.#next, shift(index, 1));
-    this.#isWaiting = false;
-    if (this.#state === 'StateReplicate') this.#window.freeUpTo(index);
-    // The host may have sent an older snapshot than the core's, which is enough if the log continues from there.
-    else if (this.isProbed || index >= compactedIndex) this.#enter('StateReplicate', index);
+    this.#flow = this.#flow.acknowledged({ match: index, canContinue: index >= compactedIndex, stream });
     return true;
   }
 
   /** Takes the `index` of the rejected append, and where the logs may still match. Returns false if the rejection is stale. */
   rejected(index: LogIndex, possibleMatch: LogIndex): boolean {
-    if (this.#state === 'StateReplicate') {
-      if (index <= this.#match) return false;
-      this.#probeAfter(this.#match);
-      return true;
-    }
-    if (index !== this.#next - 1) return false;
+    const flow = this.#flow;
+    const isCurrent = flow instanceof Streaming ? index > this.#match : index === flow.position;
+    if (!isCurrent) return false;
     const guess = higherIndex(this.#match, lowerIndex(possibleMatch, shift(index, -1)));
-    this.#next = shift(guess, 1);
-    this.#isWaiting = false;
-    this.announcedCommit = lowerIndex(this.announcedCommit, guess);
+    this.#fallBack(flow instanceof Streaming ? new Searching(this.#match) : flow.retryFrom(guess));
     return true;
   }
 
+  /** A stream cannot continue after a gap. */
+  unreachable(): void {
+    if (this.#flow instanceof Streaming) this.#fallBack(new Searching(this.#match));
+  }
+
+  /** The search begins when the member responds, because it may still be installing the snapshot. */
+  snapshotEnded(isDelivered: boolean): void {
+    if (!(this.#flow instanceof Installing)) return;
+    const search = new Searching(higherIndex(this.#match, isDelivered ? this.#flow.snapshotIndex : noIndex));
+    search.isWaiting = true;
+    this.#fallBack(search);
+  }
+
+  /** Waiting for an append's response would never end if that was lost, so any heartbeat response ends the wait too. */
+  heartbeatAnswered(): void {
+    if (!(this.#flow instanceof Installing)) this.#flow.isWaiting = false;
+  }
+
   report(isLearner: boolean): Progress {
+    const flow = this.#flow;
+    const isPaused = this.openFlow === undefined;
     return copyOf({
       match: this.#match,
-      next: this.#next,
-      state: this.#state,
-      pendingSnapshot: this.#snapshotIndex,
+      next: shift(flow.position, 1),
+      state: flow.name,
+      pendingSnapshot: flow instanceof Installing ? flow.snapshotIndex : noIndex,
       recentActive: this.isActive,
-      appendsPaused: this.#isWaiting,
+      appendsPaused: isPaused && !(flow instanceof Installing),
       isLearner,
-      isPaused: this.isPaused,
-      inflights: this.#window,
+      isPaused,
+      inflights: flow instanceof Streaming ? flow.window : this.#newWindow(),
     });
   }
 
-  #probeAfter(index: LogIndex): void {
-    this.#enter('StateProbe', index);
-    this.announcedCommit = lowerIndex(this.announcedCommit, index);
+  /** The messages past the new position may be lost, with the commit index that they announced. */
+  #fallBack(flow: Flow): void {
+    this.#flow = flow;
+    this.announcedCommit = lowerIndex(this.announcedCommit, flow.position);
   }
 
-  /** The next append follows the entry at `previous`. */
-  #enter(state: ProgressState, previous: LogIndex): void {
-    this.#state = state;
-    this.#next = shift(previous, 1);
-    this.#isWaiting = false;
-    this.#snapshotIndex = noIndex;
-    this.#window.reset();
+  #newWindow(): Inflights {
+    return new Inflights(this.#limits.maxInflightMsgs, this.#limits.maxInflightBytes);
   }
 }
 

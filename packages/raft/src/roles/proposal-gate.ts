@@ -65,7 +65,7 @@ export class ProposalGate {
     return typeof after === 'string' ? after : undefined;
   }
 
-  /** An oversized proposal fits when nothing else waits, and one without a payload always fits. */
+  /** The limit must never block progress, so it spares the first proposal whatever its size, and the leader's own empty entries. */
   #hasRoomFor(bytes: number): boolean {
     const exceedsLimit = this.#unappliedBytes + bytes > this.#node.options.maxUncommittedEntriesSize;
     return !exceedsLimit || this.#unappliedBytes === 0 || bytes === 0;

@@ -13,14 +13,14 @@ export class Voter {
     this.#node = node;
   }
 
-  /** Takes a request of the current term, or a pre-vote of a later one. `leader` is the current term's, if it is known. */
+  /** Takes a request of the current term, or a pre-vote of any. `leader` is the current term's, if it is known. */
   respond(request: Message, leader: NodeId): void {
     const node = this.#node;
     const { type, from, term, index, logTerm } = request;
     const isUndecided = node.vote === noNode && leader === noNode;
-    const isFree = term > node.term || isUndecided || node.vote === from;
+    const isFree = term === node.term || term === noTerm ? isUndecided || node.vote === from : term > node.term;
     if (!isFree || node.log.isAheadOf({ index, term: logTerm })) {
-      this.reject(request);
+      this.#reject(request);
       return;
     }
     if (type === 'MsgVote') {
@@ -28,20 +28,20 @@ export class Voter {
       node.timer.restart();
       node.logger.info('voted for a candidate', { term, candidateId: from });
     }
-    node.promise(responseTypeOf(request), from, { term });
+    node.sendWhenDurable(responseTypeOf(request), from, { term });
   }
 
   /**
-   * A node that is not a voter adds what it knows to be committed. It may be a leader that has removed itself, and stepped down
-   * before the others learned of that. They would then still need its vote, which its longer log denies them.
+   * A node that is not a voter adds its last committed entry. If it was the leader and has removed itself, the others may not know that
+   * the removal is committed. They would then still need its vote, which it denies them because its log is longer.
    */
-  reject(request: Message): void {
+  #reject(request: Message): void {
     const node = this.#node;
     // Term 0 in a response would bypass the receiver's checks.
     if (node.term === noTerm) return;
     const index = node.log.commit;
     const committedEntry = node.isVoter ? undefined : { index, term: node.log.termAt(index) ?? noTerm };
-    node.promise(responseTypeOf(request), request.from, { reject: true, committedEntry });
+    node.sendWhenDurable(responseTypeOf(request), request.from, { reject: true, committedEntry });
   }
 }
 

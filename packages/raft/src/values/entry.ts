@@ -55,7 +55,7 @@ export function payloadSize(entries: readonly Proposal[] | readonly Entry[]): nu
   return entries.reduce((total, { data }) => total + data.length, 0);
 }
 
-/** Returns the longest prefix whose encoded size is at most `maxBytes`. The first entry is always included. */
+/** Cuts a list where its encoded size would pass `maxBytes`. It never cuts before the second entry, so a large entry cannot block the log. */
 export function limitEntries(entries: readonly Entry[], maxBytes: number): readonly Entry[] {
   let total = 0;
   const firstExcluded = entries.findIndex((entry, position) => {

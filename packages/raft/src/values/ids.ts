@@ -9,9 +9,9 @@ export const noNode: NodeId = 0;
 export const noTerm: Term = 0 as Term;
 export const noIndex: LogIndex = 0 as LogIndex;
 
-/** The target of MsgStorageAppend, which is the host's queue of log writes. No node may have this ID. */
+/** With asynchronous storage, the core addresses the host's write queue by this reserved ID. */
 export const appendThread: NodeId = Number.MAX_SAFE_INTEGER;
-/** The target of MsgStorageApply, which is the host's queue of commands to apply. No node may have this ID. */
+/** Likewise for the host's queue of entries to apply. */
 export const applyThread: NodeId = Number.MAX_SAFE_INTEGER - 1;
 
 /** Whether the ID is that of one of the host's two queues. */

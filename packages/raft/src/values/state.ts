@@ -50,7 +50,7 @@ export const emptyConfState: ConfState = {
   autoLeave: false,
 };
 
-/** Whether `id` is a learner or a voter in either half. The outgoing half includes everyone in `learnersNext`. */
+/** Whether `id` is a learner or a voter in either half. */
 export function isMember({ voters, votersOutgoing, learners }: ConfState, id: NodeId): boolean {
   return [voters, votersOutgoing, learners].some((ids) => ids.includes(id));
 }
