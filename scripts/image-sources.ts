@@ -21,8 +21,8 @@ for (const path of globSync(['*/package.json', '{packages,services,apps}/*/packa
     writeFileSync(join(target, path), withExtension(JSON.stringify(manifest, undefined, 2), 'js'));
   } else rmSync(to, { recursive: true });
 }
-for (const file of globSync(contractFiles, { cwd: source })) cpSync(join(source, file), join(target, file));
-for (const file of ['LICENSE', 'NOTICE']) cpSync(join(source, file), join(target, file));
+for (const file of globSync(['LICENSE', ...contractFiles], { cwd: source }))
+  cpSync(join(source, file), join(target, file));
 
 function compile(from: string, to: string): void {
   const code = withExtension(readFileSync(from, 'utf8'), 'js');

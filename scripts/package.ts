@@ -36,8 +36,9 @@ function writeSelfContained(): void {
   for (const { manifest } of shippedPackages)
     cpSync(join(modules, manifest.name), join(cli, 'node_modules', manifest.name), { recursive: true });
   completeCli(cli);
-  const patterns = ['{LICENSE,NOTICE,README.md}', 'scripts/fleetmq.mjs', 'deploy/systemd/*', ...contractFiles];
-  const files = globSync(patterns, { cwd: root });
+  const files = globSync(['{LICENSE,README.md}', 'scripts/fleetmq.mjs', 'deploy/systemd/*', ...contractFiles], {
+    cwd: root,
+  });
   for (const file of files) cpSync(join(root, file), join(selfContained, file));
   writeFileSync(join(selfContained, 'package.json'), `${JSON.stringify(selfContainedManifest(), null, 2)}\n`);
 }

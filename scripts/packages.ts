@@ -125,8 +125,6 @@ async function writePackage(entry: WorkspacePackage, target: string, client: Cli
   for (const file of assetFiles(directory, manifest)) cpSync(join(directory, file), join(target, file));
   const contract = manifest.name === '@fleetmq/gen' ? globSync(contractFiles, { cwd: root }) : [];
   for (const file of ['LICENSE', ...contract]) cpSync(join(root, file), join(target, file));
-  // Only this package has the code that the NOTICE credits.
-  if (manifest.name === '@fleetmq/raft') cpSync(join(root, 'NOTICE'), join(target, 'NOTICE'));
   const published = publishedManifest(entry, needs, isDual);
   write('package.json', `${JSON.stringify(published, null, 2)}\n`);
   const readme = join(directory, 'README.md');

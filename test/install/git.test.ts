@@ -17,7 +17,6 @@ test('an install into a project runs server, dev, produce and consume', async ()
   await local.run(`npm install ${url}`);
   await assertCommandWorks(local, 'node_modules/.bin/fleetmq');
   assert.ok(existsSync(join(local.directory, 'node_modules/fleetmq/proto/client/producer.proto')));
-  assert.ok(existsSync(join(local.directory, 'node_modules/fleetmq/NOTICE')));
   assert.deepEqual(
     readdirSync(join(local.directory, 'node_modules/.bin')),
     ['fleetmq'],
