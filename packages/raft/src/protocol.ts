@@ -149,10 +149,7 @@ export class Protocol {
     if (type === 'MsgCheckQuorum') this.#afterLeading(this.leader?.checkQuorum());
   }
 
-  /**
-   * A write of an earlier term says nothing about the entries, because later leaders may have replaced and restored them, and the
-   * storage would then still be about to lose them. Its snapshot does count, because nobody replaces what is committed.
-   */
+  /** See "Completed writes" in docs/internals/raft.md. */
   #written({ term, index, logTerm, snapshot }: Message): void {
     const { log } = this.#node;
     if (term === noTerm || term === this.#node.term) log.entriesWritten({ index, term: logTerm });

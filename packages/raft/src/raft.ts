@@ -84,9 +84,8 @@ export class Raft {
   }
 
   /**
-   * Requests an index at which a linearizable read may be served. The result arrives as a ReadState with the same
-   * `context`. It may never arrive if the leader or the term changes, in which case the caller must retry. Returns
-   * NOT_AVAILABLE if no leader is known, or LIMIT_EXCEEDED if too many reads are pending.
+   * Begins a linearizable read, which the host matches by its `context` with one of a later Ready's `readStates`. Give each read a
+   * timeout, because only two failures are reported: NOT_AVAILABLE without a leader, and LIMIT_EXCEEDED at `maxPendingReads`.
    */
   readIndex(context: Uint8Array): DomainError | undefined {
     return this.#protocol.role.requests.read(context, this.id);

@@ -27,7 +27,7 @@ export interface TrackerConfig {
   /** Whether a leader proposes the end of the joint configuration without its host. */
   readonly autoLeave: boolean;
   readonly learners: ReadonlySet<NodeId>;
-  /** Voters of the outgoing half that become learners when the joint configuration is left. */
+  /** Demoted nodes, which still vote in the outgoing half. */
   readonly learnersNext: ReadonlySet<NodeId>;
 }
 

@@ -96,7 +96,7 @@ test('the encoded size grows with the term, the index and the data, and the payl
   assert.equal(payloadSize(entries), 129);
 });
 
-test('a limit keeps the longest prefix that fits, but at least one entry', () => {
+test('a limit cuts a list of entries, but never to nothing', () => {
   const entries = [entry(1, 1), entry(1, 2, 'large'), entry(1, 3)];
   assert.deepEqual(
     [0, 18, 19, 25].map((limit) => indexes(limitEntries(entries, limit))),

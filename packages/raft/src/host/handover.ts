@@ -60,7 +60,7 @@ export class Handover {
   }
 
   advance(): void {
-    assert(!this.#node.options.asyncStorageWrites, 'with asynchronous storage, responses replace advance()');
+    assert(!this.#node.options.asyncStorageWrites, 'only a synchronous host has anything to advance');
     const messages = this.#untilAdvance;
     this.#untilAdvance = [];
     for (const message of messages) this.#protocol.receive(message);

@@ -20,7 +20,7 @@ interface Range {
 interface Backlog {
   readonly last: LogIndex;
   readonly bytes: number;
-  /** The next entry is known not to fit, even if some of the budget is left. */
+  /** The last batch was cut, so the budget counts as used up. */
   readonly isFull?: boolean;
 }
 

@@ -1,7 +1,4 @@
-/**
- * The arithmetic of majorities. A joint configuration decides only what both of its halves decide, and an empty half agrees with
- * everything, so the same functions serve a configuration that is not joint.
- */
+/** The arithmetic of majorities (dissertation, section 4.3). Every decision reduces to the highest number that a quorum has reached. */
 import { type NodeId, sortedIds } from '../values/ids.ts';
 
 export type MajorityConfig = ReadonlySet<NodeId>;

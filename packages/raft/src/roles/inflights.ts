@@ -40,7 +40,7 @@ export class Inflights {
     this.#bytes += bytes;
   }
 
-  /** Frees all messages whose last entry is at or below `index`. */
+  /** Takes an acknowledged index. */
   freeUpTo(index: number): void {
     while (this.#head < this.#queue.length) {
       const oldest = this.#queue[this.#head] as Inflight;

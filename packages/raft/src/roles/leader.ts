@@ -20,7 +20,7 @@ import type { RequestHandler } from './requests.ts';
 /** Whether the node still leads after an event. */
 export type Tenure = 'continues' | 'ends';
 
-/** Missing fields are zero, so an entry needs no data to say "no operations", and the limit on bytes never applies to it. */
+/** It decodes as `leaveJointChange`. */
 const leaveJoint: Proposal = { type: 'EntryConfChangeV2', data: emptyBytes };
 
 export class Leader implements RequestHandler {

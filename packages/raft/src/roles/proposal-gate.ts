@@ -51,7 +51,7 @@ export class ProposalGate {
     return entries;
   }
 
-  /** Entries of earlier terms were never counted, so the count can be too low, but not too high. */
+  /** The entries may include inherited ones, which `admit` has not seen. */
   applied(entries: readonly Entry[]): void {
     this.#unappliedBytes = Math.max(0, this.#unappliedBytes - payloadSize(entries));
   }
@@ -65,7 +65,7 @@ export class ProposalGate {
     return typeof after === 'string' ? after : undefined;
   }
 
-  /** The limit must never block progress, so it spares the first proposal whatever its size, and the leader's own empty entries. */
+  /** Refusing helps only if waiting would change the result, and the proposal would add to the load. */
   #hasRoomFor(bytes: number): boolean {
     const exceedsLimit = this.#unappliedBytes + bytes > this.#node.options.maxUncommittedEntriesSize;
     return !exceedsLimit || this.#unappliedBytes === 0 || bytes === 0;

@@ -1,4 +1,4 @@
-/** Works out what a member needs next from its leader. It sends nothing, and changes nothing. */
+/** Works out what a member needs next from its leader. It sends nothing, and leaves the node's state as it is. */
 import { assert, type LogIndex } from '@fleetmq/shared';
 import type { NodeState } from '../node-state.ts';
 import { type NodeId, noIndex, shift } from '../values/ids.ts';

@@ -1,7 +1,4 @@
-/**
- * How a node responds to vote and pre-vote requests, in any role (dissertation, sections 3.4 and 3.6). Membership plays no part,
- * because either side may have been promoted without the other knowing it.
- */
+/** How a node responds to vote and pre-vote requests, in any role (dissertation, sections 3.4, 3.6 and 4.1). */
 import type { NodeState } from '../node-state.ts';
 import { type NodeId, noNode, noTerm } from '../values/ids.ts';
 import type { Message, MessageType } from '../values/message.ts';
