@@ -126,10 +126,10 @@ test('a sealed segment that is deleted, and an active one that is emptied, are r
   const broker = { 'journal.write-bytes': 0, 'broker.scrub-bytes-per-second': 0 };
   await using fleet = await startFleet({ controllers: 1, brokers: 1, storage: { folder }, settings: { broker } });
   const { client } = fleet;
-  await client.admin.createTopic(topic, { partitions: 1, config: { 'segment.bytes': '65536' } });
+  await client.admin.createTopic(topic, { partitions: 1, config: { 'segment.bytes': '65536', 'retention.ms': '-1' } });
   const producer = client.producer({ compression: 'none' });
   for (let n = 0; n < 5; n++) await producer.send(topic, String(n).padEnd(40_000));
-  // The restart closes the sealed segments, which could otherwise be restored. Scrubbing would open them again.
+  // The restart closes the sealed segments, which could otherwise be restored. Scrubbing or retention would open them again.
   await fleet.broker(1).stop();
   await fleet.broker(1).start();
   await client.admin.listOffsets(topic, 'latest');
