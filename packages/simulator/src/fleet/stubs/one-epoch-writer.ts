@@ -39,10 +39,10 @@ export class OneEpochWriter {
     this.#options = options;
   }
 
-  /** Resolves when the faults have ended. */
+  /** Resolves when the faults have ended, and no failed round has left its transaction open. */
   async run(): Promise<void> {
     let mustInit = true;
-    while (!this.#world.isHealed) {
+    while (mustInit || !this.#world.isHealed) {
       try {
         if (mustInit) await this.#init();
         mustInit = false;
