@@ -2,8 +2,8 @@
 export type RaftLogFields = Readonly<Record<string, number | string | boolean | readonly number[]>>;
 
 /**
- * The core's logging port. It uses info for elections, transfers, snapshots and configurations, warn for what an operator should
- * investigate, and error for misuse. A line is a fixed sentence, and its values are in `fields`.
+ * The core's logging port. It uses debug for the steps of the protocol, info for their rare outcomes, such as a new leader, warn for what an
+ * operator should investigate, and error for misuse. A line is a fixed sentence, and its values are in `fields`.
  */
 export interface RaftLogger {
   debug(line: string, fields?: RaftLogFields): void;

@@ -73,7 +73,7 @@ export class Protocol {
   applyChange(change: JointConfChange, index: LogIndex): void {
     const { membership, logger } = this.#node;
     membership.apply(change, index);
-    logger.info('applied a configuration change', { index, ...membership.active.toConfState() });
+    logger.debug('applied a configuration change', { index, ...membership.active.toConfState() });
     this.#afterLeading(this.leader?.reconfigure(change));
   }
 
@@ -185,7 +185,11 @@ export class Protocol {
 
   #follow(newTerm?: Term): Follower {
     const node = this.#node;
-    if (this.#role instanceof Leader) node.logger.info('no longer the leader', { term: node.term });
+    if (this.#role instanceof Leader) {
+      const reason =
+        newTerm === undefined ? 'it has lost its quorum or its vote' : 'another node has started a newer term';
+      node.logger.info('no longer the leader', { term: node.term, reason });
+    }
     if (newTerm !== undefined) node.enterTerm(newTerm);
     node.timer.redraw();
     const follower = new Follower(node);
@@ -200,7 +204,7 @@ export class Protocol {
       node.voteFor(node.id);
       node.timer.redraw();
     }
-    node.logger.info('requesting votes', { round, term: node.term });
+    node.logger.debug('requesting votes', { round, term: node.term });
     const candidate = new Candidate(node, round);
     this.#role = candidate;
     candidate.requestVotes();

@@ -95,7 +95,7 @@ test('the logger hears of an election, and is warned when the leader loses its q
   };
   const node = new TestNode({ logger });
   node.win();
-  assert.equal(typeof info.at(-1), 'string');
+  assert.deepEqual(info, ['won the election']);
   assert.deepEqual(warnings, []);
   node.tick(10);
   assert.equal(typeof warnings.at(-1), 'string');

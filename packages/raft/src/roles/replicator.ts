@@ -84,7 +84,7 @@ export class Replicator {
     member.sent(update);
     if (!('snapshot' in update)) return;
     const fields = { memberId: member.id, index: update.snapshot.index };
-    this.#node.logger.info('a member needs compacted entries, and gets a snapshot', fields);
+    this.#node.logger.debug('a member needs compacted entries, and gets a snapshot', fields);
   }
 
   #newProgress(id: NodeId, guess: LogIndex): MemberProgress {

@@ -23,7 +23,7 @@ export class Voter {
     if (type === 'MsgVote') {
       node.voteFor(from);
       node.timer.restart();
-      node.logger.info('voted for a candidate', { term, candidateId: from });
+      node.logger.debug('voted for a candidate', { term, candidateId: from });
     }
     node.sendWhenDurable(responseTypeOf(request), from, { term });
   }

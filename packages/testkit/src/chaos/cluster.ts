@@ -195,6 +195,6 @@ function controllerFlags({ electionTimeoutMs }: ClusterOptions, seat: Seat, know
     `--raft.heartbeat-ms=${electionTimeoutMs / 10}`,
     `--raft.snapshot-entries=${snapshotEntries}`,
     `--limits.disk-reserve-bytes=${reserveMiB * 1024 * 1024}`,
-    '--log.level=debug', // The Raft core logs each election at this level.
+    '--log.level=debug', // This level has the steps of each election.
   ];
 }

@@ -324,11 +324,10 @@ function addressOf(addresses: AddressBook, id: number): PeerAddress {
   return address;
 }
 
-/** Only the core's warnings and errors matter to operators, so its info lines are logged at debug level. */
 function raftLogger(logger: Logger): RaftLogger {
   return {
-    debug: () => undefined,
-    info: (line, fields = {}) => logger.debug(fields, line),
+    debug: (line, fields = {}) => logger.debug(fields, line),
+    info: (line, fields = {}) => logger.info(fields, line),
     warn: (line, fields = {}) => logger.warn(fields, line),
     error: (line, fields = {}) => logger.error(fields, line),
   };
