@@ -41,10 +41,13 @@ class Member:
         self.consumer = Consumer({**common, "group.id": topic, "auto.offset.reset": "earliest", "check.crcs": True,
                                   "fetch.wait.max.ms": 100, **heartbeat, **settings})
         self.numbers, self.revoked = [], []
+        self.may_lose_topic = False
         self.consumer.subscribe([topic], on_revoke=lambda _, lost: self.revoked.extend(p.partition for p in lost))
 
     def poll(self, limit=10_000):
         for message in self.consumer.consume(limit, 0.05):
+            if self.may_lose_topic and message.error() and message.error().code() == KafkaError.UNKNOWN_TOPIC_OR_PART:
+                continue
             assert message.error() is None, message.error()
             self.numbers.append(int(message.value()))
         return self
@@ -99,6 +102,8 @@ def consumer_protocol():
     wait_for_shares([member], PARTITIONS)
     create_topic("new-b")
     wait_for_shares([member], 2 * PARTITIONS)
+    # The consumer may still be looking up where to start in this topic.
+    member.may_lose_topic = True
     admin.delete_topics(["new-a"])["new-a"].result(60)
     wait_for_shares([member], PARTITIONS)
     member.consumer.close()
