@@ -48,8 +48,9 @@ export class ErasureTrial extends Trial {
     await this.until('the queue to read ahead', () => this.describe());
     texts.push(await this.#addPair(prefix, 'unread'));
     await this.#erase(prefix);
+    const { nowMs, suspendedMs } = world.scheduler.time;
     // No broker's clock is further ahead than this.
-    this.#erasures.push({ texts, timeMs: wallStartMs + world.scheduler.time.nowMs * (1 + world.seed.clockDrift) });
+    this.#erasures.push({ texts, timeMs: wallStartMs + suspendedMs + nowMs * (1 + world.seed.clockDrift) });
     for (let left = 4; left > 0; left--) {
       await this.pass(1_000);
       this.#judgeDisks();
