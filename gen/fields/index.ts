@@ -34,20 +34,6 @@ export const ClassicProtocolField = {
   metadata: 2 as Field<2, 'bytes'>,
 } as const;
 
-/** fleetmq.storage.v1.ConfChange */
-export const ConfChangeField = {
-  id: 1 as Field<1, 'varint'>,
-  type: 2 as Field<2, 'varint'>,
-  nodeId: 3 as Field<3, 'varint'>,
-  context: 4 as Field<4, 'bytes'>,
-} as const;
-
-/** fleetmq.storage.v1.ConfChangeSingle */
-export const ConfChangeSingleField = {
-  type: 1 as Field<1, 'varint'>,
-  nodeId: 2 as Field<2, 'varint'>,
-} as const;
-
 /** fleetmq.storage.v1.ConsumerMember */
 export const ConsumerMemberField = {
   clientHost: 1 as Field<1, 'bytes'>,
@@ -129,13 +115,6 @@ export const GroupOffsetField = {
 export const GroupTopicField = {
   name: 1 as Field<1, 'bytes'>,
   partitionCount: 2 as Field<2, 'varint'>,
-} as const;
-
-/** fleetmq.storage.v1.JointConfChange */
-export const JointConfChangeField = {
-  transition: 1 as Field<1, 'varint'>,
-  changes: 2 as Field<2, 'bytes'>,
-  context: 3 as Field<3, 'bytes'>,
 } as const;
 
 /** fleetmq.storage.v1.MemberTopic */
