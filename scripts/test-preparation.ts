@@ -22,6 +22,11 @@ export const preparations: readonly Preparation[] = [
     program: 'test/foreign/prepare.ts',
   },
   {
+    name: 'httpx-sse',
+    neededBy: /^test\/streams\/event-libraries\./,
+    program: 'test/streams/testing/prepare.ts',
+  },
+  {
     name: 'Java client',
     neededBy: /^test\/tiering\/capacity\./,
     program: 'test/conformance/java/prepare.ts',

@@ -50,6 +50,7 @@ export const extendedTests: readonly string[] = [
   'test/docs/guides/{outbox,queues,records}',
   'test/docs/{examples,manual,operations,other-languages,tutorial}',
   'test/examples/{assistant,examples}',
+  'test/streams',
   // Smaller features, and the slower variants of those that have other end-to-end tests.
   'apps/cli/src/{commands/{consume,produce},import/changing-source,query/commands}',
   'packages/client/src/integration/{background-producer,consumer-places,linger,many-partitions,producer-retries}',

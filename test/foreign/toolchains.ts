@@ -99,6 +99,15 @@ export function pythonScramClient(): Program {
   return { command: join(folder, 'venv/bin/python'), args: [join(here, 'scram_login.py')], env: {} };
 }
 
+/** A reader of server-sent events with httpx-sse, in its own virtual environment. */
+export function pythonEventReader(): Program {
+  const folder = prepared('httpx-sse-0.4.3', (target) => {
+    run('python3', ['-m', 'venv', 'venv'], target);
+    run('venv/bin/pip', ['-q', 'install', 'httpx==0.29.0', 'httpx-sse==0.4.3'], target);
+  });
+  return { command: join(folder, 'venv/bin/python'), args: [join(here, 'event_reader.py')], env: {} };
+}
+
 /** A SCRAM login with xdg-go/scram. */
 export function goScramClient(): Program {
   const folder = prepared('go-scram-1.2.0', (target) => {

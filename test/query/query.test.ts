@@ -321,10 +321,13 @@ describe('an open query', () => {
     assert.deepEqual(results.table, [String(orderCount)]);
   });
 
-  test('is closed when its caller stays idle', async () => {
+  test('sends heartbeats, and is closed when its caller stays idle', async () => {
     using results = gateway.open({ topics, limit: 1 }, { keepOpen: true });
     await results.next('done');
     await gateway.client.updateQuery({ queryId: results.id });
+    // A proxy would close a silent stream.
+    fleet.clock.advance(20_000);
+    await results.next('progress');
     fleet.clock.advance(5 * 60_000);
     assert.equal((await results.until()).done.reason, 'closed');
   });

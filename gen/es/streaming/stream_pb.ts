@@ -255,7 +255,7 @@ export type QueryResponse = Message<"rustmq.streaming.QueryResponse"> & {
   } | {
     /**
      * Sent about four times a second while the history is read. During follow, it is sent after each burst of results
-     * and at least every 5 s.
+     * and at least every 5 s. While the query is paused, or has stopped and is kept open, it is sent every 20 s.
      *
      * @generated from field: rustmq.streaming.QueryProgress progress = 2;
      */

@@ -1,6 +1,7 @@
 /** For FleetMQ's own packages. These names may change in any release. */
 
 export { DeadlinePassed } from './call/call.ts';
+export { type OnLeft, type Push, pushKey } from './call/push.ts';
 export { headerReader } from './call/routes.ts';
 export { piecesOf } from './lane/frames.ts';
 export { retireConnection, whenClosed } from './server/connection.ts';
@@ -9,3 +10,5 @@ export { conditionToProto, nodeConditionRoutes, reportedMax } from './server/nod
 export { decodeRequest, onLane } from './server/on-lane.ts';
 export { isEndedByServer } from './server/server-ends.ts';
 export { isTestedNode, testedNodeVersions } from './tested-node.ts';
+export { streamHeaders } from './web/stream-headers.ts';
+export { type Ending, type StreamRoute, WebCall, type WebProtocol } from './web/web-call.ts';

@@ -13,6 +13,7 @@ import { createContextKey } from '@connectrpc/connect';
 import { QueueService } from '@fleetmq/gen/client/queue';
 import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { messageLength, type RawMessage } from '@fleetmq/rpc';
+import { pushKey } from '@fleetmq/rpc/internal';
 import type { QuotaClient, QuotaLimit } from '@fleetmq/security';
 import {
   concatBytes,
@@ -109,6 +110,7 @@ class Meter {
     const isProduce = ruleOf(this.#method).traffic === 'produce';
     if (!streamsRequests(this.#method)) this.#request = input;
     const requests = streamsRequests(this.#method) ? this.#meterRequests(input, isProduce) : input;
+    this.#meterPushes();
     const output = handler(requests, this.#context);
     return isProduce || !streamsResponses(this.#method) ? output : this.#meterResponses(output);
   }
@@ -179,6 +181,19 @@ class Meter {
       // A handler that is draining would no longer respond to this request.
       this.#draining.throwIfAborted();
       return next;
+    });
+  }
+
+  /** A client that is over its quota gets nothing pushed, so its responses wait like any others. */
+  #meterPushes(): void {
+    const { values } = this.#context;
+    const push = values.get(pushKey);
+    if (push === undefined) return;
+    values.set(pushKey, (response, onLeft) => {
+      if (this.#gate.quotas.isEmpty) return push(response, onLeft);
+      const isPushed = this.#charge(byteLimits.consume, 0) === 0 && push(response, onLeft);
+      if (isPushed) this.#charge(byteLimits.consume, messageLength(response));
+      return isPushed;
     });
   }
 

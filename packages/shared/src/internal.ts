@@ -4,6 +4,7 @@ export * from './async/bulk-scheduler.ts';
 export * from './async/bulk-work.ts';
 export * from './async/map-concurrently.ts';
 export * from './async/polled-stream.ts';
+export * from './async/relaying.ts';
 export * from './async/waiters.ts';
 export * from './collections/busy-collections.ts';
 export * from './collections/first-where.ts';

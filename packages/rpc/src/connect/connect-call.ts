@@ -26,6 +26,8 @@ const admittedKey = createContextKey<Call | undefined>(undefined);
 export const callKey = createContextKey<Call | undefined>(undefined);
 /** The call by which a `deadlineInterceptor` enforces its deadline. */
 export const innerCallKey = createContextKey<Call | undefined>(undefined);
+/** Resets the request's stream, or closes its HTTP/1.1 connection. */
+export const abandonKey = createContextKey<(() => void) | undefined>(undefined);
 /** The client's timeout, which `withCallDeadline` has removed from the headers. */
 export const timeoutKey = createContextKey<number | undefined>(undefined);
 
@@ -73,7 +75,11 @@ export function openCall(
   environment: CallEnvironment,
 ): Call {
   const header = (name: string): string | undefined => requestHeader.get(name) ?? undefined;
-  const call = new Call(method, { connection: values.get(connectionKey), header, values }, environment);
+  const giveUp = (reason: DomainError): void => {
+    call.fail(reason);
+    values.get(abandonKey)?.();
+  };
+  const call: Call = new Call(method, { connection: values.get(connectionKey), header, values, giveUp }, environment);
   // The library aborts this signal at the end of every request, including one that it cannot parse.
   const onAbort = (): void => call.fail(failureOf(signal.reason));
   if (signal.aborted) onAbort();

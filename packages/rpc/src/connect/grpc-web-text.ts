@@ -30,19 +30,34 @@ function isStream(body: unknown): body is AsyncIterable<Uint8Array> {
 }
 
 /** Decodes base64 in groups of four characters. Padding may appear mid-stream, wherever the sender ended a chunk. */
-async function* decoded(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
-  let rest = '';
-  for await (const chunk of chunks) {
-    const text = rest + Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength).toString('latin1');
+export class Base64Reader {
+  #rest = '';
+
+  push(chunk: Uint8Array): Uint8Array[] {
+    const text = this.#rest + Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength).toString('latin1');
     const whole = text.length - (text.length % 4);
-    rest = text.slice(whole);
-    for (const part of text.slice(0, whole).match(/[^=]+=*/g) ?? []) yield Buffer.from(part, 'base64');
+    this.#rest = text.slice(whole);
+    const parts = text.slice(0, whole).match(/[^=]+=*/g) ?? [];
+    return parts.map((part) => Buffer.from(part, 'base64'));
   }
-  if (rest !== '') yield Buffer.from(rest, 'base64');
+
+  /** Returns the bytes of a last group that has no padding. */
+  finish(): Uint8Array {
+    return Buffer.from(this.#rest, 'base64');
+  }
+}
+
+export function toBase64(bytes: Uint8Array): Uint8Array {
+  return Buffer.from(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64'), 'latin1');
+}
+
+async function* decoded(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  const reader = new Base64Reader();
+  for await (const chunk of chunks) yield* reader.push(chunk);
+  const rest = reader.finish();
+  if (rest.length > 0) yield rest;
 }
 
 async function* encoded(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
-  for await (const chunk of chunks) {
-    yield Buffer.from(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength).toString('base64'), 'latin1');
-  }
+  for await (const chunk of chunks) yield toBase64(chunk);
 }

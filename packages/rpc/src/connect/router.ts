@@ -28,8 +28,10 @@ import { connectionKey, connectionOf } from '../server/connection.ts';
 import { refusalOf, refuse } from '../server/refusals.ts';
 import type { NodeHandler } from '../server/rpc-server-limits.ts';
 import { requestBody } from '../server/unread-body.ts';
+import { exchangeOf } from '../web/exchange.ts';
+import { streamHeaders } from '../web/stream-headers.ts';
 import { bridged } from './bridge.ts';
-import { admitRequest, callInterceptor, callKey, innerCallKey, withCallDeadline } from './connect-call.ts';
+import { abandonKey, admitRequest, callInterceptor, callKey, innerCallKey, withCallDeadline } from './connect-call.ts';
 import { withEarlyHeaders } from './early-headers.ts';
 import { withGrpcWebText } from './grpc-web-text.ts';
 import { defaultOptions, ownOptionsOf } from './method-options.ts';
@@ -134,7 +136,8 @@ export function connectHandler(parts: ConnectParts, logger: Logger): NodeHandler
     }
     if (parts.serveStream?.(request, response) === true) return;
     // This throws if the authority is not valid in a URL. The listener then returns 400.
-    const universal = universalRequestFromNodeRequest(request, response, undefined, parts.contextValues(request));
+    const values = parts.contextValues(request).set(abandonKey, () => exchangeOf(request, response).reset(true));
+    const universal = universalRequestFromNodeRequest(request, response, undefined, values);
     handler({ ...universal, body: requestBody(request, response) })
       .then((answer) => {
         const refusal = answer.body === undefined ? refusalOf(answer.status, handler.method, request) : undefined;
@@ -152,8 +155,8 @@ function setProtocolHeaders(method: DescMethod | undefined, ...[request, respons
   const contentType = request.headers['content-type'] ?? '';
   if (/^application\/grpc/i.test(contentType)) response.setHeader('grpc-accept-encoding', gzip.name);
   else if (/^application\/connect\+/i.test(contentType)) response.setHeader('connect-accept-encoding', gzip.name);
-  // By default, nginx holds a response back until it fills a buffer.
-  if (method !== undefined && method.methodKind !== 'unary') response.setHeader('x-accel-buffering', 'no');
+  if (method === undefined || method.methodKind === 'unary') return;
+  for (const [name, value] of Object.entries(streamHeaders)) response.setHeader(name, value);
 }
 
 function answerUnknown(path: string, ...[request, response]: Parameters<NodeHandler>): void {

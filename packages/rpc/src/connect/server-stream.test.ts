@@ -17,8 +17,8 @@ async function start(interceptors) {
     listen: { host: '127.0.0.1', port: 0 },
     services: [streamingRoutes()],
     interceptors,
-    async gate({ header, giveUp }) {
-      seen.isFast = giveUp !== undefined;
+    async gate({ header, onClose }) {
+      seen.isFast = onClose !== undefined;
       if (header('authorization') === 'wrong') throw new DomainError('UNAUTHENTICATED', 'wrong "tökén"');
       if (header('authorization') === 'slow') await new Promise(() => undefined);
     },

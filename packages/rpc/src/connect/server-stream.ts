@@ -1,29 +1,47 @@
 /**
- * A fast path for the server streams of browsers: uncompressed Connect or gRPC-Web over HTTP/2, in binary or, for pages, in Connect's JSON. Their messages are
- * framed like gRPC's, so the lane sends them, and only the headers and the status differ.
+ * Serves the server streams of raw routes over Connect and gRPC-Web with a `WebCall`. Unlike the library, that accounts for unread
+ * responses, lets a handler push, and keeps nothing of a response that it has sent.
  *
- * It accepts only requests whose headers are entirely valid, and leaves all others to the library. A malformed body fails
+ * It accepts only uncompressed requests whose headers are entirely valid, and leaves all others to the library. A malformed body fails
  * as it does over gRPC. Otherwise it must respond as the library would, and server-stream.test.ts compares the two.
  */
-import type { IncomingHttpHeaders } from 'node:http2';
+import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
 import { type DescMethod, fromBinary, toBinary } from '@bufbuild/protobuf';
 import type { ConnectError } from '@connectrpc/connect';
 import { createMethodSerializationLookup, encodeEnvelope } from '@connectrpc/connect/protocol';
 import { createEndStreamSerialization, endStreamFlag } from '@connectrpc/connect/protocol-connect';
 import { setTrailerStatus, trailerFlag, trailerSerialize } from '@connectrpc/connect/protocol-grpc-web';
-import type { CallEnvironment } from '../call/environment.ts';
+import type { DomainError } from '@fleetmq/shared';
+import type { CallEnvironment, LaneLimits } from '../call/environment.ts';
 import { toConnectError } from '../call/errors.ts';
 import { methodPath, type ServiceRoutes } from '../call/routes.ts';
-import { joinPieces, type RawMessage } from '../lane/frames.ts';
-import { ServerCall, type WebFraming } from '../lane/server-call.ts';
+import { frameOf, joinPieces, type RawMessage } from '../lane/frames.ts';
+import { SingleRequest } from '../lane/single-request.ts';
 import { parseTimeout, timeoutPattern } from '../lane/timeout.ts';
-import { defaultOptions, isForPlainHttp, ownOptionsOf } from './method-options.ts';
+import { type Ending, type StreamRoute, WebCall, type WebProtocol } from '../web/web-call.ts';
+import { Base64Reader, toBase64 } from './grpc-web-text.ts';
+import { defaultOptions, type MethodOptions, ownOptionsOf } from './method-options.ts';
 import { type FastPath, hasPlainAuthority } from './unary.ts';
 
 interface Protocol {
-  isSimple(headers: IncomingHttpHeaders): boolean;
+  isSimple(headers: IncomingHttpHeaders, options: MethodOptions): boolean;
   timeoutMs(headers: IncomingHttpHeaders): number | undefined;
   statusFrame(error: ConnectError | undefined): Uint8Array;
+}
+
+interface Format {
+  readonly protocol: Protocol;
+  /** Of the response. */
+  readonly contentType: string;
+  readonly encoding: 'binary' | 'json' | 'base64';
+}
+
+interface Route {
+  readonly raw: StreamRoute;
+  readonly options: MethodOptions;
+  /** These convert between JSON and the handler's protobuf, and may throw. */
+  fromJson(request: Uint8Array): Uint8Array;
+  toJson(response: RawMessage): RawMessage;
 }
 
 /** A response can bring its own JSON, so that many share the text of a large part. It must equal the library's. */
@@ -31,12 +49,11 @@ interface WithJson {
   json(): RawMessage;
 }
 
-const jsonType = 'application/connect+json';
 const endStream = createEndStreamSerialization(undefined);
 
 const connect: Protocol = {
-  isSimple: (headers) =>
-    headers['connect-protocol-version'] === '1' &&
+  isSimple: (headers, options) =>
+    (headers['connect-protocol-version'] === '1' || !options.requireConnectProtocolHeader) &&
     headers['connect-content-encoding'] === undefined &&
     /^[1-9]\d{0,9}$/.test(String(headers['connect-timeout-ms'] ?? 1)),
   timeoutMs: (headers) => Number(headers['connect-timeout-ms']) || undefined,
@@ -50,45 +67,46 @@ const grpcWeb: Protocol = {
   statusFrame: (error) => encodeEnvelope(trailerFlag, trailerSerialize(setTrailerStatus(new Headers(), error))),
 };
 
-const protocols = new Map<string | undefined, Protocol>([
-  ['application/connect+proto', connect],
-  [jsonType, connect],
-  ['application/grpc-web+proto', grpcWeb],
-]);
+const formats: readonly Format[] = [
+  { protocol: connect, contentType: 'application/connect+proto', encoding: 'binary' },
+  { protocol: connect, contentType: 'application/connect+json', encoding: 'json' },
+  { protocol: grpcWeb, contentType: 'application/grpc-web+proto', encoding: 'binary' },
+  { protocol: grpcWeb, contentType: 'application/grpc-web+json', encoding: 'json' },
+  { protocol: grpcWeb, contentType: 'application/grpc-web-text+proto', encoding: 'base64' },
+];
 
 export function serverStreamHandler(services: readonly ServiceRoutes[], environment: CallEnvironment): FastPath {
-  const streams = services.flatMap(({ raw }) => raw).filter(({ kind }) => kind === 'server_streaming');
-  const routes = new Map(streams.map((route) => [methodPath(route.method), route]));
-  const forPages = streams.filter(({ method }) => isForPlainHttp(method));
-  const jsonCodecs = new Map(forPages.map((route) => [route, jsonCodecOf(route.method, environment)]));
+  const routes = new Map<string | undefined, Route>();
+  for (const raw of services.flatMap((service) => service.raw)) {
+    if (raw.kind === 'server_streaming') routes.set(methodPath(raw.method), routeOf(raw, environment.limits));
+  }
   return (request, response) => {
-    const { method, headers, url = '' } = request;
-    const [route, protocol] = [routes.get(url), protocols.get(headers['content-type'])];
-    if (route === undefined || protocol === undefined || !('stream' in request) || request.stream.destroyed)
-      return false;
-    if (method !== 'POST' || 'grpc-encoding' in headers || !hasPlainAuthority(request) || !protocol.isSimple(headers))
-      return false;
-    const json = headers['content-type'] === jsonType ? jsonCodecs.get(route) : undefined;
-    if (headers['content-type'] === jsonType && json === undefined) return false;
-    const framing: WebFraming = {
-      json,
-      headers: { ...response.getHeaders(), 'content-type': headers['content-type'] },
-      timeoutMs: protocol.timeoutMs(headers),
-      statusFrame: (error) => protocol.statusFrame(error && toConnectError(error)),
-    };
-    // The lane limits stalls itself, without restarting a timer on every write.
-    request.stream.setTimeout(0);
-    new ServerCall(route, request.stream, headers, environment, framing).serve();
+    const { method, headers, url } = request;
+    const route = routes.get(url);
+    const format = route && formatOf(headers['content-type']);
+    if (route === undefined || format === undefined || method !== 'POST' || 'grpc-encoding' in headers) return false;
+    if (!hasPlainAuthority(request) || !format.protocol.isSimple(headers, route.options)) return false;
+    const protocol = new Enveloped(route, format, headers, response.getHeaders());
+    new WebCall(route.raw, protocol, environment, request, response).serve();
     return true;
   };
 }
 
-function jsonCodecOf(method: DescMethod, { limits }: CallEnvironment): WebFraming['json'] {
+/** In gRPC-Web, protobuf is the default. */
+function formatOf(requestType = ''): Format | undefined {
+  const type = /^application\/grpc-web(-text)?$/.test(requestType) ? `${requestType}+proto` : requestType;
+  return formats.find(({ contentType }) => contentType === type);
+}
+
+function routeOf(raw: StreamRoute, limits: LaneLimits): Route {
+  const method: DescMethod = raw.method;
   const options = { ...defaultOptions(limits), ...ownOptionsOf(method, limits) };
   const library = createMethodSerializationLookup(method, undefined, options.jsonOptions, options);
   return {
-    decode: (request) => toBinary(method.input, library.getI(false).parse(request)),
-    encode: (response) =>
+    raw,
+    options,
+    fromJson: (request) => toBinary(method.input, library.getI(false).parse(request)),
+    toJson: (response) =>
       hasJson(response)
         ? response.json()
         : library.getO(false).serialize(fromBinary(method.output, joinPieces(response))),
@@ -97,4 +115,45 @@ function jsonCodecOf(method: DescMethod, { limits }: CallEnvironment): WebFramin
 
 function hasJson(response: RawMessage): response is RawMessage & WithJson {
   return 'json' in response;
+}
+
+/** A call whose messages are framed like gRPC's. */
+class Enveloped implements WebProtocol {
+  readonly headers: OutgoingHttpHeaders;
+  readonly timeoutMs: number | undefined;
+  readonly #route: Route;
+  readonly #format: Format;
+  readonly #request: SingleRequest;
+  readonly #base64: Base64Reader | undefined;
+
+  constructor(route: Route, format: Format, requestHeaders: IncomingHttpHeaders, headers: OutgoingHttpHeaders) {
+    this.headers = { ...headers, 'content-type': format.contentType };
+    this.timeoutMs = format.protocol.timeoutMs(requestHeaders);
+    this.#route = route;
+    this.#format = format;
+    this.#request = new SingleRequest(route.options.readMaxBytes);
+    this.#base64 = format.encoding === 'base64' ? new Base64Reader() : undefined;
+  }
+
+  receive(chunk: Buffer): void {
+    for (const bytes of this.#base64?.push(chunk) ?? [chunk]) this.#request.push(bytes);
+  }
+
+  request(): Uint8Array {
+    if (this.#base64 !== undefined) this.#request.push(this.#base64.finish());
+    const message = this.#request.finish();
+    return this.#format.encoding === 'json' ? this.#route.fromJson(message) : message;
+  }
+
+  encode(response: RawMessage): RawMessage {
+    const { encoding } = this.#format;
+    const frame = frameOf(encoding === 'json' ? this.#route.toJson(response) : response);
+    return encoding === 'base64' ? toBase64(joinPieces(frame)) : frame;
+  }
+
+  end(error: DomainError | undefined): Ending {
+    const { protocol, encoding } = this.#format;
+    const frame = protocol.statusFrame(error && toConnectError(error));
+    return { body: encoding === 'base64' ? toBase64(frame) : frame };
+  }
 }

@@ -34,9 +34,6 @@ const blockLength = 8_192;
 /** A message up to this size is copied into one buffer with its header, because one write is cheaper than two. */
 export const joinedMax = 8_192;
 
-/** With its HTTP/2 and TLS headers, this fits in 16 KiB. */
-const sliceBytes = 16_000;
-
 const awaitingHeader = -1;
 
 export interface FrameReaderOptions {
@@ -266,60 +263,26 @@ export function writeFrame(
   stream.write(header);
   const pieces = piecesOf(message);
   for (let i = 0; i < pieces.length - 1; i++) stream.write(pieces[i]);
-  const free = stream.write(pieces.at(-1), onLeft(stream, message, caller));
+  const free = stream.write(pieces.at(-1), releaserOf(stream, message, caller));
   stream.uncork();
   return free;
 }
 
-/**
- * Like `writeFrame`, but gives TLS one record at a time. Node keeps a buffer as large as a connection's largest write until
- * it closes, so one large message for thousands of browsers would otherwise take that much memory for each, permanently.
- * Source: NodeBIO::set_allocate_tls_hint and FreeEmpty in Node's src/crypto/crypto_bio.{h,cc}.
- */
-export function writeFrameInSlices(
-  stream: Writable,
-  message: RawMessage,
-  length: number,
-  caller: PeerConnection,
-): boolean {
-  if (length <= sliceBytes || !isTestedNode) return writeFrame(stream, message, length, caller);
+/** Returns a message with its header, without copying a large one. */
+export function frameOf(message: RawMessage): RawMessage {
+  const length = messageLength(message);
+  if (length <= joinedMax) return joinedFrame(message, length);
   const header = Buffer.allocUnsafe(headerLength);
   writeHeader(header, length);
-  const slices = slicesOf([header, ...piecesOf(message)]);
-  const last = slices.pop();
-  const release = onLeft(stream, message, caller);
-  // A Writable without this method does not combine the writes that wait.
-  Object.assign(stream, { _writev: null });
-  for (const slice of slices) stream.write(slice);
-  return stream.write(last, (error) => {
-    if (stream.writableLength <= sliceBytes) stream._writev = Object.getPrototypeOf(stream)._writev;
-    release?.(error);
-  });
-}
-
-/** Splits large pieces, and joins consecutive small ones. */
-function slicesOf(pieces: readonly Uint8Array[]): Uint8Array[] {
-  const groups: Uint8Array[][] = [];
-  let room = 0;
-  for (const piece of pieces) {
-    for (let at = 0; at < piece.length; at += sliceBytes) {
-      const part = piece.subarray(at, at + sliceBytes);
-      if (part.length > room) {
-        groups.push([]);
-        room = sliceBytes;
-      }
-      groups.at(-1)?.push(part);
-      room -= part.length;
-    }
-  }
-  return groups.map((group) => (group.length === 1 ? (group[0] as Uint8Array) : Buffer.concat(group)));
+  const pieces = [header, ...piecesOf(message)];
+  return 'release' in message ? { pieces, release: () => message.release() } : pieces;
 }
 
 /** The plain path. Node never sees the sender's memory, so it does not matter how long Node keeps reading what it was given. */
 function writeCopy(stream: Writable, message: RawMessage, length: number, caller: PeerConnection | undefined): boolean {
   if (caller !== undefined) return stream.write(joinedFrame(message, length));
   // A request is released only once it has been sent, because a failed one may be retried.
-  return stream.write(joinedFrame(piecesOf(message), length), onLeft(stream, message, undefined));
+  return stream.write(joinedFrame(piecesOf(message), length), releaserOf(stream, message, undefined));
 }
 
 /**
@@ -330,7 +293,7 @@ function writeCopy(stream: Writable, message: RawMessage, length: number, caller
  * Source: Http2Stream::Destroy, Http2Session::OnSendData and SendPendingData in Node's src/node_http2.cc, and
  * Http2Stream._destroy in lib/internal/http2/core.js.
  */
-function onLeft(
+export function releaserOf(
   stream: Writable,
   message: RawMessage,
   caller: PeerConnection | undefined,

@@ -6,35 +6,25 @@
  * `flushMs` for the last bytes.
  */
 
-import { constants, type IncomingHttpHeaders, type OutgoingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
-import { DomainError, type Timer } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
+import type { DomainError, Timer } from '@fleetmq/shared';
 import { Call, type CallSource, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
 import { headerReader, type RawRoute, streamsRequests } from '../call/routes.ts';
 import { connectionOfSession, type PeerConnection } from '../server/connection.ts';
+import { notRead } from '../server/held-answers.ts';
 import { afterPoll } from './after-poll.ts';
-import { endWithFrame, FrameReader, messageLength, type RawMessage, writeFrame, writeFrameInSlices } from './frames.ts';
+import { endWithFrame, messageLength, type RawMessage, writeFrame } from './frames.ts';
 import { type GzipMessages, gzipMessagesOf } from './gzip.ts';
 import { Inbound } from './inbound.ts';
 import { letGoOfChunk } from './received-memory.ts';
 import { okTrailers, sendHeaders, sendOnlyTrailers, sendTrailers } from './server-answer.ts';
+import { noRequestWithin, SingleRequest } from './single-request.ts';
 import { errorTrailers } from './status.ts';
 import { parseTimeout } from './timeout.ts';
 
 /** A stream's `error` event is followed by `close`, which reports how it ended. */
 const ignoreError = (): void => undefined;
-
-/** How a server stream of Connect or gRPC-Web differs from gRPC. */
-export interface WebFraming {
-  /** Of the response. */
-  readonly headers: OutgoingHttpHeaders;
-  readonly timeoutMs: number | undefined;
-  /** Returns the last frame, which takes the place of trailers. */
-  statusFrame(error: DomainError | undefined): Uint8Array;
-  /** Present if the messages are JSON. It converts them from and to the handler's protobuf, and may throw. */
-  readonly json?: { decode(request: Uint8Array): Uint8Array; encode(response: RawMessage): RawMessage } | undefined;
-}
 
 export class ServerCall implements CallSource {
   readonly connection: PeerConnection;
@@ -43,7 +33,6 @@ export class ServerCall implements CallSource {
   readonly #route: RawRoute;
   readonly #stream: ServerHttp2Stream;
   readonly #environment: CallEnvironment;
-  readonly #web: WebFraming | undefined;
   /** Limits the current wait for the client. */
   #timer: Timer | undefined;
   /** Set only if the call's messages may be compressed. */
@@ -56,19 +45,12 @@ export class ServerCall implements CallSource {
   /** Undefined once the stream has closed. */
   #closeListeners: ((wasReset: boolean) => void)[] | undefined = [];
 
-  constructor(
-    route: RawRoute,
-    stream: ServerHttp2Stream,
-    headers: IncomingHttpHeaders,
-    environment: CallEnvironment,
-    web?: WebFraming,
-  ) {
+  constructor(route: RawRoute, stream: ServerHttp2Stream, headers: IncomingHttpHeaders, environment: CallEnvironment) {
     this.connection = connectionOfSession(stream.session);
     this.header = headerReader(headers);
     this.#route = route;
     this.#stream = stream;
     this.#environment = environment;
-    this.#web = web;
     this.#call = new Call(route.method, this, environment);
   }
 
@@ -90,8 +72,8 @@ export class ServerCall implements CallSource {
     this.#stream.on('drain', () => this.#wake?.());
     this.#guard(() => {
       this.#gzip = gzipMessagesOf(this.header('grpc-encoding'), this.#environment.limits.readMaxBytes);
-      const timeout = this.#web === undefined ? this.header('grpc-timeout') : undefined;
-      if (this.#call.admit(timeout === undefined ? this.#web?.timeoutMs : parseTimeout(timeout)).isOver) return;
+      const timeout = this.header('grpc-timeout');
+      if (this.#call.admit(timeout === undefined ? undefined : parseTimeout(timeout)).isOver) return;
       if (streamsRequests(this.#route.method)) void this.#run(this.#readAll());
       else this.#readOne();
     });
@@ -111,34 +93,21 @@ export class ServerCall implements CallSource {
   }
 
   #sendStatus(error: DomainError | undefined): void {
-    const [stream, web] = [this.#stream, this.#web];
-    const hasErrorTrailers = error !== undefined && web === undefined;
-    if (hasErrorTrailers) this.#trailers = errorTrailers(error);
-    if (hasErrorTrailers && !stream.headersSent) sendOnlyTrailers(stream, this.#trailers);
-    else if (this.#sendHeaders()) stream.end(web?.statusFrame(error));
+    const stream = this.#stream;
+    if (error !== undefined) this.#trailers = errorTrailers(error);
+    if (error !== undefined && !stream.headersSent) sendOnlyTrailers(stream, this.#trailers);
+    else if (this.#sendHeaders()) stream.end();
   }
 
   /** Reads the only request, and runs the handler once the client has ended its half of the stream. */
   #readOne(): void {
     const { limits, buffers } = this.#environment;
     const { readMaxBytes, requestTimeoutMs } = limits;
-    const reader = new FrameReader(readMaxBytes, { buffers, letGo: letGoOfChunk, compressed: this.#gzip?.marked });
-    let request: Uint8Array | undefined;
-    // UNIMPLEMENTED is gRPC's status for a wrong number of messages (statuscodes.md).
-    const deliver = (message: Uint8Array): void => {
-      if (request !== undefined) throw new DomainError('UNIMPLEMENTED', 'more than one request message in this call');
-      request = message;
-    };
-    this.#limitWait(requestTimeoutMs, () => {
-      this.#call.fail(new DomainError('TIMEOUT', `no request within ${requestTimeoutMs} ms`));
-    });
+    const request = new SingleRequest(readMaxBytes, { buffers, letGo: letGoOfChunk, compressed: this.#gzip?.marked });
+    this.#limitWait(requestTimeoutMs, () => this.#call.fail(noRequestWithin(requestTimeoutMs)));
     this.#read(
-      (chunk) => reader.push(chunk, deliver),
-      () => {
-        reader.finish();
-        if (request === undefined) throw new DomainError('UNIMPLEMENTED', 'no request message in this call');
-        void this.#run(request);
-      },
+      (chunk) => request.push(chunk),
+      () => void this.#run(request.finish()),
     );
   }
 
@@ -195,7 +164,7 @@ export class ServerCall implements CallSource {
         // Some clients, such as tonic, send no request until they have the headers. The one turn of delay keeps a stream that
         // is reset as soon as it opens from counting as answered, which would exempt it from the limit on resets.
         if (route.kind === 'bidi_streaming') setImmediate(() => call.isOver || this.#sendHeaders());
-        return route.handler((this.#web?.json?.decode(input) as never) ?? input, call);
+        return route.handler(input, call);
       };
       this.#sendAll(handle);
     } catch (error) {
@@ -205,12 +174,10 @@ export class ServerCall implements CallSource {
 
   #sendAll(handle: () => AsyncIterable<RawMessage>): void {
     const [call, stream] = [this.#call, this.#stream];
-    const send = this.#web !== undefined && this.connection.encrypted ? writeFrameInSlices : writeFrame;
-    const pauses = this.#route.kind === 'server_streaming' && this.#web === undefined;
-    const write = (message: RawMessage, resume: () => void): void => {
-      call.checkSize(message);
-      const response = this.#web?.json?.encode(message) ?? message;
-      const hasCapacity = this.#sendHeaders() && send(stream, response, messageLength(response), this.connection);
+    const pauses = this.#route.kind === 'server_streaming';
+    const write = (response: RawMessage, resume: () => void): void => {
+      call.checkSize(response);
+      const hasCapacity = this.#sendHeaders() && writeFrame(stream, response, messageLength(response), this.connection);
       if (call.isOver) return;
       if (!hasCapacity) this.#whenDrained(resume);
       else if (pauses && !this.#hasJustPaused) this.#whenSent(resume);
@@ -235,23 +202,14 @@ export class ServerCall implements CallSource {
     const stream = this.#stream;
     if (stream.destroyed || stream.closed) return false;
     if (stream.headersSent) return true;
-    if (this.#web === undefined) {
-      stream.once('wantTrailers', () => sendTrailers(stream, this.#trailers));
-      sendHeaders(stream);
-    } else stream.respond(this.#web.headers);
+    stream.once('wantTrailers', () => sendTrailers(stream, this.#trailers));
+    sendHeaders(stream);
     return true;
   }
 
   #whenDrained(resume: () => void): void {
     const { stallMs } = this.#environment.limits;
-    this.#limitWait(stallMs, () => {
-      this.giveUp(
-        new LimitExceeded(`the client read nothing for ${stallMs} ms`, {
-          setting: 'limits.stall-ms',
-          remedy: 'find the client that has stopped reading',
-        }),
-      );
-    });
+    this.#limitWait(stallMs, () => this.giveUp(notRead(stallMs)));
     // The function is named before it is assigned: see closed-stream.ts.
     const wake = (): void => {
       this.#wake = undefined;

@@ -13,6 +13,14 @@ export function notTaken(): DomainError {
   );
 }
 
+/** Creates the error for a stream whose client has stopped reading. */
+export function notRead(stallMs: number): DomainError {
+  return new LimitExceeded(`the client read nothing for ${stallMs} ms`, {
+    setting: 'limits.stall-ms',
+    remedy: 'find the client that has stopped reading',
+  });
+}
+
 /** Holds a unary response's memory until its stream closes. A bridged call has already copied the bytes. */
 export function holdUntilLeft(held: HeldAnswer, call: Pick<RawContext, 'giveUp' | 'onClose'>): void {
   if (call.onClose === undefined) {

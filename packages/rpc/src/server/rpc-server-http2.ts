@@ -186,7 +186,7 @@ export class Http2Half {
       letGoOfStream(stream);
     });
     const { lane, arrivals } = this.#options;
-    if (lane?.routeAt(headers[':path'] ?? '')?.kind === 'server_streaming')
+    if (lane?.routeAt(withoutQuery(headers[':path']))?.kind === 'server_streaming')
       arrivals.add(stream, () => this.#serve(stream, headers, rawHeaders));
     else if (record.resetsInRow < resetsInRowMax) this.#serve(stream, headers, rawHeaders);
     else {
@@ -227,7 +227,8 @@ export class Http2Half {
   #serveNode(stream: http2.ServerHttp2Stream, headers: http2.IncomingHttpHeaders, rawHeaders: string[]): void {
     if (!this.#options.isRequestStream(headers[':path'] ?? '')) {
       const timer = setTimeout(() => {
-        if (!stream.readableEnded) stream.close(http2.constants.NGHTTP2_CANCEL);
+        // A request can be complete although nothing has read it, as a GET is.
+        if (stream.state.remoteClose !== 1) stream.close(http2.constants.NGHTTP2_CANCEL);
       }, this.#limits.requestTimeoutMs);
       stream.once('close', () => clearTimeout(timer));
     }
@@ -274,6 +275,11 @@ export class Http2Half {
       session.ping(() => undefined);
     }
   }
+}
+
+function withoutQuery(path = ''): string {
+  const queryAt = path.indexOf('?');
+  return queryAt < 0 ? path : path.slice(0, queryAt);
 }
 
 function abandon(session: http2.ServerHttp2Session): void {

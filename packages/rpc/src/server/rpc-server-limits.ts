@@ -18,7 +18,7 @@ export interface ListenerLimits {
   readonly connectionsPerAddressMax: number;
   /** The timeout for the TLS handshake, the first bytes, HTTP/1.1 headers and the first SETTINGS. Default 10 s. */
   readonly firstBytesMs: number;
-  /** The timeout for receiving a whole request. Streaming requests are exempt, except over HTTP/1.1. Default 30 s. */
+  /** The timeout for receiving a whole request. Streaming requests are exempt. Default 30 s. */
   readonly requestTimeoutMs: number;
   /**
    * A response that the client does not read for this long is aborted. Over HTTP/1.1, that closes the connection.

@@ -3,7 +3,7 @@
  * the socket to an inner HTTP/1.1 server, to the HTTP/2 half or to the Kafka handler, none of which listens itself.
  *
  * It owns all of the listener's sockets, so that it can limit them (in total, per address, and in time to the first bytes), drain
- * them and destroy the rest. The inner HTTP/1.1 server enforces its header and request timeouts only after its `listening`
+ * them and destroy the rest. The inner HTTP/1.1 server enforces its header timeout only after its `listening`
  * event, which is therefore emitted manually; a test covers this.
  * Nothing that a peer sends can throw into the event loop: a connection that speaks none of these is closed.
  */
@@ -27,7 +27,7 @@ import { markAbandoned } from './server-ends.ts';
 import { type Protocol, sniffProtocol } from './sniff.ts';
 import { type ServerTls, tlsServerOptions } from './tls.ts';
 import { watchHandshakes } from './tls-handshakes.ts';
-import { closeAfterRequest } from './unread-body.ts';
+import { closeAfterRequest, limitRequest } from './unread-body.ts';
 
 export interface SniffingServerOptions {
   readonly tls?: ServerTls | undefined;
@@ -271,6 +271,9 @@ class Listener {
       this.#changeActive(-1);
     });
     closeAfterRequest(request, response);
+    const limit = (): void => limitRequest(request, response, this.#limits.requestTimeoutMs);
+    if (this.#options.isRequestStream?.(request.url ?? '') === true) response.once('finish', limit);
+    else limit();
     const { socket } = request;
     // This inactivity timeout also fires when there is nothing to write.
     response.setTimeout(this.#limits.stallMs, () => {
@@ -320,7 +323,8 @@ function createHttp1(limits: ListenerLimits, handler: http.RequestListener): htt
     {
       maxHeaderSize: limits.headerBytesMax,
       headersTimeout: limits.firstBytesMs,
-      requestTimeout: Math.max(limits.requestTimeoutMs, limits.firstBytesMs),
+      // Node's own limit would also end a stream of requests. See `limitRequest`.
+      requestTimeout: 0,
       keepAliveTimeout: limits.idleMs,
       connectionsCheckingInterval: limits.checkMs,
       noDelay: true,

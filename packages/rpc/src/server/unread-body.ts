@@ -11,6 +11,8 @@ import { cancelledByClient } from '../call/call.ts';
 import { toConnectError } from '../call/errors.ts';
 import type { NodeHandler } from './rpc-server-limits.ts';
 
+const timedOut = 'HTTP/1.1 408 Request Timeout\r\nConnection: close\r\n\r\n';
+
 /** Returns the chunks of a request. Whatever the handler has not read when the response ends is discarded. */
 export function requestBody(...[request, response]: Parameters<NodeHandler>): AsyncIterable<Uint8Array> {
   // An HTTP/2 response does not emit `finish` until the request has ended too, but its stream does.
@@ -47,4 +49,17 @@ export function closeAfterRequest(request: IncomingMessage, response: ServerResp
     };
     request.once('end', () => Reflect.deleteProperty(socket, 'destroySoon'));
   });
+}
+
+/** Closes an HTTP/1.1 connection unless the rest of this request arrives in time. */
+export function limitRequest(request: IncomingMessage, response: ServerResponse, timeoutMs: number): void {
+  if (request.complete || request.destroyed) return;
+  const { socket } = request;
+  const timer = setTimeout(() => {
+    if (request.complete) return;
+    if (!response.headersSent && socket.writable) socket.write(timedOut);
+    socket.destroy();
+  }, timeoutMs);
+  timer.unref();
+  request.once('close', () => clearTimeout(timer));
 }

@@ -10,6 +10,7 @@ import { holdUntilLeft, type RawContext, type RawMessage, type ServiceRoutes, se
 import { rightsOf } from '@fleetmq/security/gate';
 import { isScoped, withReserve } from '@fleetmq/security/internal';
 import { DomainError, isDomainError } from '@fleetmq/shared';
+import { relaying } from '@fleetmq/shared/internal';
 import { readsCommitted } from '../domain/committed.ts';
 import { assertConsumer, assertPartitionCount, assertTopicCount, boundFetch } from '../domain/fetch.ts';
 import { countMarkers } from '../shell/fetch/erased-records.ts';
@@ -60,7 +61,8 @@ export function consumerRoutes(context: RpcContext): ServiceRoutes {
         const request = decodeSubscribe(bytes, assertCount);
         if (request.groupId !== '') throw membersElsewhere();
         const responses = reading.subscribe(request, call);
-        return request.replacesFetch && listener === 'internal' ? responses : counted(context, call, responses);
+        if (request.replacesFetch && listener === 'internal') return responses;
+        return relaying<RawMessage>((relay) => counted(context, call, relay(responses)));
       },
     },
     { ...offsetCalls(context, assertCount), ...erasureCalls(context), ...groupCalls(context) },
@@ -71,8 +73,8 @@ export function consumerRoutes(context: RpcContext): ServiceRoutes {
 async function* counted(
   context: RpcContext,
   call: RawContext,
-  responses: AsyncIterable<RawMessage>,
-): AsyncGenerator<RawMessage> {
+  responses: AsyncIterable<undefined>,
+): AsyncGenerator<undefined> {
   const { subscriptions, streams } = context;
   const reserve = isScoped(rightsOf(call)) ? 0 : 1;
   if (subscriptions.count >= withReserve(streams.subscriptionsMax, context.config.security, reserve)) {

@@ -4,6 +4,7 @@
  */
 
 import { holdUntilLeft, messageLength, notTaken, type RawContext, type RawMessage } from '@fleetmq/rpc';
+import type { OnLeft } from '@fleetmq/rpc/internal';
 import { rightsOf } from '@fleetmq/security/gate';
 import { isScoped } from '@fleetmq/security/internal';
 import {
@@ -13,7 +14,7 @@ import {
   type HeldAnswer,
   type Timers,
 } from '@fleetmq/shared';
-import type { LimitLog } from '@fleetmq/shared/internal';
+import { type LimitLog, relaying } from '@fleetmq/shared/internal';
 import type { FetchBounds } from '../wire/fetch.ts';
 import { AnswerQueue } from './answer-queue.ts';
 
@@ -77,49 +78,85 @@ export async function heldAnswer(
   return answer;
 }
 
-/** A subscription, whose `next` returns undefined at its end. */
-export type AnswerSource = { next(): Promise<RawMessage | undefined> } & (Disposable | AsyncDisposable);
-
 /** A subscription polls for capacity for its first response, backing off from the first interval to the second. */
 const [looksFromMs, looksToMs] = [100, 500];
 /** A stream holds one response at a time, and one of this size costs less than the stream itself. */
 const uncountedBytes = 2_048;
 
-/**
- * Accounts for each response of a subscription until the next one is requested. Nothing is read until there is capacity
- * for the first response, so many subscriptions on a stalled connection cost little. `pause` sleeps, and resolves early
- * when the call ends.
- */
-export async function* heldAnswers(
+type StreamCall = AnswerCall & Pick<RawContext, 'draining' | 'signal'>;
+/** Sleeps, and resolves early when the call ends. */
+type Pause = (ms: number, signal: AbortSignal) => Promise<void>;
+
+/** Accounts for the responses of one stream. */
+export class StreamAnswers {
+  readonly #budget: Budget;
+  readonly #call: StreamCall;
+
+  constructor(budgets: Answers, call: StreamCall) {
+    this.#budget = budgets.budgetOf(call);
+    this.#call = call;
+  }
+
+  /** A subscription reads nothing before this has resolved, so that many on a stalled connection cost little. */
+  async awaitCapacity(pause: Pause): Promise<void> {
+    const { connection, signal, draining } = this.#call;
+    let pauseMs = looksFromMs;
+    while (this.#budget.memory.roomFor(connection) === 0 && !signal.aborted && !draining.aborted) {
+      await pause(pauseMs, signal);
+      pauseMs = Math.min(looksToMs, 2 * pauseMs);
+    }
+  }
+
+  /**
+   * Calls `send` once the response is accounted for, which is at once unless memory is short. It counts until `onLeft` is called.
+   * The promise rejects with LIMIT_EXCEEDED if it cannot wait for memory either.
+   */
+  send<Sent>(answer: RawMessage, send: (onLeft?: OnLeft) => Sent): Sent | Promise<Awaited<Sent>> {
+    if (messageLength(answer) <= uncountedBytes) return send();
+    const held = hold(this.#budget.memory, this.#call, answer);
+    return held === undefined ? this.#sendLater(answer, send) : send(this.#watch(held));
+  }
+
+  async #sendLater<Sent>(answer: RawMessage, send: (onLeft: OnLeft) => Sent): Promise<Awaited<Sent>> {
+    const { queue, noRoom } = this.#budget;
+    const held = await queue.wait(answer, this.#call.connection, this.#call.signal);
+    return await send(this.#watch(held ?? refuse(answer, noRoom())));
+  }
+
+  #watch(held: HeldAnswer): OnLeft {
+    held.watch(() => this.#call.giveUp?.(notTaken()));
+    return (wasSent) => (wasSent ? held.release() : held.drop());
+  }
+}
+
+/** A subscription, whose `next` returns undefined at its end. */
+export type AnswerSource = { next(): Promise<RawMessage | undefined> } & (Disposable | AsyncDisposable);
+
+/** Accounts for each response of a subscription until the next one is requested. */
+export function heldAnswers(
   budgets: Answers,
-  call: AnswerCall & Pick<RawContext, 'draining' | 'signal'>,
+  call: StreamCall,
   open: () => Promise<AnswerSource>,
-  pause: (ms: number, signal: AbortSignal) => Promise<void>,
-): AsyncGenerator<RawMessage> {
-  const { memory, queue, noRoom } = budgets.budgetOf(call);
-  const isOver = (): boolean => call.signal.aborted || call.draining.aborted;
-  for (let pauseMs = looksFromMs; memory.roomFor(call.connection) === 0 && !isOver(); ) {
-    await pause(pauseMs, call.signal);
-    pauseMs = Math.min(looksToMs, 2 * pauseMs);
-  }
-  await using source = await open();
-  for (let answer = await source.next(); answer !== undefined; answer = await source.next()) {
-    if (messageLength(answer) <= uncountedBytes) {
-      yield answer;
-      continue;
-    }
-    const held =
-      hold(memory, call, answer) ??
-      (await queue.wait(answer, call.connection, call.signal)) ??
-      refuse(answer, noRoom());
-    held.watch(() => call.giveUp?.(notTaken()));
+  pause: Pause,
+): AsyncIterableIterator<RawMessage> {
+  return relaying(async function* (relay) {
+    const answers = new StreamAnswers(budgets, call);
+    await answers.awaitCapacity(pause);
+    await using source = await open();
+    let onLeft: OnLeft | undefined;
+    const next = async (): Promise<IteratorResult<RawMessage>> => {
+      onLeft?.(true);
+      const answer = await source.next();
+      if (answer === undefined) return { done: true, value: undefined };
+      onLeft = await answers.send(answer, (callback) => callback);
+      return { done: false, value: answer };
+    };
     try {
-      yield answer;
-      held.release();
+      yield* relay({ next });
     } finally {
-      held.drop();
+      onLeft?.(false);
     }
-  }
+  });
 }
 
 function hold(memory: AnswerMemory, { connection }: AnswerCall, answer: RawMessage): HeldAnswer | undefined {

@@ -2,14 +2,17 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Pacer } from './pacer.ts';
 
-test('a burst of wakeups runs in order over several turns, and a single one at once', () => {
+test('a burst of wakeups runs in order over several turns, and a single one in the same turn', async () => {
   const [turns, woken] = [[], []];
   const pacer = new Pacer((run) => turns.push(run));
   for (let index = 0; index < 200; index++) pacer.run(() => woken.push(index));
+  assert.deepEqual(woken, []);
+  await Promise.resolve();
   for (const count of [64, 128, 192]) {
     assert.deepEqual([woken.length, turns.length], [count, 1]);
     turns.pop()();
   }
   pacer.run(() => woken.push(200));
+  await Promise.resolve();
   assert.deepEqual([woken, turns], [[...Array(201).keys()], []]);
 });

@@ -6,28 +6,42 @@ const wakeupsPerTurn = 64;
 export class Pacer {
   readonly #later: (run: () => void) => void;
   readonly #waiting: (() => void)[] = [];
-  /** It is refilled only once it is used up, so that occasional wakeups schedule nothing. */
+  /** It is refilled only once it is used up, so that occasional wakeups need no further turn. */
   #allowance = wakeupsPerTurn;
+  #isScheduled = false;
 
   constructor(later: (run: () => void) => void) {
     this.#later = later;
   }
 
   get isBusy(): boolean {
-    return this.#waiting.length > 0;
+    return this.#waiting.length > this.#allowance;
   }
 
-  /** Runs `wake` now or in a later turn. It must not throw. */
+  /** Runs `wake` after the caller has returned, in this turn or a later one. It must not throw. */
   run(wake: () => void): void {
-    if (this.#allowance-- > 0) wake();
-    else if (this.#waiting.push(wake) === 1) this.#later(() => this.#runTurn());
+    this.#waiting.push(wake);
+    if (!this.#isScheduled) this.#schedule();
   }
 
-  #runTurn(): void {
-    const due = this.#waiting.splice(0, wakeupsPerTurn);
-    this.#allowance = wakeupsPerTurn - due.length;
-    if (this.isBusy) this.#later(() => this.#runTurn());
+  #schedule(): void {
+    this.#isScheduled = true;
+    if (this.#allowance > 0) {
+      queueMicrotask(() => this.#runDue());
+      return;
+    }
+    this.#later(() => {
+      this.#allowance = wakeupsPerTurn;
+      this.#runDue();
+    });
+  }
+
+  #runDue(): void {
+    const due = this.#waiting.splice(0, this.#allowance);
+    this.#allowance -= due.length;
     for (const wake of due) wake();
+    this.#isScheduled = false;
+    if (this.#waiting.length > 0) this.#schedule();
   }
 }
 

@@ -13,7 +13,7 @@ import type { GateCall, PeerConnection, ServiceRoutes } from '@fleetmq/rpc';
 import { retireConnection, whenClosed } from '@fleetmq/rpc/internal';
 import { callerOf, gateCallOf, type Handler, streamsResponses, wrapHandlers } from '@fleetmq/security/gate';
 import { ownerOf } from '@fleetmq/security/internal';
-import type { Finding, LimitLog, MemoryBudget, Subject } from '@fleetmq/shared/internal';
+import { type Finding, type LimitLog, type MemoryBudget, relaying, type Subject } from '@fleetmq/shared/internal';
 import type { GatewayConfig } from '../config.ts';
 import { CountLimit } from './count-limit.ts';
 import { isFeedKey } from './feeds/feed-stream.ts';
@@ -96,7 +96,13 @@ export class ScopedLimits {
 
   /** Counts a call to a broker that the gateway makes for this caller. Throws LIMIT_EXCEEDED. */
   admitBrokerCall(call: GateCall): Disposable | undefined {
-    return callerOf(call)?.scope === undefined ? undefined : { [Symbol.dispose]: this.#calls.scoped.take() };
+    if (callerOf(call)?.scope === undefined) return undefined;
+    const owner = subjectOwnerOf(call);
+    using taken = new DisposableStack();
+    // A unary call counts against its subject already.
+    if (owner !== undefined && streamsResponses(call.method)) taken.defer(this.#calls.subject.take(owner));
+    taken.defer(this.#calls.scoped.take());
+    return taken.move();
   }
 
   #admit(call: GateCall): Disposable {
@@ -143,7 +149,9 @@ async function respondWithin(admit: () => Disposable, handle: () => unknown): Pr
   return await handle();
 }
 
-async function* streamWithin(admit: () => Disposable, handle: () => unknown): AsyncGenerator<unknown> {
-  using _admitted = admit();
-  yield* handle() as AsyncIterable<unknown>;
+function streamWithin(admit: () => Disposable, handle: () => unknown): AsyncIterable<unknown> {
+  return relaying(async function* (relay) {
+    using _admitted = admit();
+    yield* relay((handle() as AsyncIterable<unknown>)[Symbol.asyncIterator]());
+  });
 }

@@ -18,6 +18,7 @@ import {
   type TopicId,
   type TopicPartitionName,
 } from '@fleetmq/shared';
+import { type Relay, relaying } from '@fleetmq/shared/internal';
 import { readsCommitted } from '../../domain/committed.ts';
 import { assertPartitionCount, boundFetch, type FetchBounds } from '../../domain/fetch.ts';
 import { locateTopic } from '../../domain/topics.ts';
@@ -121,7 +122,11 @@ export class Reading {
   }
 
   /** Serves a Subscribe call for explicitly listed partitions. */
-  async *subscribe(request: SubscribeRequest, call: ReadingCall): AsyncGenerator<RawMessage, void> {
+  subscribe(request: SubscribeRequest, call: ReadingCall): AsyncIterableIterator<RawMessage> {
+    return relaying((relay) => this.#subscribe(request, call, relay));
+  }
+
+  async *#subscribe(request: SubscribeRequest, call: ReadingCall, relay: Relay<RawMessage>): AsyncGenerator<undefined> {
     const { fetcher, readerAdmission, listener, checksum, clock, timers, later, bounds, onSent, holderOf } =
       this.#options;
     const failed: PartitionAnswer[] = [];
@@ -130,7 +135,6 @@ export class Reading {
     const rights = rightsOf(call);
     const how = { rights, isCommittedOnly, movesIntoLog: false };
     const starts = await this.#startsOf(request.partitions, known, how, failed);
-    if (failed.length > 0) yield fetchMessage(failed, encodeCursor(starts.map(cursorEntry), checksum));
     const { maxBytes } = boundFetch({ maxBytes: request.maxBytes, minBytes: 1, maxWaitMs: 0 }, undefined, bounds);
     const { defaultMs, minMs, maxMs } = heartbeatBounds;
     const heartbeatMs = Math.min(maxMs, Math.max(minMs, request.heartbeatMs || defaultMs));
@@ -140,7 +144,8 @@ export class Reading {
     const signals = [call.signal, call.draining];
     const giveUp = (): void => call.giveUp?.(notTaken());
     const rest = { fetcher, readerAdmission, checksum, clock, timers, later, signals, onSent, context, giveUp };
-    yield* runSubscription({ ...rest, starts, maxBytes, heartbeatMs, maxAgeMs, isThrottled: () => isThrottled(call) });
+    const options = { ...rest, starts, failed, maxBytes, heartbeatMs, maxAgeMs, isThrottled: () => isThrottled(call) };
+    yield* relay(runSubscription(options));
   }
 
   #partitionsOf(topic: string, rights: Rights, failed: PartitionAnswer[]): TopicPartitionName[] {

@@ -13,7 +13,7 @@
  * left. Its position stays in the cursor so that the client can resume at the new leader, unless the offset is out of
  * range.
  */
-import { CursorEncoder, type CursorEntry } from '@fleetmq/metadata';
+import { CursorEncoder, type CursorEntry, encodeCursor } from '@fleetmq/metadata';
 import type { RawMessage } from '@fleetmq/rpc';
 import {
   type Checksum,
@@ -47,6 +47,8 @@ export interface SubscriptionOptions {
   readonly later: (run: () => void) => void;
   readonly starts: readonly SubscriptionStart[];
   readonly maxBytes: number;
+  /** The partitions that have no start. The first response reports them. */
+  readonly failed?: readonly PartitionAnswer[];
   readonly heartbeatMs: number;
   readonly maxAgeMs: number;
   readonly context: ReadContext;
@@ -68,7 +70,8 @@ const newcomerAnswers = 2;
 
 /** Yields the subscription's responses. The memory of each is held until the next one is requested. */
 export async function* runSubscription(options: SubscriptionOptions): AsyncGenerator<RawMessage, void, undefined> {
-  const { fetcher, clock, signals, starts, isThrottled = () => false } = options;
+  const { fetcher, clock, signals, starts, failed = [], isThrottled = () => false } = options;
+  if (failed.length > 0) yield fetchMessage(failed, encodeCursor(starts.map(cursorEntry), options.checksum));
   const leavePlace = await options.readerAdmission.enter(options.context.holder);
   using _admission = { [Symbol.dispose]: leavePlace };
   if (isOver(clock, Number.POSITIVE_INFINITY, signals)) return;
@@ -82,34 +85,41 @@ export async function* runSubscription(options: SubscriptionOptions): AsyncGener
   let heartbeatAtMs = 0;
   let answers = 0;
   let answerBytes = firstBytes;
+
+  /** Returns whether the subscription continues. As a generator of its own, it keeps no records once it has returned. */
+  async function* sendReady(): AsyncGenerator<RawMessage, boolean, undefined> {
+    const pass = await readPatiently(reading, partitions.ready, Math.min(options.maxBytes, answerBytes), endMs);
+    if (pass === undefined) return false;
+    if (pass.bytes <= firstBytes || answers === newcomerAnswers) leavePlace();
+    answers++;
+    const news = pass.answers.filter(isNews);
+    try {
+      if (news.length > 0) {
+        for (const answer of news) moveCursor(cursor, partitions.advance(answer).topicId, answer);
+        pass.held.watch(options.giveUp);
+        options.onSent(news);
+        yield fetchMessage(news, cursor.encode());
+        answerBytes = Math.min(options.maxBytes, 4 * answerBytes);
+      }
+      pass.held.release();
+    } finally {
+      pass.held.drop();
+    }
+    const nowMs = clock.monotonicMs();
+    if (news.length > 0) heartbeatAtMs = nowMs + options.heartbeatMs;
+    if (nowMs >= endMs || waiting.isAborted()) return false;
+    partitions.settle(pass);
+    return !partitions.isEmpty;
+  }
+
   for (let nowMs = startMs; !partitions.isEmpty && nowMs < endMs && !waiting.isAborted(); nowMs = clock.monotonicMs()) {
     if (nowMs >= checkAllAtMs) {
       partitions.wakeAll();
       checkAllAtMs = nowMs + options.heartbeatMs;
     }
     if (partitions.ready.size > 0 && !isThrottled()) {
-      const pass = await readPatiently(reading, partitions.ready, Math.min(options.maxBytes, answerBytes), endMs);
-      if (pass === undefined) return;
-      if (pass.bytes <= firstBytes || answers === newcomerAnswers) leavePlace();
-      answers++;
-      const news = pass.answers.filter(isNews);
-      try {
-        if (news.length > 0) {
-          for (const answer of news) moveCursor(cursor, partitions.advance(answer).topicId, answer);
-          pass.held.watch(options.giveUp);
-          options.onSent(news);
-          yield fetchMessage(news, cursor.encode());
-          answerBytes = Math.min(options.maxBytes, 4 * answerBytes);
-        }
-        pass.held.release();
-      } finally {
-        pass.held.drop();
-      }
+      if (!(yield* sendReady())) return;
       nowMs = clock.monotonicMs();
-      if (news.length > 0) heartbeatAtMs = nowMs + options.heartbeatMs;
-      if (nowMs >= endMs || waiting.isAborted()) return;
-      partitions.settle(pass);
-      if (partitions.isEmpty) return;
     }
     const isHeldUp = isThrottled();
     if (isHeldUp) leavePlace();

@@ -17,10 +17,12 @@ import {
   toDomainError,
 } from '@fleetmq/rpc';
 import { DomainError, whenAborted } from '@fleetmq/shared';
-import { type FeedResponse, MergedStream, pollBytesPerFeed } from './merged-stream.ts';
+import { MergedStream, pollBytesPerFeed } from './merged-stream.ts';
 import { encodeFeedEnd, encodeFeedMessage, isHeartbeat } from './responses.ts';
 
 type Routes = Readonly<Record<NonNullable<FeedCall['request']['case']>, RawRoute>>;
+
+type Feeds = Pick<OpenFeedsRequest, 'calls' | 'maxWaitMs'>;
 
 /** Whether a call runs on an OpenFeeds stream. */
 export const isFeedKey = createContextKey(false, { description: 'feed' });
@@ -32,47 +34,59 @@ export class FeedStream {
   readonly #routes: Routes;
   readonly #environment: CallEnvironment;
   readonly #context: RawContext;
+  readonly #isPoll: boolean;
   readonly #stream: MergedStream;
 
-  constructor(routes: Routes, environment: CallEnvironment, context: RawContext) {
+  constructor(routes: Routes, environment: CallEnvironment, context: RawContext, { calls, maxWaitMs }: Feeds) {
+    const run = (index: number): Promise<void> => this.#run(index + 1, calls[index] as FeedCall);
     this.#routes = routes;
     this.#environment = { ...environment, draining: context.draining };
     this.#context = context;
-    this.#stream = new MergedStream(environment.timers, context);
+    this.#isPoll = maxWaitMs > 0;
+    this.#stream = new MergedStream(environment.timers, context, { count: calls.length, maxWaitMs, run });
   }
 
-  serve({ calls, maxWaitMs }: Pick<OpenFeedsRequest, 'calls' | 'maxWaitMs'>): AsyncGenerator<RawMessage> {
-    const open = (index: number) => this.#run(index + 1, calls[index] as FeedCall, maxWaitMs > 0);
-    return this.#stream.serve({ count: calls.length, maxWaitMs, open });
+  serve(): AsyncIterable<RawMessage> {
+    return this.#stream;
   }
 
-  /** Never throws. */
-  async *#run(id: number, { request }: FeedCall, isPoll: boolean): AsyncGenerator<FeedResponse> {
+  /** Never rejects. */
+  async #run(id: number, { request }: FeedCall): Promise<void> {
     let failure: DomainError | undefined;
     try {
       if (request.case === undefined) throw new DomainError('UNIMPLEMENTED', `call ${id} has no known request`);
       const route = this.#routes[request.case];
-      const responses =
-        route.kind === 'unary' ? [await this.#await(route, request.value)] : this.#follow(route, request.value);
-      let sentBytes = 0;
-      for await (const response of responses) {
-        const isNews = isPoll && (route.kind === 'unary' || !isHeartbeat(response));
-        sentBytes += messageLength(response);
-        yield { message: encodeFeedMessage(id, response), isNews };
-        if (isPoll && sentBytes >= pollBytesPerFeed) break;
-      }
+      if (route.kind !== 'unary') await this.#follow(id, route, request.value);
+      else await this.#stream.send(encodeFeedMessage(id, await this.#await(route, request.value)), true);
     } catch (thrown) {
       failure = toDomainError(thrown, this.#environment.logger);
     }
-    yield { message: encodeFeedEnd(id, failure), isNews: true };
+    await this.#stream.send(encodeFeedEnd(id, failure), true);
   }
 
-  #follow({ method, handler }: RawRoute, request: Uint8Array): AsyncIterable<RawMessage> {
+  async #follow(id: number, { method, handler }: RawRoute, request: Uint8Array): Promise<void> {
     const call = this.#newCall(method);
-    return call.stream(
+    const responses = call.stream(
       () => (handler as RawServerStreamHandler)(request, call),
       (response) => call.checkSize(response),
     );
+    let sentBytes = 0;
+    // A loop's variable would keep the last response in memory while it waits for the next.
+    const forward = async (): Promise<boolean> => {
+      const { done, value: response } = await responses.next();
+      if (done) return false;
+      const isNews = this.#isPoll && !isHeartbeat(response);
+      sentBytes += messageLength(response);
+      // The call's own accounting needs the response to have left before the next is requested.
+      const { promise: left, resolve } = Promise.withResolvers<boolean>();
+      await this.#stream.send(encodeFeedMessage(id, response), isNews, resolve);
+      return (await left) && !(this.#isPoll && sentBytes >= pollBytesPerFeed);
+    };
+    try {
+      while (await forward());
+    } finally {
+      await responses.return?.();
+    }
   }
 
   /** An empty response would make the client reopen all its feeds only to ask again. */

@@ -1,11 +1,13 @@
 /**
  * Merges the feeds of one OpenFeeds or Watch into its stream, adds the heartbeats, and decides when a long poll ends.
  *
- * A feed continues only when the stream has taken its last response, so each has at most one waiting, and they take turns.
- * Responses that are dropped when the stream ends are not lost, because the client resumes from those it has.
+ * While the stream is idle and has capacity, a response is pushed to the transport at once. Otherwise it waits until the transport
+ * asks for it, and so does its feed. Each feed therefore has at most one response waiting, and they take turns. Responses that are
+ * dropped when the stream ends are not lost, because the client resumes from those it has.
  */
 
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
+import { type OnLeft, type Push, pushKey } from '@fleetmq/rpc/internal';
 import { isThrottled } from '@fleetmq/security/gate';
 import { assert, DomainError, pause, Ring, type Timer, type Timers, whenAborted } from '@fleetmq/shared';
 import { feedsPerStreamMax, nextSlice } from '@fleetmq/shared/internal';
@@ -14,19 +16,16 @@ export interface Feeds {
   readonly count: number;
   /** Above 0 for a long poll. */
   readonly maxWaitMs: number;
-  /** Yields the responses of one feed. If it throws, the stream fails. */
-  open(index: number): AsyncIterable<FeedResponse>;
+  /** Sends the responses of one feed. If it rejects, the stream fails. */
+  run(index: number): Promise<void>;
 }
 
-export interface FeedResponse {
-  readonly message: RawMessage;
-  /** Whether a long poll should end soon. */
-  readonly isNews: boolean;
-}
+/** Undefined if a response was sent at once. Otherwise its sender must wait for the promise before it sends another. */
+export type Sending = Promise<void> | undefined;
 
 interface Reply {
   readonly message: RawMessage;
-  readonly onTaken: () => void;
+  readonly onLeft: OnLeft;
 }
 
 /** Well within the 60 s after which nginx closes a silent response. */
@@ -36,29 +35,41 @@ const startsPerStep = 32;
 /** A long poll with news stays open briefly for more. The longer its list of feeds, the more the next poll costs. */
 const linger = { baseMs: 20, perFeedMs: 1, maxMs: 500 };
 const streamEnded = new DomainError('CANCELLED', 'the stream of feeds has ended');
+const done: IteratorResult<RawMessage> = { done: true, value: undefined };
 
 /** A feed stops once it has sent this much in a long poll, which a proxy holds in memory. */
 export const pollBytesPerFeed: number = 512 * 1024;
 
-export class MergedStream {
-  readonly #timerPort: Timers;
+/** It is not a generator, because a suspended one would keep its last response in memory. */
+export class MergedStream implements AsyncIterableIterator<RawMessage> {
+  readonly #timers: Timers;
   readonly #context: RawContext;
+  readonly #feeds: Feeds;
+  readonly #push: Push | undefined;
   readonly #ending = new AbortController();
   readonly #replies = new Ring<Reply>(feedsPerStreamMax);
-  readonly #timers: Timer[] = [];
+  /** Its timers and listeners. */
+  readonly #pending: Timer[] = [];
   /** The feeds that have not ended. */
-  #open = 0;
+  #open: number;
   /** Set only for a long poll. */
   #lingerMs: number | undefined;
   #hasNews = false;
+  #hasStarted = false;
   #hasStartedAll = false;
   #isHeartbeatDue = true;
   #failure: unknown;
-  #wake: (() => void) | undefined;
+  /** Belongs to the response that the transport has taken last. */
+  #onLeft: OnLeft | undefined;
+  /** Set while the transport is waiting for a response. */
+  #resume: (() => void) | undefined;
 
-  constructor(timers: Timers, context: RawContext) {
-    this.#timerPort = timers;
+  constructor(timers: Timers, context: RawContext, feeds: Feeds) {
+    this.#timers = timers;
     this.#context = context;
+    this.#feeds = feeds;
+    this.#push = context.values.get(pushKey);
+    this.#open = feeds.count;
   }
 
   /** Aborts when the stream ends. Its feeds must then stop. */
@@ -66,100 +77,143 @@ export class MergedStream {
     return this.#ending.signal;
   }
 
-  async *serve(feeds: Feeds): AsyncGenerator<RawMessage> {
-    const { signal, draining } = this.#context;
-    if (feeds.count === 0) {
-      yield [];
-      await pause(this.#timerPort, feeds.maxWaitMs, signal, (wake) => whenAborted(draining, wake));
-      return;
-    }
-    signal.throwIfAborted();
-    // This must not depend on the generator being resumed, which a client that does not read prevents.
-    const stopListening = whenAborted(signal, () => this.end());
-    this.#startTimers(feeds);
-    this.#open = feeds.count;
-    void this.#startAll(feeds);
-    let reply: Reply | undefined;
-    try {
-      while (!this.signal.aborted && this.#open > 0) {
-        if (this.#isHeartbeatDue || isThrottled(this.#context)) {
-          this.#isHeartbeatDue = false;
-          yield [];
-          continue;
-        }
-        reply = this.#replies.shift();
-        if (reply === undefined) await this.#woken();
-        else yield reply.message;
-        reply?.onTaken();
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  async next(): Promise<IteratorResult<RawMessage>> {
+    this.#releaseTaken(true);
+    if (this.#feeds.count === 0) return await this.#nextWithoutFeeds();
+    if (!this.#hasStarted) this.#start();
+    while (!this.signal.aborted && this.#open > 0) {
+      if (this.#isHeartbeatDue || isThrottled(this.#context)) {
+        this.#isHeartbeatDue = false;
+        return { value: [] };
       }
-      if (this.#failure !== undefined) throw this.#failure;
-    } finally {
-      stopListening();
-      this.end();
-      reply?.onTaken();
+      const reply = this.#replies.shift();
+      if (reply !== undefined) {
+        this.#onLeft = reply.onLeft;
+        return { value: reply.message };
+      }
+      await this.#woken();
     }
+    this.end();
+    if (this.#failure !== undefined) throw this.#failure;
+    return done;
+  }
+
+  async return(): Promise<IteratorResult<RawMessage>> {
+    this.end();
+    this.#releaseTaken(false);
+    return done;
+  }
+
+  /** `isNews` says whether a long poll should end soon. */
+  send(message: RawMessage, isNews: boolean, onLeft?: OnLeft): Sending {
+    if (isNews) this.#noteNews();
+    if (this.#resume !== undefined && this.#push?.(message, onLeft) === true) return undefined;
+    return this.#enqueue(message, onLeft);
   }
 
   /** Drops the responses that are waiting. Only the first call counts. */
   end(failure?: unknown): void {
     if (this.signal.aborted) return;
     this.#failure = failure;
+    this.#wake();
     this.#ending.abort(streamEnded);
-    for (const timer of this.#timers) timer.cancel();
+    for (const each of this.#pending) each.cancel();
     for (let reply = this.#replies.shift(); reply !== undefined; reply = this.#replies.shift()) discard(reply);
-    this.#wake?.();
   }
 
   endAfter(delayMs: number, failure?: DomainError): void {
-    if (!this.signal.aborted) this.#timers.push(this.#timerPort.after(delayMs, () => this.end(failure)));
+    if (!this.signal.aborted) this.#pending.push(this.#timers.after(delayMs, () => this.end(failure)));
   }
 
-  #startTimers({ count, maxWaitMs }: Feeds): void {
+  /** Ends the stream when `signal` aborts. */
+  endWith(signal: AbortSignal, failure?: () => DomainError): void {
+    const end = (): void => this.end(failure?.());
+    if (signal.aborted) end();
+    if (!this.signal.aborted) this.#pending.push({ cancel: whenAborted(signal, end) });
+  }
+
+  /** A page uses such a call to find out whether a proxy holds responses back. */
+  async #nextWithoutFeeds(): Promise<IteratorResult<RawMessage>> {
+    const { signal, draining } = this.#context;
+    if (!this.#hasStarted) {
+      this.#hasStarted = true;
+      return { value: [] };
+    }
+    await pause(this.#timers, this.#feeds.maxWaitMs, signal, (wake) => whenAborted(draining, wake));
+    this.end();
+    return done;
+  }
+
+  #start(): void {
+    const { count, maxWaitMs } = this.#feeds;
+    this.#hasStarted = true;
+    // This must not depend on the next request for a response, which a client that does not read prevents.
+    this.endWith(this.#context.signal);
     if (this.signal.aborted) return;
-    const heartbeats = this.#timerPort.every(heartbeatMs, () => {
+    const heartbeats = this.#timers.every(heartbeatMs, () => {
       this.#isHeartbeatDue = true;
-      this.#wake?.();
+      this.#wake();
     });
-    this.#timers.push(heartbeats);
-    if (maxWaitMs === 0) return;
-    this.#lingerMs = Math.min(linger.maxMs, linger.baseMs + linger.perFeedMs * count);
-    this.endAfter(maxWaitMs);
+    this.#pending.push(heartbeats);
+    if (maxWaitMs > 0) {
+      this.#lingerMs = Math.min(linger.maxMs, linger.baseMs + linger.perFeedMs * count);
+      this.endAfter(maxWaitMs);
+    }
+    void this.#startFeeds();
   }
 
-  async #startAll(feeds: Feeds): Promise<void> {
-    for (let index = 0; index < feeds.count; index++) {
-      if (index > 0 && index % startsPerStep === 0) await nextSlice(this.#timerPort);
+  async #startFeeds(): Promise<void> {
+    const onEnd = (): void => {
+      if (--this.#open === 0) this.#wake();
+    };
+    for (let index = 0; index < this.#feeds.count; index++) {
+      if (index > 0 && index % startsPerStep === 0) await nextSlice(this.#timers);
       if (this.signal.aborted) return;
-      this.#run(feeds.open(index)).catch((failure: unknown) => this.end(failure));
+      this.#feeds.run(index).then(onEnd, (failure: unknown) => this.end(failure));
     }
     this.#hasStartedAll = true;
     if (this.#hasNews && this.#lingerMs !== undefined) this.endAfter(this.#lingerMs);
   }
 
-  async #run(responses: AsyncIterable<FeedResponse>): Promise<void> {
-    for await (const { message, isNews } of responses) {
-      if (isNews) this.#noteNews();
-      await this.#send(message);
-      if (this.signal.aborted) return;
+  /** Resolves when the transport has taken the message and has capacity again, or the stream has ended. */
+  #enqueue(message: RawMessage, onLeft: OnLeft | undefined): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const reply = {
+      message,
+      onLeft(wasSent: boolean): void {
+        onLeft?.(wasSent);
+        resolve();
+      },
+    };
+    if (this.signal.aborted) {
+      discard(reply);
+      return promise;
     }
-    if (--this.#open === 0) this.#wake?.();
+    assert(this.#replies.size < this.#open, 'each feed has at most one response waiting');
+    this.#replies.push(reply);
+    this.#wake();
+    return promise;
   }
 
-  /** Resolves when the stream has taken the message, or has ended. */
-  #send(message: RawMessage): Promise<void> {
-    return new Promise((onTaken) => {
-      const reply = { message, onTaken };
-      if (this.signal.aborted) return discard(reply);
-      assert(this.#replies.size < this.#open, 'each feed has at most one response waiting');
-      this.#replies.push(reply);
-      this.#wake?.();
-    });
+  #releaseTaken(wasSent: boolean): void {
+    const onLeft = this.#onLeft;
+    this.#onLeft = undefined;
+    onLeft?.(wasSent);
   }
 
   #woken(): Promise<void> {
     return new Promise((resolve) => {
-      this.#wake = resolve;
+      this.#resume = resolve;
     });
+  }
+
+  #wake(): void {
+    this.#resume?.();
+    this.#resume = undefined;
   }
 
   #noteNews(): void {
@@ -169,7 +223,7 @@ export class MergedStream {
   }
 }
 
-function discard({ message, onTaken }: Reply): void {
+function discard({ message, onLeft }: Reply): void {
   if ('release' in message) message.release();
-  onTaken();
+  onLeft(false);
 }

@@ -17,6 +17,7 @@ export interface KeyBlocksDeps {
   readonly logger: Logger;
   readonly limitLog: LimitLog;
   readonly cacheBytes: number;
+  readonly loadedBytesMax: number;
   readonly stopped: AbortSignal;
 }
 

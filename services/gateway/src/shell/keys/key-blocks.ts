@@ -7,6 +7,7 @@ import { selectsEveryKey } from '../../wire/keys.ts';
 import type { Log } from '../follow/log-reads.ts';
 import { type Borrower, CachedBlocks } from './cached-blocks.ts';
 import { lacksIndex } from './key-lookups.ts';
+import { LoadedBlocks } from './loaded-blocks.ts';
 import { LogScans } from './scan/log-scans.ts';
 
 /** A reader holds one lookup's records for each partition, so they share `total`. */
@@ -25,6 +26,7 @@ interface Crowd {
 
 export class KeyBlocks extends CachedBlocks {
   readonly scans = new LogScans(this);
+  readonly loaded = new LoadedBlocks(this.deps.loadedBytesMax);
   readonly #crowds = new WeakMap<Log, Crowd>();
 
   /** The bytes that were fetched for readers that are behind. */

@@ -5,7 +5,7 @@
 import type { TopicImage } from '@fleetmq/metadata';
 import type { QuotaClient, Rights } from '@fleetmq/security';
 import { type ClientAccess, callerOf, rightsOf, userOf } from '@fleetmq/security/gate';
-import { freezeRequest, ownerOf } from '@fleetmq/security/internal';
+import { freezeRequest, isScoped, ownerOf } from '@fleetmq/security/internal';
 import { DomainError } from '@fleetmq/shared';
 import type { KeySelection } from '@fleetmq/shared/internal';
 import { configOf } from '../../domain/topic-config.ts';
@@ -15,6 +15,14 @@ import type { Membership, Memberships } from '../rooms/memberships.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 import type { Borrower } from './cached-blocks.ts';
 
+/** Whose quota and limits a read counts against. */
+export interface Account {
+  /** Identifies an end user with a subject. */
+  readonly owner: string | undefined;
+  readonly isScoped: boolean;
+  readonly charge: Borrower['charge'];
+}
+
 /** Options such as limits and offsets. They cannot have a field that decides what the caller needs permission for. */
 type ReadOptions = object & { readonly [Field in keyof KeyRead]?: never };
 
@@ -22,15 +30,15 @@ type ReadOptions = object & { readonly [Field in keyof KeyRead]?: never };
  * An admitted read, which every reader of keys requires. Only this file can create one, and it is frozen. Its private field makes
  * the compiler refuse a copy with another request.
  */
-class KeyCall<Request extends KeyRead> {
+class KeyCall<Request extends KeyRead> implements Account {
   readonly topic: TopicImage;
   readonly context: MessageContext;
   /** Present if the caller's token takes keys of this topic from a table. */
   readonly membership: Membership | undefined;
-  /** Identifies an end user with a subject. */
-  readonly owner: string | undefined;
   /** The keys that were left out of the selection, because the request allowed that. */
   readonly deniedKeys: readonly string[];
+  readonly owner: string | undefined;
+  readonly isScoped: boolean;
   readonly charge: Borrower['charge'];
   readonly #request: Readonly<Request>;
 
@@ -38,8 +46,9 @@ class KeyCall<Request extends KeyRead> {
     this.topic = admitted.topic;
     this.context = admitted.context;
     this.membership = admitted.membership;
-    this.owner = admitted.owner;
     this.deniedKeys = admitted.deniedKeys;
+    this.owner = admitted.owner;
+    this.isScoped = admitted.isScoped;
     this.charge = admitted.charge;
     this.#request = freezeRequest(request);
     Object.freeze(this);
@@ -89,11 +98,18 @@ export async function admitKeyRead<Request extends KeyRead>(
   const partitions = readsAll ? partitionsOf(topic) : request.partitions;
   requireRead(rights, name, partitions);
 
+  const account = accountOf(gate, context, clientId);
+  return new KeyCall({ ...request, partitions }, { topic, context, membership, deniedKeys, ...account });
+}
+
+export function accountOf(gate: ClientAccess['gate'], context: MessageContext, clientId: string): Account {
   const caller = callerOf(context);
   const client = quotaClientOf(context, clientId);
-  const charge = (bytes: number): number => gate.quotas.charge(client, 'consumeBytesPerSecond', bytes);
-  const owner = caller?.endUser?.subject ? ownerOf(caller) : undefined;
-  return new KeyCall({ ...request, partitions }, { topic, context, membership, owner, deniedKeys, charge });
+  return {
+    owner: caller?.endUser?.subject ? ownerOf(caller) : undefined,
+    isScoped: isScoped(rightsOf(context)),
+    charge: (bytes) => gate.quotas.charge(client, 'consumeBytesPerSecond', bytes),
+  };
 }
 
 export function quotaClientOf(context: MessageContext, clientId: string): QuotaClient {
@@ -101,8 +117,13 @@ export function quotaClientOf(context: MessageContext, clientId: string): QuotaC
   return { user: caller ? userOf(caller) : 'ANONYMOUS', subject: caller?.endUser?.subject, clientId };
 }
 
-/** Returns a read of all partitions on the gateway's own behalf. Whoever gets its records must have been authorized. */
-export function ownKeyRead(topic: TopicImage, selection: KeySelection, signal: AbortSignal): KeyCall<KeyRead> {
+/** Returns a read of all partitions with the gateway's own rights. Whoever gets its records must have been authorized. */
+export function ownKeyRead(
+  topic: TopicImage,
+  selection: KeySelection,
+  signal: AbortSignal,
+  account: Account,
+): KeyCall<KeyRead> {
   const request = {
     clientId: '',
     topic: topic.name,
@@ -111,14 +132,7 @@ export function ownKeyRead(topic: TopicImage, selection: KeySelection, signal: A
     partitions: partitionsOf(topic),
   };
   const context = ownContext(signal);
-  return new KeyCall(request, {
-    topic,
-    context,
-    membership: undefined,
-    owner: undefined,
-    deniedKeys: [],
-    charge: () => 0,
-  });
+  return new KeyCall(request, { topic, context, membership: undefined, deniedKeys: [], ...account });
 }
 
 /** An empty list needs the whole topic. A stream ends when it loses anything that is required here. */

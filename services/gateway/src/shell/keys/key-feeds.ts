@@ -33,8 +33,9 @@ interface FollowedTopic {
 
 /** A topic is followed for up to this long after its last subscriber, which often comes back. */
 const sweepMs = 30_000;
-/** The share of `keys.cache-bytes` for the feeds' open blocks. */
+/** The shares of `keys.cache-bytes` for the feeds' open blocks, and for the blocks that were loaded for single readers. */
 const tailShare = 1 / 8;
+const loadedShare = 1 / 8;
 /** A subject may follow this many keys for each of its `limits.calls-per-subject`. */
 const keysPerCall = 1_000;
 
@@ -64,7 +65,8 @@ export class KeyFeeds implements Disposable {
       lookups: this.lookups,
       logger,
       limitLog,
-      cacheBytes: config.keys['cache-bytes'] * (1 - tailShare),
+      cacheBytes: config.keys['cache-bytes'] * (1 - tailShare - loadedShare),
+      loadedBytesMax: config.keys['cache-bytes'] * loadedShare,
       stopped: this.#stopping.signal,
     });
     deps.memoryBudget.join('key-cache', {

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { OpenBlock } from '../../domain/keys/block.ts';
 import { KeyReader } from './key-reader.ts';
+import { LoadedBlocks } from './loaded-blocks.ts';
 
 /** Returns a block of the offsets 0 and 1, with a record for each value. */
 function blockOf(readAtMs, ...values) {
@@ -15,7 +16,7 @@ function blockOf(readAtMs, ...values) {
 /** Reads with a subscription that accepts values from the time 100 on. Each load returns the next of `loads`. */
 async function readAll(tail, loads, erasedBefore = 0) {
   const load = async () => loads.shift();
-  const blocks = { deps: {}, finderOf: () => () => undefined, load, reload: load };
+  const blocks = { deps: {}, finderOf: () => () => undefined, load, reload: load, loaded: new LoadedBlocks(1_000) };
   const selection = { keys: new Set(['k']), prefixes: [] };
   const owner = { blocks, selection, mayUse: ({ readAtMs }) => readAtMs >= 100, schedule: () => undefined };
   const reader = new KeyReader(owner, { tail, start: 0, erasedBefore }, 0, 0);

@@ -41,7 +41,7 @@ export class KeyReader {
   #state: 'behind' | 'loading' | 'live' = 'behind';
   /** Whether the log is known to reach the start offset. */
   #isInLog = false;
-  #loaded: Block | undefined;
+  #isClosed = false;
   #waiter: (() => void) | undefined;
 
   constructor(owner: ReaderOwner, feed: KeyFeed, offset: number, awaited: number) {
@@ -88,6 +88,8 @@ export class KeyReader {
   }
 
   close(): void {
+    this.#isClosed = true;
+    this.#owner.blocks.loaded.delete(this);
     if (this.#waiter !== undefined) this.feed.waiters.delete(this.#waiter);
   }
 
@@ -95,14 +97,15 @@ export class KeyReader {
     const owner = this.#owner;
     const { log, start } = this.feed;
     this.#isInLog ||= this.#next <= tail.to;
+    const { loaded } = owner.blocks;
     // The leader decides whether an offset is out of range, because the feed may be behind.
-    if (this.#loaded === undefined && (!this.#isInLog || this.#next < start)) {
+    if (loaded.get(this) === undefined && (!this.#isInLog || this.#next < start)) {
       void this.#await(owner.blocks.reload(log, this.#next, owner));
       return;
     }
     const find = this.#next < tail.from ? owner.blocks.finderOf(log) : undefined;
     while (this.#state === 'behind' && this.#next < tail.to && allowance.bytes > 0 && allowance.blocks-- > 0) {
-      const block = this.#loaded ?? (this.#next >= tail.from ? tail : find?.(this.#next));
+      const block = loaded.get(this) ?? (this.#next >= tail.from ? tail : find?.(this.#next));
       if (block === undefined) void this.#await(owner.blocks.load(log, this.#next, tail.from, owner));
       else this.#take(block, allowance, records);
     }
@@ -113,15 +116,16 @@ export class KeyReader {
 
   #goLive(): void {
     this.#state = 'live';
-    this.#loaded = undefined;
+    this.#owner.blocks.loaded.delete(this);
   }
 
   #take(block: Block, allowance: Allowance, records: Uint8Array[]): void {
     const owner = this.#owner;
     assert(block.from <= this.#next, 'a reader of keys would skip the offsets before a block');
-    const isLoaded = block === this.#loaded;
+    const { loaded } = owner.blocks;
+    const isLoaded = block === loaded.get(this);
     const isRecent = owner.mayUse(block);
-    this.#loaded = undefined;
+    loaded.delete(this);
     for (const { offset, encoded } of block.select(owner.selection, this.#next)) {
       this.#next = offset;
       if (encoded === undefined || !isRecent || (!isLoaded && offset < this.feed.erasedBefore)) {
@@ -130,7 +134,7 @@ export class KeyReader {
       }
       if (allowance.bytes <= 0) {
         // Only sealed blocks can be found again in the cache.
-        if (isLoaded && block instanceof OpenBlock) this.#loaded = block;
+        if (isLoaded && block instanceof OpenBlock) loaded.set(this, block);
         return;
       }
       records.push(encoded);
@@ -146,7 +150,7 @@ export class KeyReader {
     this.#state = 'loading';
     try {
       const block = await load;
-      this.#loaded = block;
+      if (!this.#isClosed) blocks.loaded.set(this, block);
       this.failure = undefined;
       // A new leader returns nothing until it has caught up.
       if (this.#isInLog && block.to === this.#next) await upstreams.pause(retryMs, signal);

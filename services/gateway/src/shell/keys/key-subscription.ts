@@ -3,8 +3,6 @@
  * neither other users' records nor other partitions cost it anything.
  */
 
-import { rightsOf } from '@fleetmq/security/gate';
-import { isScoped } from '@fleetmq/security/internal';
 import { assert, DomainError, type Timer, whenAborted } from '@fleetmq/shared';
 import { type KeySelection, nextSlice } from '@fleetmq/shared/internal';
 import { valueAgeMaxMs } from '../../domain/cache-age.ts';
@@ -44,7 +42,7 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
   #resume: (() => void) | undefined;
 
   constructor(feeds: KeyFeeds, call: KeyCall<KeySubscriptionRequest>) {
-    const { request, topic, context, charge, membership } = call;
+    const { request, topic, context, charge, membership, isScoped } = call;
     const { image, clock, timers } = feeds.upstreams;
     this.blocks = feeds.blocks;
     this.selection = request.selection;
@@ -55,9 +53,8 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
     this.#deniedKeys = call.deniedKeys;
     const { partitions, starts } = request;
     assert(starts.length === partitions.length, 'a subscription to keys has one start for each admitted partition');
-    const hasScope = isScoped(rightsOf(context));
-    this.#pacer = hasScope ? feeds.pacers.scoped : feeds.pacers.general;
-    const unsubscribe = feeds.subscribe(topic, partitions, this, hasScope);
+    this.#pacer = isScoped ? feeds.pacers.scoped : feeds.pacers.general;
+    const unsubscribe = feeds.subscribe(topic, partitions, this, isScoped);
     for (const [index, partition] of partitions.entries()) {
       const { offset, awaitedOffset } = starts[index] as KeyStart;
       const feed = feeds.feedOf({ topicId: topic.topicId, partition }) as KeyFeed;
@@ -65,10 +62,7 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
       this.#readers.set(partition, reader);
       this.#ready.add(reader);
     }
-    const end = (): void => {
-      this.#isOver = true;
-      this.#wake();
-    };
+    const end = (): void => this.end();
     this.#scheduleHeartbeat(request.heartbeatMs);
     const expiry = timers.after(request.maxAgeMs, end);
     const signals = [context.signal, context.draining];
@@ -92,15 +86,41 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
   /** Returns the next update, or undefined if the subscription has ended. */
   async next(): Promise<KeyUpdate | undefined> {
     while (!this.isOver) {
-      if (this.#failure !== undefined) throw this.#failure;
-      if (this.#deniedKeys.length > 0) return this.#reportDenied();
-      const partitions = this.#ready.size > 0 ? this.#readReady() : [];
-      if (partitions.length > 0) return { partitions };
-      if (this.#isHeartbeatDue) return this.#heartbeat();
-      if (this.#ready.size > 0) await nextSlice(this.blocks.deps.upstreams.timers);
-      else await this.#woken();
+      const update = this.#poll();
+      if (update !== undefined) return update;
+      await new Promise<void>((resolve) => this.#whenReady(resolve));
     }
     return undefined;
+  }
+
+  /**
+   * Passes each update to `take`, and resolves when the subscription has ended. The next update waits if `take` returns a promise.
+   * Otherwise a new record reaches `take` without any promise or further turn of the event loop.
+   */
+  deliver(take: (update: KeyUpdate) => Promise<void> | undefined): Promise<void> {
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    const resume = (): void => {
+      try {
+        while (!this.isOver) {
+          const update = this.#poll();
+          const taking = update && take(update);
+          if (update === undefined) this.#whenReady(resume);
+          else if (taking === undefined) continue;
+          else taking.then(resume, reject);
+          return;
+        }
+        resolve();
+      } catch (error) {
+        reject(error);
+      }
+    };
+    resume();
+    return promise;
+  }
+
+  end(): void {
+    this.#isOver = true;
+    this.#wake();
   }
 
   mayUse({ readAtMs }: Block): boolean {
@@ -147,10 +167,17 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
     this.#resume = undefined;
   }
 
-  #woken(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#resume = resolve;
-    });
+  #whenReady(resume: () => void): void {
+    if (this.#ready.size > 0) void Promise.resolve(nextSlice(this.blocks.deps.upstreams.timers)).then(resume);
+    else this.#resume = resume;
+  }
+
+  #poll(): KeyUpdate | undefined {
+    if (this.#failure !== undefined) throw this.#failure;
+    if (this.#deniedKeys.length > 0) return this.#reportDenied();
+    const partitions = this.#ready.size > 0 ? this.#readReady() : [];
+    if (partitions.length > 0) return { partitions };
+    return this.#isHeartbeatDue ? this.#heartbeat() : undefined;
   }
 
   /** A reader that has more schedules itself after the others. */

@@ -16,6 +16,7 @@ import { planQuery, Scanner } from './scanner.ts';
 import { latest } from './selection.ts';
 
 const defaultRate = 1_000;
+const keptBytesMax = 16 * 1024;
 /** A heartbeat is sent sooner if there are skipped or failed records to report. */
 const intervalMs = { heartbeat: 5_000, counts: 1_000, poll: 2_000 };
 
@@ -94,16 +95,24 @@ class RecordFeed {
       const waitMs = Math.max(0, Math.min(intervalMs.poll, this.#heartbeatInMs()));
       await scanner.read({ matchesMax, skipsExcess: true, waitMs });
       this.#call.hold(scanner.bufferedBytes);
-      for (let next = scanner.take(); next !== undefined; ) {
-        const event = encodeRecordEvent(next.source, next.match.offset, next.match.content as Uint8Array);
-        bucket.take(this.#clock.monotonicMs());
-        next = this.#call.context.draining.aborted ? undefined : scanner.take();
-        yield next === undefined ? concatBytes([event, encodeEvent(this.#checkpoint())]) : event;
-      }
+      yield* this.#matches(bucket);
       this.#call.hold(0);
     }
     yield this.heartbeat();
     throw drained();
+  }
+
+  *#matches(bucket: TokenBucket): Generator<Uint8Array> {
+    const scanner = this.#scanner;
+    let event: Uint8Array = new Uint8Array(0);
+    for (let next = scanner.take(); next !== undefined; ) {
+      event = encodeRecordEvent(next.source, next.match.offset, next.match.content as Uint8Array);
+      bucket.take(this.#clock.monotonicMs());
+      next = this.#call.context.draining.aborted ? undefined : scanner.take();
+      yield next === undefined ? concatBytes([event, encodeEvent(this.#checkpoint())]) : event;
+    }
+    // Each generator on the way keeps the last event in memory until the next one.
+    if (event.length > keptBytesMax) yield this.heartbeat();
   }
 
   #heartbeatInMs(): number {

@@ -78,7 +78,8 @@ class QueryInput {
   /** Waits for a query other than `previous`. Returns undefined if the caller has closed its side or stays idle. */
   async next(previous: Query | undefined, context: RawContext): Promise<Query | undefined> {
     const isOver = (): boolean => this.#latest !== previous || !this.#stream.staysOpen;
-    await this.#stream.waitUntil(isOver, this.#queries.deps.upstreams.timers, context);
+    // Without a query, there is no progress to send as a heartbeat.
+    for await (const _ of this.#stream.waitUntil(isOver, this.#queries.deps.upstreams, context));
     if (this.#failure !== undefined) throw this.#failure;
     if (context.draining.aborted) throw drained();
     return this.#latest === previous ? undefined : this.#latest;

@@ -1,10 +1,17 @@
 /** Holds the caller's requests to a running query, which applies them between two results. */
 
 import type { RawContext } from '@fleetmq/rpc';
-import { DomainError, pause, type Timers, whenAborted } from '@fleetmq/shared';
+import { type Clock, DomainError, pause, type Timers, whenAborted } from '@fleetmq/shared';
 
 /** How long a query that is paused or stopped, or a stream without a query, waits for its caller. */
 const idleMaxMs = 5 * 60_000;
+/** Well within the 60 s after which nginx closes a silent response. */
+const heartbeatMs = 20_000;
+
+interface Ports {
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
 
 export class QueryControl {
   readonly id: string;
@@ -14,6 +21,7 @@ export class QueryControl {
   /** The results that have been requested, but that the query has not yet added to its limit. */
   more = 0;
   readonly #closing = new AbortController();
+  #updates = 0;
   #wake: (() => void) | undefined;
 
   constructor(id: string, staysOpen: boolean) {
@@ -26,6 +34,7 @@ export class QueryControl {
   }
 
   update({ more = 0, isPaused = this.isPaused, staysOpen = this.staysOpen }): void {
+    this.#updates++;
     this.more += more;
     this.isPaused = isPaused;
     this.staysOpen = staysOpen;
@@ -38,22 +47,24 @@ export class QueryControl {
   }
 
   /**
-   * Waits until `isMet` returns true, the query is closed or the call drains. Closes the query if no request arrives
-   * for too long.
+   * Waits until `isMet` returns true, the query is closed or the call drains, and yields whenever a heartbeat is due meanwhile.
+   * Closes the query if no request arrives for too long.
    */
-  async waitUntil(isMet: () => boolean, timers: Timers, { signal, draining }: RawContext): Promise<void> {
-    while (!isMet() && !this.closing.aborted && !draining.aborted) {
-      let isIdle = true;
-      await pause(timers, idleMaxMs, signal, (wake) => {
-        this.#wake = () => {
-          isIdle = false;
-          wake();
-        };
-        return whenAborted(draining, this.#wake);
+  async *waitUntil(isMet: () => boolean, { clock, timers }: Ports, context: RawContext): AsyncGenerator<void> {
+    const { signal, draining } = context;
+    const isWaiting = (): boolean => !isMet() && !this.closing.aborted && !draining.aborted;
+    let idleUntilMs = clock.monotonicMs() + idleMaxMs;
+    while (isWaiting()) {
+      const updates = this.#updates;
+      await pause(timers, heartbeatMs, signal, (wake) => {
+        this.#wake = wake;
+        return whenAborted(draining, wake);
       });
       this.#wake = undefined;
       signal.throwIfAborted();
-      if (isIdle) this.close();
+      if (this.#updates > updates) idleUntilMs = clock.monotonicMs() + idleMaxMs;
+      else if (clock.monotonicMs() >= idleUntilMs) this.close();
+      else if (isWaiting()) yield;
     }
   }
 }

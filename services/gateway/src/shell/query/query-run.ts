@@ -46,7 +46,7 @@ export class QueryRun {
   }
 
   async *responses(): AsyncGenerator<Uint8Array> {
-    const { control, scanner, queries, context } = this.#options;
+    const { control, scanner } = this.#options;
     for (;;) {
       const reason = yield* this.#runUntilStopped();
       this.#refusePartialAggregate(reason);
@@ -55,7 +55,7 @@ export class QueryRun {
       yield this.#encode({ case: 'done', value: { reason, progress: this.#totals(), pageToken } });
       if (reason === 'end' || reason === 'closed') return;
       this.#options.call.hold(scanner.bufferedBytes + (this.#groups?.bytes ?? 0));
-      await control.waitUntil(() => control.more > 0 || !control.staysOpen, queries.deps.upstreams.timers, context);
+      yield* this.#waitUntil(() => control.more > 0 || !control.staysOpen);
       if (control.more === 0 && !control.staysOpen) return;
     }
   }
@@ -125,11 +125,16 @@ export class QueryRun {
   }
 
   async *#pause(): AsyncGenerator<Uint8Array> {
-    const { control, queries, context } = this.#options;
+    const { control } = this.#options;
     const pausedAtMs = this.#nowMs();
     yield this.#progress();
-    await control.waitUntil(() => !control.isPaused, queries.deps.upstreams.timers, context);
+    yield* this.#waitUntil(() => !control.isPaused);
     this.#deadlineMs += this.#nowMs() - pausedAtMs;
+  }
+
+  async *#waitUntil(isMet: () => boolean): AsyncGenerator<Uint8Array> {
+    const { control, queries, context } = this.#options;
+    for await (const _ of control.waitUntil(isMet, queries.deps.upstreams, context)) yield this.#progress();
   }
 
   *#dueUpdates(): Generator<Uint8Array> {

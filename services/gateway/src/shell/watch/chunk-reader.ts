@@ -13,13 +13,14 @@ import { refOf } from '../../domain/messages/work.ts';
 import type { ChunkOrder, StreamRecord } from '../../domain/watch/chunk-order.ts';
 import type { ChunkCursor } from '../../domain/watch/feeds.ts';
 import { encodeChunkCursor } from '../../wire/watch/cursors.ts';
-import type { PlacedMessage } from '../../wire/watch/placed-message.ts';
-import { encodeDetails, type Update } from '../../wire/watch/responses.ts';
+import { type PlacedMessage, sizeOfAll } from '../../wire/watch/placed-message.ts';
+import { encodeDetails } from '../../wire/watch/responses.ts';
+import type { Sending } from '../feeds/merged-stream.ts';
 import { findEnds, findRanges, logsOf } from '../follow/log-reads.ts';
 import { ownKeyRead } from '../keys/key-calls.ts';
 import { findTopic } from '../messages/calls.ts';
-import type { FeedCall } from './feed-call.ts';
-import { followKeys } from './follow-keys.ts';
+import type { FeedCall, SendUpdate } from './feed-call.ts';
+import { followKeys, type Step } from './follow-keys.ts';
 
 const decoder = new TextDecoder();
 
@@ -28,21 +29,29 @@ export class ChunkReader {
   readonly #queue: TopicImage;
   readonly #job: ChunkCursor['job'];
   readonly #order: ChunkOrder;
+  readonly #send: SendUpdate;
   readonly #prefix: string;
   #topicId = '';
   #offsets: number[] = [];
   #sentCursor = '';
 
-  constructor(call: FeedCall, queue: TopicImage, { partition, offset, addTime }: Job, order: ChunkOrder) {
+  constructor(
+    call: FeedCall,
+    queue: TopicImage,
+    { partition, offset, addTime }: Job,
+    order: ChunkOrder,
+    send: SendUpdate,
+  ) {
     this.#call = call;
     this.#queue = queue;
     this.#job = { partition, offset: Number(offset) };
     this.#order = order;
+    this.#send = send;
     this.#prefix = streamPrefixOf({ ...this.#job, queue: queue.name, addedAtMs: addTime ? timestampMs(addTime) : 0 });
   }
 
-  /** Yields the chunks until the job has ended, and returns the result of `awaitEnd`. */
-  async *read<End>(from: ChunkCursor | undefined, awaitEnd: () => Promise<End>): AsyncGenerator<Update, End> {
+  /** Sends the chunks until the job has ended, and returns the result of `awaitEnd`. */
+  async read<End>(from: ChunkCursor | undefined, awaitEnd: () => Promise<End>): Promise<End> {
     const { context } = this.#call;
     const isSameJob = from !== undefined && refOf(from.job) === refOf(this.#job);
     await this.#start(isSameJob ? from.position : undefined);
@@ -51,26 +60,26 @@ export class ChunkReader {
     const stopListening = whenAborted(context.signal, stop);
     const end = awaitEnd();
     void end.then(stop, stop).then(stopListening);
-    yield* this.#follow(running.signal);
+    await this.#follow(running.signal);
     const outcome = await end;
-    yield* this.#readToEnd();
-    yield* this.#closeGap();
+    await this.#readToEnd();
+    await this.#closeGap();
     return outcome;
   }
 
-  async *#readToEnd(): AsyncGenerator<Update> {
+  async #readToEnd(): Promise<void> {
     const { node, context, limited } = this.#call;
     const topic = await this.#findTopic();
-    yield* this.#follow(context.signal, await limited(({ signal }) => findEnds(node.upstreams, topic, signal)));
+    await this.#follow(context.signal, await limited(({ signal }) => findEnds(node.upstreams, topic, signal)));
   }
 
   /** A chunk that arrived too early was passed over. Reading again needs no buffer, and ends once it finds nothing new. */
-  async *#closeGap(): AsyncGenerator<Update> {
+  async #closeGap(): Promise<void> {
     const order = this.#order;
     while (order.hasGap) {
       const { count } = order;
       await this.#start({ topicId: this.#topicId, offsets: [] });
-      yield* this.#readToEnd();
+      await this.#readToEnd();
       // An aborted reading is incomplete.
       this.#call.context.signal.throwIfAborted();
       order.endRereading();
@@ -88,20 +97,26 @@ export class ChunkReader {
     this.#offsets = ranges.map(({ start }, partition) => Math.max(start, position?.offsets[partition] ?? 0));
   }
 
-  async *#follow(signal: AbortSignal, ends?: readonly number[]): AsyncGenerator<Update> {
+  async #follow(signal: AbortSignal, ends?: readonly number[]): Promise<void> {
+    const { node, account } = this.#call;
     const selection = { keys: new Set<string>(), prefixes: [this.#prefix] };
-    const admit = async () => ownKeyRead(await this.#findTopic(), selection, signal);
+    const admit = async () => ownKeyRead(await this.#findTopic(), selection, signal, account);
     const following = { admit, offsets: this.#offsets, ...(ends && { ends }) };
-    for await (const { messages, warnings } of followKeys(this.#call.node.keys, following)) {
-      const { isReset, chunks } = this.#order.take(messages.map((message) => this.#recordOf(message)));
-      const { run, count, hasGap } = this.#order;
-      const position = { topicId: this.#topicId, offsets: this.#offsets };
-      const cursor = encodeChunkCursor({ job: this.#job, run, count, hasGap, position });
-      const details = isReset || warnings.length > 0 ? encodeDetails({ reset: isReset, warnings }) : undefined;
-      if (cursor !== this.#sentCursor || details !== undefined)
-        yield { cursor, messages: chunks, details, isNews: isReset || chunks.length > 0 };
-      this.#sentCursor = cursor;
-    }
+    await followKeys(node.keys, following, (step) => this.#take(step));
+  }
+
+  #take({ messages, warnings }: Step): Sending {
+    const { isReset, chunks } = this.#order.take(messages.map((message) => this.#recordOf(message)));
+    const { run, count, hasGap } = this.#order;
+    const position = { topicId: this.#topicId, offsets: this.#offsets };
+    const cursor = encodeChunkCursor({ job: this.#job, run, count, hasGap, position });
+    const details = isReset || warnings.length > 0 ? encodeDetails({ reset: isReset, warnings }) : undefined;
+    const isChanged = cursor !== this.#sentCursor || details !== undefined;
+    this.#sentCursor = cursor;
+    // The chunks of other runs, and those that are read again, are not sent.
+    if (chunks.length < messages.length) this.#call.account.charge(sizeOfAll(messages) - sizeOfAll(chunks));
+    const isNews = isReset || chunks.length > 0;
+    return isChanged ? this.#send({ cursor, messages: chunks, details, isNews }) : undefined;
   }
 
   #recordOf(message: PlacedMessage): PlacedMessage & StreamRecord {

@@ -1,9 +1,14 @@
 /** What the feeds of one Watch share. A GetJob has the same. */
-import type { RawContext } from '@fleetmq/rpc';
+import { type RawContext, streamsResponses } from '@fleetmq/rpc';
 import { Semaphore } from '@fleetmq/shared';
+import type { Update } from '../../wire/watch/responses.ts';
+import type { Sending } from '../feeds/merged-stream.ts';
+import { type Account, accountOf } from '../keys/key-calls.ts';
 import { type MessageContext, within } from '../messages/calls.ts';
 import type { GatewayNode } from '../node.ts';
 import type { ScopedLimits } from '../scoped-limits.ts';
+
+export type SendUpdate = (update: Update) => Sending;
 
 export interface FeedCall {
   readonly node: GatewayNode;
@@ -11,12 +16,16 @@ export interface FeedCall {
   readonly context: MessageContext;
   readonly clientId: string;
   readonly asText: boolean;
+  /** The caller's. Responses are charged as they are sent, so a feed charges only what it reads and does not send. */
+  readonly account: Account;
   /** Runs calls to brokers as if the caller had made them itself, a few at a time and within its limits. */
   limited<Result>(work: (context: MessageContext) => Promise<Result>): Promise<Result>;
 }
 
 const callsAtOnce = 4;
 const timeoutMs = 15_000;
+/** A feed that waits for its quota notices a change of that quota within this time. */
+const quotaCheckMs = 1_000;
 
 export function feedCallOf(
   node: GatewayNode,
@@ -25,12 +34,22 @@ export function feedCallOf(
   { signal, clientId, asText }: Pick<FeedCall, 'clientId' | 'asText'> & { readonly signal: AbortSignal },
 ): FeedCall {
   const context = { signal, draining: signal, deadlineMs: undefined, values: outer.values, header: outer.header };
-  const turns = new Semaphore(callsAtOnce);
+  const account = accountOf(node.gate, context, clientId);
+  const turns = new Semaphore(Math.min(callsAtOnce, node.config.limits['calls-per-subject']));
+  // A unary call has waited for its quota already.
+  const isStream = streamsResponses(outer.method);
   const limited: FeedCall['limited'] = (work) =>
     turns.run(async () => {
+      if (isStream) await awaitQuota(node, () => account.charge(0), signal);
       signal.throwIfAborted();
       using _admitted = limits.admitBrokerCall(outer);
       return await work(within(context, timeoutMs));
     });
-  return { node, context, clientId, asText, limited };
+  return { node, context, clientId, asText, account, limited };
+}
+
+/** Resolves once `debtMs` returns 0, or the signal has aborted. */
+export async function awaitQuota(node: GatewayNode, debtMs: () => number, signal: AbortSignal): Promise<void> {
+  for (let waitMs = debtMs(); waitMs > 0 && !signal.aborted; waitMs = debtMs())
+    await node.upstreams.pause(Math.min(waitMs, quotaCheckMs), signal);
 }

@@ -7,6 +7,7 @@ import { assert, DomainError } from '@fleetmq/shared';
 import { fromLatin1, nextSlice } from '@fleetmq/shared/internal';
 import { heartbeatMs, type KeyRead, type KeyUpdate, maxAgeMs } from '../../wire/keys.ts';
 import { addFrame, type Entries } from '../../wire/watch/responses.ts';
+import type { Sending } from '../feeds/merged-stream.ts';
 import type { KeyCall } from '../keys/key-calls.ts';
 import type { KeyFeeds } from '../keys/key-feeds.ts';
 import { KeySubscription } from '../keys/key-subscription.ts';
@@ -14,7 +15,7 @@ import { KeySubscription } from '../keys/key-subscription.ts';
 export interface Following {
   /** Authorizes a subscription to all partitions that the topic has now. The signal of its context ends the reading. */
   readonly admit: () => Promise<KeyCall<KeyRead>>;
-  /** By partition. They move past each step before it is yielded. */
+  /** By partition. They move past each step before it is taken. */
   readonly offsets: number[];
   /** Ends the reading once it has reached these offsets. */
   readonly ends?: readonly number[];
@@ -28,8 +29,12 @@ export interface Step extends Entries {
 
 const decoder = new TextDecoder();
 
-/** Yields a first step at once, and one for each heartbeat. */
-export async function* followKeys(keys: KeyFeeds, { admit, offsets, ends }: Following): AsyncGenerator<Step> {
+/** Passes a first step to `take` at once, and one for each heartbeat. It waits while a promise that `take` has returned is pending. */
+export async function followKeys(
+  keys: KeyFeeds,
+  { admit, offsets, ends }: Following,
+  take: (step: Step) => Sending,
+): Promise<void> {
   const isDone = (): boolean => ends?.every((end, partition) => (offsets[partition] ?? 0) >= end) === true;
   while (!isDone()) {
     const call = await admit();
@@ -44,10 +49,11 @@ export async function* followKeys(keys: KeyFeeds, { admit, offsets, ends }: Foll
       awaitedOffset: ends?.[partition] ?? 0,
     }));
     using subscription = new KeySubscription(keys, call.with({ starts, heartbeatMs: heartbeatMs.max, maxAgeMs }));
-    for (let update = await subscription.next(); update !== undefined; update = await subscription.next()) {
-      yield stepOf(update, offsets);
-      if (isDone() || needsNewSubscription(update, offsets)) break;
-    }
+    await subscription.deliver((update) => {
+      const step = stepOf(update, offsets);
+      if (isDone() || needsNewSubscription(update, offsets)) subscription.end();
+      return take(step);
+    });
     if (call.context.signal.aborted) return;
     await nextSlice(keys.upstreams.timers);
   }

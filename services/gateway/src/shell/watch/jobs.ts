@@ -18,11 +18,11 @@ import { DomainError } from '@fleetmq/shared';
 import { refOf } from '../../domain/messages/work.ts';
 import { ChunkOrder } from '../../domain/watch/chunk-order.ts';
 import type { JobFeed, JobQuery } from '../../domain/watch/feeds.ts';
-import { encodeDetails, jobStatusOf, type Update } from '../../wire/watch/responses.ts';
+import { encodeDetails, jobStatusOf } from '../../wire/watch/responses.ts';
 import { findTopic } from '../messages/calls.ts';
 import { callCoordinator } from '../routing/coordinator-calls.ts';
 import { ChunkReader } from './chunk-reader.ts';
-import type { FeedCall } from './feed-call.ts';
+import type { FeedCall, SendUpdate } from './feed-call.ts';
 
 const openStates: readonly JobState[] = [JobState.WAITING, JobState.DELAYED, JobState.RUNNING];
 /** A shared wait reports a job's end. This only bounds each pause. */
@@ -57,24 +57,24 @@ export async function cancelJob(call: FeedCall, query: JobQuery): Promise<boolea
   );
 }
 
-export async function* watchJob(call: FeedCall, feed: JobFeed): AsyncGenerator<Update> {
+export async function watchJob(call: FeedCall, feed: JobFeed, send: SendUpdate): Promise<void> {
   const { topic, from, hasChunks } = feed;
   const queue = await admitQueue(call, topic, true);
   const order = new ChunkOrder(from);
   let next = await lookUp(call, { topic, job: from?.job ?? feed.job });
   let ended: Job | undefined;
-  if (!hasChunks) yield { cursor: '', isNews: false };
+  if (!hasChunks) await send({ cursor: '', isNews: false });
   while (next !== undefined) {
     const job = next;
     const wait = (): Promise<Job | undefined> => awaitEnd(call, topic, job, Number.POSITIVE_INFINITY);
-    ended = hasChunks ? yield* new ChunkReader(call, queue, job, order).read(from, wait) : await wait();
+    ended = hasChunks ? await new ChunkReader(call, queue, job, order, send).read(from, wait) : await wait();
     next = await successorOf(call, feed, ended);
   }
   if (order.hasGap && ended?.state === JobState.COMPLETED) {
     const text = `chunk ${order.count + 1} of the job was erased, or has passed the stream topic's retention: read the job's result instead`;
     throw new DomainError('OFFSET_OUT_OF_RANGE', text);
   }
-  yield { cursor: '', details: encodeDetails({ outcome: jobStatusOf(ended, call.asText) }), isNews: true };
+  await send({ cursor: '', details: encodeDetails({ outcome: jobStatusOf(ended, call.asText) }), isNews: true });
 }
 
 async function admitQueue(call: FeedCall, name: string, needsResults: boolean): Promise<TopicImage> {
@@ -116,7 +116,11 @@ async function lookUp(call: FeedCall, { topic, job }: JobQuery): Promise<Job | u
     clientId: call.clientId,
     ...wanted,
   });
-  return response.job;
+  if (response.job === undefined) return undefined;
+  // The caller never gets the job's record, and a feed must not keep it. Its bytes are views of the whole response.
+  const { record, result, ...status } = response.job;
+  call.account.charge(record?.value?.length ?? 0);
+  return { ...status, ...(result && { result: Uint8Array.from(result) }) };
 }
 
 async function ask<Input extends DescMessage, Output extends DescMessage>(

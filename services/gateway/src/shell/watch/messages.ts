@@ -1,18 +1,18 @@
 /** Serves a Watch's feed of messages, and History, with the rules and subscriptions of KeyService. */
 import { requireKeyedTopic } from '@fleetmq/security/gate/internal';
 import { hasKeys } from '@fleetmq/security/internal';
-import { encodeHistoryCursor } from '@fleetmq/shared/internal';
+import { encodeHistoryCursor, type HistoryPosition } from '@fleetmq/shared/internal';
 import type { MessageFeed } from '../../domain/watch/feeds.ts';
 import { fetchBounds } from '../../wire/fetch.ts';
 import { everyKey, type HistoryPage, type HistoryRequest, type KeyRead } from '../../wire/keys.ts';
 import { olderOf } from '../../wire/watch/cursors.ts';
-import { encodeDetails, erasureToProto, messagesOf, type Update } from '../../wire/watch/responses.ts';
+import { encodeDetails, erasureToProto, messagesOf } from '../../wire/watch/responses.ts';
 import { findEnds } from '../follow/log-reads.ts';
 import { findLast, readHistory } from '../keys/history.ts';
 import { admitKeyRead, type KeyCall } from '../keys/key-calls.ts';
 import { findTopic, type MessageContext } from '../messages/calls.ts';
 import type { GatewayNode } from '../node.ts';
-import type { FeedCall } from './feed-call.ts';
+import type { FeedCall, SendUpdate } from './feed-call.ts';
 import { followKeys, type Step } from './follow-keys.ts';
 
 interface Start {
@@ -22,36 +22,41 @@ interface Start {
   readonly warnings?: string[];
 }
 
-export async function* watchMessages(
+export async function watchMessages(
   call: FeedCall,
   feed: MessageFeed,
   skipsDeniedKeys: boolean,
-): AsyncGenerator<Update> {
+  send: SendUpdate,
+): Promise<void> {
   const { node, context, clientId } = call;
   const { topic, selection = everyKey } = feed;
   const read = { clientId, topic, topicId: '', selection, partitions: [], skipsDeniedKeys };
-  const start: Start =
-    feed.from ??
-    (await call.limited(async (limited) => findStart(node, await admitKeyRead(node, read, limited), feed)));
-  const { topicId, page, warnings = [] } = start;
+  const start = feed.from ?? (await sendStart(call, read, feed, send));
+  const { topicId } = start;
   const offsets = [...start.offsets];
-  let sentCursor = '';
-  if (feed.from === undefined) {
-    sentCursor = encodeHistoryCursor(start);
-    const details = encodeDetails({ older: page ? olderOf(page) : '', warnings });
-    yield { cursor: sentCursor, messages: page ? messagesOf(page) : [], details, isNews: true };
-  }
+  let sentCursor = feed.from === undefined ? encodeHistoryCursor(start) : '';
   const admit = (): Promise<KeyCall<KeyRead>> =>
     admitKeyRead(node, { ...read, topicId, partitions: [...offsets.keys()], includesOtherPartitions: true }, context);
-  for await (const step of followKeys(node.keys, { admit, offsets })) {
+  await followKeys(node.keys, { admit, offsets }, (step) => {
     const cursor = encodeHistoryCursor({ topicId, offsets });
     const { messages, erasures, deniedKeys, lag } = step;
     const details = detailsOf(step);
+    if (cursor === sentCursor && details === undefined) return undefined;
+    sentCursor = cursor;
     // A warning comes again with each call, so it must not end a long poll.
     const isNews = messages.length + erasures.length + deniedKeys.length > 0;
-    if (cursor !== sentCursor || details !== undefined) yield { cursor, messages, lag, details, isNews };
-    sentCursor = cursor;
-  }
+    return send({ cursor, messages, lag, details, isNews });
+  });
+}
+
+/** Sends the first update, and returns only its position, so that the feed does not keep its messages in memory. */
+async function sendStart(call: FeedCall, read: KeyRead, feed: MessageFeed, send: SendUpdate): Promise<HistoryPosition> {
+  const { node } = call;
+  const start = await call.limited(async (limited) => findStart(node, await admitKeyRead(node, read, limited), feed));
+  const { topicId, offsets, page, warnings = [] } = start;
+  const details = encodeDetails({ older: page ? olderOf(page) : '', warnings });
+  await send({ cursor: encodeHistoryCursor(start), messages: page ? messagesOf(page) : [], details, isNews: true });
+  return { topicId, offsets };
 }
 
 export async function readMessageHistory(

@@ -11,20 +11,16 @@ import { invalid } from '../../domain/messages/publish.ts';
 import type { RoomFeed, TabState } from '../../domain/watch/feeds.ts';
 import { changeOf, Seat } from '../../domain/watch/seat.ts';
 import type { PresenceChange } from '../../wire/watch/requests.ts';
-import type { Update } from '../../wire/watch/responses.ts';
 import { publishAs } from '../end-users/writes.ts';
 import { admitKeyRead, quotaClientOf } from '../keys/key-calls.ts';
 import { type MessageContext, withSignal } from '../messages/calls.ts';
 import { publish } from '../messages/publish.ts';
 import type { GatewayNode } from '../node.ts';
-import type { FeedCall } from './feed-call.ts';
-import { type Listing, type Room, seatKeyOf, selectionOfRoom } from './room.ts';
-import { heartbeatMessage } from './rooms.ts';
+import { awaitQuota, type FeedCall, type SendUpdate } from './feed-call.ts';
+import { type ChargedSeat, type Listing, type Room, seatKeyOf, selectionOfRoom } from './room.ts';
+import { chargedBytesOf, heartbeatMessage } from './rooms.ts';
 
-/** About the size of a stored heartbeat, which entering a room costs of the caller's quota. */
-const heartbeatBytes = 200;
-
-export async function* watchRoom(call: FeedCall, feed: RoomFeed): AsyncGenerator<Update> {
+export async function watchRoom(call: FeedCall, feed: RoomFeed, send: SendUpdate): Promise<void> {
   const { node, context } = call;
   const { signal } = context;
   const tab = feed.enter && {
@@ -41,7 +37,9 @@ export async function* watchRoom(call: FeedCall, feed: RoomFeed): AsyncGenerator
       hasLapsed = true;
       room?.waiters.check();
     });
-    const opened = held.use(node.rooms.open(topic, feed.room)).room;
+    await awaitQuota(node, () => call.account.charge(0), signal);
+    if (signal.aborted) return;
+    const opened = held.use(node.rooms.open(topic, feed.room, call.account)).room;
     room = opened;
     const awaitChange = async (cursor: string | undefined): Promise<Listing | undefined> => {
       await opened.waiters.until(() => hasLapsed || opened.failure !== undefined || opened.listing?.cursor !== cursor, {
@@ -54,8 +52,9 @@ export async function* watchRoom(call: FeedCall, feed: RoomFeed): AsyncGenerator
     if ((await awaitChange(undefined)) !== undefined && tab !== undefined) await enter(call, opened, tab, held);
     for (let listing = await awaitChange(undefined); listing !== undefined; listing = await awaitChange(sentCursor)) {
       const { cursor, previousCursor, changes, all } = listing;
-      if (cursor !== sentCursor) yield { cursor, details: previousCursor === sentCursor ? changes : all, isNews: true };
-      else if (!hasStarted) yield { cursor, isNews: false };
+      if (cursor !== sentCursor)
+        await send({ cursor, details: previousCursor === sentCursor ? changes : all, isNews: true });
+      else if (!hasStarted) await send({ cursor, isNews: false });
       sentCursor = cursor;
       hasStarted = true;
     }
@@ -96,22 +95,29 @@ async function enter(call: FeedCall, room: Room, tab: TabState, held: Disposable
   const { node, context, clientId } = call;
   const { clock } = node.ports;
   const key = seatKeyOf(tab.subject, tab.id);
-  let seat = room.seats.get(key);
-  if (seat === undefined) {
-    const debtMs = node.gate.quotas.charge(quotaClientOf(context, clientId), 'produceBytesPerSecond', heartbeatBytes);
-    if (debtMs > 0) await node.upstreams.pause(debtMs, context.signal);
-    const entering = new Seat(node.rooms.gatewayId, tab, room.roster.tabOf(tab.subject, tab.id), clock.wallMs());
+  let charged = room.seats.get(key);
+  if (charged === undefined) {
+    const charge = produceChargeOf(call);
+    await awaitQuota(node, () => charge(0), context.signal);
+    const known = room.roster.tabOf(tab.subject, tab.id);
+    const entering = new Seat(node.rooms.gatewayId, tab, known, clock.wallMs());
+    const heartbeat = entering.next(clock.wallMs());
+    charge(chargedBytesOf(heartbeatMessage(room.name, heartbeat, tab.subject)));
     const change = { clientId, topic: room.topic.name, room: room.name, tab };
     // The write outlasts the stream, so that a tab which has entered always has a seat that makes it leave.
-    await call.limited((limited) =>
-      write(node, change, entering.next(clock.wallMs()), withSignal(limited, node.upstreams.stopped)),
-    );
-    seat = room.seats.get(key) ?? entering;
+    await call.limited((limited) => write(node, change, heartbeat, withSignal(limited, node.upstreams.stopped)));
+    charged = room.seats.get(key) ?? { seat: entering, charge };
   }
-  const taken = seat;
-  room.seats.set(key, taken);
-  taken.hold();
-  held.defer(() => taken.release(clock.wallMs()));
+  const { seat } = charged;
+  room.seats.set(key, charged);
+  seat.hold();
+  held.defer(() => seat.release(clock.wallMs()));
+}
+
+/** The seat outlasts the call, so this keeps nothing else of it. */
+function produceChargeOf({ node, context, clientId }: FeedCall): ChargedSeat['charge'] {
+  const client = quotaClientOf(context, clientId);
+  return (bytes) => node.gate.quotas.charge(client, 'produceBytesPerSecond', bytes);
 }
 
 async function write(

@@ -1,6 +1,7 @@
 /**
  * One room's members, which a gateway derives once for all its watchers from the room's heartbeats. Watchers get only changes, so a
- * heartbeat that changes nothing costs nothing for each of them. It reads on the gateway's own behalf.
+ * heartbeat that changes nothing costs nothing for each of them. It reads with the gateway's own rights, and charges
+ * the watcher who opens it for loading it.
  */
 import type { TopicImage } from '@fleetmq/metadata';
 import { erases } from '@fleetmq/record/internal';
@@ -17,13 +18,13 @@ import {
 import { type KeySelection, Roster, subjectHeader, toLatin1, ttlMaxMs, Waiters } from '@fleetmq/shared/internal';
 import type { Seat } from '../../domain/watch/seat.ts';
 import { fetchBounds } from '../../wire/fetch.ts';
-import type { PlacedMessage } from '../../wire/watch/placed-message.ts';
+import { type PlacedMessage, sizeOfAll } from '../../wire/watch/placed-message.ts';
 import { encodeDetails, messagesOf } from '../../wire/watch/responses.ts';
 import { readHistory } from '../keys/history.ts';
-import { ownKeyRead } from '../keys/key-calls.ts';
+import { type Account, ownKeyRead } from '../keys/key-calls.ts';
 import type { KeyFeeds } from '../keys/key-feeds.ts';
 import { findTopic } from '../messages/calls.ts';
-import { followKeys } from './follow-keys.ts';
+import { followKeys, type Step } from './follow-keys.ts';
 
 /** The members at one moment. */
 export interface Listing {
@@ -34,6 +35,12 @@ export interface Listing {
   /** The same for the changes since the listing with `previousCursor`. */
   readonly changes: Uint8Array;
   readonly previousCursor: string | undefined;
+}
+
+export interface ChargedSeat {
+  readonly seat: Seat;
+  /** Adds to the produce quota of the caller who has entered, and returns how long it must wait. */
+  readonly charge: (bytes: number) => number;
 }
 
 export interface RoomPorts {
@@ -59,7 +66,7 @@ export class Room {
   readonly name: string;
   readonly roster = new Roster<unknown>();
   /** The tabs that this gateway keeps in the room, by `seatKeyOf`. */
-  readonly seats = new Map<string, Seat>();
+  readonly seats = new Map<string, ChargedSeat>();
   /** They are checked when `listing` or `failure` changes. */
   readonly waiters = new Waiters();
   /** Undefined until the room has loaded. */
@@ -74,12 +81,12 @@ export class Room {
   #timer: Timer | undefined;
   #listedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(keys: KeyFeeds, ports: RoomPorts, topic: TopicImage, name: string) {
+  constructor(keys: KeyFeeds, ports: RoomPorts, topic: TopicImage, name: string, opener: Account) {
     this.#keys = keys;
     this.#ports = ports;
     this.topic = topic;
     this.name = name;
-    this.#follow().catch((thrown: unknown) => this.close(toDomainError(thrown, ports.logger)));
+    this.#follow(opener).catch((thrown: unknown) => this.close(toDomainError(thrown, ports.logger)));
   }
 
   close(cause: DomainError): void {
@@ -91,34 +98,39 @@ export class Room {
     this.waiters.check();
   }
 
-  async #follow(): Promise<void> {
-    const offsets = await this.#load();
+  async #follow(opener: Account): Promise<void> {
+    const offsets = await this.#load(opener);
     this.#list();
-    for await (const { messages, erasures } of followKeys(this.#keys, { admit: () => this.#read(), offsets })) {
-      for (const message of messages) this.#add(message);
-      for (const erasure of erasures)
-        this.roster.remove(({ partition, offset }) => partition === erasure.partition && erases(erasure, offset));
-      if (messages.length + erasures.length > 0)
-        this.#listAfter(this.#listedAtMs + gapMs - this.#ports.clock.monotonicMs());
-    }
+    // Watchers share what follows, and each is charged for the changes that it is sent.
+    const shared: Account = { owner: undefined, isScoped: opener.isScoped, charge: () => 0 };
+    await followKeys(this.#keys, { admit: () => this.#read(shared), offsets }, (step) => void this.#apply(step));
   }
 
-  async #read(): Promise<ReturnType<typeof ownKeyRead>> {
+  #apply({ messages, erasures }: Step): void {
+    for (const message of messages) this.#add(message);
+    for (const erasure of erasures)
+      this.roster.remove(({ partition, offset }) => partition === erasure.partition && erases(erasure, offset));
+    if (messages.length + erasures.length > 0)
+      this.#listAfter(this.#listedAtMs + gapMs - this.#ports.clock.monotonicMs());
+  }
+
+  async #read(account: Account): Promise<ReturnType<typeof ownKeyRead>> {
     const topic = await findTopic(this.#keys.upstreams, this.topic.name);
     if (topic.topicId !== this.topic.topicId) throw topicReplaced(topic.name);
-    return ownKeyRead(topic, selectionOfRoom(this.name), this.#closing.signal);
+    return ownKeyRead(topic, selectionOfRoom(this.name), this.#closing.signal, account);
   }
 
   /** Returns where the newest page ends. */
-  async #load(): Promise<number[]> {
+  async #load(opener: Account): Promise<number[]> {
     const sinceMs = this.#ports.clock.wallMs() - ttlMaxMs;
-    const call = await this.#read();
+    const call = await this.#read(opener);
     let newest: readonly number[] | undefined;
     let endOffsets: readonly number[] = [];
     for (const limit of pageLimits) {
       const read = call.with({ limit, isPerKey: false, endOffsets, unfinished: [] });
       const page = await readHistory(this.#keys, read, fetchBounds.bytesDefault);
       const messages = messagesOf(page);
+      opener.charge(sizeOfAll(messages));
       for (const message of messages) this.#add(message);
       newest ??= page.endOffsets;
       endOffsets = page.startOffsets;
@@ -135,7 +147,7 @@ export class Room {
     const tab = this.roster.add({ subject, text, partition, offset: record.offset, timeMs: appendTimeMs });
     if (tab === undefined) return;
     const key = seatKeyOf(subject, tab.heartbeat.tab);
-    if (this.seats.get(key)?.observe(tab) === false) this.seats.delete(key);
+    if (this.seats.get(key)?.seat.observe(tab) === false) this.seats.delete(key);
   }
 
   #listAfter(delayMs: number): void {

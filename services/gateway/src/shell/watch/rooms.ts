@@ -13,6 +13,7 @@ import {
 } from '@fleetmq/shared/internal';
 import type { NewMessage } from '../../domain/messages/publish.ts';
 import { graceMs, type Seat } from '../../domain/watch/seat.ts';
+import type { Account } from '../keys/key-calls.ts';
 import type { KeyFeeds } from '../keys/key-feeds.ts';
 import { ownContext, within } from '../messages/calls.ts';
 import { type PublishDeps, publish } from '../messages/publish.ts';
@@ -40,6 +41,8 @@ const roundMs = 1_000;
 const writeMs = 5_000;
 /** Keeps a request far below the size limit, even if every tab has the largest state. */
 const messagesPerWrite = 500;
+/** About what a stored heartbeat has besides its key and value. */
+const heartbeatOverheadBytes = 64;
 const utf8 = new TextEncoder();
 
 export class Rooms implements AsyncDisposable {
@@ -65,13 +68,13 @@ export class Rooms implements AsyncDisposable {
     this.#task.start({ timers, delayMs: () => (this.#rooms.size > 0 ? roundMs : Number.POSITIVE_INFINITY) });
   }
 
-  /** Keeps the room open until the result is disposed of. */
-  open(topic: TopicImage, name: string): { readonly room: Room } & Disposable {
+  /** Keeps the room open until the result is disposed of. If it has to be loaded, that counts against `account`. */
+  open(topic: TopicImage, name: string, account: Account): { readonly room: Room } & Disposable {
     this.#task.signal.throwIfAborted();
     const key = `${topic.topicId} ${name}`;
     let open = this.#rooms.get(key);
     if (open === undefined || open.room.failure !== undefined)
-      open = { room: new Room(this.#deps.keys, this.#deps, topic, name), watchers: 0, idleSinceMs: 0 };
+      open = { room: new Room(this.#deps.keys, this.#deps, topic, name, account), watchers: 0, idleSinceMs: 0 };
     const opened = open;
     this.#rooms.set(key, opened);
     opened.watchers++;
@@ -114,11 +117,15 @@ export class Rooms implements AsyncDisposable {
     const nowMs = this.#deps.clock.wallMs();
     // The topic may be gone. If it is not, the pages enter again, and those that do not expire.
     if (room.failure !== undefined) seats.clear();
-    for (const [key, seat] of seats) {
+    for (const [key, { seat, charge }] of seats) {
       const hasLeft = seat.hasLeft(nowMs);
       if (hasLeft) seats.delete(key);
-      if (hasLeft || isRenewing || seat.isUrgent)
-        yield { topic, seat, message: heartbeatMessage(name, seat.next(nowMs), seat.subject) };
+      if (!hasLeft && !isRenewing && !seat.isUrgent) continue;
+      // A page's own heartbeat would not get through either.
+      if (!hasLeft && charge(0) > presenceHeartbeatMs) continue;
+      const message = heartbeatMessage(name, seat.next(nowMs), seat.subject);
+      charge(chargedBytesOf(message));
+      yield { topic, seat, message };
     }
   }
 
@@ -141,4 +148,8 @@ export class Rooms implements AsyncDisposable {
 export function heartbeatMessage(room: string, heartbeat: Heartbeat, subject?: string): NewMessage {
   const headers = subject === undefined ? [] : [{ key: subjectHeader, value: utf8.encode(subject) }];
   return { key: utf8.encode(room), value: utf8.encode(JSON.stringify(heartbeat)), headers, jobId: '', delayMs: 0 };
+}
+
+export function chargedBytesOf({ key, value }: NewMessage): number {
+  return (key?.length ?? 0) + (value?.length ?? 0) + heartbeatOverheadBytes;
 }

@@ -3,15 +3,15 @@
  * has used.
  */
 import { messageLength, type RawContext, type RawMessage, toDomainError } from '@fleetmq/rpc';
-import { DomainError, whenAborted } from '@fleetmq/shared';
+import { DomainError } from '@fleetmq/shared';
 import type { WatchedFeed } from '../../domain/watch/feeds.ts';
 import type { WatchParams } from '../../wire/watch/requests.ts';
 import { encodeUpdate, failureOf, type Update } from '../../wire/watch/responses.ts';
-import { type AnswerSource, heldAnswers } from '../answers.ts';
-import { type FeedResponse, MergedStream, pollBytesPerFeed } from '../feeds/merged-stream.ts';
+import { StreamAnswers } from '../answers.ts';
+import { MergedStream, pollBytesPerFeed, type Sending } from '../feeds/merged-stream.ts';
 import type { GatewayNode } from '../node.ts';
 import type { ScopedLimits } from '../scoped-limits.ts';
-import { type FeedCall, feedCallOf } from './feed-call.ts';
+import { type FeedCall, feedCallOf, type SendUpdate } from './feed-call.ts';
 import { watchJob } from './jobs.ts';
 import { watchMessages } from './messages.ts';
 import { watchRoom } from './presence.ts';
@@ -19,6 +19,7 @@ import { watchRoom } from './presence.ts';
 /** A proxy can keep a stream open long after its page has lost the network, and the page would stay in its rooms meanwhile. */
 const presenceMs = { min: 90_000, spread: 30_000 };
 const resume = 'call Watch again with the last cursors';
+const closing = (): DomainError => new DomainError('SHUTTING_DOWN', `the gateway is closing the stream: ${resume}`);
 
 export class WatchCall {
   readonly #node: GatewayNode;
@@ -26,73 +27,65 @@ export class WatchCall {
   readonly #params: WatchParams;
   readonly #context: RawContext;
   readonly #stream: MergedStream;
+  readonly #answers: StreamAnswers;
   readonly #call: FeedCall;
 
   constructor(node: GatewayNode, limits: ScopedLimits, params: WatchParams, context: RawContext) {
+    const { connection, giveUp, values } = context;
+    const feeds = { count: params.feeds.length, maxWaitMs: params.maxWaitMs, run: (index: number) => this.#run(index) };
     this.#node = node;
     this.#limits = limits;
     this.#params = params;
     this.#context = context;
-    this.#stream = new MergedStream(node.ports.timers, context);
-    this.#call = feedCallOf(node, limits, context, { ...params, signal: this.#stream.signal });
-  }
-
-  async *serve(): AsyncGenerator<RawMessage> {
-    const { feeds, maxWaitMs } = this.#params;
-    const { draining } = this.#context;
-    const drain = (): void =>
-      this.#stream.end(new DomainError('SHUTTING_DOWN', `the gateway is closing the stream: ${resume}`));
-    if (draining.aborted) drain();
-    const stopListening = whenAborted(draining, drain);
-    try {
-      yield* this.#stream.serve({ count: feeds.length, maxWaitMs, open: (index) => this.#run(index) });
-    } finally {
-      stopListening();
-    }
-  }
-
-  async *#run(index: number): AsyncGenerator<FeedResponse> {
-    const { answers, upstreams, ports, conditions } = this.#node;
-    const { feeds, asText, continuesOnError, maxWaitMs } = this.#params;
-    const { connection, giveUp, values } = this.#context;
+    this.#stream = new MergedStream(node.ports.timers, context, feeds);
     const { signal } = this.#stream;
-    let last: Update = { cursor: '', isNews: false };
-    const open = async (): Promise<AnswerSource> => {
-      const updates = this.#updatesOf((feeds[index] as () => WatchedFeed)());
-      const next = async (): Promise<RawMessage | undefined> => {
-        const { done, value } = await updates.next();
-        if (done) return undefined;
-        last = { cursor: value.cursor, isNews: value.isNews };
-        return encodeUpdate(index, value, asText);
-      };
-      return { next, [Symbol.asyncDispose]: async () => void (await updates.return(undefined)) };
-    };
+    this.#answers = new StreamAnswers(node.answers, { connection, giveUp, values, signal, draining: signal });
+    this.#call = feedCallOf(node, limits, context, { ...params, signal });
+  }
+
+  serve(): AsyncIterable<RawMessage> {
+    this.#stream.endWith(this.#context.draining, closing);
+    return this.#stream;
+  }
+
+  async #run(index: number): Promise<void> {
+    const { upstreams, ports, conditions } = this.#node;
+    const { feeds, asText, continuesOnError, maxWaitMs } = this.#params;
     let sentCursor = '';
     let sentBytes = 0;
+    const onSent = (cursor: string, bytes: number): void => {
+      sentCursor = cursor;
+      sentBytes += bytes;
+      if (maxWaitMs > 0 && sentBytes >= pollBytesPerFeed) this.#stream.end();
+    };
+    const send = (update: Update): Sending => {
+      const { cursor, isNews } = update;
+      const response = encodeUpdate(index, update, asText);
+      const bytes = messageLength(response);
+      const sending = this.#answers.send(response, (onLeft) => this.#stream.send(response, isNews, onLeft));
+      if (sending !== undefined) return sending.then(() => onSent(cursor, bytes));
+      onSent(cursor, bytes);
+      return undefined;
+    };
     try {
       using _admitted = this.#limits.admitFeed(this.#context);
-      const call = { connection, giveUp, values, signal, draining: signal };
-      for await (const message of heldAnswers(answers, call, open, (ms) => upstreams.pause(ms, signal))) {
-        yield { message, isNews: last.isNews };
-        sentCursor = last.cursor;
-        sentBytes += messageLength(message);
-        if (maxWaitMs > 0 && sentBytes >= pollBytesPerFeed) this.#stream.end();
-      }
+      await this.#answers.awaitCapacity((ms, signal) => upstreams.pause(ms, signal));
+      await this.#follow((feeds[index] as () => WatchedFeed)(), send);
     } catch (thrown) {
-      if (!continuesOnError || signal.aborted) throw thrown;
+      if (!continuesOnError || this.#stream.signal.aborted) throw thrown;
       const error = toDomainError(thrown, ports.logger);
       if (error.code === 'LIMIT_EXCEEDED') conditions.noteRefusal(error);
-      yield { message: encodeUpdate(index, failureOf(error, sentCursor), asText), isNews: true };
+      await this.#stream.send(encodeUpdate(index, failureOf(error, sentCursor), asText), true);
     }
   }
 
-  #updatesOf(feed: WatchedFeed): AsyncGenerator<Update> {
-    if (feed.kind === 'messages') return watchMessages(this.#call, feed, this.#params.continuesOnError);
-    if (feed.kind === 'job') return watchJob(this.#call, feed);
+  #follow(feed: WatchedFeed, send: SendUpdate): Promise<void> {
+    if (feed.kind === 'messages') return watchMessages(this.#call, feed, this.#params.continuesOnError, send);
+    if (feed.kind === 'job') return watchJob(this.#call, feed, send);
     if (feed.enter !== undefined) {
       const lifetimeMs = presenceMs.min + presenceMs.spread * this.#node.ports.random.next();
       this.#stream.endAfter(lifetimeMs, new DomainError('NOT_AVAILABLE', `to stay in the room, ${resume}`));
     }
-    return watchRoom(this.#call, feed);
+    return watchRoom(this.#call, feed, send);
   }
 }

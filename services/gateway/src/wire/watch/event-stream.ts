@@ -2,17 +2,27 @@
 
 import { create, fromBinary, toBinary, toJsonString } from '@bufbuild/protobuf';
 import { FeedUpdateSchema, WatchRequestSchema, WatchResponseSchema } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { type DomainError, excerpt } from '@fleetmq/shared';
+import { assert, type DomainError, excerpt } from '@fleetmq/shared';
 import { invalid } from '../../domain/messages/publish.ts';
 
 /** The ID of a feed's last event. A browser reconnects with it, and must then be told to stop. */
 export const endedId = 'ended';
 
+/** A comment. It has no blank line after it, which some clients would report as an event without data. */
+export const heartbeat: Uint8Array = Buffer.from(':\n');
+
 const lists = ['keys', 'key_prefixes'];
-const names = ['topic', ...lists, 'all_keys', 'room', 'ref', 'job_id', 'chunks', 'cursor', 'last', 'client_id'];
+/** Clients that cannot send `Last-Event-ID`, such as event-source-polyfill, use the first. */
+const idNames = ['lastEventId', 'cursor'];
+const names = ['topic', ...lists, 'all_keys', 'room', 'ref', 'job_id', 'chunks', ...idNames, 'last', 'client_id'];
+
+/** Returns where the client wants to continue, or an empty string. */
+export function lastEventIdOf(query: URLSearchParams, header: string | undefined): string {
+  return [header, ...idNames.map((name) => query.get(name))].find(Boolean) ?? '';
+}
 
 /** Returns the encoded WatchRequest for a URL's query. It cannot enter a room, because a GET must change nothing. Throws INVALID_REQUEST. */
-export function readEventQuery(query: URLSearchParams, lastEventId: string | undefined): Uint8Array {
+export function readEventQuery(query: URLSearchParams, cursor: string): Uint8Array {
   for (const name of query.keys()) {
     if (!names.includes(name)) throw invalid(`unknown parameter "${excerpt(name)}": expected ${names.join(', ')}`);
     if (!lists.includes(name) && query.getAll(name).length > 1) throw invalid(`the parameter ${name} is given twice`);
@@ -31,7 +41,7 @@ export function readEventQuery(query: URLSearchParams, lastEventId: string | und
     allKeys: flag('all_keys'),
     ...(query.has('room') && { room: { name: text('room') } }),
     ...(isJob && { job: { ref: text('ref'), jobId: text('job_id'), chunks: flag('chunks') } }),
-    cursor: lastEventId || text('cursor'),
+    cursor,
     last: Number(text('last', /^\d{1,9}$/, 'a whole number')),
   };
   return toBinary(
@@ -40,16 +50,24 @@ export function readEventQuery(query: URLSearchParams, lastEventId: string | und
   );
 }
 
-/** Returns the events of an encoded WatchResponse, which are none for a heartbeat. */
-export function encodeEvents(response: Uint8Array): string {
-  const events = fromBinary(WatchResponseSchema, response).updates.map((update) => {
-    const json = toJsonString(FeedUpdateSchema, update, { alwaysEmitImplicit: true });
-    return `id: ${update.outcome ? endedId : update.cursor}\ndata: ${json}\n\n`;
-  });
-  return events.join('');
+/** Returns the event for an encoded WatchResponse, unless that is a heartbeat. */
+export function encodeEvent(response: Uint8Array, lastId: string): { id: string; bytes: Uint8Array } | undefined {
+  const [update, other] = fromBinary(WatchResponseSchema, response).updates;
+  assert(other === undefined, 'a response of Watch has at most one update');
+  if (update === undefined) return undefined;
+  const id = update.outcome ? endedId : update.cursor || lastId;
+  const json = toJsonString(FeedUpdateSchema, update, { alwaysEmitImplicit: true });
+  return { id, bytes: Buffer.from(`${idLine(id)}data: ${json}\n\n`) };
 }
 
 /** Its type is not `error`, which a browser uses for a lost connection. */
-export function encodeFailureEvent({ code, message, retriable }: DomainError, retryMs: number): string {
-  return `event: failure\nretry: ${Math.ceil(retryMs)}\ndata: ${JSON.stringify({ code, message, retriable })}\n\n`;
+export function encodeFailureEvent(error: DomainError, lastId: string, retryMs: number): Uint8Array {
+  const { code, message, retriable } = error;
+  const data = JSON.stringify({ code, message, retriable });
+  return Buffer.from(`${idLine(lastId)}event: failure\nretry: ${Math.ceil(retryMs)}\ndata: ${data}\n\n`);
+}
+
+/** The ID may be the client's own text, which must not add lines to the stream. No cursor has such a character. */
+function idLine(id: string): string {
+  return `id: ${/[\r\n\0]/.test(id) ? '' : id}\n`;
 }

@@ -15,6 +15,10 @@ export function sizeOf({ record }: PlacedMessage): number {
   return record.bytes.length + 48;
 }
 
+export function sizeOfAll(messages: readonly PlacedMessage[]): number {
+  return messages.reduce((size, message) => size + sizeOf(message), 0);
+}
+
 /** Writes the fields of a PulledMessage. */
 export function writePlacedMessage(writer: WireWriter, message: PlacedMessage, asText: boolean): WireWriter {
   const { partition, record, appendTimeMs } = message;

@@ -20,7 +20,7 @@ import { type HistoryPage, openFrame } from '../keys.ts';
 import { isText } from '../messages/message-run.ts';
 import { olderOf } from './cursors.ts';
 import { isLarge, responseJson, shareMessage } from './large-messages.ts';
-import { type PlacedMessage, sizeOf, writePlacedMessage } from './placed-message.ts';
+import { type PlacedMessage, sizeOfAll, writePlacedMessage } from './placed-message.ts';
 
 export interface PlacedErasure extends Erasure {
   readonly partition: number;
@@ -136,7 +136,7 @@ function responseOf(update: readonly Uint8Array[]): Uint8Array[] {
 }
 
 function writeMessages(field: number, messages: readonly PlacedMessage[], asText: boolean): WireWriter {
-  const writer = WireWriter.transient(messages.reduce((size, message) => size + sizeOf(message), 128));
+  const writer = WireWriter.transient(sizeOfAll(messages) + 128);
   for (const message of messages) {
     const start = writer.beginMessage(field);
     writePlacedMessage(writer, message, asText).endMessage(start);

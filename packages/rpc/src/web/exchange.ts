@@ -1,0 +1,111 @@
+/** One HTTP request and its response, with the same methods for HTTP/1.1 and HTTP/2. */
+import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
+import { constants, type ServerHttp2Stream } from 'node:http2';
+import type { Readable, Writable } from 'node:stream';
+import { connectionOf, type PeerConnection, whenClosed } from '../server/connection.ts';
+import type { NodeHandler } from '../server/rpc-server-limits.ts';
+import { markAbandoned } from '../server/server-ends.ts';
+
+export interface Exchange {
+  readonly connection: PeerConnection;
+  readonly input: Readable;
+  readonly output: Writable;
+  /** Whether nothing can be sent any more. */
+  readonly isGone: boolean;
+  /** Whether the response was cut short. It is valid once the exchange has closed. */
+  readonly wasReset: boolean;
+  readonly hasBegun: boolean;
+  begin(status: number, headers: OutgoingHttpHeaders): void;
+  /** Drops what has not been sent. `isAbandoned` tells the client that it reads too slowly. */
+  reset(isAbandoned: boolean): void;
+  /** `listener` may be called more than once. */
+  onClose(listener: () => void): void;
+}
+
+/** An `error` event is followed by `close`, and would end the process without a listener. */
+const ignoreError = (): void => undefined;
+
+export function exchangeOf(...[request, response]: Parameters<NodeHandler>): Exchange {
+  const connection = connectionOf(request);
+  if ('stream' in request) return new Http2Exchange(connection, request.stream);
+  return new Http1Exchange(connection, request, response as ServerResponse);
+}
+
+class Http2Exchange implements Exchange {
+  readonly connection: PeerConnection;
+  readonly input: ServerHttp2Stream;
+  readonly output: ServerHttp2Stream;
+
+  constructor(connection: PeerConnection, stream: ServerHttp2Stream) {
+    this.connection = connection;
+    this.input = stream;
+    this.output = stream;
+    // The call limits stalls itself, without restarting a timer on every write.
+    stream.setTimeout(0);
+  }
+
+  get isGone(): boolean {
+    return this.output.destroyed || this.output.closed;
+  }
+
+  get wasReset(): boolean {
+    return this.output.rstCode !== constants.NGHTTP2_NO_ERROR;
+  }
+
+  get hasBegun(): boolean {
+    return this.output.headersSent;
+  }
+
+  begin(status: number, headers: OutgoingHttpHeaders): void {
+    this.output.respond({ ...headers, ':status': status });
+  }
+
+  reset(isAbandoned: boolean): void {
+    this.output.close(isAbandoned ? constants.NGHTTP2_ENHANCE_YOUR_CALM : constants.NGHTTP2_CANCEL);
+  }
+
+  onClose(listener: () => void): void {
+    if (this.output.destroyed) listener();
+    else this.output.on('close', listener);
+  }
+}
+
+class Http1Exchange implements Exchange {
+  readonly connection: PeerConnection;
+  readonly input: IncomingMessage;
+  readonly output: ServerResponse;
+
+  constructor(connection: PeerConnection, request: IncomingMessage, response: ServerResponse) {
+    this.connection = connection;
+    this.input = request;
+    this.output = response;
+    response.on('error', ignoreError);
+  }
+
+  get isGone(): boolean {
+    return this.output.destroyed || this.input.socket.destroyed;
+  }
+
+  get wasReset(): boolean {
+    return !this.output.writableFinished;
+  }
+
+  get hasBegun(): boolean {
+    return this.output.headersSent;
+  }
+
+  begin(status: number, headers: OutgoingHttpHeaders): void {
+    this.output.writeHead(status, headers);
+  }
+
+  reset(isAbandoned: boolean): void {
+    if (isAbandoned) markAbandoned(this.connection);
+    this.input.socket.destroy();
+  }
+
+  onClose(listener: () => void): void {
+    this.output.on('close', listener);
+    // The response to a pipelined request has no socket until its turn, and so does not notice when that closes.
+    if (this.output.socket === null || this.isGone) whenClosed(this.connection, listener);
+  }
+}
