@@ -130,7 +130,7 @@ export const preReleaseTests: readonly string[] = [
   'apps/cli/src/dev',
   'packages/schema/src/compatibility/{json-modes,json-schema}',
   'services/broker/src/{shell/tiering/piece-reader,stores/{s3-store,stores}}',
-  'test/backup/{clocks,erasure-status,object-lock,outcomes}',
+  'test/backup/{clocks,erasure-status,object-lock,outcomes,versioning}',
   'test/contract/{error-messages,versions}',
   'test/data-path/old-generation',
   'test/end-users/{offline,shared-stream}',

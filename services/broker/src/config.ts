@@ -110,6 +110,8 @@ export const brokerSchema = z.strictObject({
           endpoint: z.url({ protocol: /^https?$/ }).optional(),
           /** By default, the AWS SDK's usual sources decide, and otherwise it is `us-east-1`. */
           region: z.string().min(1).optional(),
+          /** States that the bucket of `backup.url` has never been versioned. Evidence from the store takes precedence. */
+          'never-versioned': z.boolean().default(false),
         })
         .prefault({}),
     })

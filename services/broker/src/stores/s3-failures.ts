@@ -43,6 +43,11 @@ export function isTransient(error: S3Failure): boolean {
   return [200, 408, 429].includes(status) || (status >= 500 && status !== 501 && status !== 507);
 }
 
+/** Whether the store has rejected this request, and would reject it again. */
+export function isRefusal(failure: S3Failure): boolean {
+  return statusOf(failure) !== undefined && !isTransient(failure) && failure.name !== 'NoSuchBucket';
+}
+
 /** Whether other credentials may succeed. Stores differ in how they name an unknown, revoked or expired key. */
 export function refusesCredentials(error: S3Failure): boolean {
   const names = ['ExpiredToken', 'InvalidToken', 'TokenRefreshRequired', 'InvalidAccessKeyId'];

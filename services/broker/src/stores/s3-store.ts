@@ -49,6 +49,7 @@ export type VersionRequest =
   | { readonly what: 'get' | 'lock'; readonly version: ObjectVersion };
 
 export type S3Job =
+  | { readonly kind: 'survey'; readonly keys: readonly string[] }
   | { readonly kind: 'versions'; readonly request: VersionRequest }
   | { readonly kind: 'put'; readonly key: string; readonly bytes: Uint8Array<ArrayBuffer> }
   | { readonly kind: 'get'; readonly key: string; readonly range: ByteRange | undefined }
@@ -84,6 +85,7 @@ const pageSizes = { min: 20, max: 1_000 };
 
 export class S3Store implements ObjectStore, AsyncDisposable {
   readonly versions: VersionedStore = {
+    survey: (keys, signal) => this.#call('inspect the bucket', signal, () => ({ kind: 'survey', keys }), 'reads'),
     policy: (key, signal) => this.#readVersions({ what: 'policy', key }, signal),
     list: (prefix, after, limit, signal) => this.#readVersions({ what: 'list', prefix, after, limit }, signal),
     get: (version, signal) => this.#readVersions({ what: 'get', version }, signal),

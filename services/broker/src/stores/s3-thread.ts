@@ -15,9 +15,10 @@ import {
 import { type ByteRange, ObjectFailure } from '../shell/store/object-store.ts';
 import { readBody } from './s3-body.ts';
 import { createClient } from './s3-client.ts';
-import { explainFailure, isTransient, type S3Failure, statusOf } from './s3-failures.ts';
+import { explainFailure, isRefusal, isTransient, type S3Failure, statusOf } from './s3-failures.ts';
 import { noteFinishedUpload } from './s3-garbage.ts';
 import type { PageRequest, S3Job, S3Options, S3Page, S3Request, S3Response, S3ThreadOptions } from './s3-store.ts';
+import { surveyBucket } from './s3-survey.ts';
 import { readVersions } from './s3-versions.ts';
 import { isValidKey } from './store-calls.ts';
 
@@ -39,6 +40,7 @@ const permissions = {
   get: 's3:GetObject',
   list: 's3:ListBucket',
   delete: 's3:DeleteObject',
+  survey: 's3:GetObject',
   versions: 'the actions that read versions, locks and lifecycle rules',
 };
 const attemptsMin = 3;
@@ -78,6 +80,7 @@ function explain(error: S3Failure, kind: S3Job['kind']): string {
 }
 
 async function perform(job: S3Job, abortSignal: AbortSignal): Promise<unknown> {
+  if (job.kind === 'survey') return surveyBucket(job.keys, { client, bucket, root, abortSignal });
   if (job.kind === 'versions') return readVersions(job.request, { client, bucket, root, abortSignal });
   if (job.kind === 'get') return get(job.key, job.range, abortSignal);
   if (job.kind === 'list') return retried(() => listPage(job, abortSignal), abortSignal);
@@ -225,8 +228,4 @@ async function deleteSingly(keys: readonly string[], abortSignal: AbortSignal): 
     }
   }
   return refusals;
-}
-
-function isRefusal(failure: S3Failure): boolean {
-  return statusOf(failure) !== undefined && !isTransient(failure) && failure.name !== 'NoSuchBucket';
 }

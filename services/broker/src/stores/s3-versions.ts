@@ -1,25 +1,23 @@
 /**
- * Makes the requests of `VersionedStore`. It never takes a refused request to mean that the bucket has no rule or no lock.
+ * Reads a versioned bucket's rules, versions and locks. It never takes a refused request to mean that the bucket has no rule or no lock.
  * Only the worker thread may load this module.
  */
 import {
-  DeleteObjectCommand,
+  type DefaultRetention,
   GetBucketLifecycleConfigurationCommand,
-  GetBucketVersioningCommand,
   GetObjectCommand,
   GetObjectLegalHoldCommand,
   GetObjectLockConfigurationCommand,
   GetObjectRetentionCommand,
   type LifecycleRule,
   ListObjectVersionsCommand,
-  PutObjectCommand,
   type S3Client,
 } from '@aws-sdk/client-s3';
 import type { ObjectVersion, VersionPolicy } from '../shell/store/versioned-store.ts';
-import { isTransient, type S3Failure, statusOf } from './s3-failures.ts';
+import { type S3Failure, statusOf } from './s3-failures.ts';
 import type { VersionRequest } from './s3-store.ts';
 
-interface Call {
+export interface BucketCall {
   readonly client: S3Client;
   readonly bucket: string;
   readonly root: string;
@@ -28,49 +26,31 @@ interface Call {
 
 const dayMs = 86_400_000;
 
-export function readVersions(request: VersionRequest, call: Call): Promise<unknown> {
+export function readVersions(request: VersionRequest, call: BucketCall): Promise<unknown> {
   if (request.what === 'policy') return policyOf(call.root + request.key, call);
-  if (request.what === 'list') return list(request, call);
+  if (request.what === 'list') return listVersions(request, call);
   return request.what === 'lock' ? lockedUntilMs(request.version, call) : download(request.version, call);
 }
 
-async function policyOf(key: string, call: Call): Promise<VersionPolicy | undefined> {
+async function policyOf(key: string, call: BucketCall): Promise<VersionPolicy> {
   const { client, bucket: Bucket, abortSignal } = call;
   const directory = key.slice(0, key.lastIndexOf('/') + 1);
-  if (!(await isVersioned(directory, call))) return undefined;
   const [lifecycle, lock] = await Promise.all([
     client.send(new GetBucketLifecycleConfigurationCommand({ Bucket }), { abortSignal }).catch(absent),
     client.send(new GetObjectLockConfigurationCommand({ Bucket }), { abortSignal }).catch(absent),
   ]);
-  const { Days = 0, Years = 0 } = lock?.ObjectLockConfiguration?.Rule?.DefaultRetention ?? {};
+  const retention = lock?.ObjectLockConfiguration?.Rule?.DefaultRetention;
+  const eventHoldMs = periodMs(retention?.DefaultEventHold);
   return {
     keptMs: Math.min(...(lifecycle?.Rules ?? []).map((rule) => keptDays(rule, directory))) * dayMs,
     hasLocks: lock?.ObjectLockConfiguration?.ObjectLockEnabled === 'Enabled',
-    lockMs: (Days + Math.ceil(365.25 * Years)) * dayMs,
+    lockMs: Math.max(periodMs(retention), eventHoldMs),
+    hasDefaultEventHold: eventHoldMs > 0,
   };
 }
 
-/** An unversioned bucket must need no further permission, so a refusal is followed by a probe. */
-async function isVersioned(directory: string, call: Call): Promise<boolean> {
-  const { client, bucket: Bucket, abortSignal } = call;
-  try {
-    const { Status } = await client.send(new GetBucketVersioningCommand({ Bucket }), { abortSignal });
-    return Status === 'Enabled' || Status === 'Suspended';
-  } catch (error) {
-    if (isTransient(error as S3Failure)) throw error;
-    return await probe(`${directory}probe`, call);
-  }
-}
-
-/**
- * An object from before versioning was turned on may show no version, so this writes a fresh one. With suspended versioning, only its
- * deletion tells. Rejects if either request is refused.
- */
-async function probe(Key: string, { client, bucket: Bucket, abortSignal }: Call): Promise<boolean> {
-  const Body = new TextEncoder().encode('probe');
-  const written = await client.send(new PutObjectCommand({ Bucket, Key, Body }), { abortSignal });
-  const deleted = await client.send(new DeleteObjectCommand({ Bucket, Key }), { abortSignal });
-  return written.VersionId !== undefined || deleted.VersionId !== undefined || deleted.DeleteMarker === true;
+function periodMs({ Days = 0, Years = 0 }: Pick<DefaultRetention, 'Days' | 'Years'> = {}): number {
+  return (Days + Math.ceil(365.25 * Years)) * dayMs;
 }
 
 /** A rule counts only if it deletes every old version in the directory. */
@@ -90,9 +70,9 @@ function keptDays(
   return Status === 'Enabled' && directory.startsWith(prefix) && !isPartial ? NoncurrentDays : Number.POSITIVE_INFINITY;
 }
 
-async function list(
-  { prefix, after, limit }: Extract<VersionRequest, { what: 'list' }>,
-  { client, bucket: Bucket, root, abortSignal }: Call,
+export async function listVersions(
+  { prefix, after, limit }: Omit<Extract<VersionRequest, { what: 'list' }>, 'what'>,
+  { client, bucket: Bucket, root, abortSignal }: BucketCall,
 ): Promise<ObjectVersion[]> {
   const versions: ObjectVersion[] = [];
   let KeyMarker = after === '' ? undefined : root + after;
@@ -113,7 +93,7 @@ async function list(
   return versions.sort((left, right) => (left.key < right.key ? -1 : 1)).slice(0, limit);
 }
 
-async function download({ key, versionId }: ObjectVersion, call: Call): Promise<Uint8Array | undefined> {
+async function download({ key, versionId }: ObjectVersion, call: BucketCall): Promise<Uint8Array | undefined> {
   const { client, bucket: Bucket, root, abortSignal } = call;
   const command = new GetObjectCommand({ Bucket, Key: root + key, VersionId: versionId });
   const response = await client.send(command, { abortSignal }).catch(absent);
@@ -122,7 +102,7 @@ async function download({ key, versionId }: ObjectVersion, call: Call): Promise<
 }
 
 /** HeadObject would save a request, but it silently omits a lock that the credentials may not read. */
-async function lockedUntilMs({ key, versionId }: ObjectVersion, call: Call): Promise<number> {
+async function lockedUntilMs({ key, versionId }: ObjectVersion, call: BucketCall): Promise<number> {
   const { client, bucket: Bucket, root, abortSignal } = call;
   const object = { Bucket, Key: root + key, VersionId: versionId };
   const hold = await client.send(new GetObjectLegalHoldCommand(object), { abortSignal }).catch(absent);
@@ -134,7 +114,7 @@ async function lockedUntilMs({ key, versionId }: ObjectVersion, call: Call): Pro
 }
 
 /** A `catch` handler for a configuration or a version that does not exist. */
-function absent(error: S3Failure): undefined {
+export function absent(error: S3Failure): undefined {
   if (statusOf(error) === 404 || error.name === 'NoSuchObjectLockConfiguration') return undefined;
   throw error;
 }

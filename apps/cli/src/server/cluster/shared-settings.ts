@@ -17,6 +17,7 @@ const sharedKeys = [
   'backup.chunk-ms',
   'backup.s3.endpoint',
   'backup.s3.region',
+  'backup.s3.never-versioned',
   'kafka.advertise.all-gateways',
 ];
 

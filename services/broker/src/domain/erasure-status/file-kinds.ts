@@ -67,6 +67,7 @@ const fileKinds: readonly FileKind[] = [
     'restore-plan',
     'Only a plan of a release before 0.8.0 has the state of queues. It is deleted after backup.retention-ms, but at least a day.',
   ),
+  // Only 0.8.0 writes `probe`.
   kind(
     'store',
     `claims/.+|${cluster}(term|probe|points/[\\d-]+\\.(complete|partial)|metadata/[\\d-]+|heartbeats/[\\da-f-]+)`,

@@ -189,14 +189,20 @@ for (const [what, logs, days, periodDays, goneDays] of [
   });
 }
 
+test('a default event hold leaves no date while the backup may write the data, and then its holds decide', () => {
+  const held = (now, lockedUntilMs) => {
+    const evidence = { keptMs: hour, lockMs: 240 * hour, hasDefaultEventHold: true, lockedUntilMs };
+    return hoursOf(versionsHolder(evidence, { untilMs: at(222) }, inquiryAt(now), String));
+  };
+  assert.deepEqual([held(1, 0), held(100, Infinity), held(100, at(400))], ['no date', 'no date', 448]);
+});
+
 test("Google's soft delete adds seven days, and a temporary file counts if it is from before the rewrite", () => {
-  const google = (now, current) =>
-    softDeleteHolders('https://storage.googleapis.com', current, inquiryAt(now)).map(hoursOf);
+  const google = (now, current) => softDeleteHolders(current, inquiryAt(now)).map(hoursOf);
   assert.deepEqual(
     [google(0, { untilMs: at(222) }), google(230), google(400), google(0, {})],
     [[390], [390], [], ['no date']],
   );
-  assert.deepEqual(softDeleteHolders('https://minio.example', undefined, inquiryAt(230)), []);
   const left = (hours) =>
     leftoverHolders([{ writtenMs: at(hours), expiresMs: at(hours + 48) }], inquiryAt(230)).map(hoursOf);
   assert.deepEqual([left(1), left(229)], [['no date'], []]);

@@ -31,8 +31,10 @@ export type Obstacle = keyof typeof obstacles;
 export interface VersionEvidence {
   /** How long the lifecycle rules keep a deleted object. Infinite without a rule. */
   readonly keptMs: number;
-  /** The bucket's default retention under Object Lock, or 0. */
+  /** The shortest time for which Object Lock retains a new object, or 0. */
   readonly lockMs: number;
+  /** Whether the bucket puts every new object under an event hold. */
+  readonly hasDefaultEventHold: boolean;
   /** The latest retain-until date of the objects that may have the data. It is 0 without one, and infinite under a legal hold or an event hold. */
   readonly lockedUntilMs: number;
 }
@@ -48,6 +50,8 @@ const backupText = 'The backup may have the data, so that earlier times can be r
 /** S3 rounds a rule's date up to midnight UTC, and then takes about a day to apply it. */
 const lifecycleDelayMs = 2 * 86_400_000;
 const softDeleteMs = 7 * 86_400_000;
+const versionActions =
+  's3:GetBucketVersioning, s3:GetLifecycleConfiguration, s3:GetBucketObjectLockConfiguration, s3:ListBucketVersions, s3:GetObjectVersion, s3:GetObjectRetention and s3:GetObjectLegalHold';
 
 export const unreadableStore: Holder = undated(
   'backup',
@@ -56,7 +60,17 @@ export const unreadableStore: Holder = undated(
 
 export const unknownVersions: Holder = undated(
   'old-versions',
-  'The bucket may keep the data in old versions of its objects, which the brokers cannot inspect. Their log has the reason. Allow them s3:GetBucketVersioning, s3:GetLifecycleConfiguration, s3:GetBucketObjectLockConfiguration, s3:ListBucketVersions, s3:GetObjectVersion, s3:GetObjectRetention and s3:GetObjectLegalHold.',
+  `The bucket may keep the data in old versions of its objects, which the brokers cannot inspect. Their log has the reason. Allow them ${versionActions}.`,
+);
+
+export const unlistableVersions: Holder = undated(
+  'old-versions',
+  `The bucket is versioned, and the brokers cannot inspect its old versions, so the status cannot tell whether they have the data. Allow the brokers ${versionActions}.`,
+);
+
+export const unknownVersioning: Holder = undated(
+  'old-versions',
+  `The brokers cannot inspect the bucket's versioning, so the status cannot tell whether old versions have the data. Allow them ${versionActions}. If the bucket has never been versioned, the first is enough, or you can set backup.s3.never-versioned instead.`,
 );
 
 export const tieredHolder: Holder = undated(
@@ -129,7 +143,7 @@ export function versionsHolder(
   inquiry: Inquiry,
   formatTime: (timeMs: number) => string,
 ): Holder {
-  const { keptMs, lockMs, lockedUntilMs } = evidence;
+  const { keptMs, lockMs, lockedUntilMs, hasDefaultEventHold } = evidence;
   const kind = 'old-versions';
   const head = 'The bucket is versioned, so it keeps the objects that the backup deletes.';
   if (!Number.isFinite(lockedUntilMs))
@@ -143,6 +157,10 @@ export function versionsHolder(
   if (deletedMs === undefined) return undated(kind, `${text} They get a date once the backup has one.`);
   // Objects with the data can be written, and locked, until the rewrite. That is as late as the backup is.
   const lastWriteMs = inquiry.rewrittenMs + (deletedMs - plannedMs);
+  if (hasDefaultEventHold && inquiry.nowMs <= lastWriteMs) {
+    const hold = `It puts new objects under an event hold, and the backup may write the data until ${formatTime(lastWriteMs)}.`;
+    return undated(kind, `${text} ${hold} Lift the holds after that time.`);
+  }
   const untilMs = Math.max(deletedMs + keptMs, lastWriteMs + lockMs, lockedUntilMs) + lifecycleDelayMs;
   return dated(kind, text, untilMs, inquiry, { overdue: 'Check that the store applies its lifecycle rule.' });
 }
@@ -151,12 +169,7 @@ export function versionsHolder(
  * Google Cloud Storage keeps deleted objects, and its S3 API shows neither them nor the bucket's setting. So this holder ends by
  * the clock. `backup` is the holder of the current objects, if there still is one.
  */
-export function softDeleteHolders(
-  endpoint: string | undefined,
-  backup: Holder | undefined,
-  inquiry: Inquiry,
-): Holder[] {
-  if (!/^https?:\/\/([\w.-]+\.)?googleapis\.com\b/i.test(endpoint ?? '')) return [];
+export function softDeleteHolders(backup: Holder | undefined, inquiry: Inquiry): Holder[] {
   const text =
     "Google's soft delete keeps deleted objects for seven days by default. The brokers cannot see them, so check that the bucket has no longer duration.";
   const deletedMs = backup === undefined ? expiredMs(inquiry.rewrittenMs, inquiry.schedule) : backup.untilMs;
@@ -175,6 +188,14 @@ export function leftoverHolders(leftovers: readonly Leftover[], inquiry: Inquiry
   return [
     dated('backup', `An interrupted write has left ${names} in the store.`, untilMs, inquiry, { overdue: advice }),
   ];
+}
+
+/** The status cannot read which topics such a backup had, so it counts for all of them. */
+export function deletedBackupHolder(clusterId: string): Holder {
+  return undated(
+    'old-versions',
+    `The bucket keeps old versions of the deleted backup of the earlier cluster ${clusterId}, which may have the data. Delete them, or wait for a lifecycle rule to do so.`,
+  );
 }
 
 /** `replacedMs` is when `backup.restore-on-start` took over from that cluster. Nothing else deletes another cluster's backup. */

@@ -62,9 +62,27 @@ async function firstTimeOf(
 /** Returns the other backups that the topic's records may have come from. Clusters that only share the store are left out. */
 export function earlierBackups(
   backups: readonly ClusterBackup[],
+  cluster: ClusterImage,
+  inquiry: TopicInquiry,
+): ClusterBackup[] {
+  const ancestors = ancestorsOf(backups, cluster, inquiry);
+  return backups.filter(({ clusterId, isOwn }) => !isOwn && ancestors.includes(clusterId));
+}
+
+/** Returns the IDs of the clusters that the topic's records may have come from, and whose backups the stores no longer have. */
+export function deletedBackups(
+  backups: readonly ClusterBackup[],
+  cluster: ClusterImage,
+  inquiry: TopicInquiry,
+): string[] {
+  return ancestorsOf(backups, cluster, inquiry).filter((id) => !backups.some(({ clusterId }) => clusterId === id));
+}
+
+function ancestorsOf(
+  backups: readonly ClusterBackup[],
   { origin }: ClusterImage,
   { topic: { restoredBy } }: TopicInquiry,
-): ClusterBackup[] {
+): string[] {
   const own = backups.find(({ isOwn }) => isOwn);
   const ancestors = new Set([origin?.clusterId, own?.origin?.clusterId, ...(own?.replaces ?? [])]);
   // The restore of a single topic does not record its source.
@@ -74,5 +92,5 @@ export function earlierBackups(
       if (isSource || lastMs < restoredMs) ancestors.add(clusterId);
   }
   for (const id of ancestors) ancestors.add(backups.find(({ clusterId }) => clusterId === id)?.origin?.clusterId);
-  return backups.filter(({ clusterId, isOwn }) => !isOwn && ancestors.has(clusterId));
+  return [...ancestors].filter((id) => id !== undefined);
 }

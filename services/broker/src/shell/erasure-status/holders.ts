@@ -6,16 +6,21 @@ import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import type { BrokerImage, MetadataImage } from '@fleetmq/metadata';
 import { isDomainError, type Logger } from '@fleetmq/shared';
 import type { BrokerConfig } from '../../config.ts';
+import type { History } from '../../domain/backup/history.ts';
+import { judgeBucket } from '../../domain/erasure-status/bucket-survey.ts';
 import { cacheHolders, diskHolders, isTracked, unreachableHolder } from '../../domain/erasure-status/disk-holders.ts';
 import { type Holder, unknownFileHolders } from '../../domain/erasure-status/holder.ts';
 import {
   backupHolder,
+  deletedBackupHolder,
   leftoverHolders,
   type Obstacle,
   otherBackupHolder,
   softDeleteHolders,
   tieredHolder,
+  unknownVersioning,
   unknownVersions,
+  unlistableVersions,
   unreadableStore,
   versionsHolder,
 } from '../../domain/erasure-status/store-holders.ts';
@@ -24,11 +29,11 @@ import type { Backup } from '../backup/backup.ts';
 import { type ClusterBackup, formatTime, listStores } from '../backup/catalog.ts';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
-import { backupEvidence, earlierBackups, scopeIn } from './backup-evidence.ts';
+import { backupEvidence, deletedBackups, earlierBackups, scopeIn } from './backup-evidence.ts';
 import { type DiskContext, diskEvidence } from './disk-evidence.ts';
 import type { TopicInquiry } from './inquiry.ts';
 import { unknownObjects } from './unknown-files.ts';
-import { versionEvidence } from './version-evidence.ts';
+import { hasRecordVersions, surveyBucket, versionEvidence } from './version-evidence.ts';
 
 export interface ErasureHoldersOptions extends DiskContext {
   readonly config: Pick<BrokerConfig, 'backup' | 'broker' | 'node'>;
@@ -36,6 +41,15 @@ export interface ErasureHoldersOptions extends DiskContext {
   readonly backup: Backup;
   readonly brokers: BrokerCalls;
   readonly logger: Logger;
+}
+
+interface BackupState {
+  /** The holder of the backup's current objects, while they may have the data. */
+  readonly current: Holder | undefined;
+  /** The backup's history, once they lack it. */
+  readonly cleanHistory: History | undefined;
+  /** The earlier clusters whose backups have been deleted. */
+  readonly deletedIds: readonly string[];
 }
 
 const brokerTimeoutMs = 10_000;
@@ -84,7 +98,8 @@ export class ErasureHolders {
     const backups = await listStores({ own: archive?.forReads(), source: source?.forReads() }, '', failures, signal);
     if (failures.length > 0) return [unreadableStore];
     const own = backups.find(({ isOwn }) => isOwn);
-    const holders = backup.isOn ? await this.#inOwnBackup(own, inquiry, signal) : [];
+    const deletedIds = deletedBackups(backups, watch.image.cluster, inquiry);
+    const holders = backup.isOn ? await this.#inOwnBackup(own, deletedIds, inquiry, signal) : [];
     for (const other of earlierBackups(backups, watch.image.cluster, inquiry)) {
       const scope = await scopeIn(other, inquiry, signal);
       if (scope.length === 0 || (await backupEvidence(other, { ...inquiry, scope }, signal)).state === 'gone') continue;
@@ -95,24 +110,50 @@ export class ErasureHolders {
     return holders;
   }
 
-  async #inOwnBackup(own: ClusterBackup | undefined, live: TopicInquiry, signal: AbortSignal): Promise<Holder[]> {
-    const { backup, config } = this.#options;
+  async #inOwnBackup(
+    own: ClusterBackup | undefined,
+    deletedIds: readonly string[],
+    live: TopicInquiry,
+    signal: AbortSignal,
+  ): Promise<Holder[]> {
+    const { backup } = this.#options;
     const inquiry = { ...live, scope: [...live.scope, ...(own ? await scopeIn(own, live, signal) : [])] };
     const evidence = own && (await backupEvidence(own, inquiry, signal));
     const current = backupHolder(evidence ?? { state: 'unclean' }, obstacleOf(backup), inquiry);
-    const old = await this.#orElse(unknownVersions, signal, async () => {
-      const versions = await versionEvidence(backup.archive(), current ? undefined : own?.history, inquiry, signal);
-      return versions === undefined ? [] : [versionsHolder(versions, current, inquiry, formatTime)];
-    });
-    const softDeleted = softDeleteHolders(config.backup.s3.endpoint, current, inquiry);
-    if (current !== undefined) return [current, ...old, ...softDeleted];
+    const state = { current, cleanHistory: current ? undefined : own?.history, deletedIds };
+    const old = await this.#orElse(unknownVersions, signal, () => this.#inBucket(state, inquiry, signal));
+    if (current !== undefined) return [current, ...old];
     // This lists the whole backup, so it waits until nothing else holds the data there.
     const unknown = unknownFileHolders(
       "The cluster's directory in the store",
       await unknownObjects(backup.archive(), signal),
     );
     const leftovers = leftoverHolders((await backup.archive().store.leftovers?.(signal)) ?? [], inquiry);
-    return [...old, ...softDeleted, ...unknown, ...leftovers];
+    return [...old, ...unknown, ...leftovers];
+  }
+
+  /** Lists what the bucket keeps of deleted objects. */
+  async #inBucket(
+    { current, cleanHistory, deletedIds }: BackupState,
+    inquiry: TopicInquiry,
+    signal: AbortSignal,
+  ): Promise<Holder[]> {
+    const { backup, config } = this.#options;
+    const survey = await surveyBucket(backup.archive(), signal);
+    if (survey === undefined) return [];
+    const softDeleted = survey.isGoogle ? softDeleteHolders(current, inquiry) : [];
+    const verdict = judgeBucket(survey, config.backup.s3['never-versioned']);
+    if (verdict === 'unversioned') return softDeleted;
+    if (verdict === 'unknown') return [unknownVersioning, ...softDeleted];
+    if (verdict === 'unlistable') return [unlistableVersions, ...softDeleted];
+    const old = await this.#orElse(unknownVersions, signal, async () => {
+      const versions = await versionEvidence(backup.archive(), survey, cleanHistory, inquiry, signal);
+      const holders = versions === undefined ? [] : [versionsHolder(versions, current, inquiry, formatTime)];
+      for (const id of deletedIds)
+        if (await hasRecordVersions(backup.archive().of(id), signal)) holders.push(deletedBackupHolder(id));
+      return holders;
+    });
+    return [...old, ...softDeleted];
   }
 
   async #orElse(unknown: Holder, signal: AbortSignal, inspect: () => Promise<Holder[]>): Promise<Holder[]> {

@@ -3,6 +3,7 @@ import { DomainError } from '@fleetmq/shared';
 import { mapConcurrently } from '@fleetmq/shared/internal';
 import { History } from '../../domain/backup/history.ts';
 import { formatPoint, type PointName, parseChunk, parsePoint, parseStamp } from '../../domain/backup/names.ts';
+import type { BucketSurvey } from '../../domain/erasure-status/bucket-survey.ts';
 import { hasLeftovers, isClean, type VersionEvidence } from '../../domain/erasure-status/store-holders.ts';
 import { Archive, type Directory } from '../store/archive.ts';
 import type { ObjectVersion, VersionedStore } from '../store/versioned-store.ts';
@@ -22,24 +23,38 @@ const tailsMax = 1_000;
 const locksMax = 200;
 const locksAtOnce = 8;
 
+/** Returns undefined for a store that is not a bucket. */
+export async function surveyBucket(archive: Archive, signal: AbortSignal): Promise<BucketSurvey | undefined> {
+  const { versions } = archive.store;
+  if (versions === undefined) return undefined;
+  // An object has a version ID only if it was written under versioning, so this looks at an old object and at a new one.
+  const newest = await archive.list('points', parsePoint, signal, { limit: 1 });
+  const pointKeys = newest.map((name) => archive.keyOf('points', formatPoint(name)));
+  return await versions.survey([archive.termKey, ...pointKeys], signal);
+}
+
 /**
- * Returns undefined if no old version has the data or will get it. `cleanHistory` is the backup's history once its current
+ * Returns undefined if no old version has the data or is known to get it. `cleanHistory` is the backup's history once its current
  * objects are known to lack the data. Rejects with BACKUP_STORE_FAILED if the bucket cannot be inspected.
  */
 export async function versionEvidence(
   archive: Archive,
+  survey: BucketSurvey,
   cleanHistory: History | undefined,
   inquiry: TopicInquiry,
   signal: AbortSignal,
 ): Promise<VersionEvidence | undefined> {
-  const { versions } = archive.store;
-  const policy = await versions?.policy(archive.termKey, signal);
-  if (versions === undefined || policy === undefined) return undefined;
+  const versions = archive.store.versions as VersionedStore;
   const bucket = { archive, versions, signal };
   const tails = await list(bucket, 'tails', { limit: tailsMax });
   const listings = Array.from(chunkPrefixes(inquiry.scope), (prefix) => list(bucket, 'chunks', { prefix }));
   const chunks = (await Promise.all(listings)).flat();
   if (cleanHistory !== undefined && (await isGone(bucket, cleanHistory, { chunks, tails }, inquiry))) return undefined;
+  const isVersioned =
+    survey.versioning === 'versioned' || [...chunks, ...tails].some(({ versionId }) => versionId !== 'null');
+  // The backup itself is still a holder, and the listing decides once it no longer is.
+  if (cleanHistory === undefined && !isVersioned) return undefined;
+  const policy = await versions.policy(archive.termKey, signal);
   if (!policy.hasLocks) return { ...policy, lockedUntilMs: 0 };
   const suspects = [
     ...chunks.filter(({ writtenMs }) => writtenMs <= inquiry.rewrittenMs),
@@ -48,6 +63,14 @@ export async function versionEvidence(
   const sample = suspects.toSpliced(locksMax / 2, suspects.length - locksMax);
   const locks = await mapConcurrently(sample, locksAtOnce, (version) => versions.lockedUntilMs(version, signal));
   return { ...policy, lockedUntilMs: Math.max(0, ...locks) };
+}
+
+/** Returns whether the bucket has any version of an object with records in this archive. */
+export async function hasRecordVersions(archive: Archive, signal: AbortSignal): Promise<boolean> {
+  const bucket = { archive, versions: archive.store.versions as VersionedStore, signal };
+  for (const directory of ['chunks', 'tails', 'remote'] as const)
+    if ((await list(bucket, directory, { limit: 1 })).length > 0) return true;
+  return false;
 }
 
 async function isGone(
