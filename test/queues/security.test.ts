@@ -112,6 +112,28 @@ test('a worker without WRITE on the stream topic fails its job with advice', asy
   await assert.rejects(queue.result(await queue.add('x')), /cannot write to tokens, .*needs WRITE on that topic/);
 });
 
+test('choosing a stream topic needs WRITE, CREATE or ALTER on it, but keeping one does not', async () => {
+  await queues.create('b.jobs');
+  await queues.create('a.old', { streamTopic: 'b.orders' });
+  await using tenant = await connectAs('tenant', 'ALL topic a.*', 'READ topic b.orders');
+  const { admin } = tenant;
+  const refusal = { code: 'UNAUTHORIZED', message: /needs WRITE, CREATE or ALTER on that topic/ };
+  await assert.rejects(admin.queues.create('a.new', { streamTopic: 'b.orders' }), refusal);
+  await admin.queues.create('a.new', { streamTopic: 'a.chunks' });
+  for (const name of ['b.orders', ' b.orders ', 'b.jobs'])
+    await assert.rejects(admin.alterTopicConfig('a.new', { set: { 'queue.stream.topic': name } }), refusal);
+
+  await admin.queues.create('a.old', { streamTopic: 'b.orders', ifNotExists: true });
+  await admin.queues.configure('a.old', { attempts: 5 });
+  await admin.queues.configure('a.old', { streamTopic: 'b.orders' });
+  await admin.queues.configure('a.old', { streamTopic: false });
+  await assert.rejects(admin.queues.configure('a.old', { streamTopic: 'b.orders' }), refusal);
+  for (const operation of ['WRITE', 'CREATE', 'ALTER']) {
+    await cluster.grant('tenant', `${operation} topic b.${operation}`);
+    await admin.queues.configure('a.new', { streamTopic: `b.${operation}` });
+  }
+});
+
 test('a worker for a prefix skips the queues that it may not read, until it may', async () => {
   const names = ['acl.open.a', 'acl.visible', 'acl.hidden'];
   for (const name of names) {

@@ -56,6 +56,7 @@ import { listReassignments, plannedMoveToProto, wishFromProto } from '../wire/re
 import { type SchemaCallsOptions, schemaCalls } from './admin-schemas.ts';
 import { type SecurityCallsOptions, securityCalls } from './admin-security.ts';
 import { serverCalls } from './admin-servers.ts';
+import { topicNamingOf } from './topic-naming.ts';
 
 export interface AdminRoutesOptions extends SecurityCallsOptions, SchemaCallsOptions {
   readonly topics: TopicAdmin;
@@ -84,9 +85,13 @@ type ControllerCalls = Pick<
 export function adminRoutes(options: AdminRoutesOptions): ServiceRoutes {
   const { image, topics, sessions, reads } = options;
   return typedRoutes(AdminService, {
-    async createTopic(request, { signal }) {
+    async createTopic(request, context) {
+      const { signal } = context;
       const answer = await topics.guard.run(request, signal, () =>
-        topics.create(createTopicFromProto(request), { signal, validateOnly: request.validateOnly }),
+        topics.create(
+          { ...createTopicFromProto(request), ...topicNamingOf(context) },
+          { signal, validateOnly: request.validateOnly },
+        ),
       );
       return create(CreateTopicResponseSchema, {
         topic: topicAnswerToProto(answer),
@@ -107,8 +112,9 @@ export function adminRoutes(options: AdminRoutesOptions): ServiceRoutes {
         failedReplicas: failedReplicasToProto(image(), ofTopic(sessions.failedReplicas(), answer)),
       });
     },
-    async alterTopicConfig(request, { signal }) {
-      const change = { name: request.name, set: toMap(request.set), remove: request.remove };
+    async alterTopicConfig(request, context) {
+      const { signal } = context;
+      const change = { name: request.name, set: toMap(request.set), remove: request.remove, ...topicNamingOf(context) };
       const answer = await topics.alterTopicConfig(change, { signal, validateOnly: request.validateOnly });
       if ([...change.set.keys(), ...change.remove].some((name) => immediateSettings.has(name)))
         await sessions.versions.catchUp(signal);

@@ -53,7 +53,12 @@ export const defaultPlanLimits: PlanLimits = {
 /** The most that a broker's settings allow for an internal topic. */
 const internalPartitionsMax = 1_000;
 
-export interface CreateTopicPlan {
+export interface TopicNaming {
+  /** Throws unless the caller may have workers write to this topic. Default: it may. */
+  readonly authorizeStreamTopic?: (name: string) => void;
+}
+
+export interface CreateTopicPlan extends TopicNaming {
   readonly name: string;
   /** Defaults to the number of assignments, or to 1 if there are none. */
   readonly partitionCount: number | undefined;
@@ -87,7 +92,7 @@ export function planCreateTopic(view: MetadataView, plan: CreateTopicPlan, limit
   validateTopicConfig(config, assignments[0]?.length ?? 0);
   // A restore must not fail because a cluster-wide default has changed since the topic was created.
   if (restoreId === undefined) assertNoConflict(config, view.cluster);
-  if (restoreId === undefined) assertStreamTopic(view, name, config);
+  if (restoreId === undefined) assertStreamTopic(view, name, config, plan);
   return {
     kind: 'create-topic',
     name,
@@ -135,7 +140,7 @@ export function planAddPartitions(view: MetadataView, plan: AddPartitionsPlan, l
 /** If `name` is undefined, the change applies to the cluster defaults. */
 export function planAlterConfig(
   view: MetadataView,
-  change: Pick<AlterConfig, 'set' | 'remove' | 'expectedVersion'> & { readonly name: string | undefined },
+  change: Pick<AlterConfig, 'set' | 'remove' | 'expectedVersion'> & TopicNaming & { readonly name: string | undefined },
 ): AlterConfig {
   const { name, remove, expectedVersion } = change;
   const set = normalizeTopicConfig(change.set);
@@ -168,14 +173,20 @@ export function planAlterConfig(
     .reduce((least, each) => Math.min(least, replicationFactorOf(each)), Infinity);
   validateTopicConfig(config, fewest);
   assertNoConflict(config, view.cluster, topic.config);
-  assertStreamTopic(view, topic.name, set);
+  assertStreamTopic(view, topic.name, set, change);
   return { kind: 'alter-config', topicId: topic.topicId, set, remove };
 }
 
-/** The stream topic need not exist yet. */
-function assertStreamTopic(view: MetadataView, queue: string, config: ReadonlyMap<string, string>): void {
+/** The stream topic need not exist yet. Kafka's AlterConfigs resends every setting, so only a new value needs a permission. */
+function assertStreamTopic(
+  view: MetadataView,
+  queue: string,
+  config: ReadonlyMap<string, string>,
+  { authorizeStreamTopic }: TopicNaming,
+): void {
   const name = config.get('queue.stream.topic');
   if (!name) return;
+  if (name !== view.topicByName(queue)?.config.get('queue.stream.topic')) authorizeStreamTopic?.(name);
   const refusal = (why: string): DomainError =>
     new DomainError('INVALID_CONFIG', `queue.stream.topic = "${name}" ${why}: use a topic with cleanup.policy=delete`);
   const topic = view.topicByName(name);

@@ -27,6 +27,7 @@ import {
   planAlterConfig,
   planCreateTopic,
   requireTopicByName,
+  type TopicNaming,
 } from '../../domain/planning/plan.ts';
 import type { ClusterAnswer, TopicAnswer } from '../../domain/view.ts';
 import type { Proposals } from '../raft/propose.ts';
@@ -85,7 +86,7 @@ export class TopicAdmin {
   }
 
   async alterTopicConfig(
-    change: Pick<AlterConfig, 'set' | 'remove'> & { readonly name: string },
+    change: Pick<AlterConfig, 'set' | 'remove'> & TopicNaming & { readonly name: string },
     call: CallOptions,
   ): Promise<TopicAnswer> {
     const planned = await this.#options.leader.plan(call, (image) => {
