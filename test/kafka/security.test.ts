@@ -7,6 +7,7 @@ import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import {
+  AlterConfigs,
   CreateAcls,
   CreatePartitions,
   CreateTopics,
@@ -391,4 +392,22 @@ test('a quota is reported as throttle time, and holds up the next request until 
   const next = client.fetch('metered');
   await setQuota(1_000_000n);
   assert.equal((await next).throttleTimeMs, 0);
+});
+
+test("a queue's stream topic needs a permission on that topic, unless it stays the same", async () => {
+  await cluster.fleet.client.admin.queues.create('own.old', { streamTopic: 'orders' });
+  using client = await loggedIn(await cluster.user('queue-owner', 'ALL topic own.*'));
+  const configsOf = (value) => [
+    { name: 'cleanup.policy', value: 'queue' },
+    { name: 'queue.stream.topic', value },
+  ];
+  const topics = [{ name: 'own.new', numPartitions: 1, replicationFactor: -1, configs: configsOf('secrets') }];
+  assert.equal(errorOf((await client.call(CreateTopics, { topics })).topics[0]), 'TOPIC_AUTHORIZATION_FAILED');
+  for (const api of [AlterConfigs, IncrementalAlterConfigs]) {
+    const alter = async (value) => {
+      const resources = [{ resourceType: 2, resourceName: 'own.old', configs: configsOf(value) }];
+      return errorOf((await client.call(api, { resources })).responses[0]);
+    };
+    assert.deepEqual([await alter('secrets'), await alter('orders')], ['TOPIC_AUTHORIZATION_FAILED', 'NONE']);
+  }
 });

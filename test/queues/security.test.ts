@@ -112,6 +112,20 @@ test('a worker without WRITE on the stream topic fails its job with advice', asy
   await assert.rejects(queue.result(await queue.add('x')), /cannot write to tokens, .*needs WRITE on that topic/);
 });
 
+test("DELETE on a queue erases its jobs' chunks, and nothing else in the stream topic", async () => {
+  const { client } = fleet;
+  await client.admin.createTopic('mixed', { config: { erasable: 'true' } });
+  await client.producer().send('mixed', 'no chunk', { key: 'ann', headers: { 'fleetmq-subject': 'ann' } });
+  await queues.create('asked', { streamTopic: 'mixed', keepResultsMs: 600_000 });
+  const queue = client.queue('asked');
+  await using _worker = queue.work((job) => job.write('answer'));
+  await queue.result(await queue.add('question', { key: 'ann' }));
+  await using eraser = await connectAs('eraser', 'DELETE topic asked');
+  const { chunkCount } = await eraser.admin.erase('asked', { anyOf: [{ subject: 'ann' }, { key: 'ann' }] });
+  const left = await Array.fromAsync(client.consumer({ topic: 'mixed', from: 'earliest', until: 'end' }));
+  assert.deepEqual([chunkCount, left.map(({ offset }) => offset)], [2, [0]]);
+});
+
 test('choosing a stream topic needs WRITE, CREATE or ALTER on it, but keeping one does not', async () => {
   await queues.create('b.jobs');
   await queues.create('a.old', { streamTopic: 'b.orders' });

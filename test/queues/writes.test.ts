@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { codec, connect, headerText, PostponeError } from '@fleetmq/client/node';
+import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 
@@ -48,6 +49,111 @@ test('chunks have their codec, and are erased with the subject of their job', as
     (await read()).map(([, , value]) => value),
     [null, '{"to":"bob"}'],
   );
+});
+
+const erasable = { config: { erasable: 'true' } };
+const ofAnn = { anyOf: [{ subject: 'ann' }, { key: 'ann' }, { keyPrefix: 'ann/' }] };
+const owners = [{ key: 'ann' }, { key: `ann/${'x'.repeat(2_000)}` }, { headers: { 'fleetmq-subject': 'ann' } }];
+const stub = (name, request) => admin.callIdempotent(MessageService.method[name], request, { timeoutMs: 100_000 });
+const textsOf = async (read) => (await read()).flatMap(([, , value]) => value ?? []);
+const echo = (job) => job.write(job.value);
+
+async function streamHolders(topic, erasedAtMs) {
+  const { holders } = await admin.erasureStatus(topic, { erasedAtMs });
+  return holders.flatMap(({ kind, description }) => (kind === 'stream' ? [description] : [])).join();
+}
+
+/** Runs the next job as a worker of 0.8.0 does, whose chunks do not name the job's key. */
+async function runAsOldWorker(queue, outcome = 'results') {
+  const { jobs, cursor } = await stub('work', { queue, asText: true });
+  const [{ ref, streamTopic, streamKey, text }] = jobs;
+  await client.producer().send(streamTopic, text, { key: streamKey });
+  await stub('work', { queue, cursor, leave: true, [outcome]: [{ ref, permanent: true }] });
+  return streamKey;
+}
+
+for (const target of ['queue', 'topic']) {
+  test(`erasing in the ${target} finds the chunks of jobs that the queue has forgotten`, async () => {
+    const name = `forgotten-${target}`;
+    const { queue, topic, read } = await create(name, erasable);
+    await admin.queues.configure(name, { keepResultsMs: 0 });
+    await using _worker = queue.work(echo);
+    for (const owner of owners) await queue.add('of ann', owner);
+    await queue.add('of anna', { key: 'anna' });
+    await waitFor('the jobs', async () => (await admin.queues.describe(name)).throughput?.completed === 4);
+    const erase = (options) => admin.erase(target === 'queue' ? name : topic, { ...ofAnn, ...options });
+    const found = ({ count, chunkCount = 0 }) => count + chunkCount;
+    assert.equal(found(await erase({ dryRun: true })), 6);
+    const result = await erase();
+    assert.deepEqual([found(result), result.notErased, await textsOf(read)], [6, [], ['of anna']]);
+    assert.ok(result.goneByMs > result.erasedAtMs);
+    assert.equal(found(await erase({ dryRun: true })), 0);
+  });
+}
+
+test("erasing a queue reaches its former stream topics, but not other queues' chunks", async () => {
+  const { queue, topic, read } = await create('moved', erasable);
+  const later = await create('neighbor', erasable);
+  const run = async (each, text) => await each.result(await each.add(text, { key: 'ann' }));
+  await using _worker = client.work({ queuePrefix: 'moved' }, echo);
+  await using _other = later.queue.work(echo);
+  await run(later.queue, 'stays');
+  await run(queue, 'first');
+  await admin.queues.configure('moved', { streamTopic: later.topic });
+  await waitFor('the setting', async () => (await admin.queues.describe('moved')).settings.streamTopic === later.topic);
+  await run(queue, 'second');
+  await admin.queues.configure('moved', { streamTopic: false });
+  const { holders } = await admin.erase('moved', ofAnn);
+  assert.deepEqual([await textsOf(read), await textsOf(later.read)], [[], ['stays']]);
+  for (const name of [topic, later.topic])
+    assert.ok(
+      holders.some(({ kind, description }) => kind === 'disk' && description.includes(`Stream topic ${name}:`)),
+    );
+});
+
+test('a stream topic that is not erasable is a holder, whose advice works', async () => {
+  const { queue, topic, read } = await create('fixed');
+  await using _worker = queue.work(echo);
+  await queue.result(await queue.add('of ann', { key: 'ann' }));
+  await admin.erase('fixed', { key: 'ann' });
+  assert.match(await streamHolders('fixed'), /Set erasable=true on it, and erase again/);
+  await admin.alterTopicConfig(topic, { set: erasable.config });
+  await admin.erase('fixed', { key: 'ann' });
+  assert.deepEqual([await textsOf(read), await streamHolders('fixed')], [[], '']);
+});
+
+test('chunks of 0.8.0 are erased while the queue knows their job, and any others are a holder', async () => {
+  const { queue, topic, read } = await create('old', erasable);
+  await queue.add('completed', { key: 'ann/1' });
+  await runAsOldWorker('old');
+  await queue.add('dead', { key: 'ann/2' });
+  await runAsOldWorker('old', 'failed');
+  await queue.add('of bob', { key: 'bob' });
+  const key = await runAsOldWorker('old');
+  assert.equal((await admin.erase(topic, ofAnn)).goneByMs, undefined);
+  const { chunkCount, erasedAtMs } = await admin.erase('old', ofAnn);
+  assert.deepEqual([chunkCount, await textsOf(read)], [2, ['of bob']]);
+  const [, keyPrefix] = /key prefix (\S+)\./.exec(await streamHolders('old', erasedAtMs));
+  assert.ok(key.startsWith(keyPrefix));
+  await admin.erase(topic, { keyPrefix });
+  assert.deepEqual([await streamHolders('old', erasedAtMs), await streamHolders(topic, erasedAtMs)], ['', '']);
+});
+
+test('Publish gives chunks their owner, and one that arrives after the erasure is a holder', async () => {
+  const { queue, topic, read } = await create('late', erasable);
+  await queue.addMany(['ann', 'ann/silent'].map((key) => ({ key, value: 'question' })));
+  const [{ streamKey: key }, silent] = (await stub('work', { queue: 'late', maxJobs: 2 })).jobs;
+  const write = (text) => stub('publish', { topic, idempotencyKey: text, messages: [{ key, text }] });
+  assert.deepEqual(await write('early'), await write('early'));
+  assert.equal((await admin.erase(topic, { ...ofAnn, dryRun: true })).count, 1);
+  const { erasedAtMs } = await admin.erase('late', ofAnn);
+  assert.equal(await streamHolders('late', erasedAtMs), '');
+  await write('late');
+  assert.deepEqual(await textsOf(read), ['late']);
+  assert.match(await streamHolders('late', erasedAtMs), /written after their job was erased/);
+  await stub('publish', { topic, messages: [{ key: silent.streamKey, text: 'first after the erasure' }] });
+  await admin.erase('late', ofAnn);
+  assert.deepEqual([await textsOf(read), await streamHolders('late', erasedAtMs)], [[], '']);
 });
 
 for (const [name, chunk, message] of [

@@ -6,9 +6,11 @@
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
+import type { SearchedOffsets } from "../client/erasure_pb.ts";
+import { file_client_erasure } from "../client/erasure_pb.ts";
 import type { EndedWait, WaitCall } from "../client/queue_pb.ts";
 import { file_client_queue } from "../client/queue_pb.ts";
-import type { ApiVersion } from "../common/types_pb.ts";
+import type { ApiVersion, ErasureSelector, TopicPartition } from "../common/types_pb.ts";
 import { file_common_types } from "../common/types_pb.ts";
 import type { Duration } from "@bufbuild/protobuf/wkt";
 import { file_google_protobuf_duration } from "@bufbuild/protobuf/wkt";
@@ -18,7 +20,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file broker/queue.proto.
  */
 export const file_broker_queue: GenFile = /*@__PURE__*/
-  fileDesc("ChJicm9rZXIvcXVldWUucHJvdG8SDXJ1c3RtcS5icm9rZXIi3wEKD1JlYWRKb2JzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhAKCHRvcGljX2lkGAIgASgJEhEKCXBhcnRpdGlvbhgDIAEoDRIOCgZvZmZzZXQYBCABKAQSEQoJbWF4X2J5dGVzGAUgASgNEhMKC21heF93YWl0X21zGAYgASgNEhMKC3VuY29tbWl0dGVkGAcgASgIEi4KBWtub3duGAggASgLMh8ucnVzdG1xLmJyb2tlci5SZWFkSm9ic1Jlc3BvbnNlIoYBChBSZWFkSm9ic1Jlc3BvbnNlEg8KB2JhdGNoZXMYASABKAwSEwoLbmV4dF9vZmZzZXQYAiABKAQSGAoQbG9nX3N0YXJ0X29mZnNldBgDIAEoBBIaChJsYXN0X3N0YWJsZV9vZmZzZXQYBCABKAQSFgoOaGlnaF93YXRlcm1hcmsYBSABKAQieQoPVHJpbUpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEAoIdG9waWNfaWQYAiABKAkSEQoJcGFydGl0aW9uGAMgASgNEhUKDWJlZm9yZV9vZmZzZXQYBCABKAQiEgoQVHJpbUpvYnNSZXNwb25zZSK6AQoRUmV0YWluSm9ic1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIQCgh0b3BpY19pZBgCIAEoCRIRCglwYXJ0aXRpb24YAyABKA0SFAoMbGVhZGVyX2Vwb2NoGAQgASgNEgwKBHJ1bnMYBSABKAwSGAoQY29tcGxldGVfdGltZV9tcxgGIAEoBBIWCg5vbmx5X2Zvcl9zd2VlcBgHIAEoCCIUChJSZXRhaW5Kb2JzUmVzcG9uc2UibwoNQWRkSm9iUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhAKCHRvcGljX2lkGAIgASgJEhEKCXBhcnRpdGlvbhgDIAEoDRINCgViYXRjaBgEIAEoDCIQCg5BZGRKb2JSZXNwb25zZSKTAQoRU2hhcmVSZWFkc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIlCgRjYWxsGAIgASgLMhcucnVzdG1xLmNsaWVudC5XYWl0Q2FsbBIrCghtYXhfd2FpdBgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiI9ChJTaGFyZVJlYWRzUmVzcG9uc2USJwoFZW5kZWQYAyADKAsyGC5ydXN0bXEuY2xpZW50LkVuZGVkV2FpdDKZAwoQUXVldWVQZWVyU2VydmljZRJLCghSZWFkSm9icxIeLnJ1c3RtcS5icm9rZXIuUmVhZEpvYnNSZXF1ZXN0Gh8ucnVzdG1xLmJyb2tlci5SZWFkSm9ic1Jlc3BvbnNlEksKCFRyaW1Kb2JzEh4ucnVzdG1xLmJyb2tlci5UcmltSm9ic1JlcXVlc3QaHy5ydXN0bXEuYnJva2VyLlRyaW1Kb2JzUmVzcG9uc2USUQoKUmV0YWluSm9icxIgLnJ1c3RtcS5icm9rZXIuUmV0YWluSm9ic1JlcXVlc3QaIS5ydXN0bXEuYnJva2VyLlJldGFpbkpvYnNSZXNwb25zZRJFCgZBZGRKb2ISHC5ydXN0bXEuYnJva2VyLkFkZEpvYlJlcXVlc3QaHS5ydXN0bXEuYnJva2VyLkFkZEpvYlJlc3BvbnNlElEKClNoYXJlUmVhZHMSIC5ydXN0bXEuYnJva2VyLlNoYXJlUmVhZHNSZXF1ZXN0GiEucnVzdG1xLmJyb2tlci5TaGFyZVJlYWRzUmVzcG9uc2ViBnByb3RvMw", [file_client_queue, file_common_types, file_google_protobuf_duration]);
+  fileDesc("ChJicm9rZXIvcXVldWUucHJvdG8SDXJ1c3RtcS5icm9rZXIi3wEKD1JlYWRKb2JzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhAKCHRvcGljX2lkGAIgASgJEhEKCXBhcnRpdGlvbhgDIAEoDRIOCgZvZmZzZXQYBCABKAQSEQoJbWF4X2J5dGVzGAUgASgNEhMKC21heF93YWl0X21zGAYgASgNEhMKC3VuY29tbWl0dGVkGAcgASgIEi4KBWtub3duGAggASgLMh8ucnVzdG1xLmJyb2tlci5SZWFkSm9ic1Jlc3BvbnNlIoYBChBSZWFkSm9ic1Jlc3BvbnNlEg8KB2JhdGNoZXMYASABKAwSEwoLbmV4dF9vZmZzZXQYAiABKAQSGAoQbG9nX3N0YXJ0X29mZnNldBgDIAEoBBIaChJsYXN0X3N0YWJsZV9vZmZzZXQYBCABKAQSFgoOaGlnaF93YXRlcm1hcmsYBSABKAQieQoPVHJpbUpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEAoIdG9waWNfaWQYAiABKAkSEQoJcGFydGl0aW9uGAMgASgNEhUKDWJlZm9yZV9vZmZzZXQYBCABKAQiEgoQVHJpbUpvYnNSZXNwb25zZSK6AQoRUmV0YWluSm9ic1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIQCgh0b3BpY19pZBgCIAEoCRIRCglwYXJ0aXRpb24YAyABKA0SFAoMbGVhZGVyX2Vwb2NoGAQgASgNEgwKBHJ1bnMYBSABKAwSGAoQY29tcGxldGVfdGltZV9tcxgGIAEoBBIWCg5vbmx5X2Zvcl9zd2VlcBgHIAEoCCIUChJSZXRhaW5Kb2JzUmVzcG9uc2UibwoNQWRkSm9iUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhAKCHRvcGljX2lkGAIgASgJEhEKCXBhcnRpdGlvbhgDIAEoDRINCgViYXRjaBgEIAEoDCIQCg5BZGRKb2JSZXNwb25zZSKTAQoRU2hhcmVSZWFkc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIlCgRjYWxsGAIgASgLMhcucnVzdG1xLmNsaWVudC5XYWl0Q2FsbBIrCghtYXhfd2FpdBgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiI9ChJTaGFyZVJlYWRzUmVzcG9uc2USJwoFZW5kZWQYAyADKAsyGC5ydXN0bXEuY2xpZW50LkVuZGVkV2FpdCJ1ChRTdXJ2ZXlTdHJlYW1zUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEg0KBXF1ZXVlGAIgASgJEg0KBXRvcGljGAMgASgJEhMKC2FkZGVkX2J5X21zGAQgASgEIlwKEVN1cnZleWVkUGFydGl0aW9uEg0KBXRvcGljGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRISCgpoYXNfb3V0cHV0GAMgASgIEhEKCXN0cmF5X2pvYhgEIAEoCSJiChVTdXJ2ZXlTdHJlYW1zUmVzcG9uc2USNAoKcGFydGl0aW9ucxgBIAMoCzIgLnJ1c3RtcS5icm9rZXIuU3VydmV5ZWRQYXJ0aXRpb24SEwoLaXNfY29tcGxldGUYAiABKAgioQIKEkVyYXNlQ2h1bmtzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEjYKD3RvcGljX3BhcnRpdGlvbhgCIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SEAoIdG9waWNfaWQYAyABKAkSDQoFcXVldWUYBCABKAkSMAoIc2VsZWN0b3IYBSABKAsyHi5ydXN0bXEuY29tbW9uLkVyYXN1cmVTZWxlY3RvchIMCgRqb2JzGAYgAygJEi8KB29mZnNldHMYByABKAsyHi5ydXN0bXEuY2xpZW50LlNlYXJjaGVkT2Zmc2V0cxIVCg12YWxpZGF0ZV9vbmx5GAggASgIIoUBChNFcmFzZUNodW5rc1Jlc3BvbnNlEg0KBWNvdW50GAEgASgNEjEKCXJlbWFpbmluZxgCIAEoCzIeLnJ1c3RtcS5jbGllbnQuU2VhcmNoZWRPZmZzZXRzEhYKDmhhc191bnJlYWRhYmxlGAMgASgIEhQKDHVub3duZWRfa2V5cxgEIAMoCTLLBAoQUXVldWVQZWVyU2VydmljZRJLCghSZWFkSm9icxIeLnJ1c3RtcS5icm9rZXIuUmVhZEpvYnNSZXF1ZXN0Gh8ucnVzdG1xLmJyb2tlci5SZWFkSm9ic1Jlc3BvbnNlEksKCFRyaW1Kb2JzEh4ucnVzdG1xLmJyb2tlci5UcmltSm9ic1JlcXVlc3QaHy5ydXN0bXEuYnJva2VyLlRyaW1Kb2JzUmVzcG9uc2USUQoKUmV0YWluSm9icxIgLnJ1c3RtcS5icm9rZXIuUmV0YWluSm9ic1JlcXVlc3QaIS5ydXN0bXEuYnJva2VyLlJldGFpbkpvYnNSZXNwb25zZRJFCgZBZGRKb2ISHC5ydXN0bXEuYnJva2VyLkFkZEpvYlJlcXVlc3QaHS5ydXN0bXEuYnJva2VyLkFkZEpvYlJlc3BvbnNlElEKClNoYXJlUmVhZHMSIC5ydXN0bXEuYnJva2VyLlNoYXJlUmVhZHNSZXF1ZXN0GiEucnVzdG1xLmJyb2tlci5TaGFyZVJlYWRzUmVzcG9uc2USWgoNU3VydmV5U3RyZWFtcxIjLnJ1c3RtcS5icm9rZXIuU3VydmV5U3RyZWFtc1JlcXVlc3QaJC5ydXN0bXEuYnJva2VyLlN1cnZleVN0cmVhbXNSZXNwb25zZRJUCgtFcmFzZUNodW5rcxIhLnJ1c3RtcS5icm9rZXIuRXJhc2VDaHVua3NSZXF1ZXN0GiIucnVzdG1xLmJyb2tlci5FcmFzZUNodW5rc1Jlc3BvbnNlYgZwcm90bzM", [file_client_erasure, file_client_queue, file_common_types, file_google_protobuf_duration]);
 
 /**
  * The request of ReadJobs.
@@ -388,6 +390,230 @@ export const ShareReadsResponseSchema: GenMessage<ShareReadsResponse> = /*@__PUR
   messageDesc(file_broker_queue, 9);
 
 /**
+ * The request of SurveyStreams.
+ *
+ * @generated from message rustmq.broker.SurveyStreamsRequest
+ */
+export type SurveyStreamsRequest = Message<"rustmq.broker.SurveyStreamsRequest"> & {
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * The queue whose output is wanted, in any topic. If it is empty, that of all queues is wanted, but only in `topic`.
+   *
+   * @generated from field: string queue = 2;
+   */
+  queue: string;
+
+  /**
+   * A topic that a queue names as its stream topic, or that is to be surveyed alone. It may be empty.
+   *
+   * @generated from field: string topic = 3;
+   */
+  topic: string;
+
+  /**
+   * Only the jobs that were added by this time count for `stray_job`, in milliseconds since 1970.
+   *
+   * @generated from field: uint64 added_by_ms = 4;
+   */
+  addedByMs: bigint;
+};
+
+/**
+ * Describes the message rustmq.broker.SurveyStreamsRequest.
+ * Use `create(SurveyStreamsRequestSchema)` to create a new message.
+ */
+export const SurveyStreamsRequestSchema: GenMessage<SurveyStreamsRequest> = /*@__PURE__*/
+  messageDesc(file_broker_queue, 10);
+
+/**
+ * A partition in SurveyStreamsResponse.
+ *
+ * @generated from message rustmq.broker.SurveyedPartition
+ */
+export type SurveyedPartition = Message<"rustmq.broker.SurveyedPartition"> & {
+  /**
+   * The name of its topic.
+   *
+   * @generated from field: string topic = 1;
+   */
+  topic: string;
+
+  /**
+   * The partition number.
+   *
+   * @generated from field: uint32 partition = 2;
+   */
+  partition: number;
+
+  /**
+   * Whether it has or had any of the wanted output.
+   *
+   * @generated from field: bool has_output = 3;
+   */
+  hasOutput: boolean;
+
+  /**
+   * The key prefix of a job with chunks that do not name their owner, or that were written after their run was erased. Empty if there is none.
+   *
+   * @generated from field: string stray_job = 4;
+   */
+  strayJob: string;
+};
+
+/**
+ * Describes the message rustmq.broker.SurveyedPartition.
+ * Use `create(SurveyedPartitionSchema)` to create a new message.
+ */
+export const SurveyedPartitionSchema: GenMessage<SurveyedPartition> = /*@__PURE__*/
+  messageDesc(file_broker_queue, 11);
+
+/**
+ * The response of SurveyStreams.
+ *
+ * @generated from message rustmq.broker.SurveyStreamsResponse
+ */
+export type SurveyStreamsResponse = Message<"rustmq.broker.SurveyStreamsResponse"> & {
+  /**
+   * The partitions of the request's topic, and the others that have the wanted output.
+   *
+   * @generated from field: repeated rustmq.broker.SurveyedPartition partitions = 1;
+   */
+  partitions: SurveyedPartition[];
+
+  /**
+   * Whether the broker has read all that it needs. Otherwise, the next call continues.
+   *
+   * @generated from field: bool is_complete = 2;
+   */
+  isComplete: boolean;
+};
+
+/**
+ * Describes the message rustmq.broker.SurveyStreamsResponse.
+ * Use `create(SurveyStreamsResponseSchema)` to create a new message.
+ */
+export const SurveyStreamsResponseSchema: GenMessage<SurveyStreamsResponse> = /*@__PURE__*/
+  messageDesc(file_broker_queue, 12);
+
+/**
+ * The request of EraseChunks.
+ *
+ * @generated from message rustmq.broker.EraseChunksRequest
+ */
+export type EraseChunksRequest = Message<"rustmq.broker.EraseChunksRequest"> & {
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * The partition of the stream topic.
+   *
+   * @generated from field: rustmq.common.TopicPartition topic_partition = 2;
+   */
+  topicPartition?: TopicPartition | undefined;
+
+  /**
+   * The stream topic's ID.
+   *
+   * @generated from field: string topic_id = 3;
+   */
+  topicId: string;
+
+  /**
+   * The queue's name.
+   *
+   * @generated from field: string queue = 4;
+   */
+  queue: string;
+
+  /**
+   * Selects chunks by the key and the subject of their job. Without it, only `jobs` selects.
+   *
+   * @generated from field: rustmq.common.ErasureSelector selector = 5;
+   */
+  selector?: ErasureSelector | undefined;
+
+  /**
+   * The key prefixes of jobs whose chunks are selected, whatever their headers say.
+   *
+   * @generated from field: repeated string jobs = 6;
+   */
+  jobs: string[];
+
+  /**
+   * As in EraseSelectedRequest.
+   *
+   * @generated from field: rustmq.client.SearchedOffsets offsets = 7;
+   */
+  offsets?: SearchedOffsets | undefined;
+
+  /**
+   * Erases nothing, and only counts.
+   *
+   * @generated from field: bool validate_only = 8;
+   */
+  validateOnly: boolean;
+};
+
+/**
+ * Describes the message rustmq.broker.EraseChunksRequest.
+ * Use `create(EraseChunksRequestSchema)` to create a new message.
+ */
+export const EraseChunksRequestSchema: GenMessage<EraseChunksRequest> = /*@__PURE__*/
+  messageDesc(file_broker_queue, 13);
+
+/**
+ * The response of EraseChunks.
+ *
+ * @generated from message rustmq.broker.EraseChunksResponse
+ */
+export type EraseChunksResponse = Message<"rustmq.broker.EraseChunksResponse"> & {
+  /**
+   * The selected records that this call has found.
+   *
+   * @generated from field: uint32 count = 1;
+   */
+  count: number;
+
+  /**
+   * The offsets for the next call. Absent once the search is complete.
+   *
+   * @generated from field: rustmq.client.SearchedOffsets remaining = 2;
+   */
+  remaining?: SearchedOffsets | undefined;
+
+  /**
+   * Whether the call has skipped batches that are corrupt or cannot be decoded.
+   *
+   * @generated from field: bool has_unreadable = 3;
+   */
+  hasUnreadable: boolean;
+
+  /**
+   * A key of each job that has chunks in the searched offsets which do not name their owner.
+   *
+   * @generated from field: repeated string unowned_keys = 4;
+   */
+  unownedKeys: string[];
+};
+
+/**
+ * Describes the message rustmq.broker.EraseChunksResponse.
+ * Use `create(EraseChunksResponseSchema)` to create a new message.
+ */
+export const EraseChunksResponseSchema: GenMessage<EraseChunksResponse> = /*@__PURE__*/
+  messageDesc(file_broker_queue, 14);
+
+/**
  * Served on internal listeners only. Requires metadata.version 11.
  *
  * @generated from service rustmq.broker.QueuePeerService
@@ -443,6 +669,26 @@ export const QueuePeerService: GenService<{
     methodKind: "unary";
     input: typeof ShareReadsRequestSchema;
     output: typeof ShareReadsResponseSchema;
+  },
+  /**
+   * Reports which partitions that this broker leads have the output of jobs. Brokers before release 0.9.0 lack this call.
+   *
+   * @generated from rpc rustmq.broker.QueuePeerService.SurveyStreams
+   */
+  surveyStreams: {
+    methodKind: "unary";
+    input: typeof SurveyStreamsRequestSchema;
+    output: typeof SurveyStreamsResponseSchema;
+  },
+  /**
+   * Does what EraseSelected does, but only to the output of one queue's jobs. Brokers before release 0.9.0 lack this call.
+   *
+   * @generated from rpc rustmq.broker.QueuePeerService.EraseChunks
+   */
+  eraseChunks: {
+    methodKind: "unary";
+    input: typeof EraseChunksRequestSchema;
+    output: typeof EraseChunksResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_broker_queue, 0);

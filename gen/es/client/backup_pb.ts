@@ -1162,7 +1162,7 @@ export const GetErasureStatusRequestSchema: GenMessage<GetErasureStatusRequest> 
  */
 export type ErasureHolder = Message<"rustmq.client.ErasureHolder"> & {
   /**
-   * One of disk, set-aside, cache, backup, old-versions, other-backup, tiered, restore-plan and unknown-file. Later
+   * One of disk, set-aside, cache, backup, old-versions, other-backup, tiered, restore-plan, stream and unknown-file. Later
    * releases may add others.
    *
    * @generated from field: string kind = 1;

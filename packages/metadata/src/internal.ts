@@ -9,6 +9,7 @@ export {
   jobChangesLevel,
   jobOptionsLevel,
   jobOrderLevel,
+  jobStreamsLevel,
   jobUpdatesLevel,
   kafkaAclsLevel,
   manyProducersLevel,

@@ -467,6 +467,8 @@ const nodeRules = [
     retainJobs: brokers,
     addJob: brokers,
     shareReads: brokers,
+    surveyStreams: brokers,
+    eraseChunks: brokers,
   }),
   ...rulesOf(SuspicionService, { suspectMember: gateways, suspectWorker: gateways }),
   ...rulesOf(IdleMemberService, { keepMembers: gateways }),

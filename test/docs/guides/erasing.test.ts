@@ -13,6 +13,7 @@ test("the guide to deleting a user's data works as written", needsBash, async ()
   const setup = (part) => blocksToRun('docs/using/browsers.md').find(({ text }) => text.includes(part)).text;
   await guide.run(setup('fleetmq login').replace('fleetmq login', `$& --url ${address}`));
   await guide.run(setup('topic create messages'));
+  await guide.run(setup('topic create presence'));
   await guide.runJs(setup('const backend').replace('127.0.0.1:7600', address));
   await using backend = guide.value('backend');
   for (const user of ['ann', 'bob', 'cy']) {
@@ -20,6 +21,7 @@ test("the guide to deleting a user's data works as written", needsBash, async ()
       .producer()
       .send([
         { topic: 'messages', key: 'lobby', value: user, headers: { 'fleetmq-subject': user } },
+        { topic: 'presence', key: 'lobby', value: '{}', headers: { 'fleetmq-subject': user } },
         ...['inbox', 'reports'].map((topic) => ({ topic, key: user, value: user })),
         ...['todos', 'members'].map((topic) => ({ topic, key: `${user}/1`, value: user })),
       ]);
@@ -31,6 +33,7 @@ test("the guide to deleting a user's data works as written", needsBash, async ()
   assert.deepEqual(countsIn(await guide.sh('--dry-run')), Array(10).fill(1));
   await guide.js('admin.erase');
   assert.deepEqual(guide.value('[count, notErased, goneByMs > erasedAtMs]'), [1, [], true]);
+  assert.deepEqual(countsIn(await guide.sh('erase presence')), [1]);
   await guide.sh('--subjects-file');
   const status = await guide.sh('--status');
   assert.deepEqual(countsIn(status), Array(5).fill(0));

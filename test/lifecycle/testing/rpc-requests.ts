@@ -144,6 +144,7 @@ function variantsOf({ clusterId, queueId, controllerPort, login }: ClusterFacts)
     ShareReads: { call: { sessionId: absent, sequence: 9 } },
     ReadJobs: { topicId: queueId },
     TrimJobs: { topicId: queueId },
+    EraseChunks: { selector: { subjects: 'ann' } },
     RetainJobs: { topicId: queueId },
     AddJob: { topicId: queueId, batch: encode(RecordBatchSchema, {}, commonFields) },
     RestoreQueue: { topicId: queueId },

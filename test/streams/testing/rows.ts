@@ -56,7 +56,7 @@ const job = {
     );
     // The job then waits to run again, so its streams stay open.
     place.stopWorker = () => {
-      over.reject(new PostponeError(600_000));
+      over.reject(new PostponeError('later', { delayMs: 600_000 }));
       return worker.close();
     };
     place.stack.defer(place.stopWorker);

@@ -116,8 +116,9 @@ async function search(run: Run, topic: string): Promise<EraseResult> {
   const results: EraseResult[] = [];
   for (const anyOf of chunksOf(run.anyOf, selectorsMax)) results.push(await searchOnce({ ...run, anyOf }, topic));
   const count = results.reduce((sum, each) => sum + each.count, 0);
+  const chunkCount = results.reduce((sum, each) => sum + (each.chunkCount ?? 0), 0);
   const notErased = [...new Set(results.flatMap((each) => each.notErased))];
-  return { ...(results.at(-1) as EraseResult), count, notErased };
+  return { ...(results.at(-1) as EraseResult), count, ...(chunkCount > 0 && { chunkCount }), notErased };
 }
 
 async function searchOnce({ terminal, options, client, mode, anyOf }: Run, topic: string): Promise<EraseResult> {
@@ -161,7 +162,8 @@ async function eraseAndRemember(run: Run, topic: string): Promise<EraseResult> {
 async function searchWithStatus(run: Run, topic: string): Promise<EraseResult> {
   const { terminal, options, client, anyOf } = run;
   const result = await search(run, topic);
-  if (result.count > 0) return { ...result, holders: [] };
+  const count = result.count + (result.chunkCount ?? 0);
+  if (count > 0) return { ...result, count, holders: [] };
   let reason = 'this command has not erased this data there';
   const receiptMs = await ifAvailable(
     options,

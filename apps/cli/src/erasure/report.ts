@@ -20,6 +20,11 @@ export interface Report {
 const nothingFound =
   'nothing matches. Unless it was erased before, check the spelling, and select what a backend wrote with --key or --key-prefix.';
 const countTitles = { erase: 'ERASED', 'dry-run': 'WOULD ERASE', status: 'NOT ERASED' } as const;
+const chunkOutcomes = {
+  erase: "records of the jobs' output were erased too.",
+  'dry-run': "records of the jobs' output would be erased too.",
+  status: "of these are records of the jobs' output.",
+} as const;
 
 export function reportOf(mode: Mode, outcomes: readonly TopicOutcome[]): Report {
   const topics = outcomes.map((outcome) => {
@@ -37,8 +42,9 @@ export function describeReport(mode: Mode, report: Report): Block[] {
     { title: countTitles[mode], value: ({ count }) => count ?? '-', align: 'right' },
     { title: 'GONE BY', value: (outcome) => (isGone(outcome) ? 'gone' : dateOf(outcome.goneByMs)) },
   ];
-  const details = report.topics.flatMap(({ topic, count, notErased, holders = [] }) => [
-    ...(count === 0 && mode !== 'status' ? [`${topic}: ${nothingFound}`] : []),
+  const details = report.topics.flatMap(({ topic, count, chunkCount, notErased, holders = [] }) => [
+    ...(chunkCount === undefined ? [] : [`${topic}: ${chunkCount} ${chunkOutcomes[mode]}`]),
+    ...(count === 0 && chunkCount === undefined && mode !== 'status' ? [`${topic}: ${nothingFound}`] : []),
     ...notErased.map((text) => `${topic}: not erased: ${text}`),
     ...holders
       .filter(({ untilMs }) => mode === 'status' || untilMs === undefined)

@@ -918,7 +918,8 @@ export type Job = Message$1<"fleetmq.v1.Job"> & {
   streamTopic: string;
 
   /**
-   * The key for those chunks. A tombstone with it tells readers that the run has started, and is not a chunk.
+   * The key for those chunks. A tombstone with it tells readers that the run has started, and is not a chunk. Publish adds the
+   * headers fleetmq-owner-key and fleetmq-subject, by which erasing the job's user finds the chunks.
    *
    * @generated from field: string stream_key = 17;
    */

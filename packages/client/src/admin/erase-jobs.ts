@@ -14,6 +14,8 @@ interface JobErasure {
 interface JobErasureProgress {
   /** The unfinished jobs, results and schedules that were found so far. */
   readonly count: number;
+  /** The records that were found in stream topics so far. */
+  readonly chunkCount?: number;
   /** From 0 to 1. */
   readonly fraction: number;
   /** Whole sentences, which only the last value has. */
@@ -31,6 +33,7 @@ export async function* eraseJobs(
   const call = queueCalls(metadata, calls.clientId, queue);
   let cursor: bigint[] = [];
   let count = 0;
+  let chunkCount = 0;
   let fraction = 0;
   do {
     const step = await call('eraseJobs', { ...request, cursor }, calls.bounds(options)).catch((error: unknown) => {
@@ -40,7 +43,8 @@ export async function* eraseJobs(
     });
     cursor = step.cursor;
     count += step.count;
+    chunkCount += step.chunkCount;
     fraction = Math.max(fraction, step.fraction);
-    yield { count, fraction, notErased: step.notErased };
+    yield { count, ...(chunkCount > 0 && { chunkCount }), fraction, notErased: step.notErased };
   } while (cursor.length > 0);
 }

@@ -16,6 +16,8 @@ export type EraseSelector = { readonly subject: string } | { readonly key: Plain
 export interface EraseProgress {
   /** The records or jobs that have been found, without those that were erased before. */
   readonly count: number;
+  /** For a queue: the records of its jobs' output that have been found in stream topics. Absent if there are none. */
+  readonly chunkCount?: number;
   /** The share of the topic or queue that has been searched, from 0 to 1. */
   readonly fraction: number;
   /** Describes whatever could not be searched or erased. */
@@ -84,7 +86,8 @@ export async function eraseSelected(
       : eraseRecords(calls, view, search, bounds);
   let progress: EraseProgress = { count: 0, fraction: 0, notErased: [] };
   for await (progress of steps) options.onProgress?.(progress);
-  return { count: progress.count, notErased: progress.notErased, ...(await erasureStatus(calls, topic, bounds)) };
+  const { fraction, ...found } = progress;
+  return { ...found, ...(await erasureStatus(calls, topic, bounds)) };
 }
 
 /** Two selectors side by side could mean what both select or what either does, so that is refused. */

@@ -10,7 +10,7 @@ import type { AdminCalls } from './calls.ts';
 export interface ErasureHolder {
   /**
    * `set-aside` is a broker's `strays/` or `kept/` directory, `cache` is the gateways' memory, `old-versions` is what a
-   * versioned bucket keeps, `other-backup` is a backup that this cluster was restored from, and `unknown-file` is something that
+   * versioned bucket keeps, `other-backup` is a backup that this cluster was restored from, `stream` is output of jobs that may not have been erased with them, and `unknown-file` is something that
    * FleetMQ has not written. Later releases may add kinds.
    */
   readonly kind:
@@ -22,6 +22,7 @@ export interface ErasureHolder {
     | 'other-backup'
     | 'tiered'
     | 'restore-plan'
+    | 'stream'
     | 'unknown-file';
   /** The broker whose disk has the data. */
   readonly brokerId?: number;

@@ -5,12 +5,12 @@
  */
 import type { RecordHeader } from '@fleetmq/record';
 import { DomainError } from '@fleetmq/shared';
-import { chunkIndexHeader, streamKeyOf, subjectHeader } from '@fleetmq/shared/internal';
+import { chunkIndexHeader, ownerHeadersOf, streamKeyOf } from '@fleetmq/shared/internal';
 import { timerMsMax } from '../options/check-options.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
 import type { Producer } from '../producer/producer.ts';
 import { toClientError } from '../rpc/errors.ts';
-import { encodeText, headerBytes, isBytes, type Serde } from '../values/serde.ts';
+import { encodeText, isBytes, type Serde } from '../values/serde.ts';
 import { describeThrown } from '../values/thrown.ts';
 import type { LeasedJob } from './poll-calls.ts';
 
@@ -64,9 +64,10 @@ export class JobWriter {
   async #send(job: LeasedJob, index: number, value: Uint8Array | null): Promise<void> {
     const { queue, streamTopic: topic } = job;
     if (topic === undefined || job.run === undefined) throw noStreamTopic(queue, job);
-    const headers: RecordHeader[] = [{ key: chunkIndexHeader, value: encodeText(String(index)) }];
-    const subject = headerBytes(job, subjectHeader);
-    if (subject !== undefined) headers.push({ key: subjectHeader, value: subject });
+    const headers: RecordHeader[] = [
+      { key: chunkIndexHeader, value: encodeText(String(index)) },
+      ...ownerHeadersOf(job),
+    ];
     try {
       this.#producer ??= this.#createProducer();
       await this.#producer.send(topic, value, { key: streamKeyOf(job, job.run), headers });

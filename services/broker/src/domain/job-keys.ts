@@ -10,8 +10,8 @@ export type KeptKeys = 'none' | 'of-end-users' | 'all' | 'all-with-subjects';
 
 /** See `Job.keyText` and `Job.subject`. */
 interface JobOwner {
-  readonly keyText?: string;
-  readonly subject?: string;
+  readonly keyText?: string | undefined;
+  readonly subject?: string | undefined;
 }
 
 /** One more than the longest key grant has, so a key that is cut here still equals none. */
@@ -33,7 +33,7 @@ function keptKeyOf(record: RecordView, kept: KeptKeys): string {
 }
 
 /** Returns undefined if the job keeps neither a key nor a subject. */
-export function keptOwnerOf(record: RecordView, kept: KeptKeys): JobOwner | undefined {
+export function keptOwnerOf(record: RecordView, kept: KeptKeys): { keyText?: string; subject?: string } | undefined {
   const keyText = keptKeyOf(record, kept);
   const key = keyText === '' ? undefined : { keyText };
   if (kept !== 'all-with-subjects') return key;

@@ -7,6 +7,7 @@ import type { Conditions, LimitLog } from '@fleetmq/shared/internal';
 import type { BrokerConfig } from '../config.ts';
 import type { FetchBounds } from '../domain/fetch.ts';
 import type { Backup } from '../shell/backup/backup.ts';
+import type { BrokerCalls } from '../shell/cluster/broker-calls.ts';
 import type { ControllerLink } from '../shell/cluster/controller-link.ts';
 import type { DeletionGuard } from '../shell/cluster/deletion-guard.ts';
 import type { Migrations } from '../shell/cluster/migrations.ts';
@@ -63,6 +64,7 @@ export interface RpcContext {
   readonly calls: ControllerCalls;
   readonly latest: LatestMetadata;
   readonly link: ControllerLink;
+  readonly brokers: BrokerCalls;
   readonly deletionGuard: DeletionGuard;
   readonly budgets: Budgets;
   readonly partitions: Partitions;

@@ -1,13 +1,16 @@
-/** ErasureService, and the call of ConsumerService that erases records. */
+/** ErasureService, and the calls of ConsumerService and QueuePeerService that erase records. */
 import type { ServiceImpl } from '@connectrpc/connect';
+import type { QueuePeerService } from '@fleetmq/gen/broker/queue';
 import type { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { ErasureService } from '@fleetmq/gen/client/erasure';
 import { requireLevel } from '@fleetmq/metadata';
 import { removalLevel } from '@fleetmq/metadata/internal';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { erasureSelectorOf } from '../domain/erasure-selector.ts';
+import { ChunkSelection, selectInTopic } from '../domain/streams/chunk-selection.ts';
 import { eraseRecords } from '../shell/erasure/erase-records.ts';
 import { eraseSelected } from '../shell/erasure/erase-selected.ts';
+import { surveyStreams } from '../shell/streams/survey.ts';
 import { erasedRecordsOf, erasureTargets, searchedOffsetsOf, searchedOffsetsToProto } from '../wire/erasure.ts';
 import { targetOf } from '../wire/offsets.ts';
 import type { RpcContext } from './context.ts';
@@ -31,6 +34,31 @@ export function erasureCalls(context: RpcContext): Pick<ServiceImpl<typeof Consu
   };
 }
 
+export function streamCalls(
+  context: RpcContext,
+): Pick<ServiceImpl<typeof QueuePeerService>, 'surveyStreams' | 'eraseChunks'> {
+  return {
+    async surveyStreams({ queue, topic, addedByMs }) {
+      context.assertServing();
+      return await surveyStreams(context, { queue, topic, addedByMs: Number(addedByMs) });
+    },
+    async eraseChunks(request) {
+      const selector = request.selector && erasureSelectorOf(request.selector);
+      const selection = new ChunkSelection(request.queue, selector, request.jobs);
+      const target = targetOf(request.topicPartition);
+      const offsets = request.offsets && searchedOffsetsOf(request.offsets);
+      const params = { ...request, target, selection, offsets, timeoutMs };
+      const { count, remaining, unreadable } = await eraseSelected(context, params);
+      return {
+        count,
+        ...(remaining && { remaining: searchedOffsetsToProto(remaining) }),
+        hasUnreadable: unreadable !== undefined,
+        unownedKeys: [...selection.unownedKeys.values()],
+      };
+    },
+  };
+}
+
 export function erasureRoutes(context: RpcContext): ServiceRoutes {
   return typedRoutes(ErasureService, {
     async eraseSelected(request, call) {
@@ -42,7 +70,7 @@ export function erasureRoutes(context: RpcContext): ServiceRoutes {
       const { count, remaining, unreadable } = await eraseSelected(context, {
         ...request,
         target,
-        selector,
+        selection: { select: (record) => selectInTopic(selector, record) },
         offsets,
         timeoutMs,
       });

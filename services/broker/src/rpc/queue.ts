@@ -62,6 +62,7 @@ import {
 import { erasureCursorFromProto, erasureCursorToProto, erasurePhase } from '../wire/queue-erasure.ts';
 import { extentFromProto, readFromProto, resultToProto } from '../wire/queue-reads.ts';
 import type { RpcContext } from './context.ts';
+import { streamCalls } from './erasure.ts';
 import { scheduleCalls } from './queue-schedules.ts';
 import { serveWaits } from './queue-waits.ts';
 import { watchDrops } from './suspicion.ts';
@@ -167,9 +168,9 @@ export function queueRoutes(context: RpcContext): ServiceRoutes {
 }
 
 async function eraseJobs(
-  { queues, listener, image, latest, clock, timers, auditErasure }: RpcContext,
+  { queues, listener, image, latest, clock, timers, auditErasure, brokers }: RpcContext,
   request: EraseJobsRequest,
-  call: CallValues,
+  call: CallValues & { readonly signal: AbortSignal },
 ): Promise<MessageInitShape<typeof EraseJobsResponseSchema>> {
   const { queue, validateOnly } = request;
   const selector = erasureSelectorOf(request.selector);
@@ -178,10 +179,11 @@ async function eraseJobs(
   await latest.reach();
   const runner = await queues.runnerOf(queue, listener);
   requireLevel(image.cluster.features, removalLevel);
-  const progress = await new ErasureStep(runner, { selector, validateOnly, cursor, clock, timers }).run();
+  const erasure = { selector, wireSelector: request.selector, validateOnly, cursor, signal: call.signal };
+  const progress = await new ErasureStep(runner, { ...erasure, brokers, clock, timers }).run();
   const outcome = {
     selector: request.selector,
-    count: progress.count,
+    count: progress.count + progress.chunkCount,
     isComplete: progress.cursor.phase === erasurePhase.done,
   };
   if (!validateOnly) auditErasure(call, { topic: queue, ...outcome });
@@ -403,6 +405,7 @@ export function queuePeerRoutes(context: RpcContext): ServiceRoutes {
         const read = { ...readFromProto(request), maxWaitMs: Math.min(request.maxWaitMs, waitMaxMs) };
         return resultToProto(await peers.readLocal(read, [signal]));
       },
+      ...streamCalls(context),
       retainJobs(request) {
         peers.retainLocal(request);
         return {};

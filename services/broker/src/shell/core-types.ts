@@ -11,6 +11,7 @@ import type { BrokerConfig } from '../config.ts';
 import type { Alarm } from './alarm.ts';
 import type { Backup, BackupPorts } from './backup/backup.ts';
 import type { ByteBudget } from './byte-budget.ts';
+import type { BrokerCalls } from './cluster/broker-calls.ts';
 import type { ControllerLink, ControllerLinkOptions } from './cluster/controller-link.ts';
 import type { Migrations } from './cluster/migrations.ts';
 import type { PeerProbes } from './cluster/peer-probes.ts';
@@ -101,6 +102,7 @@ export interface Core extends Handlers, Maintenance, ServingChecks {
   readonly pressure: DiskPressure;
   readonly importSpace: ImportSpace;
   readonly repairs: Repairs;
+  readonly brokers: BrokerCalls;
   readonly erasureHolders: ErasureHolders;
   readonly auditErasure: ErasureAudit;
   /** Returns the progress of the reassignments of the partitions that this broker leads. */

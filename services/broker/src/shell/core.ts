@@ -162,7 +162,7 @@ function createUpkeep(
     readonly journalRemains: JournalRemains;
   },
   stopping: AbortSignal,
-): ReturnType<typeof createMaintenance> & Pick<Core, 'repairs' | 'erasureHolders' | 'auditErasure'> {
+): ReturnType<typeof createMaintenance> & Pick<Core, 'repairs' | 'erasureHolders' | 'auditErasure' | 'brokers'> {
   const brokers = new BrokerCalls(options.watch.image, options.transportAt, stopping);
   const archive = () => (backup.isOn ? backup.archive() : undefined);
   const backupHold = () => backup.coordinator.hold?.message;
@@ -175,6 +175,7 @@ function createUpkeep(
       { removableEnd, requestBackup, isOn: options.backupStore !== undefined },
       brokers,
     ),
+    brokers,
     erasureHolders: new ErasureHolders({ ...options, ...parts, backup, brokers }),
     auditErasure: erasureAudit(options.logger),
     repairs: new Repairs({ ...options, ...parts, localId, brokers, archive, backupHold, stopping }),

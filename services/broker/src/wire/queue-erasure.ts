@@ -1,7 +1,17 @@
 /** The cursor of EraseJobs. The caller keeps it, so an erasure needs no stored state and survives a failover. */
 import { DomainError } from '@fleetmq/shared';
 
-export const erasurePhase = { schedules: 0, jobs: 1, results: 2, pages: 3, values: 4, done: 5 } as const;
+/** The numbers are in cursors, so they do not give the order. */
+export const erasurePhase = {
+  schedules: 0,
+  jobs: 1,
+  results: 2,
+  pages: 3,
+  values: 4,
+  done: 5,
+  chunks: 6,
+  lateChunks: 7,
+} as const;
 
 export interface ErasureCursor {
   phase: number;
@@ -15,6 +25,10 @@ export interface ErasureCursor {
   /** The results whose owner is unknown, and when the last of them expires. */
   unmatchedCount: number;
   unmatchedUntilMs: number;
+  /** The stream topic that is being searched, by a part of its ID. */
+  streamRank: number;
+  /** How often a part of a stream topic could not be searched. */
+  unsearchedCount: number;
 }
 
 const fields = [
@@ -25,19 +39,27 @@ const fields = [
   'skippedCount',
   'unmatchedCount',
   'unmatchedUntilMs',
+  'streamRank',
+  'unsearchedCount',
 ] as const;
+/** A coordinator of 0.8.0 knows only this many, so the others are left out while they are 0. */
+const firstFieldCount = 7;
 /** The latest time that a `Date` can hold. */
 const fieldMax = 8_640_000_000_000_000n;
 
 /** Throws INVALID_REQUEST. */
 export function erasureCursorFromProto(numbers: readonly bigint[]): ErasureCursor {
-  const isWhole = numbers.length === 0 || numbers.length === fields.length;
-  if (!isWhole || (numbers[0] ?? 0) >= erasurePhase.done || numbers.some((number) => number > fieldMax))
+  const isWhole = [0, firstFieldCount, fields.length].includes(numbers.length);
+  const phase = Number(numbers[0] ?? 0);
+  const isPhase = phase !== erasurePhase.done && phase <= erasurePhase.lateChunks;
+  if (!isWhole || !isPhase || numbers.some((number) => number > fieldMax))
     throw new DomainError('INVALID_REQUEST', 'the cursor is not from a response of EraseJobs; start again without one');
   const entries = fields.map((field, index) => [field, Number(numbers[index] ?? 0)]);
   return Object.fromEntries(entries) as ErasureCursor;
 }
 
 export function erasureCursorToProto(cursor: ErasureCursor): bigint[] {
-  return cursor.phase === erasurePhase.done ? [] : fields.map((field) => BigInt(cursor[field]));
+  if (cursor.phase === erasurePhase.done) return [];
+  const numbers = fields.map((field) => BigInt(cursor[field]));
+  return numbers.slice(firstFieldCount).some((number) => number > 0n) ? numbers : numbers.slice(0, firstFieldCount);
 }

@@ -11,9 +11,9 @@ import { inSlices } from '@fleetmq/shared/internal';
 import { heldAnswer } from '../shell/answers.ts';
 import { publishAs } from '../shell/end-users/writes.ts';
 import { untilDraining } from '../shell/messages/calls.ts';
+import { ChunkOwners } from '../shell/messages/chunk-owners.ts';
 import { IdleMembers } from '../shell/messages/idle-members.ts';
 import { MessageReader } from '../shell/messages/message-reader.ts';
-import { publish } from '../shell/messages/publish.ts';
 import { PullCall } from '../shell/messages/pull.ts';
 import { WorkCall } from '../shell/messages/work.ts';
 import type { GatewayNode } from '../shell/node.ts';
@@ -39,6 +39,7 @@ export function messageRoutes(node: GatewayNode, bounds: FetchBounds, limits: Sc
   const reader = new MessageReader(node);
   const idleMembers = new IdleMembers(upstreams);
   const deps = { ...ports, upstreams, latest, reader, idleMembers, endUserWrites, memberships };
+  const chunkOwners = new ChunkOwners(deps);
   const auth = node.logins.routes.typed as unknown as ServiceImpl<typeof AuthService>;
   return serviceRoutes(
     MessageService,
@@ -49,7 +50,7 @@ export function messageRoutes(node: GatewayNode, bounds: FetchBounds, limits: Sc
         const endUser = endUserOf(context);
         const receipts = await (endUser
           ? publishAs(deps, endUser, publication, context)
-          : publish(deps, publication, context)
+          : chunkOwners.publish(publication, context)
         ).catch(rethrowForStubs);
         upstreams.leaseOf(request)?.release();
         return encodeReceipts(receipts, endUser !== undefined);

@@ -4,7 +4,7 @@
  */
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import type { BrokerImage, MetadataImage } from '@fleetmq/metadata';
-import { isDomainError, type Logger } from '@fleetmq/shared';
+import { type Clock, isDomainError, type Logger } from '@fleetmq/shared';
 import type { BrokerConfig } from '../../config.ts';
 import type { History } from '../../domain/backup/history.ts';
 import { judgeBucket } from '../../domain/erasure-status/bucket-survey.ts';
@@ -24,14 +24,16 @@ import {
   unreadableStore,
   versionsHolder,
 } from '../../domain/erasure-status/store-holders.ts';
+import { streamHolders, unsurveyedStreams } from '../../domain/erasure-status/stream-holders.ts';
 import { holderFromProto } from '../../wire/erasure-holders.ts';
 import type { Backup } from '../backup/backup.ts';
 import { type ClusterBackup, formatTime, listStores } from '../backup/catalog.ts';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
+import { findStreamTopics } from '../streams/stream-topics.ts';
 import { backupEvidence, deletedBackups, earlierBackups, scopeIn } from './backup-evidence.ts';
 import { type DiskContext, diskEvidence } from './disk-evidence.ts';
-import type { TopicInquiry } from './inquiry.ts';
+import { inquiryOf, type TopicInquiry } from './inquiry.ts';
 import { unknownObjects } from './unknown-files.ts';
 import { hasRecordVersions, surveyBucket, versionEvidence } from './version-evidence.ts';
 
@@ -40,6 +42,7 @@ export interface ErasureHoldersOptions extends DiskContext {
   readonly watch: { readonly image: MetadataImage; readonly version: number };
   readonly backup: Backup;
   readonly brokers: BrokerCalls;
+  readonly clock: Clock;
   readonly logger: Logger;
 }
 
@@ -64,6 +67,27 @@ export class ErasureHolders {
   }
 
   async list(inquiry: TopicInquiry, signal: AbortSignal): Promise<Holder[]> {
+    const holders = await Promise.all([this.#ofTopic(inquiry, signal), this.#ofStreams(inquiry, signal)]);
+    return holders.flat();
+  }
+
+  /** The output of a queue's jobs is that queue's data, so whatever holds a stream topic's data counts too. */
+  async #ofStreams({ topic: asked, erasedAtMs }: TopicInquiry, signal: AbortSignal): Promise<Holder[]> {
+    const { brokers, watch } = this.#options;
+    const streams = await findStreamTopics(brokers, asked, erasedAtMs).catch(ignoreDomainError);
+    const holders = streams === undefined || streams.isReading || streams.unreported ? [unsurveyedStreams] : [];
+    for (const { topic, strayJob } of streams?.found ?? []) {
+      const { name } = topic;
+      const inquiry = inquiryOf({ ...this.#options, image: watch.image }, name, erasedAtMs);
+      holders.push(...streamHolders({ name, isErasable: inquiry.config.isErasable === true, strayJob }));
+      if (name === asked.name) continue;
+      for (const holder of await this.#ofTopic(inquiry, signal))
+        holders.push({ ...holder, description: `Stream topic ${name}: ${holder.description}` });
+    }
+    return holders;
+  }
+
+  async #ofTopic(inquiry: TopicInquiry, signal: AbortSignal): Promise<Holder[]> {
     const { image } = this.#options.watch;
     const { config, topic } = inquiry;
     if (config.localRetention !== undefined) return [tieredHolder];

@@ -11,13 +11,19 @@ import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { type Erasure, eachRecordOf } from '@fleetmq/record/internal';
 import type { Timers } from '@fleetmq/shared';
 import { inSlices, nextSlice, StepMeter, toLatin1 } from '@fleetmq/shared/internal';
-import { type ErasureSelector, selectsByKey, selectsRecord } from '../../domain/erasure-selector.ts';
+import type { Selected } from '../../domain/streams/chunk-selection.ts';
 import { scanLog } from '../store/runs.ts';
 import { type ErasingContext, ErasingLeader, type ErasingParams, type Offsets, only } from './erasing-leader.ts';
 import { PendingMarkers } from './pending-markers.ts';
 
+interface Selection {
+  select(record: RecordView): Selected;
+  /** What the response must list besides, which ends a call as markers do. */
+  readonly unownedKeys?: { readonly size: number };
+}
+
 export interface EraseSelectedParams extends ErasingParams {
-  readonly selector: ErasureSelector;
+  readonly selection: Selection;
   readonly offsets: Offsets | undefined;
 }
 
@@ -37,13 +43,13 @@ export async function eraseSelected(
   context: ErasingContext & { readonly timers: Timers },
   params: EraseSelectedParams,
 ): Promise<EraseSelectedResult> {
-  const { offsets, selector, validateOnly } = params;
+  const { offsets, selection, validateOnly } = params;
   const leader = await ErasingLeader.find(context, params);
   const { startOffset, endOffset } = leader.log;
   if (offsets === undefined || offsets.toOffset > endOffset) await leader.confirmEnd();
   const fromOffset = Math.max(startOffset, offsets?.fromOffset ?? 0);
   const toOffset = Math.min(endOffset, offsets?.toOffset ?? endOffset);
-  const step = new SearchStep(leader, selector, { fromOffset, toOffset }, context.timers);
+  const step = new SearchStep(leader, selection, { fromOffset, toOffset }, context.timers);
   if (offsets !== undefined) await step.run();
   leader.assertLeading();
   if (!validateOnly) await Promise.all(step.markers.map((marker) => leader.append(marker)));
@@ -52,7 +58,7 @@ export async function eraseSelected(
 
 class SearchStep {
   readonly #leader: ErasingLeader;
-  readonly #selector: ErasureSelector;
+  readonly #selection: Selection;
   readonly #timers: Timers;
   readonly #pending: PendingMarkers;
   readonly #endOffset: number;
@@ -63,9 +69,9 @@ class SearchStep {
   #bytes = 0;
   #unreadable: Offsets | undefined;
 
-  constructor(leader: ErasingLeader, selector: ErasureSelector, offsets: Offsets, timers: Timers) {
+  constructor(leader: ErasingLeader, selection: Selection, offsets: Offsets, timers: Timers) {
     this.#leader = leader;
-    this.#selector = selector;
+    this.#selection = selection;
     this.#timers = timers;
     this.#pending = PendingMarkers.of(leader);
     this.#nextOffset = offsets.fromOffset;
@@ -98,7 +104,11 @@ class SearchStep {
 
   /** Otherwise the step finishes what it has read, because the next would have to read that again. */
   get #mustStop(): boolean {
-    return this.#bytes >= 4 * stepBytes || this.#markers.size >= stepMarkers || this.#unreadable !== undefined;
+    return this.#bytes >= 4 * stepBytes || this.#isFull || this.#unreadable !== undefined;
+  }
+
+  get #isFull(): boolean {
+    return this.#markers.size + (this.#selection.unownedKeys?.size ?? 0) >= stepMarkers;
   }
 
   /** It stops at the search's end, because on a busy partition it might never reach the end of the log. */
@@ -147,24 +157,25 @@ class SearchStep {
       );
       if (batch.header.compressedEntries > 0) this.#bytes += batch.end - batch.start;
     }
-    if (this.#markers.size < stepMarkers) this.#nextOffset = endOffset;
+    if (!this.#isFull) this.#nextOffset = endOffset;
   }
 
   #consider(record: RecordView, header: BatchHeader): void {
     const { offset } = record;
-    if (offset < this.#nextOffset || offset >= this.#endOffset || this.#markers.size >= stepMarkers) return;
+    if (offset < this.#nextOffset || offset >= this.#endOffset || this.#isFull) return;
     this.#nextOffset = offset + 1;
-    if (!selectsRecord(this.#selector, record) || this.#pending.erased.has(record)) return;
+    const selected = this.#selection.select(record);
+    if (selected === undefined || this.#pending.erased.has(record)) return;
     const key = Uint8Array.from(record.key ?? []);
     this.#count++;
-    const range = this.#rangeOf(record, header);
+    const range = this.#rangeOf(record, header, selected);
     this.#markers.set(`${range.fromOffset} ${toLatin1(key)}`, { key, ...range });
   }
 
-  #rangeOf(record: RecordView, header: BatchHeader): Offsets {
+  #rangeOf(record: RecordView, header: BatchHeader, selected: Selected): Offsets {
     const { key, offset } = record;
     if (key === undefined) return only(offset);
-    if (selectsByKey(this.#selector, record)) return { fromOffset: 0, toOffset: offset + 1 };
+    if (selected === 'key') return { fromOffset: 0, toOffset: offset + 1 };
     return this.#leader.rangeOf(header, offset);
   }
 

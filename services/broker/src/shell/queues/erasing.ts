@@ -1,6 +1,7 @@
 /**
  * Runs one call of an erasure. The queue keeps working meanwhile, so the phases follow a job's life, and nothing can move from a place that
  * is yet to be searched into one that has been: schedules, jobs, results, and what finished jobs have left in pages and saved values.
+ * The jobs' chunks are erased before the jobs, while the queue still knows whose they are, and again at the end, for what was written meanwhile.
  *
  * Invariant: once the last call has returned, a committed record supersedes every record of the state log that holds erased data.
  */
@@ -14,17 +15,17 @@ import {
   type ResultBlock,
 } from '@fleetmq/coordinator/internal';
 import { RecordSchema } from '@fleetmq/gen/common/types';
-import type { Clock, Timers } from '@fleetmq/shared';
+import { type Clock, pause, type Timers } from '@fleetmq/shared';
 import { LimitExceeded, nextSlice } from '@fleetmq/shared/internal';
-import { type ErasureSelector, selectsRecord } from '../../domain/erasure-selector.ts';
+import { selectsRecord } from '../../domain/erasure-selector.ts';
 import { selectsOwner } from '../../domain/job-keys.ts';
 import { type ErasureCursor, erasurePhase } from '../../wire/queue-erasure.ts';
+import { ChunkErasure, type ChunkErasureRequest } from './chunk-erasing.ts';
 import { changedPagesMax } from './pager.ts';
 import type { QueueRunner } from './queue-runner.ts';
 
-interface ErasureRequest {
-  readonly selector: ErasureSelector;
-  readonly validateOnly: boolean;
+interface ErasureRequest extends ChunkErasureRequest {
+  readonly signal: AbortSignal;
   readonly cursor: ErasureCursor;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -33,6 +34,7 @@ interface ErasureRequest {
 /** See EraseJobsResponse. */
 interface ErasureProgress {
   readonly count: number;
+  readonly chunkCount: number;
   readonly cursor: ErasureCursor;
   readonly fraction: number;
   readonly notErased: string[];
@@ -48,11 +50,13 @@ interface FoundResults {
 const stepMs = 2_000;
 /** The search of the jobs counts as this fraction of the work. */
 const jobsFraction = 0.9;
+const stoppingCheckMs = 50;
 
 export class ErasureStep {
   readonly #runner: QueueRunner;
   readonly #request: ErasureRequest;
   readonly #cursor: ErasureCursor;
+  readonly #chunks: ChunkErasure;
   readonly #deadlineMs: number;
   #count = 0;
 
@@ -60,6 +64,7 @@ export class ErasureStep {
     this.#runner = runner;
     this.#request = request;
     this.#cursor = { ...request.cursor };
+    this.#chunks = new ChunkErasure(runner, request, this.#cursor);
     this.#deadlineMs = request.clock.monotonicMs() + stepMs;
   }
 
@@ -74,7 +79,7 @@ export class ErasureStep {
     }
     await this.#runner.commit();
     const notErased = cursor.phase === erasurePhase.done ? remainsOf(cursor, this.#runner.topic.name) : [];
-    return { count: this.#count, cursor, fraction: this.#fraction, notErased };
+    return { count: this.#count, chunkCount: this.#chunks.count, cursor, fraction: this.#fraction, notErased };
   }
 
   get #isLate(): boolean {
@@ -83,6 +88,7 @@ export class ErasureStep {
 
   get #fraction(): number {
     const { phase, partition, position, endOffset } = this.#cursor;
+    if (phase === erasurePhase.chunks) return 0;
     if (phase !== erasurePhase.jobs) return phase === erasurePhase.done ? 1 : jobsFraction;
     const { readers } = this.#runner;
     const startOffset = Math.min(position, readers[partition]?.logStartOffset ?? 0);
@@ -93,13 +99,15 @@ export class ErasureStep {
   #advance(): Promise<void> {
     const { phase } = this.#cursor;
     if (phase === erasurePhase.schedules) return this.#eraseSchedules();
+    if (phase === erasurePhase.chunks) return this.#eraseChunks(erasurePhase.jobs);
+    if (phase === erasurePhase.lateChunks) return this.#eraseChunks(erasurePhase.done);
     if (phase === erasurePhase.jobs) return this.#searchJobs();
     if (phase === erasurePhase.results) return this.#searchResults();
     return phase === erasurePhase.pages ? this.#foldPages() : this.#sweepValues();
   }
 
   #begin(phase: number, partition = 0): void {
-    Object.assign(this.#cursor, { phase, partition, position: 0, endOffset: 0 });
+    Object.assign(this.#cursor, { phase, partition, position: 0, endOffset: 0, streamRank: 0 });
   }
 
   async #eraseSchedules(): Promise<void> {
@@ -111,7 +119,23 @@ export class ErasureStep {
       if (!this.#request.validateOnly) queue.timetable.remove(id);
     }
     await scheduler.finishRemoved();
-    this.#begin(erasurePhase.jobs);
+    this.#begin(erasurePhase.chunks);
+  }
+
+  async #eraseChunks(nextPhase: number): Promise<void> {
+    if (!(await this.#chunks.advance())) this.#begin(nextPhase);
+  }
+
+  /** A worker reports a job only once its chunks are stored. One that takes longer than a step is left to the status. */
+  async #awaitErasedRuns(): Promise<void> {
+    const { clock, timers, signal } = this.#request;
+    const runner = this.#runner;
+    if (runner.moment().settings.streamTopic === undefined) return;
+    const untilMs = clock.monotonicMs() + stepMs;
+    const { stopping } = runner.queue.index;
+    runner.announceCancellations();
+    while (stopping.size > 0 && clock.monotonicMs() < untilMs && !signal.aborted)
+      await pause(timers, stoppingCheckMs, signal);
   }
 
   /** Searches one read of the queue's log, so only the pages of selected jobs are loaded. */
@@ -238,11 +262,13 @@ export class ErasureStep {
       values.sweep();
       await committed;
     }
-    this.#begin(erasurePhase.done);
+    await this.#awaitErasedRuns();
+    this.#begin(erasurePhase.lateChunks);
   }
 }
 
-function remainsOf({ skippedCount, unmatchedCount, unmatchedUntilMs }: ErasureCursor, queue: string): string[] {
+function remainsOf(cursor: ErasureCursor, queue: string): string[] {
+  const { skippedCount, unmatchedCount, unmatchedUntilMs, unsearchedCount } = cursor;
   const sentences: string[] = [];
   if (skippedCount > 0)
     sentences.push(
@@ -251,6 +277,10 @@ function remainsOf({ skippedCount, unmatchedCount, unmatchedUntilMs }: ErasureCu
   if (unmatchedCount > 0)
     sentences.push(
       `The queue ${queue} has not kept the key or the subject for ${unmatchedCount} of its results, which may belong to anyone. They expire by ${new Date(unmatchedUntilMs).toISOString()}, or sooner if you lower queue.results.ms.`,
+    );
+  if (unsearchedCount > 0)
+    sentences.push(
+      `Part of the output of the queue ${queue} was not searched, because it is corrupt or its leader is older than 0.9.0. See fleetmq cluster health, upgrade the brokers, and erase again.`,
     );
   return sentences;
 }

@@ -50,9 +50,14 @@ export async function readRun(
 }
 
 /** Yields the frames that have these offsets. The memory of each piece is reused once the next is requested. */
-export async function* scanLog(source: Source, from: number, upTo: number): AsyncGenerator<Uint8Array> {
+export async function* scanLog(
+  source: Source,
+  from: number,
+  upTo: number,
+  pieceBytes: number = scanBytes,
+): AsyncGenerator<Uint8Array> {
   for (let next = from; next < upTo; ) {
-    let read = await readLog(source, next, upTo, scanBytes);
+    let read = await readLog(source, next, upTo, pieceBytes);
     // Compaction merges gaps, so the last frame can end after `upTo`.
     if (read.nextOffset <= next) read = await readLog(source, next, source.log.endOffset, 1);
     if (read.nextOffset <= next) throw noFrameAt(next);
