@@ -68,6 +68,53 @@ test("Pull stops serving an erased record from the gateway's cache", async () =>
   assert.equal(await pull(), 3);
 });
 
+/** Checks every reader that starts at the last records. The topic has one partition. */
+async function assertLast(topic, expected) {
+  const last = expected.length;
+  assert.deepEqual(await consume(topic, { from: { last } }), expected);
+  const printed = await commands.succeed(['consume', topic, '--from', `-${last}`, '--until', 'end', '--raw']);
+  assert.deepEqual(printed.trim().split('\n'), expected);
+  const stub = createClient(MessageService, createGrpcTransport({ baseUrl: fleet.url }));
+  const watched = [];
+  for await (const { updates } of stub.watch({ feeds: [{ topic, allKeys: true, last }], asText: true })) {
+    watched.push(...updates.flatMap(({ messages }) => messages.map(({ text }) => text)));
+    if (watched.includes(expected.at(-1))) break;
+  }
+  assert.deepEqual(watched, expected);
+}
+
+test('the last records do not include markers, or erased records that an earlier search has seen', async () => {
+  await fill('last', async () => assert.deepEqual(await consume('last', { from: { last: 2 } }), ['bob 2', 'cy 2']));
+  await assertLast('last', remaining.slice(1));
+  assert.deepEqual(await consume('last', { from: { last: 2 }, until: 6 }), remaining.slice(0, 2));
+});
+
+test('the last records do not include the markers and aborted records of transactions', async () => {
+  await admin.createTopic('ledger', { partitions: 1 });
+  await using producer = client.transactionalProducer({ transactionalId: 'ledger' });
+  for (const value of ['a', 'b', 'c']) {
+    await producer.transaction((transaction) => transaction.send('ledger', value));
+    const aborting = producer.transaction(async (transaction) => {
+      await transaction.send('ledger', 'aborted');
+      throw new Error('abort');
+    });
+    await assert.rejects(aborting, /abort/);
+  }
+  await assertLast('ledger', ['b', 'c']);
+});
+
+test('the last records reach across what compaction has removed since an earlier search', async () => {
+  await admin.createTopic('latest', { partitions: 1, config: { 'cleanup.policy': 'compact' } });
+  for (const value of ['a', 'b', 'c1', 'c2', 'c3']) await client.producer().send('latest', value, { key: value[0] });
+  assert.deepEqual(await consume('latest', { from: { last: 2 } }), ['c2', 'c3']);
+  await admin.alterTopicConfig('latest', { set: { 'max.compaction.lag.ms': '1000' } });
+  await waitFor('the compaction', async () => {
+    fleet.clock.advance(1_000);
+    return (await consume('latest')).length === 3;
+  });
+  await assertLast('latest', ['b', 'c3']);
+});
+
 test('markers count for nothing, and records stay hidden, after a restart and after the rewrite', async () => {
   await fill('counted', () => consume('counted', { group: 'stopped' }));
   const check = async () => {

@@ -1,5 +1,6 @@
-/** Finds where `--from -N` starts. Erasure markers take offsets, and erased records leave gaps, so such a partition must be read. */
+/** Finds where `--from -N` starts. Markers, aborted records and compaction leave offsets without a record, so it has to read the partitions. */
 import type { Client, PartitionListing } from '@fleetmq/client';
+import { mapConcurrently } from '@fleetmq/shared/internal';
 
 interface Start {
   readonly topic: string;
@@ -7,29 +8,28 @@ interface Start {
   readonly from: number;
 }
 
+const searchesMax = 8;
+
 export async function startsOfLast(
   client: Client,
   target: Parameters<Client['admin']['listOffsets']>[0],
   count: number,
 ): Promise<Start[]> {
-  const firsts = await client.admin.listOffsets(target, 'earliest', { sizes: true });
+  const firsts = await client.admin.listOffsets(target, 'earliest');
   const refs = firsts.map(({ topic, partition }) => ({ topic, partition }));
-  const ends = await client.admin.listOffsets(refs, 'latest');
-  const starts: Start[] = [];
-  for (const [index, { topic, partition, offset: end }] of ends.entries()) {
-    const first = firsts[index] as PartitionListing;
-    const hasMarkers = first.markerCount !== undefined && count > 0;
-    const from = hasMarkers ? await search(client, first, end, count) : Math.max(first.offset, end - count);
-    starts.push({ topic, partition, from });
-  }
-  return starts;
+  const ends = await client.admin.listOffsets(refs, 'latest', { isolation: 'committed' });
+  return await mapConcurrently([...ends.entries()], searchesMax, async ([index, { topic, partition, offset: end }]) => {
+    const from = await search(client, firsts[index] as PartitionListing, end, count);
+    return { topic, partition, from };
+  });
 }
 
 /** Reads ever earlier ranges until it has passed `count` records. */
 async function search(client: Client, first: PartitionListing, end: number, count: number): Promise<number> {
   const { topic, partition } = first;
+  if (count === 0) return end;
   let missing = count;
-  for (let until = end, span = count; until > first.offset; span *= 2) {
+  for (let until = end, span = count; until - first.offset > missing; span *= 2) {
     const from = Math.max(first.offset, until - span);
     const offsets: number[] = [];
     // The command itself reports what cannot be read.

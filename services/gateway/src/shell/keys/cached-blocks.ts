@@ -31,7 +31,7 @@ export interface Borrower {
 
 /** Readers that reconnect find their position in the blocks. Searching older ones would cost more than a lookup. */
 const keepMs = 300_000;
-/** After this long, a count of the newest records stops including those that compaction has removed. */
+/** After this long, a count of a key's newest records stops including those that compaction has removed. */
 const compactedAgeMaxMs = 3_600_000;
 
 export class CachedBlocks {

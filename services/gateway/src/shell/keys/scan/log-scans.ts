@@ -4,9 +4,9 @@
  * the same range share one fetch.
  */
 import { DomainError, Semaphore } from '@fleetmq/shared';
-import { nextSlice } from '@fleetmq/shared/internal';
+import { nextSlice, StepMeter } from '@fleetmq/shared/internal';
 import { type Block, blockBytesMax, OpenBlock } from '../../../domain/keys/block.ts';
-import { type Log, nameOfLog, readLog } from '../../follow/log-reads.ts';
+import { type FetchedLog, type Log, nameOfLog, readLog } from '../../follow/log-reads.ts';
 import type { Borrower, CachedBlocks } from '../cached-blocks.ts';
 import { keyedRecordsIn } from '../keyed-records.ts';
 
@@ -14,6 +14,7 @@ import { keyedRecordsIn } from '../keyed-records.ts';
 const valueBytes = 8 * 1024;
 const loadsPerBroker = 4;
 const fullForMs = 60_000;
+const noValue = new Uint8Array(0);
 
 export class LogScans {
   loadedBytes = 0;
@@ -53,6 +54,26 @@ export class LogScans {
     });
   }
 
+  /** Reads which offsets before `end` have a record now. The block has no markers, keys or values, and is not cached. */
+  async readOffsets(log: Log, offset: number, end: number, borrower: Borrower): Promise<Block> {
+    const { upstreams } = this.#blocks.deps;
+    borrower.signal.throwIfAborted();
+    return await this.#share(log, `offsets ${offset} ${end}`, borrower, async () => {
+      const block = new OpenBlock(offset, upstreams.clock.monotonicMs());
+      const fetched = await this.#fetch(log, offset);
+      const meter = new StepMeter();
+      borrower.charge(fetched.dataBytes);
+      for (const record of keyedRecordsIn(fetched)) {
+        if (record.offset >= end) break;
+        if (record.erased === undefined) block.add({ ...record, key: '', encoded: noValue });
+        if (meter.add()) await nextSlice(upstreams.timers);
+      }
+      fetched.release();
+      block.to = Math.min(fetched.nextOffset, end);
+      return block;
+    });
+  }
+
   get #isFull(): boolean {
     return this.#blocks.deps.upstreams.clock.monotonicMs() < this.#fullUntilMs;
   }
@@ -81,12 +102,10 @@ export class LogScans {
   }
 
   async #scan(log: Log, offset: number, wantedEnd: number, borrower: Borrower): Promise<Block> {
-    const { upstreams, stopped: signal } = this.#blocks.deps;
+    const { upstreams } = this.#blocks.deps;
     const name = nameOfLog(upstreams, log);
     const first = new OpenBlock(offset, upstreams.clock.monotonicMs());
-    const fetched = await readLog(upstreams, log, { offset, maxBytes: blockBytesMax, waitMs: 0, signal });
-    if (fetched.nextOffset === offset) throw new DomainError('NOT_AVAILABLE', 'the new leader is still catching up');
-    this.loadedBytes += fetched.dataBytes;
+    const fetched = await this.#fetch(log, offset);
     // The first reader of a topic that fits fills the cache for everyone, so it does not pay for that.
     if (this.#isFull) this.#chargeScan(log, fetched.dataBytes, borrower);
     const end = Math.min(fetched.nextOffset, wantedEnd, this.#blocks.cache.nextFrom(name, offset));
@@ -103,6 +122,14 @@ export class LogScans {
     block.to = end;
     this.#add(name, block);
     return this.#blocks.finderOf(log)(offset) ?? first;
+  }
+
+  async #fetch(log: Log, offset: number): Promise<FetchedLog> {
+    const { upstreams, stopped: signal } = this.#blocks.deps;
+    const fetched = await readLog(upstreams, log, { offset, maxBytes: blockBytesMax, waitMs: 0, signal });
+    if (fetched.nextOffset === offset) throw new DomainError('NOT_AVAILABLE', 'the new leader is still catching up');
+    this.loadedBytes += fetched.dataBytes;
+    return fetched;
   }
 
   #add(name: string, block: OpenBlock): void {
