@@ -279,6 +279,7 @@ export const PublishRequestField = {
   messages: 2 as Field<2, 'bytes'>,
   idempotencyKey: 3 as Field<3, 'bytes'>,
   clientId: 4 as Field<4, 'bytes'>,
+  presenceHeartbeat: 5 as Field<5, 'varint'>,
 } as const;
 
 /** fleetmq.v1.PublishResponse */

@@ -93,7 +93,8 @@ export class Roster<State> {
   }
 }
 
-function parseHeartbeat(text: string): Heartbeat | undefined {
+/** Returns undefined if the text is not a heartbeat. */
+export function parseHeartbeat(text: string): Heartbeat | undefined {
   if (text.length > 2 * stateLengthMax) return undefined;
   try {
     const heartbeat: Heartbeat = JSON.parse(text);

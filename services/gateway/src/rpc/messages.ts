@@ -22,6 +22,7 @@ import { feedCallOf } from '../shell/watch/feed-call.ts';
 import { cancelJob, getJob } from '../shell/watch/jobs.ts';
 import { readMessageHistory } from '../shell/watch/messages.ts';
 import { setPresence } from '../shell/watch/presence.ts';
+import { TabGuards } from '../shell/watch/tab-guards.ts';
 import { WatchCall } from '../shell/watch/watch.ts';
 import type { FetchBounds } from '../wire/fetch.ts';
 import { encodeReceipts, readPublish } from '../wire/messages/publish.ts';
@@ -38,6 +39,7 @@ export function messageRoutes(node: GatewayNode, bounds: FetchBounds, limits: Sc
   const { ports, upstreams, latest, answers, endUserWrites, memberships } = node;
   const reader = new MessageReader(node);
   const idleMembers = new IdleMembers(upstreams);
+  const tabGuards = new TabGuards(node);
   const deps = { ...ports, upstreams, latest, reader, idleMembers, endUserWrites, memberships };
   const chunkOwners = new ChunkOwners(deps);
   const auth = node.logins.routes.typed as unknown as ServiceImpl<typeof AuthService>;
@@ -52,6 +54,7 @@ export function messageRoutes(node: GatewayNode, bounds: FetchBounds, limits: Sc
           ? publishAs(deps, endUser, publication, context)
           : chunkOwners.publish(publication, context)
         ).catch(rethrowForStubs);
+        if (publication.isHeartbeat) tabGuards.renew(publication, context);
         upstreams.leaseOf(request)?.release();
         return encodeReceipts(receipts, endUser !== undefined);
       },

@@ -16,6 +16,7 @@ import { admitKeyRead, quotaClientOf } from '../keys/key-calls.ts';
 import { type MessageContext, withSignal } from '../messages/calls.ts';
 import { publish } from '../messages/publish.ts';
 import type { GatewayNode } from '../node.ts';
+import type { Membership } from '../rooms/memberships.ts';
 import { awaitQuota, type FeedCall, type SendUpdate } from './feed-call.ts';
 import { type ChargedSeat, type Listing, type Room, seatKeyOf, selectionOfRoom } from './room.ts';
 import { chargedBytesOf, heartbeatMessage } from './rooms.ts';
@@ -67,6 +68,18 @@ export async function setPresence(node: GatewayNode, change: PresenceChange, con
   await write(node, { ...change, tab }, changeOf(tab, node.ports.clock.wallMs()), context);
 }
 
+/** Throws UNAUTHORIZED unless the caller may enter the room. Returns the membership that allows it, if it needs one. */
+export async function admitEntry(
+  { memberships }: GatewayNode,
+  context: Pick<MessageContext, 'values' | 'signal'>,
+  { topic, room }: Pick<RoomFeed, 'topic' | 'room'>,
+): Promise<Membership | undefined> {
+  const selection = selectionOfRoom(room);
+  const membership = await memberships.check(context, 'WRITE', topic, selection);
+  rightsOf(context).forKeys('WRITE', topic, selection, membership?.granted).require('WRITE', 'topic', topic);
+  return membership;
+}
+
 /** Calls `onLapse` when the caller has to be checked again. */
 async function admitRoom(
   { node, context, clientId }: FeedCall,
@@ -77,8 +90,7 @@ async function admitRoom(
   const selection = selectionOfRoom(feed.room);
   const { topic: name } = feed;
   if (feed.enter !== undefined) {
-    const writing = await node.memberships.check(context, 'WRITE', name, selection);
-    rightsOf(context).forKeys('WRITE', name, selection, writing?.granted).require('WRITE', 'topic', name);
+    const writing = await admitEntry(node, context, feed);
     if (writing !== undefined) held.defer(writing.watch(onLapse));
   }
   const { topic, membership } = await admitKeyRead(
