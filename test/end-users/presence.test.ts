@@ -4,6 +4,7 @@ import { after, test } from 'node:test';
 import { setDefaultCACertificates } from 'node:tls';
 import { isDeepStrictEqual } from 'node:util';
 import { codec, connect } from '@fleetmq/client/page';
+import { connect as connectFull } from '@fleetmq/client/web';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { startSecondGateway } from '../query/testing/query-calls.ts';
@@ -16,15 +17,21 @@ setDefaultCACertificates([fleet.security.ca]);
 const { client: backend } = fleet;
 const members = await backend.table('members', { value: codec.json() });
 
-async function pageOf(subject, room, { operation = 'ALL', onCall = () => undefined } = {}) {
+async function pageOf(
+  subject,
+  room,
+  { operation = 'ALL', onCall = () => undefined, isFull = false, renews = false } = {},
+) {
   await members.set(`${subject}/${room}`, {});
   const scope = [{ operation, resourceType: 'key', resourceName: 'presence', keysFrom: 'members' }];
-  const { token } = await backend.createToken({ subject, scope });
+  const create = async () => (await backend.createToken({ subject, scope })).token;
+  const first = await create();
+  const auth = { token: renews ? create : () => first };
   const observed = (url, init) => {
     onCall(url);
     return fetch(url, init);
   };
-  const page = opened.use(await connect({ url: fleet.url, auth: { token: () => token }, fetch: observed }));
+  const page = opened.use(await (isFull ? connectFull : connect)({ url: fleet.url, auth, fetch: observed }));
   const presence = page.presence('presence', room);
   return { page, presence, leave: presence.subscribe(() => undefined) };
 }
@@ -165,4 +172,20 @@ test('a reader cannot enter, and a removed or revoked user loses the list and le
   );
   await waitFor('the revocation', () => banned.page.connectionState === 'reconnecting');
   await lists(stays.presence, ['stays 1'], 20);
+});
+
+test("the gateway writes the leave of a full client's removed or revoked user, unless it gets a new token", async () => {
+  const { presence: watcher } = await pageOf('watcher', 'full');
+  for (const name of ['kicked', 'loggedOut', 'renewed'])
+    (await pageOf(name, 'full', { isFull: true, renews: name === 'renewed' })).presence.set(1);
+  await lists(watcher, ['kicked 1', 'loggedOut 1', 'renewed 1']);
+  const countOf = async (isCounted) => (await heartbeatsOf('full')).filter(isCounted).length;
+  await backend.revokeTokens({ subject: 'renewed' });
+  const isRenewed = ({ subject }) => subject === 'renewed';
+  await waitFor('a heartbeat with the new token', async () => (await countOf(isRenewed)) > 1);
+  await members.delete('kicked/full');
+  await backend.revokeTokens({ subject: 'loggedOut' });
+  await lists(watcher, ['renewed 1'], 100);
+  const leaves = (await heartbeatsOf('full')).filter(({ value }) => value.ttlMs === 0);
+  assert.deepEqual(leaves.map(({ subject }) => subject).sort(), ['kicked', 'loggedOut']);
 });

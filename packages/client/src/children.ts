@@ -7,7 +7,7 @@ export interface Child {
 }
 
 /** Each kind may still need the later ones: a view has a consumer, a handler runs transactions, and both of those send records. */
-const closingOrder = ['live', 'consumer', 'transactional', 'producer'] as const;
+const closingOrder = ['live', 'consumer', 'transactional', 'job calls', 'producer'] as const;
 export type ChildKind = (typeof closingOrder)[number];
 
 /** The share of a `close` timeout that is reserved for flushing the producers. */

@@ -56,6 +56,7 @@ import { Query } from './query/query.ts';
 import type { QueryRecord } from './query/record.ts';
 import type { QueryRow } from './query/row.ts';
 import type { QueryValidation } from './query/validate.ts';
+import { JobOrder } from './queues/job-order.ts';
 import type { PrefixJob, QueuePrefixOptions } from './queues/prefix/options.ts';
 import { Queue, type QueueOptions } from './queues/queue.ts';
 import { Worker, type WorkOptions } from './queues/worker.ts';
@@ -115,6 +116,7 @@ export class Client implements AsyncDisposable {
   readonly #children = new Children();
   readonly #disconnecting = new AbortController();
   /** Shared by all queues, and created for the first job. */
+  readonly #jobOrder: JobOrder;
   #jobProducer: Producer | undefined;
   #appender: Appender | undefined;
   #closed: Promise<void> | undefined;
@@ -193,6 +195,7 @@ export class Client implements AsyncDisposable {
       parts: this.#parts,
       disconnecting: this.#disconnecting.signal,
     };
+    this.#jobOrder = new JobOrder(this.#ports.timers);
     this.admin = new Admin({ ...this.#childDeps, timeoutMs });
   }
 
@@ -481,6 +484,7 @@ export class Client implements AsyncDisposable {
   queue(name: string, options: QueueOptions<unknown, unknown> = {}): Queue<unknown, unknown> {
     return new Queue(name, options, {
       ...this.#childDeps,
+      order: this.#jobOrder,
       producer: () => (this.#jobProducer ??= this.producer()),
       own: (create) => this.#own('consumer', create),
     });
@@ -615,9 +619,13 @@ export class Client implements AsyncDisposable {
    */
   async close(bounds: CallBounds = {}): Promise<void> {
     const checked = checkCloseBounds(this.#mode, bounds);
-    if (this.#closed === undefined) this.#closed = this.#close(checked);
-    // A later call with its own limit cuts the first one short.
-    else if (Object.keys(checked).length > 0) await this.#close(checked);
+    if (this.#closed === undefined) {
+      if (this.#jobOrder.hasCancelled) this.#children.add('job calls', () => this.#jobOrder);
+      this.#closed = this.#close(checked);
+    } else if (Object.keys(checked).length > 0) {
+      // A later call with its own limit cuts the first one short.
+      await this.#close(checked);
+    }
     await this.#closed;
   }
 
@@ -645,7 +653,7 @@ export class Client implements AsyncDisposable {
     const own: LiveDeps['own'] = (close) => this.#children.add('live', (disown) => ({ close, disown })).disown;
     const load: LiveDeps['load'] = async (signal, onMissing) => {
       const { runnersOf } = await this.#parts.loadWhenOnline(livePart, signal, Number.POSITIVE_INFINITY, onMissing);
-      return runnersOf(this, this.#metadata);
+      return runnersOf(this, this.#metadata, this.#session.recoveries);
     };
     return { ports: this.#ports, subject: () => this.#session.subject, load, own };
   }

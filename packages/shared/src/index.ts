@@ -21,9 +21,9 @@ export {
   InvalidRecords,
   isDomainError,
   isGone,
-  OffsetConflictError,
   type RecordError,
 } from './errors/errors.ts';
+export { OffsetConflictError } from './errors/offset-conflict-error.ts';
 export * from './errors/statuses.ts';
 export { withoutStack } from './errors/without-stack.ts';
 export { combineCrc32, tableChecksum, tableCrc } from './hashes/crc32.ts';

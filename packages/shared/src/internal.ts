@@ -24,6 +24,7 @@ export * from './contract/roster.ts';
 export * from './contract/unchanged-keys.ts';
 export { recognizeAcrossCopies } from './errors/across-copies.ts';
 export * from './errors/foreign-error.ts';
+export * from './errors/page-codes.ts';
 export * from './memory/cache-users.ts';
 export * from './memory/leased-slabs.ts';
 export * from './memory/memory-budget.ts';

@@ -54,6 +54,8 @@ export class Session {
   subject: string | undefined;
   /** Each ends an open stream, which may have an older token, so that its caller reopens it with the current credentials. */
   readonly streams = new Set<(isLogout: boolean) => void>();
+  /** Each is called when a new token replaces one that the cluster has refused. */
+  readonly recoveries = new Set<() => void>();
   readonly #deps: SessionDeps;
   readonly #closing = new AbortController();
   /** Undefined if the token cannot be renewed. */
@@ -228,6 +230,7 @@ export class Session {
       usableUntilMs: issued.expiresAtMs - Math.min(marginMaxMs, lifetimeMs / 10),
       onTrialUntilMs,
     };
+    if (this.#wasRefused) for (const listener of this.recoveries) listener();
     this.#wasRefused = false;
     this.subject = issued.subject;
     this.isEndUser = issued.value.startsWith(endUserTokenPrefix);

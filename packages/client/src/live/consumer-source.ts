@@ -1,13 +1,14 @@
 /** The full client's source for views: `history` and a consumer. */
 import { decodeHistoryCursor, encodeHistoryCursor, type HistoryCursor } from '@fleetmq/shared/internal';
 import type { Consumer } from '../consumer/consumer.ts';
-import { onlyKeysRule, selectionOf } from '../consumer/keys.ts';
+import { onlyKeysRule, type Selection, selectionOf } from '../consumer/keys.ts';
 import type { ConsumerOptions } from '../consumer/options.ts';
 import { ConsumedRecord } from '../consumer/record.ts';
 import type { HistoryOptions, HistoryPage } from '../history/options.ts';
 import { checkArgument } from '../options/call-bounds.ts';
+import { is } from '../options/check-options.ts';
 import { codec } from '../values/serde.ts';
-import type { SourceListener, SourceRecord, ViewSource } from './view-source.ts';
+import { keysBytesMax, type SourceListener, type SourceRecord, type ViewSource } from './view-source.ts';
 
 export interface RecordReader {
   history(options: HistoryOptions<string, Uint8Array>): Promise<HistoryPage<string, Uint8Array>>;
@@ -18,7 +19,9 @@ export function consumerSource(client: RecordReader): ViewSource {
   return {
     check({ onlyKeys, key }) {
       checkArgument('onlyKeys', onlyKeys, onlyKeysRule);
-      selectionOf(onlyKeys, key);
+      const { keys, prefixes } = selectionOf(onlyKeys, key) as Selection;
+      const bytes = [...keys, ...prefixes].reduce((sum, { length }) => sum + length, 0);
+      checkArgument('the size of onlyKeys', bytes, is.number(0, keysBytesMax));
     },
     async readPage({ topic, key = codec.string }, request, signal) {
       const page = await client.history({ ...request, topic, key, signal });

@@ -50,6 +50,11 @@ export class Heartbeats {
     return { tab: this.#tab, sequence: ++this.#sequence, ttlMs: 0, ageMs: 0 };
   }
 
+  /** Makes the next heartbeat due, although nothing has changed. */
+  repeat(): void {
+    this.#last = undefined;
+  }
+
   /** Call this if the others may not have the last heartbeat. */
   retry(nowMs: number): void {
     this.#last = undefined;

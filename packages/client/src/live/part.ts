@@ -5,9 +5,9 @@ import { PresenceRun } from './presence-run.ts';
 import type { Runners } from './runners.ts';
 import { ViewRun } from './view-run.ts';
 
-export function runnersOf(client: RecordReader, metadata: Metadata): Runners {
+export function runnersOf(client: RecordReader, metadata: Metadata, recoveries: Set<() => void>): Runners {
   return {
     view: (options, run) => new ViewRun(options, run, consumerSource(client)),
-    presence: (target, own, run) => new PresenceRun(target, own, { ...run, client, metadata }),
+    presence: (target, own, run) => new PresenceRun(target, own, { ...run, client, metadata, recoveries }),
   };
 }

@@ -2,25 +2,18 @@
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { erases } from '@fleetmq/record/internal';
-import { DomainError, pause, randomId, type Timer } from '@fleetmq/shared';
+import { DomainError, pause, randomId, type Timer, whenAborted } from '@fleetmq/shared';
 import type { HistoryCursor } from '@fleetmq/shared/internal';
-import {
-  type Heartbeat,
-  presenceHeartbeatMs,
-  Roster,
-  stateLengthMax,
-  subjectHeader,
-  ttlMaxMs,
-} from '@fleetmq/shared/internal';
+import { type Heartbeat, presenceHeartbeatMs, Roster, subjectHeader, ttlMaxMs } from '@fleetmq/shared/internal';
 import { ConsumedRecord } from '../consumer/record.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkIfStrict, is } from '../options/check-options.ts';
 import { checkBody, toClientError } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 import { codec } from '../values/serde.ts';
 import type { RecordReader } from './consumer-source.ts';
 import { Heartbeats } from './heartbeats.ts';
+import { checkOwnState, checkTarget } from './presence-checks.ts';
 import type { OwnState, PresenceSnapshot, PresenceTarget } from './presence-types.ts';
 import type { Run } from './run.ts';
 import { isPermanent, repeatSessions } from './sessions.ts';
@@ -29,9 +22,13 @@ interface PageGlobals extends Partial<EventTarget> {
   readonly document?: { readonly hidden: boolean };
 }
 
-type ClientRun<State> = Run<PresenceSnapshot<State>> & { readonly client: RecordReader; readonly metadata: Metadata };
+interface ClientRun<State> extends Run<PresenceSnapshot<State>> {
+  readonly client: RecordReader;
+  readonly metadata: Metadata;
+  /** See `Session.recoveries`. */
+  readonly recoveries: Set<() => void>;
+}
 
-const strict = { isStrict: true };
 /** History is read in growing pages, until one reaches back far enough. Anyone who is missed appears with the next heartbeat. */
 const pageLimits = [50, 750, 5_000];
 const writeMs = 10_000;
@@ -47,11 +44,13 @@ export class PresenceRun<State> {
   readonly #ports: ClientPorts;
   readonly #heartbeats: Heartbeats;
   #writeError: DomainError | undefined;
+  /** The latest state that has failed its check, and so is not tried again. */
+  #invalid: OwnState | undefined;
   /** Publishes the roster. Undefined while no session has one. */
   #refresh: (() => void) | undefined;
 
   constructor(target: PresenceTarget, own: () => OwnState | undefined, run: ClientRun<State>) {
-    checkIfStrict(strict, 'presence()', target.options, { subject: is.string });
+    checkTarget(target);
     this.#target = target;
     this.#own = own;
     this.#run = run;
@@ -153,8 +152,9 @@ export class PresenceRun<State> {
   async #keepWriting(signal: AbortSignal): Promise<void> {
     const { clock, timers } = this.#ports;
     this.#watchPage(signal);
+    this.#watchToken(signal);
     while (!signal.aborted) {
-      const own = this.#own();
+      const own = this.#own() === this.#invalid ? undefined : this.#own();
       const waitMs = own === undefined ? ttlMaxMs : this.#heartbeats.dueAtMs(own) - clock.monotonicMs();
       if (own !== undefined && waitMs <= 0) await this.#write(own, signal);
       else
@@ -176,17 +176,23 @@ export class PresenceRun<State> {
     page.addEventListener?.('pagehide', () => this.#leave(), { signal });
   }
 
+  /** After a revocation, the gateway makes this tab leave unless it gets a heartbeat with a new token. */
+  #watchToken(signal: AbortSignal): void {
+    const { recoveries } = this.#run;
+    const onRecovery = (): void => {
+      this.#heartbeats.repeat();
+      this.wake();
+    };
+    recoveries.add(onRecovery);
+    whenAborted(signal, () => recoveries.delete(onRecovery));
+  }
+
   async #write(own: OwnState, signal: AbortSignal): Promise<void> {
     const { clock } = this.#ports;
     const { metadata } = this.#run;
-    const heartbeat = this.#heartbeats.next(own, clock.monotonicMs());
     try {
-      checkIfStrict(strict, 'set()', own.options, { forMs: is.number(1) });
-      if ((own.json?.length ?? 0) > stateLengthMax)
-        throw new DomainError(
-          'INVALID_REQUEST',
-          `a presence state can have at most ${stateLengthMax} characters of JSON`,
-        );
+      this.#check(own);
+      const heartbeat = this.#heartbeats.next(own, clock.monotonicMs());
       await metadata.topic(this.#target.topic, { signal });
       if (!metadata.isEndUser && !this.#target.options.subject)
         throw new DomainError('INVALID_REQUEST', "presence needs an end user's token, or the option subject");
@@ -199,7 +205,18 @@ export class PresenceRun<State> {
     this.#refresh?.();
   }
 
-  /** If this write fails, the tab's last heartbeat expires. */
+  #check(own: OwnState): void {
+    try {
+      checkOwnState(own);
+    } catch (error) {
+      this.#invalid = own;
+      // Only a write ends the error, even if the next state is the one that the room has.
+      this.#heartbeats.repeat();
+      throw error;
+    }
+  }
+
+  /** If this write is refused, the gateway writes the leave. After any other failure, the tab's last heartbeat expires. */
   async #leave(): Promise<void> {
     if (!this.#heartbeats.hasEntered) return;
     const heartbeat = this.#heartbeats.leave(this.#ports.clock.monotonicMs());
@@ -216,7 +233,7 @@ export class PresenceRun<State> {
     const headers = options.subject && !metadata.isEndUser ? { [subjectHeader]: options.subject } : {};
     const messages = [{ key: room, text: JSON.stringify(heartbeat), headers }];
     await metadata.call(bounds, (channel, call) =>
-      channel.unary(MessageService.method.publish, { topic, messages }, { ...call, author }),
+      channel.unary(MessageService.method.publish, { topic, messages, presenceHeartbeat: true }, { ...call, author }),
     );
   }
 }

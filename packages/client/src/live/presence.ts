@@ -23,7 +23,12 @@ export class Presence<State> extends LiveStore<PresenceSnapshot<State>> {
    */
   set(state?: State, options: OwnState['options'] = {}): void {
     const { subject, ports } = this.#deps;
-    this.#own = { json: JSON.stringify(state), options, author: subject(), atMs: ports.clock.monotonicMs() };
+    this.#own = {
+      json: JSON.stringify(state),
+      options: options ?? {},
+      author: subject(),
+      atMs: ports.clock.monotonicMs(),
+    };
     // A call that comes after its component has unmounted must not enter the room again, with nobody left to leave it.
     if (!this.hasStarted) this.start();
     this.#run?.wake();

@@ -1,7 +1,6 @@
 /** Repeats a view's or a presence's session after each failure that can pass, and reports that failure meanwhile. */
-import { type ErrorName, isDomainError } from '@fleetmq/shared';
+import { type ErrorName, isDomainError, pause } from '@fleetmq/shared';
 import { SecretFunctionError, toDomainError } from '../rpc/errors.ts';
-import { sleep } from '../rpc/retry.ts';
 import { withSignal } from '../rpc/signals.ts';
 import type { LiveStatus, Run } from './run.ts';
 
@@ -44,6 +43,6 @@ export async function repeatSessions(
       publish({ status: 'error', error: toDomainError(thrown) });
     }
     pauseMs = clock.monotonicMs() - startedAtMs > pauseMaxMs ? pauseMinMs : Math.min(2 * pauseMs, pauseMaxMs);
-    await sleep(pauseMs * (0.5 + random.next() / 2), timers, signal);
+    await pause(timers, pauseMs * (0.5 + random.next() / 2), signal);
   }
 }

@@ -4,8 +4,8 @@
  */
 import { erases } from '@fleetmq/record/internal';
 import {
-  decodeHistoryCursor,
-  encodeHistoryCursor,
+  decodeOffsetCursor,
+  encodeOffsetCursor,
   type HistoryCursor,
   type HistoryPosition,
 } from '@fleetmq/shared/internal';
@@ -86,7 +86,7 @@ export class ViewList<Value> {
 
   /** Takes the place of a first page that was denied. The feed has every record from this cursor on. */
   startAt(cursor: HistoryCursor): void {
-    this.#end = decodeHistoryCursor(cursor);
+    this.#end = decodeOffsetCursor(cursor);
     const keys = 'prefix' in this.#keys ? [] : this.#keys;
     for (const key of keys) this.#windowOf(key).extendTo([], true, this.#end.offsets);
   }
@@ -109,7 +109,7 @@ export class ViewList<Value> {
     const page = { ...received, entries: received.entries.filter(({ key }) => !this.#addedKeys.has(key)) };
     const isErased = (entry: Entry<Value>): boolean =>
       this.#erasures?.some((erasure) => covers(erasure, entry)) === true;
-    this.#end ??= decodeHistoryCursor(page.newer);
+    this.#end ??= decodeOffsetCursor(page.newer);
     if (this.#perKey) this.#extendKeys(request, page);
     else if (!this.#extendAll(request, page, this.#end)) return;
     this.add(page.entries.filter((entry) => !isErased(entry)));
@@ -162,12 +162,12 @@ export class ViewList<Value> {
   #extendAll({ before }: PageRequest, { entries, older }: Page<Value>, end: HistoryPosition): boolean {
     const window = this.#windowOf('');
     if (before !== undefined && before !== cursorOf(window, end)) return false;
-    window.extendTo(entries, older !== undefined, older && decodeHistoryCursor(older).offsets);
+    window.extendTo(entries, older !== undefined, older && decodeOffsetCursor(older).offsets);
     return true;
   }
 
   #extendKeys({ onlyKeys, limit }: PageRequest, { entries, newer }: Page<Value>): void {
-    const { offsets } = decodeHistoryCursor(newer);
+    const { offsets } = decodeOffsetCursor(newer);
     const found = this.#byWindow(entries);
     const windows =
       'prefix' in onlyKeys
@@ -206,7 +206,7 @@ function covers(erasure: Erasure, { key, partition, offset }: Entry<unknown>): b
 
 function cursorOf({ startOffsets }: Window<unknown>, { topicId, offsets }: HistoryPosition): HistoryCursor {
   const length = Math.max(offsets.length, startOffsets.length);
-  return encodeHistoryCursor({
+  return encodeOffsetCursor({
     topicId,
     offsets: Array.from({ length }, (_, partition) => startOffsets[partition] ?? 0),
   });

@@ -4,6 +4,7 @@
  */
 import { pause } from '@fleetmq/shared';
 import type { HistoryCursor } from '@fleetmq/shared/internal';
+import { checkArgument, invalid, nameRule } from '../options/call-bounds.ts';
 import { checkStrictly, is } from '../options/check-options.ts';
 import { toDomainError } from '../rpc/errors.ts';
 import { bytesSerde, type Serde } from '../values/serde.ts';
@@ -17,7 +18,7 @@ import type { Entry } from './window.ts';
 
 const codecRule = is.objectWith('a codec, such as codec.string', 'decode');
 const rules = {
-  topic: is.string,
+  topic: is.anything,
   onlyKeys: is.anything,
   limit: is.integer(1, 10_000),
   perKey: is.boolean,
@@ -54,7 +55,8 @@ export class ViewRun<Value> {
   #onOlder: (() => void) | undefined;
 
   constructor(given: ViewOptions<Value>, run: Run<ViewSnapshot<Value>>, source: ViewSource) {
-    const options = checkStrictly('view()', given, rules, { code: 'INVALID_REQUEST' });
+    const options = checkStrictly('view()', given, rules, invalid);
+    checkArgument('topic', options.topic, nameRule);
     source.check(options);
     this.#source = source;
     this.#options = options;
@@ -90,6 +92,11 @@ export class ViewRun<Value> {
 
   /** Returns false if the view must load again instead. That takes only one page of `limit` records without `perKey`. */
   setKeys(onlyKeys: ViewKeys): boolean {
+    try {
+      this.#source.check({ ...this.#options, onlyKeys });
+    } catch {
+      return false; // The next run reports the error.
+    }
     if (this.#run.signal.aborted || !this.#list?.setKeys(onlyKeys)) return false;
     this.#options = { ...this.#options, onlyKeys };
     if (this.#phase === 'ready') this.#phase = 'adding keys';
@@ -223,22 +230,22 @@ export class ViewRun<Value> {
     const { key, bytes, partition, offset, timestampMs, appendTimeMs, subject } = source;
     const id = `${partition}:${offset}`;
     const position = { key, partition, offset };
-    const invalid = {
+    const unreadable = {
       ...position,
       timeMs: appendTimeMs,
       record: undefined,
       identity: id,
       isEdit: false,
     };
-    if (bytes === undefined) return invalid;
+    if (bytes === undefined) return unreadable;
     try {
       const value = serde.decode(bytes);
       const record = { id, ...position, value, ...(subject && { subject }), timestampMs, replaces: [] };
       const name = idOf?.(record) ?? undefined;
       const identity = name === undefined ? id : JSON.stringify([key, subject, name]);
-      return { ...invalid, record, identity, isEdit: Boolean(isEdit?.(record)) };
+      return { ...unreadable, record, identity, isEdit: Boolean(isEdit?.(record)) };
     } catch {
-      return invalid; // The snapshot counts it. Any member of a room can write any value.
+      return unreadable; // The snapshot counts it. Any member of a room can write any value.
     }
   }
 }

@@ -3,6 +3,9 @@ import type { HistoryCursor } from '@fleetmq/shared/internal';
 import type { Erasure, PageRequest } from './view-list.ts';
 import type { ViewOptions } from './view-types.ts';
 
+/** The gateway's limit. A far larger selection would fail the request that it shares with the page's other feeds. */
+export const keysBytesMax = 256 * 1024;
+
 export type ViewTarget = Pick<ViewOptions<unknown>, 'topic' | 'onlyKeys' | 'key'>;
 
 export interface SourceRecord {

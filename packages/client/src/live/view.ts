@@ -27,9 +27,10 @@ export class View<Value> extends LiveStore<ViewSnapshot<Value>> {
   setKeys(onlyKeys: ViewKeys): void {
     if (JSON.stringify(onlyKeys) === JSON.stringify(this.#options.onlyKeys)) return;
     this.#options = { ...this.#options, onlyKeys: copyOf(onlyKeys) };
-    const listed = new Set('prefix' in onlyKeys ? [] : onlyKeys);
-    const isKept = ({ key }: ViewRecord<Value>): boolean =>
-      'prefix' in onlyKeys ? key.startsWith(onlyKeys.prefix) : listed.has(key);
+    // The keys are not checked yet, and an error about them belongs in the snapshot.
+    const { prefix } = Object(onlyKeys);
+    const listed = new Set(Array.isArray(onlyKeys) ? onlyKeys : []);
+    const isKept = ({ key }: ViewRecord<Value>): boolean => (prefix ? key.startsWith(prefix) : listed.has(key));
     const keepsRunning = this.#run?.setKeys(this.#options.onlyKeys);
     this.publish({ ...empty, status: 'loading', records: this.snapshot().records.filter(isKept) });
     if (!keepsRunning) this.reload();

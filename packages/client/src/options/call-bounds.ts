@@ -25,6 +25,14 @@ export const boundsRules: Rules<CallBounds> = {
   signal: is.signal,
 };
 
+export const invalid = { code: 'INVALID_REQUEST' } as const;
+
+/** For a topic, a room, a key or an ID. The cluster has the exact limits, but a request that it cannot read fails as a whole. */
+export const nameRule: Rule = is.rule(
+  'a string of 1 to 1024 characters',
+  (name) => is.string.accepts(name) && name !== '' && (name as string).length <= 1024,
+);
+
 export const dryRunNames: readonly string[] = ['validateOnly', 'dryRun'];
 
 /** A call that only reads can ignore a request for a dry run. */

@@ -90,7 +90,7 @@ export const is = {
     rule(`a list, each item ${item.expected}`, (value) => Array.isArray(value) && [...value].every(item.accepts)),
 };
 
-export const wholeNumber: Rule = is.rule(
+export const wholeNumber: Rule = /* @__PURE__ */ rule(
   'a whole number, 0 or more',
   (value) => Number.isSafeInteger(value) && (value as number) >= 0,
 );
@@ -113,7 +113,7 @@ export function checkOptions<Options extends object>(
   rules: NoInfer<Rules<Options>>,
   settings: CheckSettings = {},
 ): Options {
-  if (mode.isStrict) return checkStrictly(call, options, rules, settings, resemblanceOf);
+  if (mode.isStrict) return checkStrictly(call, options, rules, settings, (key) => adviceFor(key, rules, settings));
   requireObject(call, options, settings);
   checkKeys(call, options, rules, settings);
   const checked: Record<string, unknown> = {};
@@ -130,16 +130,21 @@ export function checkOptions<Options extends object>(
   return checked as Options;
 }
 
-/** `checkOptions` in strict mode. Without `findSimilar`, which suggests an option for a misspelled one, it needs far less code. */
+/** `checkOptions` in strict mode. Without `advise`, which says what to do about an unknown key, it needs far less code. */
 export function checkStrictly<Options extends object>(
   call: string,
   options: Options,
   rules: NoInfer<Rules<Options>>,
-  settings: CheckSettings = {},
-  findSimilar?: typeof resemblanceOf,
+  settings: Pick<CheckSettings, 'code'> = {},
+  advise?: (key: string) => string | undefined,
 ): Options {
   requireObject(call, options, settings);
-  refuseUnknownKeys(call, options, Object.keys(rules), settings, findSimilar);
+  const names = Object.keys(rules);
+  const unknown = Object.keys(options).find((key) => !names.includes(key));
+  if (unknown !== undefined) {
+    const advice = advise?.(unknown) ?? `expected one of ${names.join(', ')}`;
+    throw new DomainError(settings.code ?? 'INVALID_CONFIG', `${call} does not accept ${show(unknown)}: ${advice}`);
+  }
   const checked: Record<string, unknown> = {};
   for (const [name, rule] of Object.entries<Rule>(rules)) {
     const value = (options as Record<string, unknown>)[name];
@@ -170,21 +175,13 @@ export function checkNoOptions(mode: CheckMode, call: string, given: unknown): v
   checkIfStrict(mode, call, given ?? {}, {});
 }
 
-function refuseUnknownKeys(
-  call: string,
-  options: object,
-  names: readonly string[],
-  settings: CheckSettings,
-  findSimilar: typeof resemblanceOf | undefined,
-): void {
-  const key = Object.keys(options).find((each) => !names.includes(each));
-  if (key === undefined) return;
-  const { code = 'INVALID_CONFIG', hints, warnings } = settings;
+function adviceFor(key: string, rules: object, { hints, warnings }: CheckSettings): string | undefined {
   const hint = new Map(Object.entries({ ...hints, ...warnings })).get(key);
-  const similar = findSimilar?.(key, names)?.option;
-  const expected = names.length === 0 ? 'it has no options' : `expected one of ${names.join(', ')}`;
-  const advice = hint ?? (similar === undefined ? expected : `did you mean ${similar}?`);
-  throw new DomainError(code, `${call} does not accept ${show(key)}: ${advice}`);
+  if (hint !== undefined) return hint;
+  const names = Object.keys(rules);
+  if (names.length === 0) return 'it has no options';
+  const similar = resemblanceOf(key, names)?.option;
+  return similar && `did you mean ${similar}?`;
 }
 
 function checkKeys(

@@ -32,6 +32,8 @@ interface Methods {
 interface CallOptions extends CallBounds {
   /** Sees the error of each attempt that has sent its request. */
   readonly onFailure?: (error: DomainError) => void;
+  /** The request is not sent before this has resolved. */
+  readonly after?: Promise<void> | undefined;
 }
 
 export const messageService = 'fleetmq.v1.MessageService';
@@ -63,7 +65,7 @@ export class Calls {
     build: (subject: string | undefined) => object,
     options: CallOptions,
   ): Promise<Response> {
-    const { timeoutMs = this.#timeoutMs, onFailure } = options;
+    const { timeoutMs = this.#timeoutMs, onFailure, after } = options;
     const { transport, tokens } = this;
     const { clock } = ambientPorts;
     const untilMs = clock.monotonicMs() + timeoutMs;
@@ -74,6 +76,7 @@ export class Calls {
         const { count } = tokens;
         let sent: Token | undefined;
         const send = async (inner: AbortSignal): Promise<Response> => {
+          await after;
           const token = await tokens.get();
           const body = build(token.subject);
           sent = token;

@@ -20,7 +20,7 @@ import { PageProducer } from './producer.ts';
 import { PageQueue, type PageQueueOptions } from './queue.ts';
 import { Sender } from './sender.ts';
 import { Tokens, whoAmI } from './tokens.ts';
-import { onOnline, Transport } from './transport.ts';
+import { onEvent, Transport } from './transport.ts';
 import { watchSource } from './view-source.ts';
 import { Watch } from './watch.ts';
 
@@ -84,7 +84,7 @@ export class Page implements AsyncDisposable {
     this.#sender = new Sender(calls);
     this.#live = { ports: ambientPorts, subject: () => tokens.subject, load: async () => runners, own };
     // A page without feeds makes no other call that would end `reconnecting`.
-    onOnline(() => this.#ping().catch(() => undefined), transport.closing.signal);
+    onEvent('online', () => this.#ping().catch(() => undefined), transport.closing.signal);
   }
 
   static async connect(given: PageOptions): Promise<Page> {

@@ -3,19 +3,18 @@
  * only changes of its state. A failure to enter or to write does not end the listing.
  */
 import type { Tab } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { DomainError, pause, randomId } from '@fleetmq/shared';
-import { stateLengthMax } from '@fleetmq/shared/internal';
+import { type DomainError, pause, randomId } from '@fleetmq/shared';
+import { checkOwnState, checkTarget } from '../live/presence-checks.ts';
 import type { OwnState, PresenceMember, PresenceSnapshot, PresenceTarget } from '../live/presence-types.ts';
 import type { Run } from '../live/run.ts';
 import { isPermanent, repeatSessions } from '../live/sessions.ts';
-import { checkStrictly, is, timerMsMax } from '../options/check-options.ts';
+import { timerMsMax } from '../options/check-options.ts';
 import { otherUser, toDomainError } from '../rpc/errors.ts';
 import { withSignal } from '../rpc/signals.ts';
 import type { Calls } from './calls.ts';
 import { type Json, toDurationText } from './json.ts';
 import type { Update, Watch } from './watch.ts';
 
-const invalid = { code: 'INVALID_REQUEST' } as const;
 /** Changes that come faster than this share a write. */
 const gapMs = 250;
 /** After a refusal to enter, only a `set` this much later tries again, because each try replaces the page's stream. */
@@ -47,7 +46,7 @@ export class PresenceRun<State> {
     calls: Calls,
     watch: Watch,
   ) {
-    checkStrictly('presence()', target.options, { subject: is.string }, invalid);
+    checkTarget(target);
     this.#target = target;
     this.#own = own;
     this.#run = run;
@@ -163,8 +162,8 @@ export class PresenceRun<State> {
   /** Repeating a state with a lifetime extends it, with one write in each half of that lifetime. */
   #dueAtMs(own: OwnState): number {
     const written = this.#written;
-    const forMs = own.options?.forMs;
-    if (written === undefined || own.json !== written.json || forMs !== written.options?.forMs) return 0;
+    const forMs = own.options.forMs;
+    if (written === undefined || own.json !== written.json || forMs !== written.options.forMs) return 0;
     return own === written || forMs === undefined ? Number.POSITIVE_INFINITY : written.atMs + forMs / 2;
   }
 
@@ -182,13 +181,10 @@ export class PresenceRun<State> {
   }
 
   /** Throws if the state is invalid, or belongs to another user than the token. */
-  #tabOf({ json = '', author, options, atMs }: OwnState, subject: string | undefined): Json<Tab> {
-    const { forMs } = checkStrictly('set()', options, { forMs: is.number(1) }, invalid);
-    if (json.length > stateLengthMax)
-      throw new DomainError(
-        'INVALID_REQUEST',
-        `a presence state can have at most ${stateLengthMax} characters of JSON`,
-      );
+  #tabOf(own: OwnState, subject: string | undefined): Json<Tab> {
+    checkOwnState(own);
+    const { json, author, atMs } = own;
+    const { forMs } = own.options;
     if (author !== undefined && author !== subject) throw otherUser(author);
     const stateLifetime = forMs && toDurationText(Math.max(0, atMs + forMs - this.#run.ports.clock.monotonicMs()));
     return {

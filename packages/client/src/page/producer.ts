@@ -1,28 +1,28 @@
 /** A page's producer, and the options that its messages and jobs share. */
 import type { Message } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { boundsRules, type CallBounds } from '../options/call-bounds.ts';
+import { boundsRules, type CallBounds, checkArgument, invalid, nameRule } from '../options/call-bounds.ts';
 import { checkStrictly, is, isPlainObject, type Rules, timerMsMax } from '../options/check-options.ts';
+import type { HeaderInput } from '../producer/record.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { ambientPorts } from '../rpc/ports.ts';
 import { withDeadline } from '../rpc/retry.ts';
-import { plainSerde, type Serde } from '../values/serde.ts';
+import { type Plain, plainSerde, type Serde } from '../values/serde.ts';
 import { type Json, toBase64 } from './json.ts';
 import type { PageReceipt, Sender } from './sender.ts';
 
 /** `timeoutMs` and `signal` end only your wait. The client keeps trying to write for up to 90 s. */
 export interface PageSendOptions extends CallBounds {
-  readonly key?: string | undefined;
-  readonly headers?: Readonly<Record<string, string>> | undefined;
+  readonly key?: string | null | undefined;
+  readonly headers?: HeaderInput | undefined;
 }
 
-export const invalid = { code: 'INVALID_REQUEST' } as const;
-export const codecRule = is.objectWith('a codec, such as codec.json()', 'encode', 'decode');
+export const codecRule = is.objectWith('a codec, such as codec.json()', 'encode');
 export const sendRules: Rules<PageSendOptions> = {
   ...boundsRules,
-  key: is.rule('a string that is not empty', (key) => is.string.accepts(key) && key !== ''),
+  key: is.string,
   headers: is.rule(
-    'an object of strings',
-    (headers) => isPlainObject(Object(headers)) && Object.values(Object(headers)).every(is.string.accepts),
+    'an object or a list of [name, value] pairs',
+    (headers) => typeof headers === 'object' && (Symbol.iterator in Object(headers) || isPlainObject(Object(headers))),
   ),
 };
 
@@ -49,6 +49,12 @@ export class PageProducer<Value> {
   }
 }
 
+/** The gateway checks the names. */
+export function headersOf(headers: HeaderInput = []): [string, Plain][] {
+  const entries: unknown[] = Symbol.iterator in headers ? [...headers] : Object.entries(headers);
+  return entries.map((entry) => (Array.isArray(entry) ? entry : [Object(entry).key, Object(entry).value])) as [string, Plain][];
+}
+
 export function send(
   sender: Sender,
   topic: string,
@@ -56,11 +62,13 @@ export function send(
   { key, headers, timeoutMs, signal }: PageSendOptions,
   job?: Json<Message>,
 ): Promise<PageReceipt> {
+  checkArgument('topic', topic, nameRule);
   if (signal?.aborted) throw cancelled(signal.reason);
   const message = {
     ...job,
-    key,
-    headers: { ...headers },
+    // In `key`, the empty string would mean no key.
+    [key === '' ? 'rawKey' : 'key']: key,
+    rawHeaders: headersOf(headers).map(([name, value]) => ({ name, value: toBase64(plainSerde.encode(value)) })),
     ...(value ? { data: toBase64(value) } : { tombstone: true }),
   };
   const bounds = { timeoutMs: timeoutMs && Math.min(timeoutMs, timerMsMax), signal };

@@ -1,8 +1,8 @@
 /** A page's side of a job queue: it adds and cancels jobs, and waits for their results or streams. */
 import type { JobStatus } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { assert, pause } from '@fleetmq/shared';
-import { jobIfPendingHeader } from '@fleetmq/shared/internal';
-import { boundsRules, type CallBounds, checkArgument } from '../options/call-bounds.ts';
+import { jobIfPendingHeader, longJobDelayMaxMs } from '@fleetmq/shared/internal';
+import { boundsRules, type CallBounds, checkArgument, invalid, nameRule } from '../options/call-bounds.ts';
 import { checkStrictly, is, timerMsMax } from '../options/check-options.ts';
 import type { JobError } from '../queues/job-error.ts';
 import {
@@ -14,13 +14,14 @@ import {
   type WatchedJob,
 } from '../queues/job-stream.ts';
 import type { ResultOptions } from '../queues/result-progress.ts';
+import { jobNameOf } from '../rpc/pending-calls.ts';
 import { ambientPorts } from '../rpc/ports.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import { withSignal } from '../rpc/signals.ts';
 import { defaultResultSerde, plainSerde, type Serde, stringSerde } from '../values/serde.ts';
 import type { Calls } from './calls.ts';
 import { bytesOf, type Json, timeOf, toDurationText } from './json.ts';
-import { codecRule, invalid, type PageSendOptions, send, sendRules } from './producer.ts';
+import { codecRule, headersOf, type PageSendOptions, send, sendRules } from './producer.ts';
 import type { PageReceipt, Sender } from './sender.ts';
 import type { Watch } from './watch.ts';
 
@@ -49,10 +50,11 @@ export interface PageQueueDeps {
 
 const jobRules = {
   ...sendRules,
-  jobId: is.string,
-  delayMs: is.number(0, Infinity),
+  jobId: nameRule,
+  delayMs: is.number(0, longJobDelayMaxMs),
   ifPending: is.oneOf('keep', 'replace'),
 };
+const valueRule = is.rule("a value for the queue's codec", (value) => value !== undefined && value !== null);
 const resultTimeoutMs = 300_000;
 const progressMs = 500;
 
@@ -75,12 +77,12 @@ export class PageQueue<Value, Result, Chunk> {
    */
   async add(value: Value, options: PageJobOptions = {}): Promise<PageReceipt> {
     const { jobId, delayMs = 0, ifPending, ...rest } = checkStrictly('add()', options, jobRules, invalid);
-    checkArgument(
-      'value',
-      value,
-      is.rule("a value for the queue's codec", () => value !== undefined && value !== null),
-    );
-    const headers = { ...rest.headers, ...(ifPending && { [jobIfPendingHeader]: ifPending }) };
+    checkArgument('value', value, valueRule);
+    const headers = headersOf(rest.headers);
+    if (ifPending) {
+      checkArgument('with ifPending, jobId', jobId, nameRule);
+      headers.push([jobIfPendingHeader, ifPending]);
+    }
     const job = { jobId, delay: toDurationText(delayMs) };
     return await send(this.#deps.sender, this.name, this.#serdes.value.encode(value), { ...rest, headers }, job);
   }
@@ -118,7 +120,7 @@ export class PageQueue<Value, Result, Chunk> {
    *   if (event.type === 'restart') text = '';
    * }
    */
-  stream(
+  async *stream(
     job: WatchedJob,
     options: Pick<CallBounds, 'signal'> = {},
   ): AsyncGenerator<JobStreamEvent<Chunk, Result>, void> {
@@ -128,18 +130,28 @@ export class PageQueue<Value, Result, Chunk> {
       { signal: is.signal },
       invalid,
     );
-    return eventsOf(this.#updates(job, true, signal), this.#serdes);
+    yield* eventsOf(this.#updates(job, true, signal), this.#serdes);
   }
 
   /** Removes a job, and aborts its signal if it is running. Returns false if it has completed, or is unknown. */
   async cancel(job: WatchedJob, options: CallBounds = {}): Promise<boolean> {
     const bounds = checkStrictly('cancel()', options, boundsRules, invalid);
     const request = { queue: this.name, ...queryOf(job) };
-    return (await this.#deps.calls.call('CancelJob', () => request, bounds)).cancelled === true;
+    const { calls, sender } = this.#deps;
+    const cancelling = calls.call('CancelJob', () => request, { ...bounds, after: this.#added(job) });
+    sender.cancels.add(this.name, cancelling);
+    return (await cancelling).cancelled === true;
+  }
+
+  /** Resolves when this page's earlier calls of `add` with the job's ID have ended. */
+  #added(job: WatchedJob): Promise<void> | undefined {
+    return this.#deps.sender.adds.settled(jobNameOf(this.name, job));
   }
 
   async *#updates(job: WatchedJob, chunks: boolean, signal: AbortSignal): AsyncGenerator<JobUpdate> {
+    checkArgument('topic', this.name, nameRule);
     const feed = { topic: this.name, job: { ...queryOf(job), chunks } };
+    await withDeadline(Promise.resolve(this.#added(job)), 'the job', ambientPorts.timers, { signal });
     for await (const { reset = false, messages = [], outcome } of this.#deps.watch.follow(() => feed, signal)) {
       const result = outcome && (() => resultOf(this.name, job, outcomeOf(outcome)));
       yield { isReset: reset, chunks: messages.map(bytesOf), result };

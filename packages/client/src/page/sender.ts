@@ -6,6 +6,7 @@ import type { Message, Receipt } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { DomainError, randomId } from '@fleetmq/shared';
 import { deferred } from '@fleetmq/shared/internal';
 import { isOutcomeUnknown, otherUser, toDomainError, withOutcome } from '../rpc/errors.ts';
+import { jobNameOf, PendingCalls } from '../rpc/pending-calls.ts';
 import { ambientPorts } from '../rpc/ports.ts';
 import type { Calls } from './calls.ts';
 import { type Json, timeOf } from './json.ts';
@@ -26,6 +27,8 @@ interface Entry extends PromiseWithResolvers<PageReceipt> {
   readonly author: string | undefined;
   /** On the wall clock, which keeps running while the device sleeps. */
   readonly untilMs: number;
+  /** The cancellations that it must not overtake. */
+  readonly after: Promise<void> | undefined;
   /** Set after the refusal of a request that it shared. */
   isAlone?: boolean;
 }
@@ -34,9 +37,15 @@ interface Entry extends PromiseWithResolvers<PageReceipt> {
 const deliveryMs = 90_000;
 /** A shared request is this small so that it fits in one batch, which is stored whole or not at all. */
 const sharedSizeMax = 32 * 1024;
+/** No topic accepts more than 3 MiB, which has this size in base64. */
+const sizeMax = 4 * 1024 * 1024;
 const pendingSizeMax = 16 * 1024 * 1024;
 
 export class Sender {
+  /** The writes of jobs that have an ID, by `jobNameOf`. */
+  readonly adds = new PendingCalls();
+  /** By queue. A job that overtook one of them could be dropped as a duplicate of the cancelled one, or be cancelled in its place. */
+  readonly cancels = new PendingCalls();
   readonly #calls: Calls;
   /** By topic. The entries in flight are still in front. */
   readonly #queues = new Map<string, Entry[]>();
@@ -47,8 +56,10 @@ export class Sender {
   }
 
   send(topic: string, message: Json<Message>): Promise<PageReceipt> {
+    const { jobId } = message;
     const size = JSON.stringify(message).length;
-    if (this.#pendingSize + size > pendingSizeMax && this.#pendingSize > 0)
+    if (size > sizeMax) throw new DomainError('RECORD_TOO_LARGE', 'the message is larger than 3 MiB');
+    if (this.#pendingSize + size > pendingSizeMax)
       throw new DomainError('LIMIT_EXCEEDED', 'this page already has 16 MiB of messages that are not confirmed');
     const entry = {
       ...deferred<PageReceipt>(),
@@ -56,7 +67,9 @@ export class Sender {
       size,
       author: this.#calls.tokens.subject,
       untilMs: ambientPorts.clock.wallMs() + deliveryMs,
+      after: jobId ? this.cancels.settled(topic) : undefined,
     };
+    if (jobId) this.adds.add(jobNameOf(topic, jobId), entry.promise);
     const queue = this.#queues.get(topic) ?? [];
     this.#queues.set(topic, queue);
     this.#pendingSize += size;
@@ -67,6 +80,7 @@ export class Sender {
   /** Resolves when everything that was sent so far has succeeded or failed. */
   async flush(): Promise<void> {
     await Promise.allSettled([...this.#queues.values()].flat().map(({ promise }) => promise));
+    await this.cancels.allSettled();
   }
 
   async #drain(topic: string, queue: Entry[]): Promise<void> {
@@ -88,7 +102,7 @@ export class Sender {
   }
 
   async #publish(topic: string, entries: readonly Entry[]): Promise<readonly Json<Receipt>[] | DomainError> {
-    let { author, untilMs } = entries[0] as Entry;
+    let { author, untilMs, after } = entries[0] as Entry;
     const request = {
       topic,
       messages: entries.map(({ message }) => message),
@@ -106,7 +120,7 @@ export class Sender {
     };
     try {
       const timeoutMs = Math.max(1, untilMs - ambientPorts.clock.wallMs());
-      return (await this.#calls.call('Publish', build, { timeoutMs, onFailure })).receipts ?? [];
+      return (await this.#calls.call('Publish', build, { timeoutMs, onFailure, after })).receipts ?? [];
     } catch (thrown) {
       return withOutcome(toDomainError(thrown), mayBeWritten);
     }
@@ -118,7 +132,8 @@ function nextRequestOf(queue: readonly Entry[]): Entry[] {
   let size = 0;
   const end = queue.findIndex((entry) => {
     size += entry.size;
-    const isAlike = entry.message.key === first.message.key && entry.author === first.author;
+    const isAlike =
+      entry.message.key === first.message.key && entry.author === first.author && entry.after === first.after;
     return entry !== first && (first.isAlone || !isAlike || size > sharedSizeMax);
   });
   return queue.slice(0, end < 0 ? queue.length : end);

@@ -3,11 +3,11 @@
  * renewed at its first use in the last third of its lifetime, or when the gateway has refused it or ended a stream with it.
  */
 import type { WhoAmIResponse } from '@fleetmq/gen/client/auth';
-import { type DomainError, isDomainError } from '@fleetmq/shared';
+import { type DomainError, isDomainError, pause } from '@fleetmq/shared';
 import type { TokenAuth, TokenProvider } from '../auth/options.ts';
 import { asRetriable, otherUser, SecretFunctionError, toDomainError } from '../rpc/errors.ts';
 import { ambientPorts } from '../rpc/ports.ts';
-import { sleep, withDeadline } from '../rpc/retry.ts';
+import { withDeadline } from '../rpc/retry.ts';
 import { withSignal } from '../rpc/signals.ts';
 import type { Json } from './json.ts';
 import type { Transport } from './transport.ts';
@@ -88,7 +88,8 @@ export class Tokens {
   async #obtain(signal: AbortSignal): Promise<Token> {
     const { clock, timers } = ambientPorts;
     const waitMs = this.#renewedAtMs + gapMs - clock.monotonicMs();
-    if (waitMs > 0) await sleep(waitMs, timers, signal);
+    if (waitMs > 0) await pause(timers, waitMs, signal);
+    signal.throwIfAborted();
     this.#renewedAtMs = clock.monotonicMs();
     this.count++;
     const hadToken = this.subject !== undefined;

@@ -2,11 +2,12 @@
  * Makes single calls in Connect's JSON protocol (https://connectrpc.com/docs/protocol), and derives the connection state from them.
  * Whatever is not the gateway's own response, such as a proxy's error page, counts as an outage.
  */
-import { backoffMs, DomainError, type ErrorName, pause, whenAborted } from '@fleetmq/shared';
+import { backoffMs, DomainError, pause, whenAborted } from '@fleetmq/shared';
 import type { ConnectionState } from '../rpc/connection.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { ambientPorts } from '../rpc/ports.ts';
 import { withSignal } from '../rpc/signals.ts';
+import { errorOf } from './wire-errors.ts';
 
 export interface Request {
   /** Such as `fleetmq.v1.MessageService/Publish`. */
@@ -14,13 +15,6 @@ export interface Request {
   readonly body: object;
   readonly token: string | undefined;
   readonly signal: AbortSignal;
-}
-
-/** A gateway's error has an ErrorResponse as its detail, which it also gives as JSON. */
-interface WireError {
-  readonly code?: string;
-  readonly message?: string;
-  readonly details?: readonly { readonly debug?: { code?: ErrorName; retriable?: boolean; retryAfter?: string } }[];
 }
 
 const headBytes = 5;
@@ -42,7 +36,7 @@ export class Transport {
     this.url = url.replace(/\/+$/, '');
     this.#fetch = ownFetch;
     const { signal } = this.closing;
-    globalThis.addEventListener?.('offline', () => this.setState('reconnecting'), { signal });
+    onEvent('offline', () => this.setState('reconnecting'), signal);
     whenAborted(signal, () => this.setState('closed'));
   }
 
@@ -86,7 +80,7 @@ export class Transport {
   /** Waits before retry number `attempt`, or until the device is online again. */
   backOff(attempt: number, error: DomainError, signal: AbortSignal): Promise<void> {
     const delayMs = Math.max(backoffMs(attempt, backoff, ambientPorts.random), error.retryAfterMs ?? 0);
-    return pause(ambientPorts.timers, delayMs, signal, onOnline);
+    return pause(ambientPorts.timers, delayMs, signal, (wake) => onEvent('online', wake));
   }
 
   /** Following a link fails a page's calls too, so only a second failure changes the state. */
@@ -136,32 +130,15 @@ export class Transport {
   }
 }
 
-/** Returns the function that removes the listener. The signal removes it too. */
-export function onOnline(listener: () => void, signal?: AbortSignal): () => void {
-  globalThis.addEventListener?.('online', listener, { ...(signal && { signal }) });
-  return () => globalThis.removeEventListener?.('online', listener);
+/** Listens to an event of the window. Returns the function that removes the listener. The signal removes it too. */
+export function onEvent(type: string, listener: () => void, signal?: AbortSignal): () => void {
+  globalThis.addEventListener?.(type, listener, { ...(signal && { signal }) });
+  return () => globalThis.removeEventListener?.(type, listener);
 }
 
 /** A call from before an `online` event is probably dead, which could take a minute to show. */
 function networkChange(signal: AbortSignal): Promise<never> {
-  return new Promise((_, reject) => onOnline(() => reject(new Error('the network has changed')), signal));
-}
-
-export function domainErrorOf(code = 'UNKNOWN_ERROR', message = '', retriable = false, retryAfterMs = 0): DomainError {
-  return new DomainError(code as ErrorName, message, { retriable, retryAfterMs });
-}
-
-function errorOf(error: WireError | undefined): DomainError | undefined {
-  const detail = error?.details?.[0]?.debug;
-  if (detail !== undefined)
-    return domainErrorOf(
-      detail.code,
-      error?.message,
-      detail.retriable,
-      1000 * Number.parseFloat(detail.retryAfter ?? '0'),
-    );
-  // The Connect library refuses an oversized request itself.
-  return error?.code === 'resource_exhausted' ? domainErrorOf('REQUEST_TOO_LARGE', error.message) : undefined;
+  return new Promise((_, reject) => onEvent('online', () => reject(new Error('the network has changed')), signal));
 }
 
 async function* envelopesOf(

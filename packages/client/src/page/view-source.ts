@@ -2,10 +2,16 @@
 import type { Feed, PulledMessage } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { DomainError, pause } from '@fleetmq/shared';
 import { type HistoryCursor, subjectHeader } from '@fleetmq/shared/internal';
-import type { SourceListener, SourceRecord, ViewSource, ViewTarget } from '../live/view-source.ts';
+import {
+  keysBytesMax,
+  type SourceListener,
+  type SourceRecord,
+  type ViewSource,
+  type ViewTarget,
+} from '../live/view-source.ts';
 import type { ViewKeys } from '../live/view-types.ts';
 import { inHistoryOrder } from '../live/window.ts';
-import { checkArgument } from '../options/call-bounds.ts';
+import { checkArgument, nameRule } from '../options/call-bounds.ts';
 import { is, timerMsMax } from '../options/check-options.ts';
 import { ambientPorts } from '../rpc/ports.ts';
 import { withSignal } from '../rpc/signals.ts';
@@ -13,9 +19,10 @@ import type { Calls } from './calls.ts';
 import { bytesOf, fromBase64, type Json, timeOf } from './json.ts';
 import type { Update, Watch } from './watch.ts';
 
-const isKey = (key: unknown): boolean => is.string.accepts(key) && key !== '';
-const keysRule = is.rule('a list of keys, or { prefix }', (keys) =>
-  Array.isArray(keys) ? keys.every(isKey) : isKey(Object(keys).prefix),
+const keysRule = is.rule('a list of keys (at most 256 KiB), or { prefix }', (keys) =>
+  Array.isArray(keys)
+    ? is.listOf(nameRule).accepts(keys) && keys.join('').length <= keysBytesMax
+    : nameRule.accepts(Object(keys).prefix),
 );
 
 export function watchSource(calls: Calls, watch: Watch): ViewSource {

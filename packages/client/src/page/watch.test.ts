@@ -55,3 +55,28 @@ test('a call that hangs is repeated as soon as the device is online again', asyn
   await using page = await connecting;
   assert.equal(page.connectionState, 'connected');
 });
+
+test('a page has no call while it is in the back/forward cache, and continues from its cursor afterwards', async () => {
+  const calls = [];
+  const update = Buffer.from('{"updates":[{"cursor":"YQ==","messages":[{"text":"a"}]}]}');
+  async function fetch(_, { body, signal }) {
+    calls.push({ ...JSON.parse(Buffer.from(body.subarray(5)).toString()), signal });
+    const start = (response) => response.enqueue(Uint8Array.of(0, 0, 0, 0, update.length, ...update));
+    return new Response(new ReadableStream({ start }), { headers: { 'content-type': 'application/connect+json' } });
+  }
+  await using page = await connect({ url: 'http://gateway.invalid', ping: false, fetch });
+  const events = page.queue('q').stream('job');
+  await events.next();
+  const next = events.next();
+
+  window.dispatchEvent(new Event('pagehide'));
+  assert.equal(calls[0].signal.aborted, true);
+  // This client has missed the event, so its call shows that the timers have run.
+  await using later = await connect({ url: 'http://gateway.invalid', ping: false, fetch });
+  await later.queue('later').stream('job').next();
+  assert.equal(calls.length, 2);
+
+  window.dispatchEvent(new Event('pageshow'));
+  await next;
+  assert.equal(calls[2].feeds[0].cursor, 'YQ==');
+});

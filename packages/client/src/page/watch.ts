@@ -3,7 +3,7 @@
  * call, and when to poll instead. A feed continues from the cursor of the last update that its reader has taken.
  */
 import type { Feed, FeedUpdate, WatchResponse } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { DomainError, type Timer, whenAborted } from '@fleetmq/shared';
+import { DomainError, type ErrorName, type Timer, whenAborted } from '@fleetmq/shared';
 import { feedsPerStreamMax } from '@fleetmq/shared/internal';
 import { limitsOf } from '../rpc/browser-limits.ts';
 import { asRetriable, cancelled } from '../rpc/errors.ts';
@@ -15,7 +15,7 @@ import { type Form, type Path, pollMs, type StreamAction, type StreamEvent, Stre
 import { type Calls, messageService } from './calls.ts';
 import { type Json, toDurationText } from './json.ts';
 import type { Token } from './tokens.ts';
-import { domainErrorOf, onOnline } from './transport.ts';
+import { onEvent } from './transport.ts';
 
 export type Update = Json<FeedUpdate>;
 /** Runs whenever the feed is sent, with the subject of the token. */
@@ -42,6 +42,7 @@ export class Watch {
   readonly #state: StreamState<Member>;
   #request: AbortController | undefined;
   #timer: Timer | undefined;
+  #isCached = false;
 
   constructor(calls: Calls) {
     const { url, closing } = calls.transport;
@@ -51,8 +52,16 @@ export class Watch {
       isLoading: () => false,
     });
     // The call from before a change of the network is probably dead.
-    onOnline(() => this.reopen(), closing.signal);
+    onEvent('online', () => this.reopen(), closing.signal);
     whenAborted(closing.signal, () => this.reopen());
+    // The back/forward cache would keep the call open, and so keep the user in its rooms.
+    const setCached = (isCached: boolean): void => {
+      if (isCached === this.#isCached) return;
+      this.#isCached = isCached;
+      this.reopen();
+    };
+    onEvent('pagehide', () => setCached(true), closing.signal);
+    onEvent('pageshow', () => setCached(false), closing.signal);
   }
 
   /** Yields a feed's updates through any outage. Throws its permanent error, or CANCELLED. */
@@ -125,7 +134,9 @@ export class Watch {
     for (const action of this.#state.step(event, nowMs)) this.#perform(action, event);
     const { dueMs } = this.#state;
     this.#timer?.cancel();
-    if (dueMs < Infinity) this.#timer = timers.after(Math.ceil(dueMs - nowMs), () => this.#step({ kind: 'timer' }));
+    // Only a timer opens a call.
+    if (dueMs < Infinity && !this.#isCached)
+      this.#timer = timers.after(Math.ceil(dueMs - nowMs), () => this.#step({ kind: 'timer' }));
   }
 
   #perform(action: StreamAction<Member>, cause: StreamEvent<Member>): void {
@@ -184,7 +195,10 @@ export class Watch {
     const { error, outcome } = update;
     if (!this.#state.feeds.has(feed)) return;
     feed.hasResponded = true;
-    if (error !== undefined) feed.error = domainErrorOf(error.code, error.message, error.retriable);
+    if (error !== undefined)
+      feed.error = new DomainError(error.code as ErrorName, error.message ?? '', {
+        retriable: error.retriable === true,
+      });
     else feed.unread.push(update);
     if (error ?? outcome) this.#step({ kind: 'finished', feed });
     else if (feed.unread.length > unreadMax) this.#leave(feed);

@@ -10,6 +10,7 @@
 import { DomainError, formatTopicPartition, OffsetConflictError } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { toClientError, withOutcome } from '../rpc/errors.ts';
+import { PendingCalls } from '../rpc/pending-calls.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import { sharedAbortController, withSignal } from '../rpc/signals.ts';
 import type { Append } from './append.ts';
@@ -25,8 +26,8 @@ const pendingMax = 10_000;
 
 export class Appender {
   readonly #deps: ProducerDeps;
-  /** For each partition with appends in flight, resolves when they have all settled. */
-  readonly #tails = new Map<string, Promise<unknown>>();
+  /** By partition. */
+  readonly #calls = new PendingCalls();
   readonly #closing = sharedAbortController();
   #sender: AppendSender | undefined;
   #pending = 0;
@@ -40,21 +41,18 @@ export class Appender {
       throw new DomainError('LIMIT_EXCEEDED', `${pendingMax} appends are already pending: await some of them first`);
     }
     const name = formatTopicPartition(append.topic, append.partition);
-    const before = this.#tails.get(name);
+    const before = this.#calls.settled(name);
     const appended = withSignal([this.#closing.signal, append.signal], (signal) => this.#run(append, before, signal));
-    const tail = Promise.allSettled([before, appended]).then(() => {
-      this.#pending--;
-      if (this.#tails.get(name) === tail) this.#tails.delete(name);
-    });
     this.#pending++;
-    this.#tails.set(name, tail);
+    this.#calls.add(name, appended);
+    void this.#calls.settled(name)?.then(() => this.#pending--);
     return await appended;
   }
 
   /** Waits for the pending appends, and cancels those that are left when `bounds` end the wait. */
   async close(bounds: CallBounds = {}): Promise<void> {
     try {
-      await withDeadline(Promise.all(this.#tails.values()), 'appending', this.#deps.ports.timers, bounds);
+      await withDeadline(this.#calls.allSettled(), 'appending', this.#deps.ports.timers, bounds);
     } finally {
       this.#closing.abort(new DomainError('CANCELLED', 'the client was closed'));
     }

@@ -6,7 +6,7 @@ import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { show } from '../options/check-options.ts';
 import type { TopicView } from '../rpc/metadata.ts';
-import { isBytes, type Plain, preferReceived, type Serde } from '../values/serde.ts';
+import { bytesSerde, isBytes, type Plain, preferReceived, type Serde } from '../values/serde.ts';
 import type { OutgoingRecord } from './batch.ts';
 import { type Forwarded, original } from './forwarding.ts';
 import { sizeOfHeaders, toHeaders, toPartition, toTimestampMs } from './record-fields.ts';
@@ -148,6 +148,14 @@ export function keepRecord(record: Accepted): Accepted {
     value: value && copyOf(value),
     headers: headers?.map((header) => ({ key: header.key, value: copyOf(header.value) })),
   };
+}
+
+/** Encodes a job that is sent later, because its caller may change its objects once `add` has returned. */
+export function frozenJob(job: ProducerRecord<never, never>): ProducerRecord<never, never> {
+  const serdes = Reflect.get(job, jobSerdes);
+  const { key, value, headers } = keepRecord(acceptRecord(job.topic, job.value, job, { ...serdes }, 0));
+  const encoded = { ...serdes, key: bytesSerde, value: bytesSerde };
+  return { topic: job.topic, key: key as never, value: value as never, headers, [jobSerdes]: encoded } as typeof job;
 }
 
 /** This avoids `slice`, which returns a view for a Buffer. */

@@ -22,6 +22,7 @@ import {
 } from '../options/call-bounds.ts';
 import { is, show } from '../options/check-options.ts';
 import { toClientError } from '../rpc/errors.ts';
+import { withDeadline } from '../rpc/retry.ts';
 import { JobError } from './job-error.ts';
 import { type JobReceipt, jobRules } from './job-options.ts';
 import { errorOf, hasReplaced, type JobRef, type JobStatus, type QueueSerdes, statusOf } from './job-status.ts';
@@ -48,13 +49,18 @@ export class JobCalls<Key, Value, Result> {
     this.#deps = deps;
   }
 
-  async job(job: JobRef, options: CallBounds): Promise<JobStatus<Key, Value, Result> | undefined> {
-    const found = await this.#find(job, checkReadBounds(this.#deps, 'job()', options));
+  async job(
+    job: JobRef,
+    options: CallBounds,
+    after?: Promise<unknown>,
+  ): Promise<JobStatus<Key, Value, Result> | undefined> {
+    const bounds = await this.#waitFor(after, checkReadBounds(this.#deps, 'job()', options));
+    const found = await this.#find(job, bounds);
     return found && statusOf(found, this.#serdes);
   }
 
-  async cancel(job: JobRef, options: CallBounds): Promise<boolean> {
-    const bounds = checkBounds(this.#deps, 'cancel()', options);
+  async cancel(job: JobRef, options: CallBounds, after?: Promise<unknown>): Promise<boolean> {
+    const bounds = await this.#waitFor(after, checkBounds(this.#deps, 'cancel()', options));
     let found: JobMessage | undefined;
     try {
       found = await this.#find(job, bounds);
@@ -70,10 +76,10 @@ export class JobCalls<Key, Value, Result> {
     return count > 0 || (await this.#find(position, bounds))?.state === JobState.CANCELLED;
   }
 
-  async result(job: JobRef, options: ResultOptions): Promise<Result> {
+  async result(job: JobRef, options: ResultOptions, after?: Promise<unknown>): Promise<Result> {
     const settings = { ...readSettings, added: ['onProgress'] };
     const { onProgress, ...given } = checkCall(this.#deps, 'result()', options, { onProgress: is.function }, settings);
-    const bounds = { timeoutMs: resultTimeoutMs, ...given };
+    const bounds = await this.#waitFor(after, { timeoutMs: resultTimeoutMs, ...given });
     const wait = (within: CallBounds): Promise<Ended> =>
       hasId(job) ? this.#awaitId(job, within) : this.#await(job, within);
     const read = async (signal: AbortSignal): Promise<unknown> => (await this.job(job, { signal }))?.progress;
@@ -98,6 +104,16 @@ export class JobCalls<Key, Value, Result> {
       const text = `every job was added, but checkDuplicate failed: ${cause.message}`;
       throw new DomainError(cause.code, text, { cause, retriable: cause.retriable });
     }
+  }
+
+  /** Waits for the client's earlier calls about the job, and returns what is left of the bounds. */
+  async #waitFor(earlier: Promise<unknown> | undefined, bounds: CallBounds): Promise<CallBounds> {
+    if (earlier === undefined) return bounds;
+    const { clock, timers } = this.#deps.metadata.ports;
+    const { timeoutMs = this.#deps.metadata.timeoutMs, signal } = bounds;
+    const untilMs = clock.monotonicMs() + timeoutMs;
+    await withDeadline(earlier, 'the earlier add() or cancel() of this job', timers, { timeoutMs, signal });
+    return { signal, timeoutMs: Math.max(1, Math.ceil(untilMs - clock.monotonicMs())) };
   }
 
   async #await(position: JobPosition, bounds: CallBounds): Promise<Ended> {

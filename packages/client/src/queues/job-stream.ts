@@ -1,5 +1,5 @@
 /** Turns the updates of a job's feed into the events of `queue.stream`, for both clients. */
-import { checkArgument } from '../options/call-bounds.ts';
+import { checkArgument, nameRule } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import type { Serde } from '../values/serde.ts';
 import { JobError, jobErrorOf } from './job-error.ts';
@@ -48,9 +48,11 @@ export function queryOf(job: WatchedJob): { readonly ref: string; readonly jobId
   checkArgument(
     'job',
     job,
-    is.rule('a receipt or a jobId', () => typeof job === 'string' || Number.isInteger(job?.offset)),
+    is.rule('a receipt or a jobId', () => nameRule.accepts(job) || Number.isInteger(Object(job).offset)),
   );
-  return typeof job === 'string' ? { ref: '', jobId: job } : { ref: `${job.partition}:${job.offset}`, jobId: '' };
+  return typeof job === 'string'
+    ? { ref: '', jobId: job }
+    : { ref: `${Number(job.partition)}:${job.offset}`, jobId: '' };
 }
 
 /** Throws JobError if the job has no result. */

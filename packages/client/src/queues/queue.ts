@@ -1,6 +1,6 @@
 /**
  * A queue's public API. Jobs are records with their options in headers. They go through a producer before `add` returns, so
- * they keep their order, and a flush or a transaction's commit covers them.
+ * they keep their order, and a flush or a transaction's commit covers them. Only a cancellation in flight delays that (`job-order.ts`).
  */
 
 import type { JobSchedule } from '@fleetmq/gen/client/queue';
@@ -12,7 +12,7 @@ import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../optio
 import { type CheckSettings, checkOptions, checkStrictly, is } from '../options/check-options.ts';
 import { producerRules } from '../producer/options.ts';
 import { Producer } from '../producer/producer.ts';
-import { jobSerdes, type ProducerRecord, withContext } from '../producer/record.ts';
+import { frozenJob, jobSerdes, type ProducerRecord, withContext } from '../producer/record.ts';
 import { toHeaders } from '../producer/record-fields.ts';
 import { cancelled } from '../rpc/errors.ts';
 import type { Parts } from '../rpc/parts.ts';
@@ -39,6 +39,7 @@ import {
   queueSetting,
   withGiven,
 } from './job-options.ts';
+import type { JobOrder } from './job-order.ts';
 import type { JobRef, JobStatus, QueueSerdes } from './job-status.ts';
 import type { JobStreamEvent, WatchedJob } from './job-stream.ts';
 import { type QueueCode, queuePart } from './on-demand.ts';
@@ -74,12 +75,15 @@ export interface QueueOptions<Key, Value, Result = unknown, Chunk = string> {
 export interface QueueDeps extends ResultDeps {
   readonly ports: ClientPorts;
   readonly parts: Parts;
+  readonly order: JobOrder;
   readonly disconnecting?: AbortSignal;
   /** The producer that all queues of the client share. */
   producer(): Producer;
   /** Creates a worker that is closed with the client. */
   own(create: (deps: WorkerDeps) => Worker): Worker;
 }
+
+type JobRecord = ProducerRecord<never, never>;
 
 const valueRule = is.rule("a value for the queue's codec", (value) => value !== undefined && value !== null);
 const producerRule = is.rule('the result of client.producer()', (value) => value instanceof Producer);
@@ -152,7 +156,8 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
       const checked = checkOneJob(this.#deps, options);
       if (typeof value === 'string') checkNameFirst(value, options, none);
       const record = this.#recordOf(value, checked, checked);
-      const sent = this.#send(checked, (producer) => producer.send(record));
+      const ids = checked.jobId === undefined ? [] : [checked.jobId];
+      const sent = this.#send(checked, [record], ids, (producer, [only]) => producer.send(only as JobRecord));
       if (!checked.checkDuplicate) return sent;
       return sent.then(async (receipt) => (await this.#checkDuplicates([receipt], [record], checked))[0] as JobReceipt);
     } catch (error) {
@@ -172,15 +177,17 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
     try {
       checkArgument('jobs', jobs, is.rule('a list of { value }', Array.isArray));
       const checked = checkList(this.#deps, options);
+      const ids: string[] = [];
       const records = Array.from(jobs, (job, index) => {
         try {
           const fields = checkListedJob(this.#deps, job);
+          if (fields.jobId !== undefined) ids.push(fields.jobId);
           return this.#recordOf(fields.value, fields, checked);
         } catch (error) {
           throw withContext(`jobs[${index}]`, error);
         }
       });
-      const sent = this.#send(checked, (producer) => producer.send(records));
+      const sent = this.#send(checked, records, ids, (producer, all) => producer.send(all));
       return checked.checkDuplicate ? sent.then((receipts) => this.#checkDuplicates(receipts, records, checked)) : sent;
     } catch (error) {
       return Promise.reject(error);
@@ -215,15 +222,22 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    * queue keeps its result or remembers its ID.
    */
   job(job: JobRef, options: CallBounds = {}): Promise<JobStatus<Key, Value, Result> | undefined> {
-    return this.#deps.parts.call(queuePart, [job, options], (part, args) => this.#callsOf(part).job(...args));
+    const after = this.#deps.order.changesOf(this.name, job);
+    return this.#deps.parts.call(queuePart, [job, options], (part, args) => this.#callsOf(part).job(...args, after));
   }
 
   /**
    * Removes a job by its receipt or its `jobId`, and aborts its signal if it is running. It is never leased again. Returns
-   * false if it had already finished, or is unknown.
+   * false if it had already finished, or is unknown. It waits for this client's earlier `add` with that `jobId`.
    */
   cancel(job: JobRef, options: CallBounds = {}): Promise<boolean> {
-    return this.#deps.parts.call(queuePart, [job, options], (part, args) => this.#callsOf(part).cancel(...args));
+    const { order, parts } = this.#deps;
+    const after = order.changesOf(this.name, job);
+    const cancelling = parts.call(queuePart, [job, options], (part, args) =>
+      this.#callsOf(part).cancel(...args, after),
+    );
+    order.noteCancel(this.name, job, cancelling);
+    return handledByCaller(cancelling);
   }
 
   /**
@@ -235,7 +249,8 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    * const url = await thumbnails.result(await thumbnails.add({ image }));
    */
   result(job: JobRef, options: ResultOptions = {}): Promise<Result> {
-    return this.#deps.parts.call(queuePart, [job, options], (part, args) => this.#callsOf(part).result(...args));
+    const after = this.#deps.order.changesOf(this.name, job);
+    return this.#deps.parts.call(queuePart, [job, options], (part, args) => this.#callsOf(part).result(...args, after));
   }
 
   /**
@@ -254,7 +269,9 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
     options: Pick<CallBounds, 'signal'> = {},
   ): AsyncGenerator<JobStreamEvent<Chunk, Result>, void> {
     const { signal } = checkStrictly('stream()', options, { signal: is.signal }, { code: 'INVALID_REQUEST' });
+    const after = this.#deps.order.changesOf(this.name, job);
     const { eventsOf, watchJob } = await this.#deps.parts.load(queuePart, { signal });
+    if (after !== undefined) await withDeadline(after, 'the job', this.#deps.ports.timers, { signal });
     yield* eventsOf(watchJob(this.#deps, this.name, job, signal), this.#serdes);
   }
 
@@ -315,7 +332,7 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
 
   #checkDuplicates(
     receipts: JobReceipt[],
-    records: readonly ProducerRecord<never, never>[],
+    records: readonly JobRecord[],
     { signal }: AddOptions,
   ): Promise<JobReceipt[]> {
     const hasIds = records.map(({ headers }) => (headers as RecordHeader[]).some(({ key }) => key === jobIdHeader));
@@ -324,11 +341,7 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
     );
   }
 
-  #recordOf(
-    value: Input,
-    options: JobOptions<Key>,
-    { checkDuplicate, transaction }: AddOptions,
-  ): ProducerRecord<never, never> {
+  #recordOf(value: Input, options: JobOptions<Key>, { checkDuplicate, transaction }: AddOptions): JobRecord {
     checkArgument('value', value, valueRule);
     checkIfPending(options);
     if (checkDuplicate && transaction !== undefined)
@@ -352,17 +365,31 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
     const isPlain = runHeaders.length === 0 && delayMs <= jobDelayMaxMs && !checkDuplicate;
     const serdes = isPlain ? this.#serdes : { ...this.#serdes, check: checkFor(options, maxWaitMs) };
     const record = { topic: this.name, key: options.key, value, headers, [jobSerdes]: serdes };
-    return record as ProducerRecord<never, never>;
+    return record as JobRecord;
   }
 
-  /** Returns the producer's own promise if it can, because a transaction handles its rejection. */
+  /** With a transaction, it returns the producer's own promise if it can, because the transaction handles its rejection. */
   #send<Result>(
     { transaction, signal }: AddOptions,
-    send: (producer: NonNullable<AddOptions['transaction']>) => Promise<Result>,
+    records: JobRecord[],
+    ids: readonly string[],
+    send: (producer: NonNullable<AddOptions['transaction']>, records: JobRecord[]) => Promise<Result>,
   ): Promise<Result> {
+    const { order, ports } = this.#deps;
     if (signal?.aborted === true) throw cancelled(signal.reason);
-    return withDeadline(send(transaction ?? this.#producer ?? this.#deps.producer()), 'add', this.#deps.ports.timers, {
-      signal,
-    });
+    // A transaction's jobs are added only by its commit, which must cover them.
+    if (transaction !== undefined) return withDeadline(send(transaction, records), 'add', ports.timers, { signal });
+    const producer = this.#producer ?? this.#deps.producer();
+    const blockers = order.blockersOf(this.name, ids);
+    const kept = blockers === undefined ? records : records.map(frozenJob);
+    const start = (): Promise<Result> => send(producer, kept);
+    const sent = blockers === undefined ? start() : order.hold(this.name, blockers, start);
+    order.noteAdd(this.name, ids, sent);
+    return withDeadline(ids.length > 0 ? handledByCaller(sent) : sent, 'add', ports.timers, { signal });
   }
+}
+
+/** `JobOrder` observes the call's promise, which would hide a rejection that the caller does not handle. */
+async function handledByCaller<Result>(call: Promise<Result>): Promise<Result> {
+  return await call;
 }

@@ -2,7 +2,7 @@
  * The client's ports for time and randomness. Applications get their platform's, which are the same in Node and in
  * browsers; a simulation supplies its own.
  */
-import { type Clock, type Random, seededRandom, type Timers } from '@fleetmq/shared';
+import type { Clock, Random, Timers } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import type { GatewayClock } from './gateway-clock.ts';
 import type { Network } from './network.ts';
@@ -44,9 +44,6 @@ export interface Denials {
   noteAllowed(): void;
 }
 
-/** Created on first use, because Cloudflare Workers have no random values while a module loads. */
-let seeded: Random | undefined;
-
 export const ambientPorts: Omit<ClientPorts, 'tracing'> = {
   clock: {
     monotonicMs: () => performance.now(),
@@ -63,11 +60,7 @@ export const ambientPorts: Omit<ClientPorts, 'tracing'> = {
     },
   },
   random: {
-    next() {
-      seeded ??= seededRandom(crypto.getRandomValues(new Uint32Array(1))[0] as number);
-      return seeded.next();
-    },
-    // IDs must be unique across all clients of a cluster, which needs more than a 32-bit seed.
+    next: () => (crypto.getRandomValues(new Uint32Array(1))[0] as number) / 2 ** 32,
     bytes: (length) => crypto.getRandomValues(new Uint8Array(length)),
   },
 };

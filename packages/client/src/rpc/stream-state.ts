@@ -10,7 +10,7 @@
  *
  * Invariants: at most one request and one probe are in flight, and no feed is sent again after a response, which would repeat records.
  */
-import { assert, DomainError, unreachable } from '@fleetmq/shared';
+import { assert, DomainError } from '@fleetmq/shared';
 
 /** `receiving` has part of a message. `refused` waits for a probe to tell a blocked call from an outage. */
 type Phase = 'idle' | 'opening' | 'open' | 'receiving' | 'refused';
@@ -152,7 +152,7 @@ export class StreamState<Feed extends Member> {
         if (this.#needsRequest()) this.#open();
         break;
       default:
-        unreachable(event);
+        event satisfies never;
     }
   }
 

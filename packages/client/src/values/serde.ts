@@ -20,7 +20,7 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 /** Keeps a leading U+FEFF, which is part of the string that was sent. */
 const exactDecoder = new TextDecoder('utf-8', { ignoreBOM: true });
-const strictDecoder = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
+const strictDecoder = /* @__PURE__ */ new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
 
 /** Also true for bytes from another realm, such as a Buffer under jsdom, for which `instanceof` fails. */
 export function isBytes(value: unknown): value is Uint8Array {

@@ -15,13 +15,24 @@ export function isHistoryCursor(value: unknown): value is HistoryCursor {
   return typeof value === 'string' && /^h1\.[\w-]+(\.\d{1,16})+(~\d{1,16}(\.\d{1,16})+)?$/.test(value);
 }
 
-export function encodeHistoryCursor({ topicId, offsets, overlap }: HistoryPosition): HistoryCursor {
-  return `h1.${topicId}.${offsets.join('.')}${overlap ? `~${overlap.timeMs}.${overlap.ends.join('.')}` : ''}`;
+export function encodeHistoryCursor(position: HistoryPosition): HistoryCursor {
+  const { overlap } = position;
+  const head = encodeOffsetCursor(position);
+  return overlap ? `${head}~${overlap.timeMs}.${overlap.ends.join('.')}` : head;
 }
 
 export function decodeHistoryCursor(cursor: HistoryCursor): HistoryPosition {
-  const [head = '', tail] = cursor.split('~');
-  const [, topicId = '', ...offsets] = head.split('.');
+  const [head, tail] = cursor.split('~');
   const [timeMs, ...ends] = tail?.split('.').map(Number) ?? [];
-  return { topicId, offsets: offsets.map(Number), ...(timeMs !== undefined && { overlap: { timeMs, ends } }) };
+  return { ...decodeOffsetCursor(head as HistoryCursor), ...(timeMs !== undefined && { overlap: { timeMs, ends } }) };
+}
+
+/** For a cursor without an overlap. A view never starts at a time, so a page downloads only this form. */
+export function encodeOffsetCursor({ topicId, offsets }: HistoryPosition): HistoryCursor {
+  return `h1.${topicId}.${offsets.join('.')}`;
+}
+
+export function decodeOffsetCursor(cursor: HistoryCursor): HistoryPosition {
+  const [, topicId = '', ...offsets] = cursor.split('.');
+  return { topicId, offsets: offsets.map(Number) };
 }

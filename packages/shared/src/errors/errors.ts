@@ -52,18 +52,6 @@ export class DomainError extends Error {
 }
 recognizeAcrossCopies(DomainError, 'DomainError');
 
-/** A conditional append was not written, and never will be, because another record is committed at its offset. */
-export class OffsetConflictError extends DomainError {
-  /** The offset after the partition's last committed record, as of the conflict. */
-  readonly nextOffset: number;
-
-  constructor(message: string, nextOffset: number) {
-    super('OFFSET_CONFLICT', message);
-    this.nextOffset = nextOffset;
-  }
-}
-recognizeAcrossCopies(OffsetConflictError, 'OffsetConflictError');
-
 /** What is wrong with one record of a batch. */
 export interface RecordError {
   /** The record's index in its batch. */

@@ -1,7 +1,7 @@
 /** Checks the arguments of `client.work()`, and connects a `QueuePool` to the cluster and the handler. */
 import { DomainError, isTopicName } from '@fleetmq/shared';
 import { checkArgument } from '../../options/call-bounds.ts';
-import { checkStrictly, checkValue, is } from '../../options/check-options.ts';
+import { checkOptions, checkValue, is } from '../../options/check-options.ts';
 import type { ProducerDeps } from '../../producer/deps.ts';
 import { toClientError } from '../../rpc/errors.ts';
 import { sleep } from '../../rpc/retry.ts';
@@ -93,7 +93,13 @@ function checkTask(
 ): { prefix: string; task: Task } {
   const given = source as { readonly queuePrefix: string } & Partial<Task['serdes']>;
   checkValue('the queuePrefix in the first argument of work()', given.queuePrefix, prefixRule);
-  const { queuePrefix, ...codecs } = checkStrictly('the first argument of work()', given, sourceRules, { hints });
+  const { queuePrefix, ...codecs } = checkOptions(
+    { isStrict: true },
+    'the first argument of work()',
+    given,
+    sourceRules,
+    { hints },
+  );
   checkArgument('handler', handler, is.function);
   if (prefetch > 0) {
     const text =
