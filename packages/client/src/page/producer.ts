@@ -52,7 +52,10 @@ export class PageProducer<Value> {
 /** The gateway checks the names. */
 export function headersOf(headers: HeaderInput = []): [string, Plain][] {
   const entries: unknown[] = Symbol.iterator in headers ? [...headers] : Object.entries(headers);
-  return entries.map((entry) => (Array.isArray(entry) ? entry : [Object(entry).key, Object(entry).value])) as [string, Plain][];
+  return entries.map((entry) => (Array.isArray(entry) ? entry : [Object(entry).key, Object(entry).value])) as [
+    string,
+    Plain,
+  ][];
 }
 
 export function send(

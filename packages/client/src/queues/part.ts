@@ -3,5 +3,6 @@
 export { JobCalls } from './job-calls.ts';
 export { eventsOf } from './job-stream.ts';
 export { startPrefixWorker } from './prefix/start-prefix-worker.ts';
+export { ScheduleCalls } from './schedule-calls.ts';
 export { startWorker } from './start-worker.ts';
 export { watchJob } from './watch-job.ts';

@@ -3,12 +3,10 @@
  * they keep their order, and a flush or a transaction's commit covers them. Only a cancellation in flight delays that (`job-order.ts`).
  */
 
-import type { JobSchedule } from '@fleetmq/gen/client/queue';
 import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, jobDelayHeader, jobDelayMaxMs, jobIdHeader } from '@fleetmq/shared';
-import type { QueueCall } from '../admin/queue-calls.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../options/call-bounds.ts';
+import { checkArgument } from '../options/call-bounds.ts';
 import { type CheckSettings, checkOptions, checkStrictly, is } from '../options/check-options.ts';
 import { producerRules } from '../producer/options.ts';
 import { Producer } from '../producer/producer.ts';
@@ -37,7 +35,6 @@ import {
   type NewJob,
   queueNameRule,
   queueSetting,
-  withGiven,
 } from './job-options.ts';
 import type { JobOrder } from './job-order.ts';
 import type { JobRef, JobStatus, QueueSerdes } from './job-status.ts';
@@ -45,15 +42,9 @@ import type { JobStreamEvent, WatchedJob } from './job-stream.ts';
 import { type QueueCode, queuePart } from './on-demand.ts';
 import type { ResultOptions } from './result-progress.ts';
 import type { ResultDeps } from './result-waiter.ts';
-import { checkFor, runHeadersOf, runRules } from './run-options.ts';
-import {
-  type ScheduleDescription,
-  type ScheduleOptions,
-  type ScheduleTiming,
-  scheduleOf,
-  scheduleSettings,
-  toWireTiming,
-} from './schedules.ts';
+import { checkFor, runHeadersOf } from './run-options.ts';
+import type { ScheduleCalls } from './schedule-calls.ts';
+import type { ScheduleDescription, ScheduleOptions, ScheduleTiming } from './schedules.ts';
 import { Worker, type WorkerDeps, type WorkOptions } from './worker.ts';
 
 export interface QueueOptions<Key, Value, Result = unknown, Chunk = string> {
@@ -290,40 +281,28 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
   ): Promise<ScheduleDescription<Key, Value>> {
     checkArgument('id', id, is.string);
     checkArgument('value', value, valueRule);
-    const rules = { key: is.anything, headers: is.anything, skipIfPending: is.boolean };
-    const checked = checkCall(this.#deps, 'schedule()', options, withGiven(rules, runRules, options), scheduleSettings);
-    const { skipIfPending = false } = checked;
-    const runHeaders = runHeadersOf(checked);
-    const record = {
-      ...(checked.key !== undefined && { key: this.#serdes.key.encode(checked.key as Key) }),
-      value: this.#serdes.value.encode(value as never),
-      headers: [...toHeaders(checked.headers ?? []), ...runHeaders],
-    };
-    const wanted = { id, ...toWireTiming(this.#deps, timing), record, skipIfPending };
-    if (skipIfPending || runHeaders.length > 0) {
-      const { metadata } = this.#deps;
-      const queue = await metadata.refresh(this.name, checked);
-      const refusal = queue.cleanupPolicy === 'queue' ? checkFor(checked)(queue) : undefined;
-      if (refusal !== undefined) throw refusal;
-    }
-    const { schedule } = await this.#call('setSchedule', { schedule: wanted }, checked);
-    return scheduleOf(schedule as JobSchedule, this.#serdes);
+    const bytes = this.#serdes.value.encode(value as never);
+    return await this.#deps.parts.call(queuePart, [id, timing, bytes, options], (part, args) =>
+      this.#schedulesOf(part).set(...args),
+    );
   }
 
   /** Lists the queue's schedules, ordered by ID. */
   async schedules(options: CallBounds = {}): Promise<ScheduleDescription<Key, Value>[]> {
-    const { schedules } = await this.#call('listSchedules', {}, checkReadBounds(this.#deps, 'schedules()', options));
-    return schedules.map((schedule) => scheduleOf(schedule, this.#serdes));
+    return await this.#deps.parts.call(queuePart, [options], (part, args) => this.#schedulesOf(part).list(...args));
   }
 
   /** Removes a schedule, but not the jobs that it has added. Returns false if there is none with this ID. */
   async unschedule(id: string, options: CallBounds = {}): Promise<boolean> {
     checkArgument('id', id, is.string);
-    return (await this.#call('deleteSchedule', { id }, checkBounds(this.#deps, 'unschedule()', options))).deleted;
+    return await this.#deps.parts.call(queuePart, [id, options], (part, args) =>
+      this.#schedulesOf(part).delete(...args),
+    );
   }
 
-  readonly #call: QueueCall = (name, request, bounds) =>
-    this.#deps.parts.call(queuePart, [bounds], (part) => this.#callsOf(part).call(name, request, bounds));
+  #schedulesOf(part: QueueCode): ScheduleCalls<Key, Value> {
+    return new part.ScheduleCalls(this.name, this.#serdes, this.#deps, this.#callsOf(part).call);
+  }
 
   #callsOf(part: QueueCode): JobCalls<Key, Value, Result> {
     this.#calls ??= new part.JobCalls(this.name, this.#serdes, this.#deps);
