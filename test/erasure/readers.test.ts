@@ -74,6 +74,9 @@ async function assertLast(topic, expected) {
   assert.deepEqual(await consume(topic, { from: { last } }), expected);
   const printed = await commands.succeed(['consume', topic, '--from', `-${last}`, '--until', 'end', '--raw']);
   assert.deepEqual(printed.trim().split('\n'), expected);
+  // The console shows a topic's newest records with this query.
+  const newest = await Array.fromAsync(client.query({ topic, newestFirst: true, limit: last, value: codec.string }));
+  assert.deepEqual(newest.map(({ value }) => value).reverse(), expected);
   const stub = createClient(MessageService, createGrpcTransport({ baseUrl: fleet.url }));
   const watched = [];
   for await (const { updates } of stub.watch({ feeds: [{ topic, allKeys: true, last }], asText: true })) {
