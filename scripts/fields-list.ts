@@ -26,6 +26,7 @@ export const numberedMessages: readonly string[] = [
   'fleetmq.storage.v1.QueueSchedule',
   'fleetmq.storage.v1.TransactionKey',
   'fleetmq.storage.v1.TransactionalProducer',
+  'fleetmq.v1.Chunks',
   'fleetmq.v1.FeedUpdate',
   'fleetmq.v1.HistoryResponse as MessageHistory',
   'fleetmq.v1.Job as WorkJob',

@@ -214,6 +214,12 @@ export const TransactionalProducerField = {
   hasEpochlessWrites: 15 as Field<15, 'varint'>,
 } as const;
 
+/** fleetmq.v1.Chunks */
+export const ChunksField = {
+  texts: 1 as Field<1, 'bytes'>,
+  data: 2 as Field<2, 'bytes'>,
+} as const;
+
 /** fleetmq.v1.FeedUpdate */
 export const FeedUpdateField = {
   feed: 1 as Field<1, 'varint'>,
@@ -229,6 +235,7 @@ export const FeedUpdateField = {
   outcome: 11 as Field<11, 'bytes'>,
   error: 12 as Field<12, 'bytes'>,
   warnings: 13 as Field<13, 'bytes'>,
+  chunks: 14 as Field<14, 'bytes'>,
 } as const;
 
 /** fleetmq.v1.HistoryResponse */

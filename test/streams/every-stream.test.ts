@@ -277,6 +277,8 @@ describe('a quiet stream keeps nothing of what it has read or sent', () => {
     await row.act(place, markOf('old').padEnd(bytes, '.'), []);
     const streams = await open(row, place);
     await pass(row, place, streams, 'large', bytes);
+    // The encodings that all streams share are dropped after this time.
+    cluster.fleet.clock.advance(1_000);
     const whileOpen = await usedBytes();
     const socketsLeft = openSockets() - 2 * streams.length;
     for (const stream of streams) stream[Symbol.dispose]();

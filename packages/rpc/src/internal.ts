@@ -3,7 +3,7 @@
 export { DeadlinePassed } from './call/call.ts';
 export { type OnLeft, type Push, pushKey } from './call/push.ts';
 export { headerReader } from './call/routes.ts';
-export { piecesOf } from './lane/frames.ts';
+export { piecesOf, sizeOf } from './lane/frames.ts';
 export { retireConnection, whenClosed } from './server/connection.ts';
 export { gatewayDirectoryRoutes } from './server/gateway-directory.ts';
 export { conditionToProto, nodeConditionRoutes, reportedMax } from './server/node-conditions.ts';

@@ -35,6 +35,7 @@ export * from './portable.ts';
 export { equalBytes } from './protobuf/equal-bytes.ts';
 export * from './protobuf/error-fields.ts';
 export * from './protobuf/implied-fields.ts';
+export * from './protobuf/shared-response.ts';
 export { writeTopicPartition } from './protobuf/topic-partition-field.ts';
 export * from './queues/job-options.ts';
 export * from './queues/job-stream.ts';

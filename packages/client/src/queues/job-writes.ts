@@ -13,6 +13,7 @@ import { toClientError } from '../rpc/errors.ts';
 import { encodeText, isBytes, type Serde } from '../values/serde.ts';
 import { describeThrown } from '../values/thrown.ts';
 import type { LeasedJob } from './poll-calls.ts';
+import { WriteGatherer } from './write-gatherer.ts';
 
 interface StreamOptions {
   /** Names the worker in messages. */
@@ -35,17 +36,21 @@ interface RunPorts {
 const bufferBytes = 16 * 1024 * 1024;
 /** Retries that last this long are reported. */
 const outageMs = 30_000;
+/** A write that follows an acknowledgment this closely comes from a handler that was waiting for it. */
+const awaitedWithinMs = 1;
 
 /** Serves all runs of one worker with one producer. */
 export class JobWriter {
   readonly #options: StreamOptions;
   readonly #deps: ProducerDeps;
+  readonly #gatherer: WriteGatherer;
   #producer: Producer | undefined;
   #reportAtMs: number | undefined;
 
   constructor(options: StreamOptions, deps: ProducerDeps) {
     this.#options = options;
     this.#deps = deps;
+    this.#gatherer = new WriteGatherer(deps.ports);
   }
 
   /** Writes a run's start marker. `assertHeld` throws once the lease is revoked. */
@@ -55,7 +60,16 @@ export class JobWriter {
       assertHeld();
       return encodeChunk(serde, chunk);
     };
-    const writes = new RunWrites({ send: (index, value) => this.#send(job, index, value), encode });
+    const { clock } = this.#deps.ports;
+    let writtenAtMs = Number.NEGATIVE_INFINITY;
+    const send = async (index: number, value: Uint8Array | null): Promise<void> => {
+      const isAwaited = clock.monotonicMs() - writtenAtMs < awaitedWithinMs;
+      // The handler may reuse its buffer while the chunk is held.
+      const copy = value && new Uint8Array(value);
+      await this.#gatherer.add(() => this.#send(job, index, copy), isAwaited);
+      writtenAtMs = clock.monotonicMs();
+    };
+    const writes = new RunWrites({ send, encode });
     // A marker fails because of how the queue is set up, which the worker's operator has to learn of.
     writes.written.catch((error: DomainError) => signal.aborted || onError(error));
     return writes;

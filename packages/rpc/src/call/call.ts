@@ -9,7 +9,7 @@
 import type { DescMethod } from '@bufbuild/protobuf';
 import { type ContextValues, createContextValues } from '@connectrpc/connect';
 import { DomainError, type Timer } from '@fleetmq/shared';
-import { messageLength, type RawMessage } from '../lane/frames.ts';
+import { type RawMessage, sizeOf } from '../lane/frames.ts';
 import type { PeerConnection } from '../server/connection.ts';
 import { drainingOf } from '../server/connection-age.ts';
 import type { CallEnvironment } from './environment.ts';
@@ -207,7 +207,7 @@ export class Call implements RawContext {
 
   /** Returns the response, or throws REQUEST_TOO_LARGE. */
   checkSize(response: RawMessage): RawMessage {
-    const length = messageLength(response);
+    const length = sizeOf(response);
     const { writeMaxBytes } = this.#environment.limits;
     if (length <= writeMaxBytes) return response;
     const text = `the response of ${length} bytes is over the limit of ${writeMaxBytes} bytes`;

@@ -21,7 +21,8 @@ import {
   type MethodSerializationLookup,
 } from '@connectrpc/connect/protocol';
 import { DomainError, WireReader } from '@fleetmq/shared';
-import { StepMeter, type Steps } from '@fleetmq/shared/internal';
+import { SharedResponse, StepMeter, type Steps } from '@fleetmq/shared/internal';
+import { joinPieces, type RawMessage } from '../lane/frames.ts';
 import { checkJson } from './json-check.ts';
 import { eachJsonPiece, type JsonPiece } from './json-pieces.ts';
 import { type MethodOptions, utf8Of } from './method-options.ts';
@@ -59,8 +60,10 @@ export class BodyCodec {
   }
 
   /** Throws a ConnectError if the body would exceed the limit. */
-  *encode(response: Uint8Array, isBinary: boolean): Steps<Uint8Array> {
-    return this.#checkSize(isBinary ? response : yield* this.#toJson(response));
+  *encode(response: RawMessage, isBinary: boolean): Steps<Uint8Array> {
+    if (isBinary) return this.#checkSize(joinPieces(response));
+    if (response instanceof SharedResponse) return this.#checkSize(joined(response.json()));
+    return this.#checkSize(yield* this.#toJson(joinPieces(response)));
   }
 
   #fromJson({ parts, keyCount }: JsonPiece): Uint8Array {

@@ -12,6 +12,7 @@ import { createMethodSerializationLookup, encodeEnvelope } from '@connectrpc/con
 import { createEndStreamSerialization, endStreamFlag } from '@connectrpc/connect/protocol-connect';
 import { setTrailerStatus, trailerFlag, trailerSerialize } from '@connectrpc/connect/protocol-grpc-web';
 import type { DomainError } from '@fleetmq/shared';
+import { SharedResponse } from '@fleetmq/shared/internal';
 import type { CallEnvironment, LaneLimits } from '../call/environment.ts';
 import { toConnectError } from '../call/errors.ts';
 import { methodPath, type ServiceRoutes } from '../call/routes.ts';
@@ -42,11 +43,6 @@ interface Route {
   /** These convert between JSON and the handler's protobuf, and may throw. */
   fromJson(request: Uint8Array): Uint8Array;
   toJson(response: RawMessage): RawMessage;
-}
-
-/** A response can bring its own JSON, so that many share the text of a large part. It must equal the library's. */
-interface WithJson {
-  json(): RawMessage;
 }
 
 const endStream = createEndStreamSerialization(undefined);
@@ -107,14 +103,10 @@ function routeOf(raw: StreamRoute, limits: LaneLimits): Route {
     options,
     fromJson: (request) => toBinary(method.input, library.getI(false).parse(request)),
     toJson: (response) =>
-      hasJson(response)
+      response instanceof SharedResponse
         ? response.json()
         : library.getO(false).serialize(fromBinary(method.output, joinPieces(response))),
   };
-}
-
-function hasJson(response: RawMessage): response is RawMessage & WithJson {
-  return 'json' in response;
 }
 
 /** A call whose messages are framed like gRPC's. */
@@ -146,14 +138,19 @@ class Enveloped implements WebProtocol {
   }
 
   encode(response: RawMessage): RawMessage {
-    const { encoding } = this.#format;
-    const frame = frameOf(encoding === 'json' ? this.#route.toJson(response) : response);
-    return encoding === 'base64' ? toBase64(joinPieces(frame)) : frame;
+    if (!(response instanceof SharedResponse)) return this.#frame(response);
+    return response.frameIn(this.#format, () => this.#frame(response));
   }
 
   end(error: DomainError | undefined): Ending {
     const { protocol, encoding } = this.#format;
     const frame = protocol.statusFrame(error && toConnectError(error));
     return { body: encoding === 'base64' ? toBase64(frame) : frame };
+  }
+
+  #frame(response: RawMessage): RawMessage {
+    const { encoding } = this.#format;
+    const frame = frameOf(encoding === 'json' ? this.#route.toJson(response) : response);
+    return encoding === 'base64' ? toBase64(joinPieces(frame)) : frame;
   }
 }

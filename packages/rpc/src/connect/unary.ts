@@ -14,7 +14,6 @@ import { inSlices } from '@fleetmq/shared/internal';
 import { Call, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
 import { headerReader, methodPath, type RawRoute, type ServiceRoutes } from '../call/routes.ts';
-import { joinPieces } from '../lane/frames.ts';
 import { connectionKey, connectionOf } from '../server/connection.ts';
 import type { NodeHandler } from '../server/rpc-server-limits.ts';
 import { BodyCodec } from './body-codec.ts';
@@ -91,7 +90,7 @@ async function serve(
   try {
     const decoding = inSlices(environment.timers, codec.decode(await call.step(() => readBody(request)), isBinary));
     const input = decoding instanceof Promise ? await decoding : decoding;
-    const output = await call.respond(() => handler(input, call), joinPieces);
+    const output = await call.respond(() => handler(input, call));
     const encoding = inSlices(environment.timers, codec.encode(output, isBinary));
     respond(response, 200, isBinary ? protoType : jsonType, encoding instanceof Promise ? await encoding : encoding);
   } catch (thrown) {

@@ -9,6 +9,7 @@
  */
 import type { Writable } from 'node:stream';
 import { type BufferPool, DomainError } from '@fleetmq/shared';
+import { SharedResponse } from '@fleetmq/shared/internal';
 import { hasSentAll, type PeerConnection } from '../server/connection.ts';
 import { isTestedNode } from '../tested-node.ts';
 
@@ -211,6 +212,11 @@ export function messageLength(message: RawMessage): number {
   let length = 0;
   for (const piece of piecesOf(message)) length += piece.length;
   return length;
+}
+
+/** Like `messageLength`, but only about right if that would have to encode the message. */
+export function sizeOf(message: RawMessage): number {
+  return message instanceof SharedResponse ? message.size : messageLength(message);
 }
 
 /** Returns a message as one buffer, which is the sender's own if possible. An owned message is copied and released. */

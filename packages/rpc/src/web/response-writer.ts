@@ -2,7 +2,7 @@
  * Writes the frames of a response in order, and reports when each no longer takes memory. Small frames are buffered without waiting.
  * One that exceeds the buffer makes the writer busy until the kernel has it.
  *
- * It gives TLS one record at a time. Node keeps a buffer as large as a connection's largest write until it closes, so one large
+ * It gives TLS one slice at a time. Node keeps a buffer as large as a connection's largest write until it closes, so one large
  * message for thousands of browsers would otherwise take that much memory for each, permanently.
  * Source: NodeBIO::set_allocate_tls_hint and FreeEmpty in Node's src/crypto/crypto_bio.{h,cc}.
  */
@@ -14,8 +14,10 @@ import type { Exchange } from './exchange.ts';
 
 /** What a stream may hold for a client that does not read, beyond the responses that its handler accounts for. */
 const bufferBytes = 8 * 1024;
-/** With its HTTP/2 and TLS headers, this fits in 16 KiB. */
-const sliceBytes = 16_000;
+/** With its HTTP/2 and TLS headers, this fits in 32 KiB. */
+const sliceBytes = 32_000;
+/** Many streams may send one frame. */
+const slicesByFrame = new WeakMap<readonly Uint8Array[], readonly Uint8Array[]>();
 
 export class ResponseWriter {
   readonly #exchange: Exchange;
@@ -34,8 +36,9 @@ export class ResponseWriter {
   write(frame: RawMessage, onSent: OnLeft): boolean {
     assert(!this.isBusy, 'a response writer takes no frame while it is busy');
     const { output } = this.#exchange;
+    const pieces = piecesOf(frame);
     if (output.writableLength + messageLength(frame) <= bufferBytes) {
-      output.write(joinPieces(frame));
+      output.write(pieces.length === 1 && !('release' in frame) ? pieces[0] : joinPieces(frame));
       return true;
     }
     this.#onSent = onSent;
@@ -58,7 +61,7 @@ export class ResponseWriter {
     };
     const pieces = piecesOf(frame);
     if (connection.encrypted) {
-      this.#writeInTurn(slicesOf(pieces), onWritten);
+      this.#writeInTurn(slicesOf(pieces), 0, onWritten);
       return;
     }
     output.cork();
@@ -67,10 +70,10 @@ export class ResponseWriter {
     output.uncork();
   }
 
-  #writeInTurn(slices: Uint8Array[], onWritten: (error?: Error | null) => void): void {
-    this.#exchange.output.write(slices.shift(), (error) => {
-      if (error || slices.length === 0 || this.#exchange.isGone) onWritten(error);
-      else this.#writeInTurn(slices, onWritten);
+  #writeInTurn(slices: readonly Uint8Array[], index: number, onWritten: (error?: Error | null) => void): void {
+    this.#exchange.output.write(slices[index], (error) => {
+      if (error || index + 1 === slices.length || this.#exchange.isGone) onWritten(error);
+      else this.#writeInTurn(slices, index + 1, onWritten);
     });
   }
 
@@ -81,20 +84,23 @@ export class ResponseWriter {
   }
 }
 
-/** Splits large pieces, and joins consecutive small ones. */
-function slicesOf(pieces: readonly Uint8Array[]): Uint8Array[] {
+/** Only a slice that spans pieces is a copy. */
+function slicesOf(pieces: readonly Uint8Array[]): readonly Uint8Array[] {
+  const known = slicesByFrame.get(pieces);
+  if (known !== undefined) return known;
   const groups: Uint8Array[][] = [];
   let room = 0;
-  for (const piece of pieces) {
-    for (let at = 0; at < piece.length; at += sliceBytes) {
-      const part = piece.subarray(at, at + sliceBytes);
-      if (part.length > room) {
-        groups.push([]);
-        room = sliceBytes;
-      }
+  for (let rest of pieces) {
+    while (rest.length > 0) {
+      if (room === 0) groups.push([]);
+      room ||= sliceBytes;
+      const part = rest.subarray(0, room);
       groups.at(-1)?.push(part);
       room -= part.length;
+      rest = rest.subarray(part.length);
     }
   }
-  return groups.map((group) => (group.length === 1 ? (group[0] as Uint8Array) : Buffer.concat(group)));
+  const slices = groups.map((group) => (group.length === 1 ? (group[0] as Uint8Array) : Buffer.concat(group)));
+  slicesByFrame.set(pieces, slices);
+  return slices;
 }

@@ -30,7 +30,7 @@ import { encodePulled, readPull } from '../wire/messages/pull.ts';
 import { readTokenRequest } from '../wire/messages/token.ts';
 import { encodeWorked, readWork } from '../wire/messages/work.ts';
 import { readCancelJob, readGetJob, readHistoryQuery, readSetPresence, readWatch } from '../wire/watch/requests.ts';
-import { encodeCancelled, encodeJob, encodeMessageHistory } from '../wire/watch/responses.ts';
+import { encodeCancelled, encodeJob, HistoryResponse } from '../wire/watch/responses.ts';
 
 /** The part of its deadline for which a GetJob may wait. It then looks the job up once more. */
 const waitShare = 0.9;
@@ -76,7 +76,7 @@ export function messageRoutes(node: GatewayNode, bounds: FetchBounds, limits: Sc
         heldAnswer(answers, context, bounds, async ({ bytesMax }) => {
           const query = readHistoryQuery(request);
           const reading = readMessageHistory(node, query, context, Math.min(bytesMax, bounds.bytesDefault));
-          return encodeMessageHistory(await reading.catch(rethrowForStubs), query.asText);
+          return new HistoryResponse(await reading.catch(rethrowForStubs), query.asText);
         }),
       getJob: (request: Uint8Array, context: RawContext) =>
         heldAnswer(answers, context, bounds, async () => {

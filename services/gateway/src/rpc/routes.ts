@@ -1,8 +1,9 @@
 /** The services that a gateway's client listener mounts, apart from health and reflection. */
 
+import { AuthService } from '@fleetmq/gen/client/auth';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { metadataRoutes } from '@fleetmq/metadata/link';
-import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
+import { type ServiceRoutes, typedAsRaw, typedRoutes } from '@fleetmq/rpc';
 import { protectClientRoutes, topicAccessOf } from '@fleetmq/security/gate';
 import { releaseVersion } from '@fleetmq/shared';
 import { ConditionCollector } from '../shell/conditions/collect.ts';
@@ -60,7 +61,7 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
     erasureRoutes(node),
     adminRoutes(node),
     streamingRoutes(node),
-    node.logins.routes,
+    withRawWhoAmI(node.logins.routes),
   ];
   node.conditions.watch(() => scopedLimits.findings(node.conditions.node));
   const protect = (all: readonly ServiceRoutes[]): readonly ServiceRoutes[] =>
@@ -71,4 +72,9 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
     );
   const guarded = protect(routes);
   return [...guarded, ...protect([feedRoutes(node, guarded)])];
+}
+
+/** Every page calls it when it connects, and a raw route is served without the Connect library. */
+function withRawWhoAmI(routes: ServiceRoutes): ServiceRoutes {
+  return { ...routes, raw: typedAsRaw(routes).filter(({ method }) => method === AuthService.method.whoAmI) };
 }

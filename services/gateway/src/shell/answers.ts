@@ -3,8 +3,8 @@
  * returns it, so capacity is checked twice: before the fetch, to avoid wasted work, and again with the response.
  */
 
-import { holdUntilLeft, messageLength, notTaken, type RawContext, type RawMessage } from '@fleetmq/rpc';
-import type { OnLeft } from '@fleetmq/rpc/internal';
+import { holdUntilLeft, notTaken, type RawContext, type RawMessage } from '@fleetmq/rpc';
+import { type OnLeft, sizeOf } from '@fleetmq/rpc/internal';
 import { rightsOf } from '@fleetmq/security/gate';
 import { isScoped } from '@fleetmq/security/internal';
 import {
@@ -112,7 +112,7 @@ export class StreamAnswers {
    * The promise rejects with LIMIT_EXCEEDED if it cannot wait for memory either.
    */
   send<Sent>(answer: RawMessage, send: (onLeft?: OnLeft) => Sent): Sent | Promise<Awaited<Sent>> {
-    if (messageLength(answer) <= uncountedBytes) return send();
+    if (sizeOf(answer) <= uncountedBytes) return send();
     const held = hold(this.#budget.memory, this.#call, answer);
     return held === undefined ? this.#sendLater(answer, send) : send(this.#watch(held));
   }
@@ -161,7 +161,7 @@ export function heldAnswers(
 
 function hold(memory: AnswerMemory, { connection }: AnswerCall, answer: RawMessage): HeldAnswer | undefined {
   memory.roomFor(connection);
-  return memory.hold(messageLength(answer), connection);
+  return memory.hold(sizeOf(answer), connection);
 }
 
 function refuse(answer: RawMessage, error: DomainError): never {

@@ -35,6 +35,7 @@ import { Memberships } from './rooms/memberships.ts';
 import { Reachability } from './routing/reachability.ts';
 import { Upstreams } from './routing/upstreams.ts';
 import { SharedUpstreams } from './subscribe/shared-upstream.ts';
+import { RecentMessages } from './watch/recent-messages.ts';
 import { Rooms } from './watch/rooms.ts';
 
 export interface GatewayNodePorts extends Pick<ClientAccessDeps, 'deriveCredential'> {
@@ -91,6 +92,7 @@ export interface GatewayNode extends ClientAccess, AsyncDisposable {
   readonly followers: Followers;
   readonly keys: KeyFeeds;
   readonly memberships: Memberships;
+  readonly recentMessages: RecentMessages;
   readonly rooms: Rooms;
   readonly endUserWrites: CallShare;
   readonly endUserJobs: EndUserJobs;
@@ -120,24 +122,18 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
   const sampling = conditions.sample(timers);
   const reporter = new ConditionReporter({ ...ports, conditions, watch });
   const limitLog = new LimitLog(logger, clock, conditions);
-  const answers = new Answers({
-    bytesMax: config.limits['answer-bytes'],
-    patienceMs: config.limits['answer-patience-ms'],
-    clock,
-    timers,
-    limitLog,
-  });
+  const answers = createAnswers(config, ports, limitLog);
   const upstreams = new Upstreams({ ...ports, watch, latest });
   const { later = (run) => timers.after(0, run) } = ports;
   const followers = new Followers(upstreams, logger);
   const keys = new KeyFeeds({ upstreams, followers, logger, limitLog, memoryBudget, config, later });
   const memberships = new Memberships({ keys, logger, limitLog, config });
-  const rooms = new Rooms({ ...ports, upstreams, keys, conditions });
+  const recentMessages = new RecentMessages(timers);
+  const rooms = new Rooms({ ...ports, upstreams, keys, recentMessages, conditions });
   const loads = new Loads({ ...ports, upstreams, limitLog, memoryBudget, settings: config.load });
   const multiplexer = new ProduceMultiplexer(upstreams);
   const queries = new Queries({ ...ports, settings: config.query, upstreams, watch, gate, limitLog, memoryBudget });
-  const capacity = { max: config.query.concurrent, what: 'open queries', setting: 'query.concurrent' };
-  conditions.watch(() => nearCapacity(conditions.node, { ...capacity, used: queries.count }));
+  watchQueries(conditions, queries, config.query.concurrent);
   return {
     config,
     ports,
@@ -159,6 +155,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     followers,
     keys,
     memberships,
+    recentMessages,
     rooms,
     endUserWrites: new CallShare(upstreams, limitLog, callsOf('endUserWrites', config.limits)),
     endUserJobs: new EndUserJobs({ upstreams, random, limitLog }, config.limits),
@@ -172,12 +169,23 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
       sampling[Symbol.dispose]();
       memberships[Symbol.dispose]();
       keys[Symbol.dispose]();
+      recentMessages[Symbol.dispose]();
       loads[Symbol.dispose]();
       multiplexer[Symbol.dispose]();
       gate[Symbol.dispose]();
       await Promise.all([closingRooms, reporter.stop(), watch.stop()]);
     },
   };
+}
+
+function watchQueries(conditions: Conditions, queries: Queries, max: number): void {
+  const capacity = { max, what: 'open queries', setting: 'query.concurrent' };
+  conditions.watch(() => nearCapacity(conditions.node, { ...capacity, used: queries.count }));
+}
+
+function createAnswers({ limits }: GatewayConfig, { clock, timers }: GatewayNodePorts, limitLog: LimitLog): Answers {
+  const patienceMs = limits['answer-patience-ms'];
+  return new Answers({ bytesMax: limits['answer-bytes'], patienceMs, clock, timers, limitLog });
 }
 
 function trackRefusedTopics(watch: MetadataWatch): RefusedTopics {

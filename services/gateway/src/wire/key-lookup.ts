@@ -41,6 +41,8 @@ export interface Found {
   readonly records: readonly KeyedRecord[];
   readonly continuation: Uint8Array | undefined;
   readonly reached: number;
+  /** Of the log. */
+  readonly start: number;
   readonly end: number;
 }
 
@@ -82,6 +84,7 @@ function readResult(result: KeyRangeResult): Found | DomainError {
     records,
     continuation: continuation.length > 0 ? continuation : undefined,
     reached: Number(result.reachedOffset),
+    start: Number(result.logStartOffset),
     end: Number(result.endOffset),
   };
 }

@@ -241,6 +241,10 @@ export function openFrame(frame: Uint8Array): OpenBatch {
   return openBatch(reader.view());
 }
 
+export function isMarker(frame: Uint8Array): boolean {
+  return openFrame(frame).header.erasure !== undefined;
+}
+
 /** Whether the one record in an entry of `batches` has no value. */
 export function isTombstone(frame: Uint8Array): boolean {
   const [record] = viewRecords(openFrame(frame));

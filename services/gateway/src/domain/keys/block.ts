@@ -60,6 +60,16 @@ export class OpenBlock implements Block {
     const first = countWhile(records.length, (index) => (records[index] as KeyedRecord).offset < offset);
     return records.slice(first).filter(({ key }) => selectsKey(selection, key));
   }
+
+  /** Returns the records at these offsets, which it must have. Unlike `select`, that takes no time for those of other keys. */
+  pick(offsets: readonly number[]): Match[] {
+    const { records } = this;
+    return offsets.map((offset) => {
+      const record = records[countWhile(records.length, (index) => (records[index] as KeyedRecord).offset < offset)];
+      assert(record?.offset === offset, 'a feed reports only records that are in its block');
+      return record;
+    });
+  }
 }
 
 export class SealedBlock implements Block {

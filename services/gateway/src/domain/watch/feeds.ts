@@ -40,6 +40,7 @@ export interface JobQuery {
 export interface JobFeed extends JobQuery {
   readonly kind: 'job';
   readonly hasChunks: boolean;
+  readonly isCompact: boolean;
   readonly from: ChunkCursor | undefined;
 }
 

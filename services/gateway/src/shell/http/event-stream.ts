@@ -9,17 +9,19 @@ import type { OutgoingHttpHeaders } from 'node:http';
 import { codeToHttpStatus } from '@connectrpc/connect/protocol-connect';
 import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import type { CallEnvironment, ConnectParts, RawMessage, ServiceRoutes } from '@fleetmq/rpc';
-import { type Ending, headerReader, piecesOf, streamHeaders, WebCall, type WebProtocol } from '@fleetmq/rpc/internal';
-import { assert, concatBytes, type DomainError, statusOf } from '@fleetmq/shared';
+import { type Ending, headerReader, streamHeaders, WebCall, type WebProtocol } from '@fleetmq/rpc/internal';
+import { assert, type DomainError, statusOf } from '@fleetmq/shared';
 import type { FastifyInstance } from 'fastify';
 import {
   encodeEvent,
   encodeFailureEvent,
   endedId,
+  eventIdOf,
   heartbeat,
   lastEventIdOf,
   readEventQuery,
 } from '../../wire/watch/event-stream.ts';
+import { WatchResponse } from '../../wire/watch/watch-response.ts';
 
 const method = MessageService.method.watch;
 const retryMs = 1_000;
@@ -64,10 +66,11 @@ class EventStream implements WebProtocol {
   encode(response: RawMessage): RawMessage | undefined {
     const isFirst = this.#isFirst;
     this.#isFirst = false;
-    const event = encodeEvent(concatBytes(piecesOf(response)), this.#lastId);
-    if (event === undefined) return isFirst ? undefined : heartbeat;
-    this.#lastId = event.id;
-    return event.bytes;
+    if (!(response instanceof WatchResponse)) return isFirst ? undefined : heartbeat;
+    const id = eventIdOf(response, this.#lastId);
+    this.#lastId = id;
+    // Without a cursor, the ID is this stream's own.
+    return response.frameIn(id === response.update.cursor ? EventStream : this, () => encodeEvent(response, id));
   }
 
   end(error: DomainError | undefined, hasBegun: boolean): Ending {

@@ -9,6 +9,7 @@ import { findTime } from './find-time.ts';
 import type { KeyCall } from './key-calls.ts';
 import type { KeyFeeds } from './key-feeds.ts';
 import { lacksIndex } from './key-lookups.ts';
+import type { Newest } from './recent-pages.ts';
 import { scanLast } from './scan/scan-last.ts';
 
 interface Search {
@@ -18,14 +19,6 @@ interface Search {
   readonly bytesMax?: number;
   /** After this long, it stops waiting for an index that is still being built. */
   readonly timeoutMs: number;
-}
-
-interface Newest {
-  readonly page: NewestPage;
-  /** In the order of the ranges: where the page's records begin, and where the ranges end. */
-  readonly startOffsets: number[];
-  readonly endOffsets: number[];
-  readonly isPartial: boolean;
 }
 
 /** Applies to a call without a deadline. */
@@ -40,8 +33,8 @@ export async function findLast(feeds: KeyFeeds, call: KeyCall<LastRequest>, reco
   const timeoutMs = budgetMs(context.deadlineMs, deadlineDefaultMs) / 2;
   try {
     if (request.timeMs !== undefined) return await findTime(feeds, call, request.timeMs, timeoutMs);
-    const { startOffsets, isPartial } = await findNewest(feeds, call, { ranges, limit: count, timeoutMs });
-    return { offsets: startOffsets, isPartial };
+    const newest = await findNewest(feeds, call, { ranges, limit: count, timeoutMs });
+    return { offsets: startsOf(newest, partitions), isPartial: newest.isPartial };
   } catch (error) {
     if (!lacksIndex(error)) throw error;
     return await scanLast(feeds, call, recordsMax);
@@ -65,21 +58,27 @@ async function readNewest(feeds: KeyFeeds, call: KeyCall<HistoryRequest>, bytesM
   const { request, topic, context } = call;
   const ranges = rangesOf(request);
   const timeoutMs = budgetMs(context.deadlineMs, deadlineDefaultMs) / 2;
-  const { page, isPartial, ...offsets } = await findNewest(feeds, call, {
-    ranges,
-    limit: request.limit,
-    bytesMax,
-    timeoutMs,
-  });
-  if (isPartial) throw new DomainError('NOT_AVAILABLE', `the brokers are still indexing the keys of ${topic.name}`);
-  return { ...offsets, topic, records: page.records, hasOlder: page.hasOlder, unfinished: [] };
+  const search = async (): Promise<Newest> => {
+    const newest = await findNewest(feeds, call, { ranges, limit: request.limit, bytesMax, timeoutMs });
+    if (!newest.isPartial) return newest;
+    throw new DomainError('NOT_AVAILABLE', `the brokers are still indexing the keys of ${topic.name}`);
+  };
+  const newest = await feeds.readNewest(call, bytesMax, search);
+  const { records, hasOlder, endOffsets } = newest;
+  return { topic, records, hasOlder, startOffsets: startsOf(newest, request.partitions), endOffsets, unfinished: [] };
+}
+
+/** Returns where the page's records begin in each partition. */
+function startsOf({ records, endOffsets }: Newest, partitions: readonly number[]): number[] {
+  const starts = new Map(records.toReversed().map(({ partition, record }) => [partition, record.offset]));
+  return partitions.map((partition, index) => starts.get(partition) ?? (endOffsets[index] as number));
 }
 
 async function findNewest(
   feeds: KeyFeeds,
   call: KeyCall<LastRequest | HistoryRequest>,
   search: Search,
-): Promise<Newest> {
+): Promise<Newest & { readonly isPartial: boolean }> {
   const { clock } = feeds.upstreams;
   const { limit, bytesMax } = search;
   const untilMs = clock.monotonicMs() + search.timeoutMs;
@@ -87,6 +86,7 @@ async function findNewest(
   // One more record tells whether there are older ones.
   const wanted = { order: 'newest-first', limit: limit + 1, omitsFrames: bytesMax === undefined } as const;
   const ends = new Map<number, number>();
+  const logStarts = new Map<number, number>();
   let open = search.ranges;
   while (open.length > 0 && (ends.size < search.ranges.length || clock.monotonicMs() < untilMs)) {
     const results = await feeds.lookups.lookUp({ ...lookupOf(call), ...wanted }, open, call.context.signal);
@@ -99,7 +99,8 @@ async function findNewest(
         continue;
       }
       const { partition } = range;
-      const { records, continuation, end } = found;
+      const { records, continuation, start, end } = found;
+      logStarts.set(partition, logStarts.get(partition) ?? start);
       ends.set(partition, end);
       page.add(partition, records);
       if (continuation !== undefined) unfinished.push({ partition, to: end, continuation });
@@ -109,11 +110,10 @@ async function findNewest(
       .filter(({ partition }) => page.needsMoreOf(partition))
       .sort((a, b) => Number(ends.has(a.partition)) - Number(ends.has(b.partition)));
   }
-  const starts = new Map(ends);
-  for (const { partition, record } of page.records.reverse()) starts.set(partition, record.offset);
   const inOrder = (offsets: Map<number, number>) =>
     search.ranges.map(({ partition }) => offsets.get(partition) as number);
-  return { page, startOffsets: inOrder(starts), endOffsets: inOrder(ends), isPartial: open.length > 0 };
+  const { records, hasOlder } = page;
+  return { records, hasOlder, logStarts: inOrder(logStarts), endOffsets: inOrder(ends), isPartial: open.length > 0 };
 }
 
 /** Makes one lookup. The caller continues the ranges that it has not finished. */

@@ -14,6 +14,7 @@ import type { Upstreams } from '../routing/upstreams.ts';
 import { KeyBlocks } from './key-blocks.ts';
 import { KeyFeed, type Subscriber } from './key-feed.ts';
 import { KeyLookups } from './key-lookups.ts';
+import { type Newest, type PageCall, RecentPages } from './recent-pages.ts';
 
 interface KeyFeedsDeps {
   readonly upstreams: Upstreams;
@@ -33,9 +34,10 @@ interface FollowedTopic {
 
 /** A topic is followed for up to this long after its last subscriber, which often comes back. */
 const sweepMs = 30_000;
-/** The shares of `keys.cache-bytes` for the feeds' open blocks, and for the blocks that were loaded for single readers. */
+/** The shares of `keys.cache-bytes` for the feeds' open blocks, the blocks that were loaded for single readers, and recent pages. */
 const tailShare = 1 / 8;
 const loadedShare = 1 / 8;
+const pagesShare = 1 / 16;
 /** A subject may follow this many keys for each of its `limits.calls-per-subject`. */
 const keysPerCall = 1_000;
 
@@ -47,6 +49,7 @@ export class KeyFeeds implements Disposable {
   readonly pacers: Readonly<Record<'general' | 'scoped', Pacer>>;
   readonly #deps: KeyFeedsDeps;
   readonly #topics = new Map<TopicId, FollowedTopic>();
+  readonly #pages: RecentPages;
   readonly #subjectKeys: CountLimit;
   readonly #stopping = new AbortController();
   #sweeper: Timer | undefined;
@@ -65,10 +68,11 @@ export class KeyFeeds implements Disposable {
       lookups: this.lookups,
       logger,
       limitLog,
-      cacheBytes: config.keys['cache-bytes'] * (1 - tailShare - loadedShare),
+      cacheBytes: config.keys['cache-bytes'] * (1 - tailShare - loadedShare - pagesShare),
       loadedBytesMax: config.keys['cache-bytes'] * loadedShare,
       stopped: this.#stopping.signal,
     });
+    this.#pages = new RecentPages(upstreams, this.lookups, config.keys['cache-bytes'] * pagesShare);
     deps.memoryBudget.join('key-cache', {
       bytesMax: config.keys['cache-bytes'],
       cachedBytes: () => this.blocks.cache.bytes,
@@ -87,10 +91,9 @@ export class KeyFeeds implements Disposable {
 
   /** Starts any missing feeds, and returns the subscriber's removal. Throws LIMIT_EXCEEDED. */
   subscribe(image: TopicImage, partitions: readonly number[], subscriber: Subscriber, isScoped: boolean): () => void {
-    const { upstreams, followers, config } = this.#deps;
+    const { followers, config } = this.#deps;
     const { name: topic, topicId } = image;
-    this.#stopping.signal.throwIfAborted();
-    this.#sweeper ??= upstreams.timers.every(sweepMs, () => this.#sweep());
+    this.#startSweeping();
     const followed = this.#topics.get(topicId) ?? { image, subscribers: new SubscriberMap(), feeds: new Map() };
     const { subscribers, feeds } = followed;
     const missing = partitions.filter((partition) => !feeds.has(partition));
@@ -108,6 +111,12 @@ export class KeyFeeds implements Disposable {
     taken.defer(() => subscribers.delete(subscriber));
     const held = taken.move();
     return () => held.dispose();
+  }
+
+  /** See `RecentPages.read`. */
+  readNewest(call: PageCall, bytesMax: number, search: () => Promise<Newest>): Promise<Newest> {
+    this.#startSweeping();
+    return this.#pages.read(call, bytesMax, search);
   }
 
   [Symbol.dispose](): void {
@@ -153,7 +162,13 @@ export class KeyFeeds implements Disposable {
     }
   }
 
+  #startSweeping(): void {
+    this.#stopping.signal.throwIfAborted();
+    this.#sweeper ??= this.upstreams.timers.every(sweepMs, () => this.#sweep());
+  }
+
   #sweep(): void {
+    this.#pages.prune();
     this.blocks.prune((topicId, partition) => this.feedOf({ topicId, partition })?.start ?? 0);
     for (const topic of this.#topics.values()) if (topic.subscribers.all.size === 0) this.#drop(topic);
   }

@@ -7,7 +7,7 @@
  */
 
 import { assert, DomainError, isDomainError } from '@fleetmq/shared';
-import { type Block, OpenBlock } from '../../domain/keys/block.ts';
+import { type Block, type Match, OpenBlock } from '../../domain/keys/block.ts';
 import { isTransient } from '../follow/log-reads.ts';
 import type { Borrower } from './cached-blocks.ts';
 import type { KeyBlocks } from './key-blocks.ts';
@@ -28,6 +28,7 @@ export interface Allowance {
 }
 
 const retryMs = 1_000;
+const arrivalsMax = 256;
 
 export class KeyReader {
   readonly feed: KeyFeed;
@@ -41,6 +42,8 @@ export class KeyReader {
   #state: 'behind' | 'loading' | 'live' = 'behind';
   /** Whether the log is known to reach the start offset. */
   #isInLog = false;
+  /** The offsets of all its records since it was last live, unless there are too many. */
+  #arrivals: number[] | undefined;
   #isClosed = false;
   #waiter: (() => void) | undefined;
 
@@ -66,13 +69,19 @@ export class KeyReader {
     return this.reported < this.#awaited && this.position >= this.#awaited;
   }
 
-  /** Stops following the feed's end at this offset, if it does. */
-  holdAt(offset: number): void {
-    if (this.#state === 'live' && offset >= this.#next) {
-      this.#next = offset;
-      this.#state = 'behind';
-    }
-    this.#owner.schedule(this);
+  /** The feed has added one of its records. */
+  onRecord(offset: number): void {
+    const arrivals = this.#arrivals;
+    // A record is reported once for each key and prefix that it matches.
+    const isNew = arrivals !== undefined && offset >= this.#next && offset !== arrivals.at(-1);
+    if (isNew && arrivals.push(offset) > arrivalsMax) this.#arrivals = undefined;
+    this.#holdAt(offset);
+  }
+
+  /** The feed is about to skip records. */
+  onRestart(): void {
+    this.#arrivals = undefined;
+    this.#holdAt(this.position);
   }
 
   /** Returns the next encoded records. It schedules itself when it may have more. */
@@ -91,6 +100,15 @@ export class KeyReader {
     this.#isClosed = true;
     this.#owner.blocks.loaded.delete(this);
     if (this.#waiter !== undefined) this.feed.waiters.delete(this.#waiter);
+  }
+
+  /** Stops following the feed's end at this offset, if it does. */
+  #holdAt(offset: number): void {
+    if (this.#state === 'live' && offset >= this.#next) {
+      this.#next = offset;
+      this.#state = 'behind';
+    }
+    this.#owner.schedule(this);
   }
 
   #catchUp(tail: OpenBlock, allowance: Allowance, records: Uint8Array[]): void {
@@ -116,6 +134,7 @@ export class KeyReader {
 
   #goLive(): void {
     this.#state = 'live';
+    this.#arrivals = [];
     this.#owner.blocks.loaded.delete(this);
   }
 
@@ -126,7 +145,7 @@ export class KeyReader {
     const isLoaded = block === loaded.get(this);
     const isRecent = owner.mayUse(block);
     loaded.delete(this);
-    for (const { offset, encoded } of block.select(owner.selection, this.#next)) {
+    for (const { offset, encoded } of this.#matchesIn(block)) {
       this.#next = offset;
       if (encoded === undefined || !isRecent || (!isLoaded && offset < this.feed.erasedBefore)) {
         void this.#await(owner.blocks.reload(this.feed.log, offset, owner));
@@ -141,6 +160,13 @@ export class KeyReader {
       allowance.bytes -= encoded.length;
     }
     this.#next = block.to;
+  }
+
+  #matchesIn(block: Block): Match[] {
+    const { tail } = this.feed;
+    const arrivals = this.#arrivals;
+    if (block !== tail || arrivals === undefined) return block.select(this.#owner.selection, this.#next);
+    return tail.pick(arrivals.filter((offset) => offset >= this.#next));
   }
 
   async #await(load: Promise<Block>): Promise<void> {

@@ -18,6 +18,8 @@ import { KeyReader, type ReaderOwner } from './key-reader.ts';
 
 /** With the record that exceeds it, a response still fits in a message. */
 const responseBytes = 48 * 1024;
+/** Rests end together, because waking the process for each costs more than its update. */
+const restStepMs = 10;
 const ended = new DomainError('CANCELLED', 'the subscription has ended');
 
 export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
@@ -36,6 +38,8 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
   #deniedKeys: readonly string[];
   #closing: AbortController | undefined;
   #heartbeatTimer: Timer | undefined;
+  #restsUntilMs = 0;
+  #restTimer: Timer | undefined;
   #isHeartbeatDue = true;
   #isOver = false;
   #failure: DomainError | undefined;
@@ -118,6 +122,12 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
     return promise;
   }
 
+  /** New records wake the caller only after this time, so that they share an update. A backlog is not delayed. */
+  rest(durationMs: number): void {
+    const untilMs = this.blocks.deps.upstreams.clock.monotonicMs() + durationMs;
+    this.#restsUntilMs = Math.ceil(untilMs / restStepMs) * restStepMs;
+  }
+
   end(): void {
     this.#isOver = true;
     this.#wake();
@@ -129,16 +139,19 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
 
   schedule(reader: KeyReader): void {
     this.#ready.add(reader);
-    this.#wake();
+    if (this.#resume === undefined || this.#restTimer !== undefined) return;
+    const { clock, timers } = this.blocks.deps.upstreams;
+    const restMs = this.#restsUntilMs === 0 ? 0 : Math.ceil(this.#restsUntilMs - clock.monotonicMs());
+    if (restMs > 0) this.#restTimer = timers.after(restMs, () => this.#wake());
+    else this.#wake();
   }
 
   onRecord(partition: number, { offset }: KeyedRecord): void {
-    this.#readers.get(partition)?.holdAt(offset);
+    this.#readers.get(partition)?.onRecord(offset);
   }
 
   onRestart(partition: number): void {
-    const reader = this.#readers.get(partition);
-    reader?.holdAt(reader.position);
+    this.#readers.get(partition)?.onRestart();
   }
 
   onTopicChange(error: DomainError | undefined): void {
@@ -149,6 +162,7 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
 
   [Symbol.dispose](): void {
     this.#closing?.abort(ended);
+    this.#restTimer?.cancel();
     for (const stop of this.#stops) stop();
     for (const reader of this.#readers.values()) reader.close();
   }
@@ -163,6 +177,8 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
   }
 
   #wake(): void {
+    this.#restTimer?.cancel();
+    this.#restTimer = undefined;
     if (this.#resume !== undefined) this.#pacer.run(this.#resume);
     this.#resume = undefined;
   }

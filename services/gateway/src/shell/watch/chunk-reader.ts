@@ -8,7 +8,7 @@ import { timestampMs } from '@bufbuild/protobuf/wkt';
 import type { Job } from '@fleetmq/gen/client/queue';
 import { effectiveQueueConfig, type TopicImage } from '@fleetmq/metadata';
 import { DomainError, topicReplaced, whenAborted } from '@fleetmq/shared';
-import { chunkIndexHeader, streamPrefixOf } from '@fleetmq/shared/internal';
+import { chunkIndexHeader, streamPrefixOf, toLatin1 } from '@fleetmq/shared/internal';
 import { refOf } from '../../domain/messages/work.ts';
 import type { ChunkOrder, StreamRecord } from '../../domain/watch/chunk-order.ts';
 import type { ChunkCursor } from '../../domain/watch/feeds.ts';
@@ -22,7 +22,8 @@ import { findTopic } from '../messages/calls.ts';
 import type { FeedCall, SendUpdate } from './feed-call.ts';
 import { followKeys, type Step } from './follow-keys.ts';
 
-const decoder = new TextDecoder();
+/** A fast model's tokens are sent in batches, 20 times a second. */
+const gapMs = 50;
 
 export class ChunkReader {
   readonly #call: FeedCall;
@@ -101,12 +102,13 @@ export class ChunkReader {
     const { node, account } = this.#call;
     const selection = { keys: new Set<string>(), prefixes: [this.#prefix] };
     const admit = async () => ownKeyRead(await this.#findTopic(), selection, signal, account);
-    const following = { admit, offsets: this.#offsets, ...(ends && { ends }) };
-    await followKeys(node.keys, following, (step) => this.#take(step));
+    const following = { admit, offsets: this.#offsets, ...(ends ? { ends } : { gapMs }) };
+    await followKeys(node, following, (step) => this.#take(step));
   }
 
   #take({ messages, warnings }: Step): Sending {
-    const { isReset, chunks } = this.#order.take(messages.map((message) => this.#recordOf(message)));
+    const { isReset, chunks: taken } = this.#order.take(messages.map((message) => this.#recordOf(message)));
+    const chunks = taken.map(({ message }) => message);
     const { run, count, hasGap } = this.#order;
     const position = { topicId: this.#topicId, offsets: this.#offsets };
     const cursor = encodeChunkCursor({ job: this.#job, run, count, hasGap, position });
@@ -119,16 +121,16 @@ export class ChunkReader {
     return isChanged ? this.#send({ cursor, messages: chunks, details, isNews }) : undefined;
   }
 
-  #recordOf(message: PlacedMessage): PlacedMessage & StreamRecord {
+  #recordOf(message: PlacedMessage): StreamRecord & { readonly message: PlacedMessage } {
     const { key, value, headers } = message.record;
-    const run = Number(decoder.decode(key).slice(this.#prefix.length));
+    const run = key === undefined ? 0 : Number(toLatin1(key.subarray(this.#prefix.length)));
     const index = headers.findLast((header) => header.key === chunkIndexHeader)?.value;
     const isValid = Number.isSafeInteger(run) && run > 0;
     return {
-      ...message,
+      message,
       run: isValid ? run : -1,
       isChunk: value !== undefined,
-      index: index && Number(decoder.decode(index)),
+      index: index && Number(toLatin1(index)),
     };
   }
 

@@ -1,7 +1,7 @@
 /** What the feeds of one Watch share. A GetJob has the same. */
 import { type RawContext, streamsResponses } from '@fleetmq/rpc';
 import { Semaphore } from '@fleetmq/shared';
-import type { Update } from '../../wire/watch/responses.ts';
+import type { Update } from '../../wire/watch/watch-response.ts';
 import type { Sending } from '../feeds/merged-stream.ts';
 import { type Account, accountOf } from '../keys/key-calls.ts';
 import { type MessageContext, within } from '../messages/calls.ts';

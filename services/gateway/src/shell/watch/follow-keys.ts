@@ -6,11 +6,18 @@ import { UnreadableFrameError } from '@fleetmq/record';
 import { assert, DomainError } from '@fleetmq/shared';
 import { fromLatin1, nextSlice } from '@fleetmq/shared/internal';
 import { heartbeatMs, type KeyRead, type KeyUpdate, maxAgeMs } from '../../wire/keys.ts';
-import { addFrame, type Entries } from '../../wire/watch/responses.ts';
+import { PlacedMessage } from '../../wire/watch/placed-message.ts';
+import type { PlacedErasure } from '../../wire/watch/responses.ts';
 import type { Sending } from '../feeds/merged-stream.ts';
 import type { KeyCall } from '../keys/key-calls.ts';
 import type { KeyFeeds } from '../keys/key-feeds.ts';
 import { KeySubscription } from '../keys/key-subscription.ts';
+import type { RecentMessages } from './recent-messages.ts';
+
+export interface FollowDeps {
+  readonly keys: KeyFeeds;
+  readonly recentMessages: RecentMessages;
+}
 
 export interface Following {
   /** Authorizes a subscription to all partitions that the topic has now. The signal of its context ends the reading. */
@@ -19,9 +26,13 @@ export interface Following {
   readonly offsets: number[];
   /** Ends the reading once it has reached these offsets. */
   readonly ends?: readonly number[];
+  /** After a step with messages, newer ones are gathered for this long. */
+  readonly gapMs?: number;
 }
 
-export interface Step extends Entries {
+export interface Step {
+  readonly messages: PlacedMessage[];
+  readonly erasures: PlacedErasure[];
   readonly deniedKeys: readonly string[];
   readonly warnings: string[];
   lag: number;
@@ -31,8 +42,8 @@ const decoder = new TextDecoder();
 
 /** Passes a first step to `take` at once, and one for each heartbeat. It waits while a promise that `take` has returned is pending. */
 export async function followKeys(
-  keys: KeyFeeds,
-  { admit, offsets, ends }: Following,
+  { keys, recentMessages }: FollowDeps,
+  { admit, offsets, ends, gapMs = 0 }: Following,
   take: (step: Step) => Sending,
 ): Promise<void> {
   const isDone = (): boolean => ends?.every((end, partition) => (offsets[partition] ?? 0) >= end) === true;
@@ -50,7 +61,8 @@ export async function followKeys(
     }));
     using subscription = new KeySubscription(keys, call.with({ starts, heartbeatMs: heartbeatMs.max, maxAgeMs }));
     await subscription.deliver((update) => {
-      const step = stepOf(update, offsets);
+      const step = stepOf(update, offsets, recentMessages);
+      if (gapMs > 0 && step.messages.length > 0) subscription.rest(gapMs);
       if (isDone() || needsNewSubscription(update, offsets)) subscription.end();
       return take(step);
     });
@@ -59,13 +71,17 @@ export async function followKeys(
   }
 }
 
-function stepOf({ partitions, deniedKeys = [] }: KeyUpdate, offsets: number[]): Step {
+function stepOf({ partitions, deniedKeys = [] }: KeyUpdate, offsets: number[], recent: RecentMessages): Step {
   const denied = deniedKeys.map((key) => decoder.decode(fromLatin1(key)));
   const step: Step = { messages: [], erasures: [], deniedKeys: denied, warnings: [], lag: 0 };
   for (const update of partitions) {
     const { topic, partition } = update.log;
     if (!('failure' in update)) {
-      for (const frame of update.records) addFrame(step, partition, frame);
+      for (const frame of update.records) {
+        const entry = recent.open(partition, frame);
+        if (entry instanceof PlacedMessage) step.messages.push(entry);
+        else step.erasures.push(entry);
+      }
       offsets[partition] = update.position;
       step.lag = Math.max(step.lag, update.end - update.position);
       continue;

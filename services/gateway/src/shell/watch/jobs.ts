@@ -61,20 +61,22 @@ export async function watchJob(call: FeedCall, feed: JobFeed, send: SendUpdate):
   const { topic, from, hasChunks } = feed;
   const queue = await admitQueue(call, topic, true);
   const order = new ChunkOrder(from);
+  const sendChunks: SendUpdate = feed.isCompact ? (update) => send({ ...update, isCompact: true }) : send;
   let next = await lookUp(call, { topic, job: from?.job ?? feed.job });
   let ended: Job | undefined;
   if (!hasChunks) await send({ cursor: '', isNews: false });
   while (next !== undefined) {
     const job = next;
     const wait = (): Promise<Job | undefined> => awaitEnd(call, topic, job, Number.POSITIVE_INFINITY);
-    ended = hasChunks ? await new ChunkReader(call, queue, job, order, send).read(from, wait) : await wait();
+    ended = hasChunks ? await new ChunkReader(call, queue, job, order, sendChunks).read(from, wait) : await wait();
     next = await successorOf(call, feed, ended);
   }
   if (order.hasGap && ended?.state === JobState.COMPLETED) {
     const text = `chunk ${order.count + 1} of the job was erased, or has passed the stream topic's retention: read the job's result instead`;
     throw new DomainError('OFFSET_OUT_OF_RANGE', text);
   }
-  await send({ cursor: '', details: encodeDetails({ outcome: jobStatusOf(ended, call.asText) }), isNews: true });
+  const details = encodeDetails({ outcome: jobStatusOf(ended, call.asText) });
+  await send({ cursor: '', details, isNews: true, hasOutcome: true });
 }
 
 async function admitQueue(call: FeedCall, name: string, needsResults: boolean): Promise<TopicImage> {

@@ -37,7 +37,7 @@ export async function watchMessages(
   let sentCursor = feed.from === undefined ? encodeHistoryCursor(start) : '';
   const admit = (): Promise<KeyCall<KeyRead>> =>
     admitKeyRead(node, { ...read, topicId, partitions: [...offsets.keys()], includesOtherPartitions: true }, context);
-  await followKeys(node.keys, { admit, offsets }, (step) => {
+  await followKeys(node, { admit, offsets }, (step) => {
     const cursor = encodeHistoryCursor({ topicId, offsets });
     const { messages, erasures, deniedKeys, lag } = step;
     const details = detailsOf(step);

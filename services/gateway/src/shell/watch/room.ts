@@ -22,9 +22,8 @@ import { type PlacedMessage, sizeOfAll } from '../../wire/watch/placed-message.t
 import { encodeDetails, messagesOf } from '../../wire/watch/responses.ts';
 import { readHistory } from '../keys/history.ts';
 import { type Account, ownKeyRead } from '../keys/key-calls.ts';
-import type { KeyFeeds } from '../keys/key-feeds.ts';
 import { findTopic } from '../messages/calls.ts';
-import { followKeys, type Step } from './follow-keys.ts';
+import { type FollowDeps, followKeys, type Step } from './follow-keys.ts';
 
 /** The members at one moment. */
 export interface Listing {
@@ -73,7 +72,7 @@ export class Room {
   listing: Listing | undefined;
   /** Why the room has closed. */
   failure: DomainError | undefined;
-  readonly #keys: KeyFeeds;
+  readonly #deps: FollowDeps;
   readonly #ports: RoomPorts;
   readonly #closing = new AbortController();
   /** Each member's state as JSON. */
@@ -81,8 +80,8 @@ export class Room {
   #timer: Timer | undefined;
   #listedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(keys: KeyFeeds, ports: RoomPorts, topic: TopicImage, name: string, opener: Account) {
-    this.#keys = keys;
+  constructor(deps: FollowDeps, ports: RoomPorts, topic: TopicImage, name: string, opener: Account) {
+    this.#deps = deps;
     this.#ports = ports;
     this.topic = topic;
     this.name = name;
@@ -103,7 +102,7 @@ export class Room {
     this.#list();
     // Watchers share what follows, and each is charged for the changes that it is sent.
     const shared: Account = { owner: undefined, isScoped: opener.isScoped, charge: () => 0 };
-    await followKeys(this.#keys, { admit: () => this.#read(shared), offsets }, (step) => void this.#apply(step));
+    await followKeys(this.#deps, { admit: () => this.#read(shared), offsets }, (step) => void this.#apply(step));
   }
 
   #apply({ messages, erasures }: Step): void {
@@ -115,7 +114,7 @@ export class Room {
   }
 
   async #read(account: Account): Promise<ReturnType<typeof ownKeyRead>> {
-    const topic = await findTopic(this.#keys.upstreams, this.topic.name);
+    const topic = await findTopic(this.#deps.keys.upstreams, this.topic.name);
     if (topic.topicId !== this.topic.topicId) throw topicReplaced(topic.name);
     return ownKeyRead(topic, selectionOfRoom(this.name), this.#closing.signal, account);
   }
@@ -128,7 +127,7 @@ export class Room {
     let endOffsets: readonly number[] = [];
     for (const limit of pageLimits) {
       const read = call.with({ limit, isPerKey: false, endOffsets, unfinished: [] });
-      const page = await readHistory(this.#keys, read, fetchBounds.bytesDefault);
+      const page = await readHistory(this.#deps.keys, read, fetchBounds.bytesDefault);
       const messages = messagesOf(page);
       opener.charge(sizeOfAll(messages));
       for (const message of messages) this.#add(message);

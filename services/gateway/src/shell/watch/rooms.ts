@@ -14,13 +14,12 @@ import {
 import type { NewMessage } from '../../domain/messages/publish.ts';
 import { graceMs, type Seat } from '../../domain/watch/seat.ts';
 import type { Account } from '../keys/key-calls.ts';
-import type { KeyFeeds } from '../keys/key-feeds.ts';
 import { ownContext, within } from '../messages/calls.ts';
 import { type PublishDeps, publish } from '../messages/publish.ts';
+import type { FollowDeps } from './follow-keys.ts';
 import { Room, type RoomPorts } from './room.ts';
 
-interface RoomsDeps extends RoomPorts, PublishDeps {
-  readonly keys: KeyFeeds;
+interface RoomsDeps extends RoomPorts, PublishDeps, FollowDeps {
   readonly conditions: Conditions;
 }
 
@@ -74,7 +73,7 @@ export class Rooms implements AsyncDisposable {
     const key = `${topic.topicId} ${name}`;
     let open = this.#rooms.get(key);
     if (open === undefined || open.room.failure !== undefined)
-      open = { room: new Room(this.#deps.keys, this.#deps, topic, name, account), watchers: 0, idleSinceMs: 0 };
+      open = { room: new Room(this.#deps, this.#deps, topic, name, account), watchers: 0, idleSinceMs: 0 };
     const opened = open;
     this.#rooms.set(key, opened);
     opened.watchers++;

@@ -2,11 +2,12 @@
  * Serves one Watch. Each feed authorizes itself with the call's rights, and the gate ends the whole call when it loses any that it
  * has used.
  */
-import { messageLength, type RawContext, type RawMessage, toDomainError } from '@fleetmq/rpc';
+import { type RawContext, type RawMessage, toDomainError } from '@fleetmq/rpc';
 import { DomainError } from '@fleetmq/shared';
 import type { WatchedFeed } from '../../domain/watch/feeds.ts';
 import type { WatchParams } from '../../wire/watch/requests.ts';
-import { encodeUpdate, failureOf, type Update } from '../../wire/watch/responses.ts';
+import { failureOf } from '../../wire/watch/responses.ts';
+import { responseTo, type Update } from '../../wire/watch/watch-response.ts';
 import { StreamAnswers } from '../answers.ts';
 import { MergedStream, pollBytesPerFeed, type Sending } from '../feeds/merged-stream.ts';
 import type { GatewayNode } from '../node.ts';
@@ -60,8 +61,8 @@ export class WatchCall {
     };
     const send = (update: Update): Sending => {
       const { cursor, isNews } = update;
-      const response = encodeUpdate(index, update, asText);
-      const bytes = messageLength(response);
+      const response = responseTo(index, update, asText);
+      const bytes = response.size;
       const sending = this.#answers.send(response, (onLeft) => this.#stream.send(response, isNews, onLeft));
       if (sending !== undefined) return sending.then(() => onSent(cursor, bytes));
       onSent(cursor, bytes);
@@ -75,7 +76,7 @@ export class WatchCall {
       if (!continuesOnError || this.#stream.signal.aborted) throw thrown;
       const error = toDomainError(thrown, ports.logger);
       if (error.code === 'LIMIT_EXCEEDED') conditions.noteRefusal(error);
-      await this.#stream.send(encodeUpdate(index, failureOf(error, sentCursor), asText), true);
+      await this.#stream.send(responseTo(index, failureOf(error, sentCursor), asText), true);
     }
   }
 

@@ -1,9 +1,10 @@
 /** Converts between Watch and server-sent events (https://html.spec.whatwg.org/multipage/server-sent-events.html). */
 
-import { create, fromBinary, toBinary, toJsonString } from '@bufbuild/protobuf';
-import { FeedUpdateSchema, WatchRequestSchema, WatchResponseSchema } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { assert, type DomainError, excerpt } from '@fleetmq/shared';
+import { create, toBinary } from '@bufbuild/protobuf';
+import { WatchRequestSchema } from '@fleetmq/gen/fleetmq/v1/fleetmq';
+import { type DomainError, excerpt } from '@fleetmq/shared';
 import { invalid } from '../../domain/messages/publish.ts';
+import type { WatchResponse } from './watch-response.ts';
 
 /** The ID of a feed's last event. A browser reconnects with it, and must then be told to stop. */
 export const endedId = 'ended';
@@ -14,7 +15,8 @@ export const heartbeat: Uint8Array = Buffer.from(':\n');
 const lists = ['keys', 'key_prefixes'];
 /** Clients that cannot send `Last-Event-ID`, such as event-source-polyfill, use the first. */
 const idNames = ['lastEventId', 'cursor'];
-const names = ['topic', ...lists, 'all_keys', 'room', 'ref', 'job_id', 'chunks', ...idNames, 'last', 'client_id'];
+const jobNames = ['ref', 'job_id', 'chunks', 'compact'];
+const names = ['topic', ...lists, 'all_keys', 'room', ...jobNames, ...idNames, 'last', 'client_id'];
 
 /** Returns where the client wants to continue, or an empty string. */
 export function lastEventIdOf(query: URLSearchParams, header: string | undefined): string {
@@ -33,14 +35,16 @@ export function readEventQuery(query: URLSearchParams, cursor: string): Uint8Arr
     throw invalid(`${name} is "${excerpt(value)}", expected ${expected}`);
   };
   const flag = (name: string): boolean => text(name, /^(true|false)$/, 'true or false') === 'true';
-  const isJob = ['ref', 'job_id', 'chunks'].some((name) => query.has(name));
+  const isJob = jobNames.some((name) => query.has(name));
   const feed = {
     topic: text('topic'),
     keys: query.getAll('keys'),
     keyPrefixes: query.getAll('key_prefixes'),
     allKeys: flag('all_keys'),
     ...(query.has('room') && { room: { name: text('room') } }),
-    ...(isJob && { job: { ref: text('ref'), jobId: text('job_id'), chunks: flag('chunks') } }),
+    ...(isJob && {
+      job: { ref: text('ref'), jobId: text('job_id'), chunks: flag('chunks'), compact: flag('compact') },
+    }),
     cursor,
     last: Number(text('last', /^\d{1,9}$/, 'a whole number')),
   };
@@ -50,14 +54,12 @@ export function readEventQuery(query: URLSearchParams, cursor: string): Uint8Arr
   );
 }
 
-/** Returns the event for an encoded WatchResponse, unless that is a heartbeat. */
-export function encodeEvent(response: Uint8Array, lastId: string): { id: string; bytes: Uint8Array } | undefined {
-  const [update, other] = fromBinary(WatchResponseSchema, response).updates;
-  assert(other === undefined, 'a response of Watch has at most one update');
-  if (update === undefined) return undefined;
-  const id = update.outcome ? endedId : update.cursor || lastId;
-  const json = toJsonString(FeedUpdateSchema, update, { alwaysEmitImplicit: true });
-  return { id, bytes: Buffer.from(`${idLine(id)}data: ${json}\n\n`) };
+export function eventIdOf({ update }: WatchResponse, lastId: string): string {
+  return update.hasOutcome ? endedId : update.cursor || lastId;
+}
+
+export function encodeEvent(response: WatchResponse, id: string): Uint8Array[] {
+  return response.jsonWithin(`${idLine(id)}data: `, '\n\n');
 }
 
 /** Its type is not `error`, which a browser uses for a lost connection. */

@@ -110,8 +110,9 @@ function readFeed(feed: Feed): WatchedFeed {
   if (room !== undefined)
     return { kind: 'room', topic, room: readRoom(room.name), enter: room.enter && readTab(room.enter), cursor };
   if (job !== undefined) {
+    if (job.compact && !job.chunks) throw invalid('compact applies only with chunks');
     const from = job.chunks && cursor !== '' ? readChunkCursor(cursor) : undefined;
-    return { kind: 'job', topic, job: readJob(job), hasChunks: job.chunks, from };
+    return { kind: 'job', topic, job: readJob(job), hasChunks: job.chunks, isCompact: job.compact, from };
   }
   checkCount(last, 0, historyLimit.max, 'messages in last');
   return { kind: 'messages', topic, selection, from: cursor === '' ? undefined : readPosition(cursor), last };

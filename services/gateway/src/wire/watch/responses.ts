@@ -1,4 +1,4 @@
-/** Encodes the responses of Watch, History, GetJob and CancelJob. */
+/** Encodes the details of Watch's updates, and the responses of History, GetJob and CancelJob. */
 
 import { create, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import { type Job, JobState as QueueState } from '@fleetmq/gen/client/queue';
@@ -9,42 +9,25 @@ import {
   JobState,
   type JobStatusSchema,
 } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { FeedUpdateField, MessageHistoryField, WatchResponseField } from '@fleetmq/gen/internal';
+import { MessageHistoryField } from '@fleetmq/gen/internal';
 import { viewRecords } from '@fleetmq/record';
 import { type Erasure, erasureOf } from '@fleetmq/record/internal';
-import { boundText, type DomainError, WireWriter } from '@fleetmq/shared';
-import { encodeHistoryCursor } from '@fleetmq/shared/internal';
+import { assert, boundText, type DomainError, WireWriter } from '@fleetmq/shared';
+import { encodeHistoryCursor, SharedResponse } from '@fleetmq/shared/internal';
 import { refOf } from '../../domain/messages/work.ts';
-import { fieldHeader } from '../entries.ts';
 import { type HistoryPage, openFrame } from '../keys.ts';
 import { isText } from '../messages/message-run.ts';
 import { olderOf } from './cursors.ts';
-import { isLarge, responseJson, shareMessage } from './large-messages.ts';
-import { type PlacedMessage, sizeOfAll, writePlacedMessage } from './placed-message.ts';
+import { joinJson, PlacedMessage, sizeOfAll } from './placed-message.ts';
+import { addMessages, type Update } from './watch-response.ts';
 
 export interface PlacedErasure extends Erasure {
   readonly partition: number;
 }
 
-export interface Entries {
-  readonly messages: PlacedMessage[];
-  readonly erasures: PlacedErasure[];
-}
-
 /** The fields of a FeedUpdate that are not sent for every message. */
 type Details = Omit<MessageInitShape<typeof FeedUpdateSchema>, '$typeName' | 'feed' | 'cursor' | 'messages' | 'lag'>;
 
-export interface Update {
-  readonly cursor: string;
-  readonly messages?: readonly PlacedMessage[];
-  readonly lag?: number;
-  /** From `encodeDetails`. The watchers of a room share these bytes. */
-  readonly details?: Uint8Array | undefined;
-  /** Whether a long poll should return it soon. */
-  readonly isNews: boolean;
-}
-
-const lagMax = 2 ** 32 - 1;
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 const states: Readonly<Record<QueueState, JobState>> = {
   [QueueState.UNSPECIFIED]: JobState.UNKNOWN,
@@ -56,19 +39,19 @@ const states: Readonly<Record<QueueState, JobState>> = {
   [QueueState.CANCELLED]: JobState.CANCELLED,
 };
 
-/** Adds the record or the erasure marker in an entry of `batches`. */
-export function addFrame({ messages, erasures }: Entries, partition: number, frame: Uint8Array): void {
+/** Opens an entry of `batches` that has one record or an erasure marker. */
+export function openEntry(partition: number, frame: Uint8Array): PlacedMessage | PlacedErasure {
   const batch = openFrame(frame);
-  const { appendTimeMs } = batch.header;
   const erasure = erasureOf(batch.header);
-  if (erasure !== undefined) erasures.push({ ...erasure, partition });
-  else for (const record of viewRecords(batch)) messages.push({ partition, record, appendTimeMs });
+  if (erasure !== undefined) return { ...erasure, partition };
+  const [record] = viewRecords(batch);
+  assert(record !== undefined && batch.recordCount === 1, 'readers of keys get each record in a batch of its own');
+  return new PlacedMessage(partition, record, batch.header.appendTimeMs);
 }
 
 export function messagesOf({ records }: Pick<HistoryPage, 'records'>): PlacedMessage[] {
-  const entries: Entries = { messages: [], erasures: [] };
-  for (const { partition, record } of records) addFrame(entries, partition, record.encoded);
-  return entries.messages;
+  const entries = records.map(({ partition, record }) => openEntry(partition, record.encoded));
+  return entries.filter((entry) => entry instanceof PlacedMessage);
 }
 
 export function encodeDetails(details: Details): Uint8Array {
@@ -83,27 +66,37 @@ export function failureOf({ code, message, retriable }: DomainError, cursor: str
   return { cursor, details: encodeDetails({ error: { code, message: boundText(message), retriable } }), isNews: true };
 }
 
-/** Encodes a WatchResponse. One with a large message also has `json`, which the fast path for pages uses. */
-export function encodeUpdate(feed: number, update: Update, asText: boolean): Uint8Array[] {
-  const { cursor, messages = [], lag = 0, details = new Uint8Array(0) } = update;
-  const hasLarge = messages.some(isLarge);
-  const writer = writeMessages(FeedUpdateField.messages, hasLarge ? [] : messages, asText);
-  writer.varintField(FeedUpdateField.feed, feed);
-  writer.textField(FeedUpdateField.cursor, cursor);
-  writer.varintField(FeedUpdateField.lag, Math.min(lag, lagMax));
-  const fields = [writer.finish(), details];
-  if (!hasLarge) return responseOf(fields);
-  const shared = messages.map((message) => shareMessage(message, asText));
-  const entries = shared.flatMap(({ binary }) => [fieldHeader(FeedUpdateField.messages, binary.length), binary]);
-  return Object.assign(responseOf([...entries, ...fields]), { json: () => responseJson(shared, fields) });
-}
+export class HistoryResponse extends SharedResponse {
+  readonly size: number;
+  readonly #messages: readonly PlacedMessage[];
+  readonly #older: string;
+  readonly #newer: string;
+  readonly #asText: boolean;
+  #pieces: Uint8Array[] | undefined;
 
-export function encodeMessageHistory(page: HistoryPage, asText: boolean): Uint8Array {
-  const newer = encodeHistoryCursor({ topicId: page.topic.topicId, offsets: page.endOffsets });
-  const writer = writeMessages(MessageHistoryField.messages, messagesOf(page), asText);
-  writer.textField(MessageHistoryField.older, olderOf(page));
-  writer.textField(MessageHistoryField.newer, newer);
-  return writer.finish();
+  constructor(page: HistoryPage, asText: boolean) {
+    super();
+    this.#messages = messagesOf(page);
+    this.#older = olderOf(page);
+    this.#newer = encodeHistoryCursor({ topicId: page.topic.topicId, offsets: page.endOffsets });
+    this.#asText = asText;
+    this.size = sizeOfAll(this.#messages) + this.#older.length + this.#newer.length;
+  }
+
+  get pieces(): readonly Uint8Array[] {
+    if (this.#pieces !== undefined) return this.#pieces;
+    const cursors = WireWriter.transient(this.#older.length + this.#newer.length + 16);
+    cursors.textField(MessageHistoryField.older, this.#older).textField(MessageHistoryField.newer, this.#newer);
+    this.#pieces = [];
+    addMessages(this.#pieces, MessageHistoryField.messages, this.#messages, this.#asText);
+    this.#pieces.push(cursors.finish());
+    return this.#pieces;
+  }
+
+  json(): Uint8Array[] {
+    const items = this.#messages.map((message) => message.json(this.#asText));
+    return joinJson('{"messages":[', items, `],"older":"${this.#older}","newer":"${this.#newer}"}`);
+  }
 }
 
 /** `job` is undefined if it is unknown. */
@@ -128,18 +121,4 @@ export function encodeJob(job: Job | undefined, asText: boolean): Uint8Array {
 
 export function encodeCancelled(cancelled: boolean): Uint8Array {
   return toBinary(CancelJobResponseSchema, create(CancelJobResponseSchema, { cancelled }));
-}
-
-function responseOf(update: readonly Uint8Array[]): Uint8Array[] {
-  const length = update.reduce((sum, piece) => sum + piece.length, 0);
-  return [fieldHeader(WatchResponseField.updates, length), ...update];
-}
-
-function writeMessages(field: number, messages: readonly PlacedMessage[], asText: boolean): WireWriter {
-  const writer = WireWriter.transient(sizeOfAll(messages) + 128);
-  for (const message of messages) {
-    const start = writer.beginMessage(field);
-    writePlacedMessage(writer, message, asText).endMessage(start);
-  }
-  return writer;
 }

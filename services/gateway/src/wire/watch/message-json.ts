@@ -1,0 +1,63 @@
+/**
+ * Writes a PulledMessage in JSON straight from its record, which takes a fraction of the time that the protobuf library needs. It
+ * must mean the same as `writeMessageFields`, and a test compares the two.
+ */
+import type { RecordHeader, RecordView } from '@fleetmq/record';
+
+interface Placed {
+  readonly partition: number;
+  readonly record: RecordView;
+  readonly appendTimeMs: number;
+}
+
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+export function messageJson({ partition, record, appendTimeMs }: Placed, asText: boolean): string {
+  const { key, value, headers, offset, timestampMs } = record;
+  const textKey = key !== undefined && key.length > 0 ? textJson(key) : undefined;
+  const rawKey = key !== undefined && textKey === undefined ? `"rawKey":${bytesJson(key)},` : '';
+  const text = value !== undefined && asText ? textJson(value) : undefined;
+  const data = value !== undefined && text === undefined ? bytesJson(value) : '""';
+  const { map, raw } = headersJson(headers);
+  const content = `"key":${textKey ?? '""'},"text":${text ?? '""'},"data":${data},"headers":{${map}},${rawKey}`;
+  const place = `"tombstone":${value === undefined},"partition":${partition},"offset":"${offset}"`;
+  const times = `"time":${timeJson(timestampMs)},"storeTime":${timeJson(appendTimeMs)}`;
+  return `{${content}${place},"rawHeaders":[${raw}],${times}}`;
+}
+
+/** Returns undefined unless the bytes are valid UTF-8. */
+export function textJson(bytes: Uint8Array): string | undefined {
+  try {
+    return JSON.stringify(decoder.decode(bytes));
+  } catch {
+    return undefined;
+  }
+}
+
+export function bytesJson({ buffer, byteOffset, length }: Uint8Array): string {
+  return `"${Buffer.from(buffer, byteOffset, length).toString('base64')}"`;
+}
+
+function headersJson(headers: readonly RecordHeader[]): { map: string; raw: string } {
+  const map: string[] = [];
+  const raw: string[] = [];
+  const last = new Map<string, RecordHeader>();
+  for (const header of headers) last.set(header.key, header);
+  for (const header of headers) {
+    const name = JSON.stringify(header.key);
+    const text = last.get(header.key) === header ? textJson(header.value) : undefined;
+    if (text !== undefined) map.push(`${name}:${text}`);
+    else raw.push(`{"name":${name},"value":${bytesJson(header.value)}}`);
+  }
+  return { map: map.join(), raw: raw.join() };
+}
+
+/** Formatting a date is slow, and consecutive messages mostly have the same second. */
+let lastSecond = { ms: Number.NaN, text: '' };
+
+function timeJson(timeMs: number): string {
+  const ms = Math.floor(timeMs / 1_000) * 1_000;
+  if (ms !== lastSecond.ms) lastSecond = { ms, text: new Date(ms).toISOString().slice(0, -'.000Z'.length) };
+  const fraction = timeMs === ms ? '' : `.${String(timeMs - ms).padStart(3, '0')}`;
+  return `"${lastSecond.text}${fraction}Z"`;
+}
