@@ -52,7 +52,7 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
       .replaceAll(/\/etc\/ssl\/chat\.\w+/g, join(path, 'chat.pem'))
       .replace('/etc/ssl/fleetmq-ca.crt', security.caFile)
       .replace('http://127.0.0.1:8000', backendUrl)
-      .replace('https://127.0.0.1:7600', fleet.url);
+      .replace('127.0.0.1:7600', new URL(fleet.url).host);
     nginx = stack.use(await startNginx(path, server));
     const launch = async (name) => stack.use(await launchBrowser(name, 'chat.test'));
     const [chromium, firefox] = await Promise.all([launch('chromium'), launch('firefox')]);

@@ -377,3 +377,62 @@ test("JSON gets the same response from HTTP/2's fast path as from the Connect li
     assert.equal(String(fast), String(library));
   }
 });
+
+test('server-sent events take the last ID from the URL, and can have heartbeats that clients report', async () => {
+  await admin.createTopic('sse-ids');
+  await send('sse-ids', 'k', 'one');
+  const { id } = await firstMessages(await events('topic=sse-ids&keys=k&last=1'));
+  await send('sse-ids', 'k', 'two');
+  const response = await events(`topic=sse-ids&keys=k&last=5&lastEventId=${id}&heartbeats=true`);
+  let text = '';
+  for await (const piece of response.body) {
+    text += Buffer.from(piece);
+    if (text.includes('event: heartbeat')) break;
+    if (text.includes('two')) fleet.clock.advance(20_000);
+  }
+  assert.doesNotMatch(text, /"one"/);
+  assert.match(text, /id: (h1\S+)\ndata: .*"two".*\n\nid: \1\nevent: heartbeat\ndata: {}\n\n/);
+});
+
+test('a browser whose last event has passed the retention gets an error status when it reconnects', async () => {
+  await admin.createTopic('sse-expired');
+  const { newer } = await stub.history({ topic: 'sse-expired' });
+  await send('sse-expired', 'k', 'one', 'two');
+  await admin.deleteRecords([{ topic: 'sse-expired', partition: 0, beforeOffset: 1 }]);
+  const resume = (id) => events('topic=sse-expired&keys=k', { 'last-event-id': id });
+  const [, id] = /id: (\S+)\nevent: failure\n.*OFFSET_OUT_OF_RANGE/s.exec(await (await resume(newer)).text());
+  const response = await resume(id);
+  assert.deepEqual([response.status, (await response.json()).code], [400, 'OFFSET_OUT_OF_RANGE']);
+});
+
+test("the page that a key's visitors share is always what a search finds, through writes, erasures and deletions", async () => {
+  const topic = 'shared-page';
+  await admin.createTopic(topic, { partitions: 2, config: { erasable: true } });
+  const written = [];
+  async function write(count, partition) {
+    for (let index = 0; index < count; index++) {
+      fleet.clock.advance(5);
+      written.push(await producer.send(topic, `m${written.length}`, { key: 'k', partition }));
+    }
+  }
+  const erase = ({ partition, offset }) => admin.erase(topic, { key: 'k', partition, offset });
+  const changes = [
+    () => write(2, 0),
+    () => producer.send(topic, 'other', { key: 'other' }),
+    () => write(1, 1),
+    () => write(2, 0),
+    () => erase(written.at(-1)),
+    () => write(1, 1),
+    () => write(9, 1),
+    () => admin.deleteRecords([{ topic, partition: 1, beforeOffset: written.at(-2).offset }]),
+    () => admin.addPartitions(topic, 3),
+    () => write(1, 2),
+    () => admin.erase(topic, { key: 'k' }),
+  ];
+  for (const [index, change] of changes.entries()) {
+    await change();
+    // A page of several keys is never shared.
+    const pageOf = (...keys) => stub.history({ topic, keys, limit: 4, asText: true });
+    assert.deepEqual(await pageOf('k'), await pageOf('k', 'unused'), `after change ${index}`);
+  }
+});

@@ -207,6 +207,37 @@ describe("a stream is charged to its caller's quota", () => {
   }
 });
 
+test('nothing is pushed to a caller that is over its quota, and nothing is lost by that', async () => {
+  const [row] = rows;
+  await using place = await placeFor(row);
+  const setRate = (rate: bigint) =>
+    cluster.root.admin.setQuotas({ quotas: [{ user: place.name, consumeBytesPerSecond: rate }] });
+  const tokens = await Promise.all(transportsOf(row).map((_, index) => tokenOf(place, `subject-${index}`)));
+  await setRate(1_000_000_000n);
+  const streams = await open(row, place, undefined, (index) => ({ token: tokens[index] }));
+  const [control] = await open(row, place, [transports[0]], () => ({ token: cluster.rootToken }));
+  await setRate(10n);
+  await pass(row, place, streams, 'large', 5_000);
+  // The transport may already have asked for one more response.
+  for (const mark of ['next', 'held', 'last']) await pass(row, place, [control], mark);
+  for (const { name, marks } of streams) assert.ok(!marks.has('held'), name);
+  await setRate(1_000_000_000n);
+  await whenAll(streams, 'the rest', ({ marks }) => marks.has('next') && marks.has('held') && marks.has('last'));
+});
+
+test('over HTTP/1.1, a subject with all its streams open can still make other calls', async () => {
+  const [row] = rows;
+  await using place = await placeFor(row);
+  const token = await tokenOf(place, 'ann');
+  const overHttp1 = transports.filter(({ version }) => version === 1).slice(0, perSubject);
+  await open(row, place, overHttp1, () => ({ token }));
+  const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
+  const call = requestTls(`${place.url}/fleetmq.v1.MessageService/History`, { method: 'POST', headers, ca: place.ca });
+  const [response] = await once(call.end(JSON.stringify({ topic: place.topic })), 'response');
+  response.destroy();
+  assert.equal(response.statusCode, 200);
+});
+
 describe('what a Watch makes the gateway read or write without sending it is charged too', () => {
   const rowOf = (name: string) => rows.find((row) => row.name === `Watch of ${name}`);
   const limit = ({ name: user }, quota: string) =>

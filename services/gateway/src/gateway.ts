@@ -42,7 +42,7 @@ import {
   type ServiceContext,
   startOps,
 } from '@fleetmq/shared/node';
-import { addBudgetMetric, observeProcess } from '@fleetmq/shared/runtime/internal';
+import { addBudgetMetric, afterAccepting, observeProcess } from '@fleetmq/shared/runtime/internal';
 import { openTelemetry } from '@fleetmq/telemetry';
 import type { GatewayConfig } from './config.ts';
 import { clientListenerOf, openListeners } from './listeners.ts';
@@ -134,7 +134,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
       onWrite: countWrites(metrics, 'fleetmq_gateway'),
       transportAt: preferLocal(pool, ports.localLanes, calls),
       subscriptionTransportAt: preferLocal(subscriptionPool, ports.localLanes, calls),
-      later: setImmediate,
+      later: afterAccepting,
       buffers,
     }),
   );

@@ -18,10 +18,10 @@ import { needsNginx, startNginx } from '../../examples/testing/nginx.ts';
 import { blocksToRun } from '../testing/guide.ts';
 import { needsLinux } from './testing/machines.ts';
 
-const [server, grpcLocation, upstream] = blocksToRun('docs/operating/deployment.md')
+const [server, grpcLocation] = blocksToRun('docs/operating/deployment.md')
   .filter(({ language }) => language === 'nginx')
   .map((block) => block.text);
-const servers = { proxy_pass: server, grpc_pass: upstream + server.replace(/location .*?\}/s, () => grpcLocation) };
+const servers = { proxy_pass: server, grpc_pass: server.replace(/location .*?\}/s, () => grpcLocation) };
 /** The largest value that a client sends by default. */
 const large = new Uint8Array(randomBytes(3 * 2 ** 20 - 1_024));
 const authority = await createAuthority();

@@ -117,6 +117,7 @@ export async function startAccessCluster({ nodes = 1, gateway = {} } = {}) {
     fleet,
     urls,
     root,
+    rootToken,
     output,
     secrets,
     dial,

@@ -16,6 +16,7 @@ import * as tls from 'node:tls';
 import { DomainError, type Logger, silentLogger } from '@fleetmq/shared';
 import { LimitLog } from '@fleetmq/shared/internal';
 import { nodeClock } from '@fleetmq/shared/node';
+import { noteAccepted } from '@fleetmq/shared/runtime/internal';
 import type { Lane } from '../lane/server.ts';
 import { Arrivals } from './arrivals.ts';
 import { connectionOf, describeConnection, isRetired } from './connection.ts';
@@ -168,6 +169,7 @@ class Listener {
 
   /** Counts a connection for its whole lifetime. */
   track(socket: net.Socket): void {
+    noteAccepted();
     dropOnError(socket);
     const address = socket.remoteAddress ?? '';
     const count = (this.#perAddress.get(address) ?? 0) + 1;

@@ -3,9 +3,9 @@
  * the monotonic clock, and fires immediately if the delay exceeds 2^31-1 ms.
  * Timers deliberately keep the process alive, so that a leaked one shows up as a process or test that does not exit.
  */
-import { setImmediate } from 'node:timers';
 import { assert, type Clock, type Timer, type Timers } from '@fleetmq/shared';
 import { BulkScheduler } from '@fleetmq/shared/internal';
+import { afterAccepting } from './accept-priority.ts';
 
 /** The longest delay that Node's timers support, about 24.8 days. */
 const NODE_DELAY_MAX_MS = 2 ** 31 - 1;
@@ -16,7 +16,7 @@ export const nodeClock: Clock = {
 };
 
 /** All services of a process share it, as they share the event loop. It outlives any test's fake timers, so it never uses those. */
-const bulkScheduler = new BulkScheduler(nodeClock, setImmediate);
+const bulkScheduler = new BulkScheduler(nodeClock, afterAccepting);
 
 export const nodeTimers: Timers = {
   slice: () => bulkScheduler.slice(),

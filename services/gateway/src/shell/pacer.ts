@@ -1,21 +1,31 @@
-/** Spreads the wakeups of many subscriptions over turns of the event loop, in order, so that other calls are served meanwhile. */
+/**
+ * Spreads the wakeups of many subscriptions over turns of the event loop, in order, so that other calls are served meanwhile. The
+ * turns must stay short under any load, because Node accepts only one new connection in each.
+ *
+ * A subscription that has to wait for its turn finds more records when it comes, so an overloaded gateway sends larger batches.
+ */
+import { type Clock, Ring } from '@fleetmq/shared';
 
-/** Sending a small response to this many takes a few milliseconds. */
-const wakeupsPerTurn = 64;
+/** The count also limits the work that the wakeups leave for later, such as Node's sending over HTTP/2. */
+const perTurn = { wakeups: 64, ms: 1 };
 
 export class Pacer {
+  readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #later: (run: () => void) => void;
-  readonly #waiting: (() => void)[] = [];
-  /** It is refilled only once it is used up, so that occasional wakeups need no further turn. */
-  #allowance = wakeupsPerTurn;
+  /** Each subscription waits here at most once. */
+  readonly #waiting = new Ring<() => void>(Number.MAX_SAFE_INTEGER);
+  /** These are refilled only once one is used up, so that occasional wakeups need no further turn. */
+  #leftWakeups = perTurn.wakeups;
+  #leftMs = perTurn.ms;
   #isScheduled = false;
 
-  constructor(later: (run: () => void) => void) {
+  constructor(clock: Pick<Clock, 'monotonicMs'>, later: (run: () => void) => void) {
+    this.#clock = clock;
     this.#later = later;
   }
 
   get isBusy(): boolean {
-    return this.#waiting.length > this.#allowance;
+    return this.#waiting.size > (this.#hasAllowance ? this.#leftWakeups : 0);
   }
 
   /** Runs `wake` after the caller has returned, in this turn or a later one. It must not throw. */
@@ -24,24 +34,32 @@ export class Pacer {
     if (!this.#isScheduled) this.#schedule();
   }
 
+  get #hasAllowance(): boolean {
+    return this.#leftWakeups > 0 && this.#leftMs > 0;
+  }
+
   #schedule(): void {
     this.#isScheduled = true;
-    if (this.#allowance > 0) {
+    if (this.#hasAllowance) {
       queueMicrotask(() => this.#runDue());
       return;
     }
     this.#later(() => {
-      this.#allowance = wakeupsPerTurn;
+      this.#leftWakeups = perTurn.wakeups;
+      this.#leftMs = perTurn.ms;
       this.#runDue();
     });
   }
 
   #runDue(): void {
-    const due = this.#waiting.splice(0, this.#allowance);
-    this.#allowance -= due.length;
-    for (const wake of due) wake();
+    const untilMs = this.#clock.monotonicMs() + this.#leftMs;
+    while (this.#hasAllowance && this.#waiting.size > 0) {
+      this.#waiting.shift()?.();
+      this.#leftWakeups--;
+      this.#leftMs = untilMs - this.#clock.monotonicMs();
+    }
     this.#isScheduled = false;
-    if (this.#waiting.length > 0) this.#schedule();
+    if (this.#waiting.size > 0) this.#schedule();
   }
 }
 

@@ -127,7 +127,9 @@ export class ScopedLimits {
     try {
       taken.defer(this.#connections.scoped.take());
       if (isEndUser) taken.defer(this.#connections.endUsers.take());
-      if (owner !== undefined) taken.defer(this.#connections.subject.take(owner));
+      // Over HTTP/1.1, each call takes a connection, and a subject may have as many other calls as streams.
+      const share = connection.protocol === 'http1' ? 1 / 2 : 1;
+      if (owner !== undefined) taken.defer(this.#connections.subject.take(owner, share));
     } catch (error) {
       taken.dispose();
       retireConnection(connection);

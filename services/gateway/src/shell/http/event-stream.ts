@@ -15,6 +15,7 @@ import type { FastifyInstance } from 'fastify';
 import {
   encodeEvent,
   encodeFailureEvent,
+  encodeHeartbeatEvent,
   endedId,
   eventIdOf,
   heartbeat,
@@ -66,7 +67,7 @@ class EventStream implements WebProtocol {
   encode(response: RawMessage): RawMessage | undefined {
     const isFirst = this.#isFirst;
     this.#isFirst = false;
-    if (!(response instanceof WatchResponse)) return isFirst ? undefined : heartbeat;
+    if (!(response instanceof WatchResponse)) return isFirst ? undefined : this.#heartbeat();
     const id = eventIdOf(response, this.#lastId);
     this.#lastId = id;
     // Without a cursor, the ID is this stream's own.
@@ -83,5 +84,9 @@ class EventStream implements WebProtocol {
       headers: { ...this.headers, 'content-type': 'application/json' },
       body: Buffer.from(JSON.stringify({ code, message, retriable })),
     };
+  }
+
+  #heartbeat(): Uint8Array {
+    return this.#query.get('heartbeats') === 'true' ? encodeHeartbeatEvent(this.#lastId) : heartbeat;
   }
 }

@@ -3,7 +3,7 @@
  * tells only that key's subscribers, which then read it from there. So nothing is queued per subscriber, and a slow one delays no other.
  */
 import { assert, type DomainError, encodeTopicPartition } from '@fleetmq/shared';
-import { type KeySelection, nextSlice } from '@fleetmq/shared/internal';
+import { type KeySelection, nextSlice, StepMeter } from '@fleetmq/shared/internal';
 import { isErasable, valueAgeMaxMs } from '../../domain/cache-age.ts';
 import { blockBytesMax, type KeyedRecord, OpenBlock } from '../../domain/keys/block.ts';
 import type { SubscriberMap } from '../../domain/keys/subscriber-map.ts';
@@ -31,6 +31,9 @@ interface FeedDeps {
   /** This feed's share of the memory for open blocks. */
   readonly tailBytesMax: () => number;
 }
+
+/** Other calls are served after this many records, or this many calls of subscribers. */
+const perStep = { records: 256, visits: 16_384 };
 
 export class KeyFeed implements FollowerListener {
   readonly log: Log;
@@ -84,6 +87,7 @@ export class KeyFeed implements FollowerListener {
     const isOld = logName !== this.#logName || tail.readAtMs < sentAtMs - ageMaxMs;
     if (isOld) tail = this.#openBlock(tail.to, logName, sentAtMs);
     this.start = arrival.logStartOffset;
+    const meter = new StepMeter(perStep.records, perStep.visits);
     for (const record of keyedRecordsIn(arrival)) {
       if (tail.bytes >= Math.min(blockBytesMax, tailBytesMax())) {
         await nextSlice(blocks.deps.upstreams.timers);
@@ -91,7 +95,12 @@ export class KeyFeed implements FollowerListener {
       }
       tail.add(record);
       this.erasedBefore = Math.max(this.erasedBefore, record.erased?.toOffset ?? 0);
-      subscribers.forEachOf(record.key, (subscriber) => subscriber.onRecord(this.log.partition, record));
+      let visits = 0;
+      subscribers.forEachOf(record.key, (subscriber) => {
+        subscriber.onRecord(this.log.partition, record);
+        visits++;
+      });
+      if (meter.add(visits)) await nextSlice(blocks.deps.upstreams.timers);
     }
     tail.to = arrival.nextOffset;
     this.#wake();

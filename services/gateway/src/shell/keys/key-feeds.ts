@@ -60,7 +60,7 @@ export class KeyFeeds implements Disposable {
     this.#deps = deps;
     const keysMax = keysPerCall * config.limits['calls-per-subject'];
     this.#subjectKeys = new CountLimit(limitLog, keysMax, 'followed keys of one subject', 'limits.calls-per-subject');
-    this.pacers = { general: new Pacer(later), scoped: new Pacer(later) };
+    this.pacers = { general: new Pacer(upstreams.clock, later), scoped: new Pacer(upstreams.clock, later) };
     this.upstreams = upstreams;
     this.lookups = new KeyLookups(upstreams, callsOf('keyLookups', config.limits));
     this.blocks = new KeyBlocks({

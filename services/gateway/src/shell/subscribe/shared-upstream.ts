@@ -71,7 +71,7 @@ export class SharedUpstreams {
   constructor({ upstreams, limitLog, config: { limits }, later }: SharedUpstreamsDeps) {
     this.upstreams = upstreams;
     this.queueBytesMax = limits['subscription-buffer-bytes'];
-    this.pacer = new Pacer(later);
+    this.pacer = new Pacer(upstreams.clock, later);
     this.later = later;
     const what = 'distinct subscriptions of scoped tokens to one broker';
     this.#scopedStreams = new CountLimit(limitLog, limits['calls-per-broker'], what, 'limits.calls-per-broker');
@@ -112,7 +112,7 @@ class SharedUpstream {
   constructor(all: SharedUpstreams, stream: Stream, request: SubscribeRequest) {
     const { isolationLevel, acceptedCodecs, maxBytes, heartbeatInterval: heartbeat } = request;
     const { url } = stream.opener.leader;
-    this.pacer = new Pacer(all.later);
+    this.pacer = new Pacer(all.upstreams.clock, all.later);
     this.#all = all;
     this.#stream = stream;
     this.#isCommittedOnly = isolationLevel === IsolationLevel.READ_COMMITTED;
