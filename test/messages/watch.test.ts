@@ -20,10 +20,10 @@ const textsOf = (updates) => updates.flatMap(({ messages }) => messages.map(({ t
 const wait = (seconds) => ({ seconds: BigInt(seconds) });
 
 /** `until` returns the updates up to the one with which they meet the condition. */
-function watch(feeds, options = {}) {
+function watch(feeds, options = {}, caller = stub) {
   const ending = new AbortController();
   const updates = (async function* () {
-    for await (const response of stub.watch({ feeds, asText: true, ...options }, { signal: ending.signal }))
+    for await (const response of caller.watch({ feeds, asText: true, ...options }, { signal: ending.signal }))
       yield* response.updates;
   })();
   async function until(isEnough) {
@@ -41,6 +41,32 @@ function watch(feeds, options = {}) {
     texts: async (count) => textsOf(await until((seen) => textsOf(seen).length >= count)),
     rest: () => Array.fromAsync(updates),
     [Symbol.dispose]: () => ending.abort(),
+  };
+}
+
+/** Until it is disposed, the cluster's time passes only with `advance`. Its timers without a delay still run. */
+function stopClock(t, clock) {
+  const start = clock.after.bind(clock);
+  const waiting = new Set();
+  let nowMs = clock.monotonicMs();
+  t.mock.method(clock, 'monotonicMs', () => nowMs);
+  t.mock.method(clock, 'after', (delayMs, run) => {
+    if (delayMs === 0) return start(0, run);
+    const entry = { dueMs: nowMs + delayMs, run };
+    waiting.add(entry);
+    return { cancel: () => (entry.timer ? entry.timer.cancel() : waiting.delete(entry)) };
+  });
+  return {
+    advance(ms) {
+      nowMs += ms;
+      for (const entry of [...waiting]) if (entry.dueMs <= nowMs && waiting.delete(entry)) entry.run();
+    },
+    [Symbol.dispose]() {
+      t.mock.restoreAll();
+      for (const entry of waiting) entry.timer = start(entry.dueMs - nowMs, entry.run);
+      waiting.clear();
+      clock.advance(Math.max(0, Math.ceil(nowMs - clock.monotonicMs())));
+    },
   };
 }
 
@@ -254,6 +280,31 @@ test('queue.stream yields a long answer whole, a restart, and the outcome', asyn
   await queue.add('question', { jobId: 'bad' });
   await assert.rejects(Array.fromAsync(queue.stream('bad')), { name: 'JobError', state: 'dead', message: /no model/ });
   await assert.rejects(Array.fromAsync(queue.stream('never')), { name: 'JobError', state: 'unknown' });
+});
+
+test("a job's first chunk is sent at once, and later ones at most 20 times a second", async (t) => {
+  await using own = await startFleet({ controllers: 1, brokers: 1, topics: { output: { partitions: 1 } } });
+  await own.client.admin.queues.create('paced', { streamTopic: 'output', keepResultsMs: 600_000 });
+  await own.client.queue('paced').add('question', { jobId: 'q' });
+  const caller = createClient(MessageService, createGrpcWebTransport({ baseUrl: own.url }));
+  const [{ streamKey: key }] = (await caller.work({ queue: 'paced' })).jobs;
+  const write = () => caller.publish({ topic: 'output', messages: [{ key, text: 'word ' }] });
+  using stream = watch([{ topic: 'paced', job: { jobId: 'q', chunks: true, compact: true } }], {}, caller);
+  await stream.next();
+  const batchesOf = (updates) => updates.flatMap(({ chunks }) => (chunks ? [chunks.texts] : []));
+
+  using time = stopClock(t, own.clock);
+  await write();
+  await stream.until((seen) => batchesOf(seen).length > 0);
+  const updates = stream.until((seen) => batchesOf(seen).flat().length === 100);
+  for (let count = 0; count < 100; count++) {
+    await write();
+    time.advance(10);
+  }
+  time[Symbol.dispose]();
+  // One more may follow the second that has passed.
+  const { length } = batchesOf(await updates);
+  assert.ok(length <= 21, `${length} updates`);
 });
 
 test('a stream is whole and in order although its key has moved between partitions', async () => {

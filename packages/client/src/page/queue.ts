@@ -20,10 +20,10 @@ import { withDeadline } from '../rpc/retry.ts';
 import { withSignal } from '../rpc/signals.ts';
 import { defaultResultSerde, plainSerde, type Serde, stringSerde } from '../values/serde.ts';
 import type { Calls } from './calls.ts';
-import { bytesOf, type Json, timeOf, toDurationText } from './json.ts';
+import { bytesOf, fromBase64, type Json, timeOf, toDurationText } from './json.ts';
 import { codecRule, headersOf, type PageSendOptions, send, sendRules } from './producer.ts';
 import type { PageReceipt, Sender } from './sender.ts';
-import type { Watch } from './watch.ts';
+import type { FeedBuilder, Update, Watch } from './watch.ts';
 
 export interface PageQueueOptions<Value, Result, Chunk> {
   /** The codec for jobs. By default, `add` takes strings or bytes. */
@@ -150,11 +150,17 @@ export class PageQueue<Value, Result, Chunk> {
 
   async *#updates(job: WatchedJob, chunks: boolean, signal: AbortSignal): AsyncGenerator<JobUpdate> {
     checkArgument('topic', this.name, nameRule);
-    const feed = { topic: this.name, job: { ...queryOf(job), chunks } };
+    const { watch } = this.#deps;
+    const query = queryOf(job);
+    const build: FeedBuilder = () => ({
+      topic: this.name,
+      job: { ...query, chunks, ...(chunks && watch.canCompact && { compact: true }) },
+    });
     await withDeadline(Promise.resolve(this.#added(job)), 'the job', ambientPorts.timers, { signal });
-    for await (const { reset = false, messages = [], outcome } of this.#deps.watch.follow(() => feed, signal)) {
+    for await (const update of watch.follow(build, signal)) {
+      const { reset = false, outcome } = update;
       const result = outcome && (() => resultOf(this.name, job, outcomeOf(outcome)));
-      yield { isReset: reset, chunks: messages.map(bytesOf), result };
+      yield { isReset: reset, chunks: chunksOf(update), result };
     }
   }
 
@@ -171,6 +177,10 @@ export class PageQueue<Value, Result, Chunk> {
       await pause(ambientPorts.timers, progressMs, signal);
     }
   }
+}
+
+function chunksOf({ chunks, messages = [] }: Update): Uint8Array[] {
+  return chunks?.texts?.map((text) => bytesOf({ text })) ?? chunks?.data?.map(fromBase64) ?? messages.map(bytesOf);
 }
 
 function outcomeOf(job: Json<JobStatus>): Parameters<typeof resultOf>[2] {

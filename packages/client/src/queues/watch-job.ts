@@ -24,7 +24,8 @@ export async function* watchJob(
   signal?: AbortSignal,
 ): AsyncGenerator<JobUpdate> {
   const { metadata, clientId, disconnecting } = deps;
-  const feed = { ...queryOf(job), chunks: true };
+  // A gateway of 0.8.0 ignores `compact`, and sends messages.
+  const feed = { ...queryOf(job), chunks: true, compact: true };
   let cursor = '';
   for (let attempt = 1; ; attempt++) {
     const ending = sharedAbortController();
@@ -41,11 +42,12 @@ export async function* watchJob(
       withDeadline(iterator.next(), "waiting for the job's stream", metadata.ports.timers, { timeoutMs: silenceMs });
     try {
       for (let response = await next(); !response.done; response = await next()) {
-        for (const { reset, messages, outcome, ...update } of fromBinary(watch.output, response.value).updates) {
+        for (const { reset, chunks, messages, outcome, ...update } of fromBinary(watch.output, response.value)
+          .updates) {
           attempt = 1;
           cursor = update.cursor;
           const result = outcome && (() => resultOf(queue, job, outcomeOf(outcome)));
-          yield { isReset: reset, chunks: messages.map(({ data }) => data), result };
+          yield { isReset: reset, chunks: chunks?.data ?? messages.map(({ data }) => data), result };
         }
       }
     } catch (thrown) {

@@ -10,6 +10,18 @@ export const withoutRows = [
     file: 'services/broker/src/shell/queues/shared-waits.test.ts',
     title: 'a wait above the limit',
   },
+  {
+    field: 'v1.JobFeed.chunks',
+    quote: 'at most 20 times a second',
+    file: 'test/messages/watch.test.ts',
+    title: 'at most 20 times a second',
+  },
+  {
+    field: 'v1.JobFeed.compact',
+    quote: 'omits the fields that have their default',
+    file: 'test/end-users/page-client.test.ts',
+    title: 'a replay costs under 10 bytes',
+  },
   { field: 'ListGroupsRequest.allow_missing', quote: 'By default, such a partition fails the call.' },
   { field: 'DeleteRecordsRequest.timeout', quote: 'Default and maximum: 29 s.' },
   { field: 'FetchBatchRequest.topics', quote: 'at most 1,000 partitions in total' },
