@@ -6,6 +6,7 @@ import { connect as connectBackend } from '@fleetmq/client/node';
 import { codec, connect, DomainError } from '@fleetmq/client/page';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
+import { ambientPorts } from '../../packages/client/src/rpc/ports.ts';
 import { ownKeys } from './testing/pages.ts';
 
 const opened = new AsyncDisposableStack();
@@ -64,6 +65,86 @@ test('messages stay in order and are stored once through lost responses, and a b
     [undefined, undefined, 'INVALID_REQUEST', undefined, 'UNAUTHORIZED', 'RECORD_TOO_LARGE'],
   );
   assert.deepEqual(await stored('ann/bad'), [0, 2, 'first']);
+});
+
+test('a view opens with one Watch, after at most one WhoAmI', async (t) => {
+  // On a busy machine, the client's timers for a stream that is a second late would add calls.
+  const start = ambientPorts.timers.after.bind(ambientPorts.timers);
+  t.mock.method(ambientPorts.timers, 'after', (delayMs, run) => start(delayMs > 500 ? 600_000 : delayMs, run));
+  await backend.producer(json).send('chat', 1, { key: 'ida/open' });
+  const token = await tokenOf('ida');
+  for (const [options, onlyKeys, expected] of [
+    [{ auth: { token }, ping: false }, ['ida/open'], 'Watch'],
+    [{ auth: { token } }, { prefix: 'ida/' }, 'WhoAmI Watch'],
+    [{}, ['ida/open', 'ida/empty'], 'WhoAmI Watch'],
+    [{ ping: false }, ['ida/open'], 'WhoAmI Watch'],
+    [{ auth: { token } }, ['ida/open', 'ida/empty'], 'WhoAmI History Watch'],
+  ]) {
+    const calls = [];
+    function counting(address, init) {
+      calls.push(address.split('/').at(-1));
+      return fetch(address, init);
+    }
+    await using page = await pageOf('ida', { ...options, fetch: counting });
+    const view = page.view({ topic: 'chat', onlyKeys, limit: 1, ...json });
+    view.subscribe(() => undefined);
+    assert.equal((await view.load()).records.length, 1);
+    const { offset } = await backend.producer(json).send('chat', 2, { key: 'ida/open' });
+    await waitFor('the live record', () => view.snapshot().records[0].offset === offset);
+    assert.deepEqual([calls.join(' '), view.snapshot().hasOlder], [expected, true]);
+  }
+});
+
+test('a view whose memberships deny one of its keys names that key as soon as it is ready', async () => {
+  await backend.admin.createTopic('members', { config: { 'cleanup.policy': 'compact' }, ifNotExists: true });
+  await backend.producer().send('members', '{}', { key: 'ivy/hall' });
+  const scope = [{ operation: 'READ', resourceType: 'key', resourceName: 'chat', keysFrom: 'members' }];
+  const page = await pageOf('ivy', { auth: { token: () => tokenOf('ivy', { scope }) } });
+  const { deniedKeys } = await page.view({ topic: 'chat', onlyKeys: ['hall', 'secret'] }).load();
+  assert.deepEqual(deniedKeys, ['secret']);
+});
+
+test('a view reports an outage while it loads, and loads without a stream', async () => {
+  await backend.producer(json).send('chat', 1, { key: 'jan/room' });
+  let blocked = /./;
+  const failing = (address, init) =>
+    blocked.test(address) ? Promise.reject(new TypeError('down')) : fetch(address, init);
+  const auth = { token: await tokenOf('jan') };
+  const { view, shows } = viewOf(
+    await pageOf('jan', { auth, ping: false, timeoutMs: 1_000, fetch: failing }),
+    'jan/room',
+  );
+  await assert.rejects(view.load(), ({ code }) => ['NOT_AVAILABLE', 'TIMEOUT'].includes(code));
+  blocked = /Watch$/;
+  await shows([1]);
+  await backend.producer(json).send('chat', 2, { key: 'jan/room' });
+  blocked = /History$/;
+  await shows([1, 2]);
+});
+
+test('a replay costs under 10 bytes for each token of 5, and chunks need not be text', async () => {
+  const answers = { words: Array(1_000).fill('word '), bytes: ['', Uint8Array.of(255), 'a'] };
+  await using _worker = backend.queue('answers').work((job) => void answers[job.id].map(job.write));
+  let bytes = 0;
+  async function counting(address, init) {
+    const response = await fetch(address, init);
+    const transform = (piece, output) => {
+      bytes += piece.length;
+      output.enqueue(piece);
+    };
+    return new Response(response.body.pipeThrough(new TransformStream({ transform })), response);
+  }
+  const queue = (await pageOf('kit', { fetch: counting })).queue('answers', { chunk: codec.bytes });
+  for (const [jobId, written] of Object.entries(answers)) {
+    await queue.result(await queue.add('question', { key: 'kit/1', jobId }));
+    bytes = 0;
+    const events = await Array.fromAsync(queue.stream(jobId));
+    assert.deepEqual(
+      events.slice(0, -1).map(({ chunk }) => Buffer.from(chunk)),
+      written.map((chunk) => Buffer.from(chunk)),
+    );
+    assert.ok(bytes < 10 * answers.words.length, `${bytes} bytes`);
+  }
 });
 
 test('a value arrives byte for byte, whether or not it is text', async () => {

@@ -1,6 +1,6 @@
 /** Follows a view's keys from a cursor. When the keys change, it continues from where it was, so the keys that stay miss nothing. */
 import type { HistoryCursor } from '@fleetmq/shared/internal';
-import type { SourceFeed, SourceListener, SourceRecord, ViewSource, ViewTarget } from './view-source.ts';
+import type { SourceFeed, SourceListener, SourcePage, SourceRecord, ViewSource, ViewTarget } from './view-source.ts';
 import type { ViewKeys } from './view-types.ts';
 
 interface FeedListener extends SourceListener {
@@ -27,17 +27,19 @@ export class ViewFeed {
     this.#listener = listener;
   }
 
-  /** Resolves if the backlog is too long, or the client has closed. */
-  async follow(signal: AbortSignal): Promise<void> {
+  /** Resolves if the backlog is too long, or the client has closed. `continueFeed` is that of the first page. */
+  async follow(signal: AbortSignal, continueFeed: SourcePage['continueFeed']): Promise<void> {
     const onRecords = (records: readonly SourceRecord[], lag: number): void => {
       this.#listener.onRecords(records, lag);
       this.#backlogCount = lag > backlogLag ? this.#backlogCount + records.length : 0;
       if (this.#backlogCount > this.#listener.backlogMax()) this.#feed?.stop();
     };
-    while (this.#feed === undefined) {
-      this.#feed = this.#source.open(this.#target, this.#from, { ...this.#listener, onRecords }, signal);
+    const listener = { ...this.#listener, onRecords };
+    this.#feed = continueFeed?.(listener);
+    do {
+      this.#feed ??= this.#source.open(this.#target, this.#from, listener, signal);
       await this.#feed.done;
-    }
+    } while (this.#feed === undefined);
   }
 
   /** A page of history that is requested after this call reaches at least as far as the position from which the feed continues. */

@@ -12,7 +12,7 @@ import type { Run } from './run.ts';
 import { repeatSessions } from './sessions.ts';
 import { ViewFeed } from './view-feed.ts';
 import { type PageRequest, ViewList } from './view-list.ts';
-import type { SourceRecord, ViewSource } from './view-source.ts';
+import type { SourcePage, SourceRecord, ViewSource } from './view-source.ts';
 import type { ViewKeys, ViewOptions, ViewSnapshot } from './view-types.ts';
 import type { Entry } from './window.ts';
 
@@ -110,12 +110,12 @@ export class ViewRun<Value> {
     const list = new ViewList<Value>(onlyKeys, perKey);
     this.#list = list;
     this.#phase = 'filling';
-    const newer = await this.#readPage(list, list.nextRequest(this.#capacity) as PageRequest, signal);
+    const page = await this.#readPage(list, list.nextRequest(this.#capacity) as PageRequest, signal);
     // Only a feed says which keys are lost, so it opens first if the page is denied.
-    const from = newer ?? (await this.#source.readPage(this.#options, noKeys, signal)).newer;
-    if (newer === undefined) list.startAt(from);
+    const { newer: from, continueFeed } = page ?? (await this.#source.readPage(this.#options, noKeys, signal));
+    if (page === undefined) list.startAt(from);
     this.#feed = this.#createFeed(list, from);
-    await Promise.race([this.#feed.follow(signal), this.#keepFilled(list, newer === undefined, signal)]);
+    await Promise.race([this.#feed.follow(signal, continueFeed), this.#keepFilled(list, page === undefined, signal)]);
   }
 
   #endSession(): void {
@@ -180,8 +180,8 @@ export class ViewRun<Value> {
 
   async #refill(list: ViewList<Value>, request: PageRequest, signal: AbortSignal): Promise<void> {
     const deniedCount = list.deniedKeys.size;
-    const newer = await this.#readPage(list, request, signal);
-    if (newer === undefined && list.deniedKeys.size === deniedCount) await this.#awaitChange(deniedMs, signal);
+    const page = await this.#readPage(list, request, signal);
+    if (page === undefined && list.deniedKeys.size === deniedCount) await this.#awaitChange(deniedMs, signal);
   }
 
   async #awaitChange(timeoutMs: number, signal: AbortSignal): Promise<void> {
@@ -193,16 +193,16 @@ export class ViewRun<Value> {
     });
   }
 
-  /** Returns where the page ends, or undefined if it is denied. */
+  /** Adds a page to the list, and returns it without its records. Returns undefined if it is denied. */
   async #readPage(
     list: ViewList<Value>,
     request: PageRequest,
     signal: AbortSignal,
-  ): Promise<HistoryCursor | undefined> {
+  ): Promise<Omit<SourcePage, 'records'> | undefined> {
     try {
       const { records, ...page } = await this.#source.readPage(this.#options, request, signal);
       list.addPage(request, { ...page, entries: records.map((record) => this.#entryOf(record)) });
-      return page.newer;
+      return page;
     } catch (thrown) {
       if (toDomainError(thrown).code === 'UNAUTHORIZED') return undefined;
       throw thrown;

@@ -23,6 +23,8 @@ export interface SourcePage {
   readonly records: readonly SourceRecord[];
   readonly older?: HistoryCursor | undefined;
   readonly newer: HistoryCursor;
+  /** Present if a feed has delivered this page. It replaces `open` from `newer`. The signal of `readPage` ends that feed. */
+  readonly continueFeed?: (listener: SourceListener) => SourceFeed;
 }
 
 export interface SourceListener {

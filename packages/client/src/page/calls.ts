@@ -18,7 +18,7 @@ import { ambientPorts } from '../rpc/ports.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import { withSignal } from '../rpc/signals.ts';
 import type { Json } from './json.ts';
-import type { Token, Tokens } from './tokens.ts';
+import { type Token, type Tokens, whoAmI } from './tokens.ts';
 import type { Transport } from './transport.ts';
 
 interface Methods {
@@ -57,10 +57,15 @@ export class Calls {
     build: (subject: string | undefined) => Json<Methods[Name][0]>,
     options: CallOptions,
   ): Promise<Json<Methods[Name][1]>> {
-    return this.request(`${messageService}/${name}`, build, options);
+    return this.#request(`${messageService}/${name}`, build, options);
   }
 
-  request<Response>(
+  /** Resolves when the gateway has accepted the token. */
+  ping(): Promise<unknown> {
+    return this.#request(whoAmI, () => ({}), {});
+  }
+
+  #request<Response>(
     method: string,
     build: (subject: string | undefined) => object,
     options: CallOptions,
@@ -77,7 +82,10 @@ export class Calls {
         let sent: Token | undefined;
         const send = async (inner: AbortSignal): Promise<Response> => {
           await after;
+          // Getting a new token makes the same call as a ping.
+          const isRedundant = method === whoAmI && tokens.isMissing;
           const token = await tokens.get();
+          if (isRedundant) return undefined as Response;
           const body = build(token.subject);
           sent = token;
           return await transport.unary({ method, body, token: token.value, signal: inner });

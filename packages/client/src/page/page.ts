@@ -19,7 +19,7 @@ import { PresenceRun } from './presence-run.ts';
 import { PageProducer } from './producer.ts';
 import { PageQueue, type PageQueueOptions } from './queue.ts';
 import { Sender } from './sender.ts';
-import { Tokens, whoAmI } from './tokens.ts';
+import { Tokens } from './tokens.ts';
 import { onEvent, Transport } from './transport.ts';
 import { watchSource } from './view-source.ts';
 import { Watch } from './watch.ts';
@@ -84,7 +84,7 @@ export class Page implements AsyncDisposable {
     this.#sender = new Sender(calls);
     this.#live = { ports: ambientPorts, subject: () => tokens.subject, load: async () => runners, own };
     // A page without feeds makes no other call that would end `reconnecting`.
-    onEvent('online', () => this.#ping().catch(() => undefined), transport.closing.signal);
+    onEvent('online', () => calls.ping().catch(() => undefined), transport.closing.signal);
   }
 
   static async connect(given: PageOptions): Promise<Page> {
@@ -95,7 +95,7 @@ export class Page implements AsyncDisposable {
     if (auth !== undefined && !options.allowPlaintextAuth) assertEncrypted(url);
     const page = new Page(options);
     try {
-      if (ping) await page.#ping();
+      if (ping) await page.#calls.ping();
       return page;
     } catch (error) {
       await page.close();
@@ -157,10 +157,6 @@ export class Page implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
-  }
-
-  #ping(): Promise<unknown> {
-    return this.#calls.request(whoAmI, () => ({}), {});
   }
 }
 

@@ -27,6 +27,8 @@ const gapMs = 500;
 
 export class Tokens {
   subject: string | undefined;
+  /** Whether the token may take keys from a table of members. Only WhoAmI can rule that out. */
+  mayHaveMemberships: boolean;
   /** How many renewals have started. */
   count = 0;
   readonly #provider: TokenProvider | undefined;
@@ -38,6 +40,7 @@ export class Tokens {
   #renewedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(auth: TokenAuth | undefined, transport: Transport, timeoutMs: number) {
+    this.mayHaveMemberships = auth !== undefined;
     this.#onlySubject = auth?.onlySubject;
     this.#transport = transport;
     this.#timeoutMs = timeoutMs;
@@ -47,6 +50,11 @@ export class Tokens {
 
   get canRenew(): boolean {
     return this.#provider !== undefined;
+  }
+
+  /** Whether `get` has to wait for a new token, which it checks with WhoAmI. */
+  get isMissing(): boolean {
+    return this.#token === undefined;
   }
 
   async get(): Promise<Token> {
@@ -97,12 +105,13 @@ export class Tokens {
     const identity = await this.#transport
       .unary<Json<WhoAmIResponse>>({ method: whoAmI, body: {}, token: value, signal })
       .catch((error: DomainError) => Promise.reject(hadToken ? asRetriable(error) : error));
-    const { subject = '', expiresIn = 'Infinity' } = identity;
+    const { subject = '', scope = [], expiresIn = 'Infinity' } = identity;
     if (this.#onlySubject !== undefined && subject !== this.#onlySubject) {
       this.#token = undefined;
       throw otherUser(this.#onlySubject);
     }
     this.subject = subject;
+    this.mayHaveMemberships = scope.some(({ keysFrom }) => keysFrom);
     this.#token = {
       value,
       subject,
