@@ -294,6 +294,9 @@ test("a job's first chunk is sent at once, and later ones at most 20 times a sec
   const batchesOf = (updates) => updates.flatMap(({ chunks }) => (chunks ? [chunks.texts] : []));
 
   using time = stopClock(t, own.clock);
+  // The marker that starts a run must not delay its first chunk.
+  await caller.publish({ topic: 'output', messages: [{ key, tombstone: true }] });
+  await stream.next();
   await write();
   await stream.until((seen) => batchesOf(seen).length > 0);
   const updates = stream.until((seen) => batchesOf(seen).flat().length === 100);

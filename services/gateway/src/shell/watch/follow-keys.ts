@@ -26,7 +26,7 @@ export interface Following {
   readonly offsets: number[];
   /** Ends the reading once it has reached these offsets. */
   readonly ends?: readonly number[];
-  /** After a step with messages, newer ones are gathered for this long. */
+  /** After a step with a value, newer records are gathered for this long. */
   readonly gapMs?: number;
 }
 
@@ -62,7 +62,7 @@ export async function followKeys(
     using subscription = new KeySubscription(keys, call.with({ starts, heartbeatMs: heartbeatMs.max, maxAgeMs }));
     await subscription.deliver((update) => {
       const step = stepOf(update, offsets, recentMessages);
-      if (gapMs > 0 && step.messages.length > 0) subscription.rest(gapMs);
+      if (gapMs > 0 && step.messages.some(({ record }) => record.value !== undefined)) subscription.rest(gapMs);
       if (isDone() || needsNewSubscription(update, offsets)) subscription.end();
       return take(step);
     });

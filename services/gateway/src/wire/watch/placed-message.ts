@@ -57,7 +57,7 @@ export function sizeOfAll(messages: readonly PlacedMessage[]): number {
   return messages.reduce((sum, { size }) => sum + size, 0);
 }
 
-export function jsonPartOf(text: string): JsonPart {
+function jsonPartOf(text: string): JsonPart {
   return text.length < longJsonLength ? text : Buffer.from(text);
 }
 
