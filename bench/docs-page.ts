@@ -19,6 +19,7 @@ import {
 } from './steady/pages.ts';
 import { defaultRounds } from './suite.ts';
 import { suites } from './suites.ts';
+import { formatVisitorsHeadline } from './visitors/headline.ts';
 import { hasLevelledOff } from './warm-up.ts';
 
 /** By suite, and then by case, because two suites can have a case of the same name. */
@@ -50,6 +51,7 @@ export function generatePages(reports: Reports): Record<string, string> {
   const peers = reportsOf('peers') as [CaseReport, CaseReport];
   const steady: SteadyReports = reportsOf('steady') as [CaseReport, CaseReport];
   const queues = reportsOf('queues');
+  const visitors = reportsOf('visitors');
   const steadyChart = `![Delay of FleetMQ and Kafka against the offered rate](${posix.relative('docs', steadyChartPath)})`;
   const steadyFigures = [steadyChart, formatSustainedRates(steady), formatSteadyFigures(steady)].join('\n\n');
   const results = suites.map(({ name }) => [name, name === 'steady' ? steadyFigures : formatFigures(reportsOf(name))]);
@@ -60,7 +62,10 @@ export function generatePages(reports: Reports): Record<string, string> {
   const all = suites.flatMap(({ name }) => reportsOf(name));
   const headlined = [...peers, ...queues];
   const pages = {
-    'README.md': { headline: `${formatHeadline(headlined)}\n\n${formatReadmeNote(headlined)}` },
+    'README.md': {
+      headline: `${formatHeadline(headlined)}\n\n${formatReadmeNote(headlined)}`,
+      visitors: `${formatVisitorsHeadline(visitors)}\n\n${formatOrigins(visitors)}`,
+    },
     'docs/benchmarks.md': { origin: formatOrigins(all), ...Object.fromEntries(results) },
     'bench/README.md': { 'warm-up': formatWarmUps(reports), ...Object.fromEntries(methods) },
   };

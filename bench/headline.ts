@@ -36,7 +36,7 @@ export function formatHeadline(cases: readonly Rounds[]): string {
   });
 }
 
-function formatMedian(figures: readonly number[] | undefined): string {
+export function formatMedian(figures: readonly number[] | undefined): string {
   if (figures === undefined) return '-';
   return isUnstable(figures) ? 'unstable' : formatNumber(median(figures));
 }

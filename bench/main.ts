@@ -15,7 +15,6 @@ import { endChildren } from './processes.ts';
 import { say } from './say.ts';
 import { defaultRounds, runSuite, type SuiteOptions } from './suite.ts';
 import { suites } from './suites.ts';
-import { visitorsSuite } from './visitors/suite.ts';
 
 const { values: flags } = parseArgs({
   options: {
@@ -31,14 +30,13 @@ const { values: flags } = parseArgs({
     update: { type: 'boolean', default: false },
   },
 });
-const named = [...suites, visitorsSuite];
-const names = [...named.map(({ name }) => name), 'all', 'plots', 'ci'];
-if (!names.includes(flags.suite)) throw new Error(`there is no suite "${flags.suite}": ${names.join(', ')}`);
 const publishable = [...suites.map(({ name }) => name), 'all'];
+const names = [...publishable, 'plots', 'ci'];
+if (!names.includes(flags.suite)) throw new Error(`there is no suite "${flags.suite}": ${names.join(', ')}`);
 if (flags.publish && !publishable.includes(flags.suite))
   throw new Error(`--publish does not apply to "${flags.suite}": expected ${publishable.join(', ')}`);
 
-const selected = flags.suite === 'all' ? suites : named.filter(({ name }) => flags.suite === name);
+const selected = flags.suite === 'all' ? suites : suites.filter(({ name }) => flags.suite === name);
 const only = flags.only.split(',').filter((part) => part !== '');
 const scale = Number(flags.scale ?? (flags.quick ? 0.1 : 1));
 const defaultRuns = flags.quick ? 1 : undefined;
@@ -78,6 +76,7 @@ async function measure(): Promise<void> {
   for (const suite of selected)
     failed.push(...(await runSuite(suite, { ...options, runs: runs ?? suite.rounds ?? defaultRounds })));
   say(`the results are in ${out}`);
+  if (out === publishedResults && obstaclesToPublishing(loadReports(out)).length === 0) writePages();
   if (failed.length === 0) return;
   say(`to repeat the cases that failed, pass --only ${failed.join(',')}`);
   process.exitCode = 1;

@@ -50,9 +50,17 @@ export function writtenBytes({ pid }: Process): number {
 }
 
 /** The peak resident memory (VmHWM) since the process started or `forgetPeak` was called. */
-export function peakMb({ pid }: Process): number {
+export function peakMb(process: Process): number {
+  return statusMb(process, /VmHWM:\s+(\d+) kB/);
+}
+
+export function residentMb(process: Process): number {
+  return statusMb(process, /VmRSS:\s+(\d+) kB/);
+}
+
+function statusMb({ pid }: Process, field: RegExp): number {
   try {
-    return (Number(/VmHWM:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) * 1024) / 1e6;
+    return (Number(field.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) * 1024) / 1e6;
   } catch {
     return Number.NaN;
   }

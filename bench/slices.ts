@@ -67,7 +67,11 @@ export function sizedByRate(firstCount: number, run: (count: number) => Promise<
 }
 
 /** A checkpoint mostly waits for the disk, so CPU time alone would miss it. A figure that is NaN counts as idle. */
-async function untilIdle({ processes }: Pick<Target, 'processes'>): Promise<void> {
+export async function untilIdle({
+  processes,
+}: {
+  readonly processes: readonly { readonly pid: number }[];
+}): Promise<void> {
   const totalWritten = (): number => processes.reduce((sum, each) => sum + writtenBytes(each), 0);
   for (const endMs = performance.now() + idle.timeoutMs; performance.now() < endMs; ) {
     const [cpuBefore, writtenBefore] = [totalCpuSeconds(processes), totalWritten()];

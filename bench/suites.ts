@@ -7,6 +7,7 @@ import { queuesSuite } from './queues.ts';
 import { requestsSuite } from './requests/suite.ts';
 import { steadySuite } from './steady/suite.ts';
 import type { Suite } from './suite.ts';
+import { visitorsSuite } from './visitors/suite.ts';
 
 export const suites: readonly Suite[] = [
   requestsSuite,
@@ -14,6 +15,7 @@ export const suites: readonly Suite[] = [
   peersSuite,
   kafkaSuite,
   queuesSuite,
+  visitorsSuite,
   appsSuite,
   availabilitySuite,
 ];

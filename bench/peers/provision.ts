@@ -1,8 +1,9 @@
 /**
- * Installs the peers on first use: servers from Debian packages (needs apt-get and root), a newer nats-server from its
- * Go module (needs Go), Kafka's jars from Maven Central (needs a JDK), and clients from npm lock files. Everything but
- * the Debian packages goes to a cache directory outside the repository, and none of it is a dependency of the product
- * or this workspace. If an installation is not possible, NotAvailable gives the reason.
+ * Installs the peers on first use: servers from Debian packages (needs apt-get and root), a newer nats-server and
+ * Centrifugo from their Go modules (needs Go), Kafka's jars from Maven Central (needs a JDK), and Socket.IO and clients
+ * from npm lock files. Everything but the Debian packages goes to a cache directory outside the repository, and none
+ * of it is a dependency of the product or this workspace. If an installation is not possible, NotAvailable
+ * gives the reason.
  */
 import { copyFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
@@ -15,6 +16,7 @@ const cache = join(userCache, 'fleetmq-bench');
 const minutes = 60_000;
 
 const natsVersion = '2.15.3';
+const centrifugoVersion = '6.9.1';
 
 /** Returns the program's stdout and stderr. Throws NotAvailable if it is missing or fails. */
 export async function ask(program: string, parameters: readonly string[], options: RunOptions = {}): Promise<string> {
@@ -25,7 +27,7 @@ export async function ask(program: string, parameters: readonly string[], option
 }
 
 /** Returns a directory with the node_modules of `bench/peers/NAME`, with native addons built for this Node. */
-export function npmModules(name: 'clients' | 'confluent'): Promise<string> {
+export function npmModules(name: 'clients' | 'confluent' | 'push'): Promise<string> {
   const own = join(here, name);
   const install = async (folder: string): Promise<void> => {
     for (const file of ['package.json', 'package-lock.json']) copyFileSync(join(own, file), join(folder, file));
@@ -91,6 +93,14 @@ export async function natsServer(): Promise<{ program: string; about: string }> 
     }
   }
   return { program, about: await ask(program, ['--version']) };
+}
+
+/** Centrifugo is built from its Go module. Such a build does not know its own version. */
+export async function centrifugoServer(): Promise<{ program: string; version: string }> {
+  const module = `github.com/centrifugal/centrifugo/v6@v${centrifugoVersion}`;
+  const build = (folder: string): Promise<void> => provide('go', ['install', module], folder, { GOBIN: folder });
+  const folder = await installOnce(join(cache, 'centrifugo'), build, centrifugoVersion);
+  return { program: join(folder, 'centrifugo'), version: centrifugoVersion };
 }
 
 /** Returns a server's version output, installing the Debian package of the same name if necessary. */

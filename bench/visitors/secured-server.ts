@@ -23,19 +23,18 @@ export async function startSecuredServer(options: SuiteOptions, name: string): P
   const tls = { ca: await read('ca.crt'), cert: await read('gateway.crt'), key: await read('gateway.key') };
   const url = node.url.replace('http:', 'https:');
   const auth = { username: 'admin', password: (await read('admin.password')).trim() };
-  const backend = stack.use(await connect({ url, tls: { ca: tls.ca }, auth }));
+  const backend = stack.use(await connect({ url, tls: { ca: tls.ca }, auth, defaults: '0.8' }));
   const opened = stack.move();
   return { node, url, tls, backend, [Symbol.asyncDispose]: () => opened.disposeAsync() };
 }
 
-/** Returns a token for reading these keys, or else the whole topic. */
+/** Returns a token for reading these keys. */
 export async function tokenFor(
   { backend }: SecuredServer,
   subject: string,
   topic: string,
-  keys?: readonly string[],
+  keys: readonly string[],
 ): Promise<string> {
-  const grant = { operation: 'READ', resourceType: 'topic', resourceName: topic } as const;
-  const scope = keys?.map((key) => ({ ...grant, resourceType: 'key', key }) as const) ?? [grant];
+  const scope = keys.map((key) => ({ operation: 'READ', resourceType: 'key', resourceName: topic, key }) as const);
   return (await backend.createToken({ subject, scope })).token;
 }

@@ -6,10 +6,10 @@ import { sumMetric } from '../metrics.ts';
 import { peakMb, totalCpuSeconds } from '../processes.ts';
 import type { Rounds, Row } from '../results.ts';
 import type { SuiteOptions } from '../suite.ts';
-import { partitionCount, visitorName } from './feed.ts';
 import { type SecuredServer, startSecuredServer, tokenFor } from './secured-server.ts';
 
 const topic = 'table';
+const partitionCount = 3;
 const keysPerPage = 10;
 const keysPerWrite = 1_000;
 /** The distance from the client port to the broker's ops port. */
@@ -39,7 +39,7 @@ export async function measureTable(options: SuiteOptions): Promise<Rounds> {
     return permits.run(() =>
       openPage(
         server,
-        visitorName(page),
+        `visitor-${page}`,
         numbers.map((number) => `key-${number}`),
       ),
     );
