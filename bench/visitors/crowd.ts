@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { createSecureContext } from 'node:tls';
 import { Semaphore } from '@fleetmq/shared';
-import { quantile } from '../statistics.ts';
+import { median } from '../statistics.ts';
 import { serveParent } from './child.ts';
 import { openCentrifugo } from './clients/centrifugo.ts';
 import type { Endpoint, OpenVisit, Ticket } from './clients/client.ts';
@@ -22,7 +22,7 @@ export type CrowdApi = {
   arrive(options: { endpoint: Endpoint; ca: string; visitors: readonly Visitor[] }): Promise<void>;
   /** Waits until the visitors have received exactly this many messages in total. */
   receive(total: number): Promise<void>;
-  /** Returns the 99th percentile of the delays since the last call, in ms. */
+  /** Returns the median delay since the last call, in ms. */
   takeDelay(): Promise<number>;
 };
 
@@ -64,6 +64,6 @@ serveParent({
     assert.equal(received, expected);
   },
   async takeDelay() {
-    return quantile(delays.splice(0), 0.99);
+    return median(delays.splice(0));
   },
 } satisfies CrowdApi);

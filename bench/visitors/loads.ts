@@ -62,7 +62,7 @@ export async function measureAnswers(sites: readonly Site[], { runs, scale }: Su
       streamAnswers(site, rooms, durationMs(round, scale)),
     ),
     // A server that falls behind sends larger batches, which makes its CPU time look better. The delay reveals that.
-    { title: 'Delay of those chunks, p99', unit: 'ms', value: await site.takeDelay() },
+    { title: 'Median delay of those chunks', unit: 'ms', value: await site.takeDelay() },
   ]);
   return [chunks];
 }

@@ -6,11 +6,11 @@ export const recentCount = 20;
 
 /** This clock is the same in all processes of a machine. */
 function nowMs(): number {
-  return Number(process.hrtime.bigint() / 1_000_000n);
+  return Number(process.hrtime.bigint()) / 1e6;
 }
 
 export function createMessage(room: string, number: number, bytes: number): string {
-  return `${room} ${number} ${nowMs()} `.padEnd(bytes, 'some words ');
+  return `${room} ${number} ${nowMs().toFixed(2)} `.padEnd(bytes, 'some words ');
 }
 
 /** Checks the messages of one visitor. */

@@ -61,7 +61,7 @@ export class Site implements Disposable {
     await this.#crowd.call('receive', this.#deliveries);
   }
 
-  /** Returns the 99th percentile of the delays since the last call, in ms. */
+  /** Returns the median delay since the last call, in ms. */
   async takeDelay(): Promise<number> {
     return await this.#crowd.call('takeDelay', undefined);
   }
