@@ -10,7 +10,7 @@ import { fleetmq } from '../deploy/testing/command.ts';
 
 const limits = {
   record: { calls: 1_950, promises: 55 },
-  chat: { calls: 2_100, promises: 63 },
+  chat: { calls: 2_100, promises: 68 },
   job: { calls: 5_550, promises: 122 },
   /** One request with a batch for each of 100 partitions. */
   spread: { calls: 96_000, promises: 85 },

@@ -43,3 +43,14 @@ test('it keeps no value while it waits for the next', async () => {
   runInNewContext('gc')();
   assert.deepEqual([first.deref(), typeof values.next], [undefined, 'function']);
 });
+
+test('it cleans up only after the read in flight', async () => {
+  const read = Promise.withResolvers();
+  const { values, ends } = relayOf(() => read.promise);
+  const [next, left] = [values.next(), values.return()];
+  await nextTurn();
+  assert.deepEqual(ends, []);
+  read.resolve({ value: 1 });
+  await left;
+  assert.deepEqual([await next, ends], [{ value: 1 }, ['source', 'scope']]);
+});
