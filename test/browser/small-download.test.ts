@@ -15,11 +15,11 @@ const { outputFiles, metafile } = await build({
   write: false,
 });
 
-test('the small client is one file of at most 20,410 bytes gzipped', (t) => {
+test('the small client is one file of at most 20,480 bytes gzipped', (t) => {
   assert.equal(outputFiles.length, 1);
   const { length } = gzipSync(outputFiles[0].contents);
   t.diagnostic(`${length} bytes`);
-  assert.ok(length <= 20_410, `${length} bytes`);
+  assert.ok(length <= 20_480, `${length} bytes`);
 });
 
 test('it has no protobuf runtime, and no generated messages', () => {

@@ -1,7 +1,7 @@
 /** Turns the updates of a job's feed into the events of `queue.stream`, for both clients. */
 import { checkArgument, nameRule } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
-import type { Serde } from '../values/serde.ts';
+import { type Serde, stringSerde } from '../values/serde.ts';
 import { JobError, jobErrorOf } from './job-error.ts';
 
 /** A job's receipt or its `jobId`. */
@@ -34,10 +34,21 @@ export async function* eventsOf<Chunk, Result>(
   updates: AsyncIterable<JobUpdate>,
   serdes: { readonly chunk: Serde<Chunk>; readonly result: Serde<Result> },
 ): AsyncGenerator<JobStreamEvent<Chunk, Result>, void> {
+  // A worker that writes bytes may split a character between chunks.
+  const text = new TextDecoder('utf-8', { ignoreBOM: true });
+  const isText = serdes.chunk.decode === stringSerde.decode;
   for await (const { isReset, chunks, result } of updates) {
-    if (isReset) yield { type: 'restart' };
-    for (const chunk of chunks) yield { type: 'chunk', chunk: serdes.chunk.decode(chunk) };
+    if (isReset) {
+      text.decode();
+      yield { type: 'restart' };
+    }
+    for (const bytes of chunks) {
+      const chunk = isText ? (text.decode(bytes, { stream: true }) as Chunk) : serdes.chunk.decode(bytes);
+      yield { type: 'chunk', chunk };
+    }
     if (result === undefined) continue;
+    const rest = text.decode();
+    if (rest) yield { type: 'chunk', chunk: rest as Chunk };
     yield { type: 'result', result: serdes.result.decode(result()) };
     return;
   }
