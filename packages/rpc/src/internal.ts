@@ -1,7 +1,7 @@
 /** For FleetMQ's own packages. These names may change in any release. */
 
 export { DeadlinePassed } from './call/call.ts';
-export { type OnLeft, type Push, pushKey } from './call/push.ts';
+export { type OnLeft, type Push, pushKey, readAtKey } from './call/push.ts';
 export { headerReader } from './call/routes.ts';
 export { piecesOf, sizeOf } from './lane/frames.ts';
 export { retireConnection, whenClosed } from './server/connection.ts';

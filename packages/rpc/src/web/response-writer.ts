@@ -6,7 +6,7 @@
  * message for thousands of browsers would otherwise take that much memory for each, permanently.
  * Source: NodeBIO::set_allocate_tls_hint and FreeEmpty in Node's src/crypto/crypto_bio.{h,cc}.
  */
-import { assert } from '@fleetmq/shared';
+import { assert, type Clock } from '@fleetmq/shared';
 import type { OnLeft } from '../call/push.ts';
 import { joinPieces, messageLength, piecesOf, type RawMessage, releaserOf } from '../lane/frames.ts';
 import { isTestedNode } from '../tested-node.ts';
@@ -21,11 +21,19 @@ const slicesByFrame = new WeakMap<readonly Uint8Array[], readonly Uint8Array[]>(
 
 export class ResponseWriter {
   readonly #exchange: Exchange;
+  readonly #clock: Clock;
+  #readAtMs = Number.NEGATIVE_INFINITY;
   /** Set while the writer is busy. */
   #onSent: OnLeft | undefined;
 
-  constructor(exchange: Exchange) {
+  constructor(exchange: Exchange, clock: Clock) {
     this.#exchange = exchange;
+    this.#clock = clock;
+  }
+
+  /** When a slice last left. */
+  get readAtMs(): number {
+    return this.#readAtMs;
   }
 
   get isBusy(): boolean {
@@ -72,6 +80,7 @@ export class ResponseWriter {
 
   #writeInTurn(slices: readonly Uint8Array[], index: number, onWritten: (error?: Error | null) => void): void {
     this.#exchange.output.write(slices[index], (error) => {
+      this.#readAtMs = this.#clock.monotonicMs();
       if (error || index + 1 === slices.length || this.#exchange.isGone) onWritten(error);
       else this.#writeInTurn(slices, index + 1, onWritten);
     });

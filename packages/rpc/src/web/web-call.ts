@@ -9,7 +9,7 @@ import type { OutgoingHttpHeaders } from 'node:http';
 import type { DomainError, Timer } from '@fleetmq/shared';
 import { Call, type CallSource, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
-import { type OnLeft, pushKey } from '../call/push.ts';
+import { type OnLeft, pushKey, readAtKey } from '../call/push.ts';
 import { headerReader, type RawRoute } from '../call/routes.ts';
 import type { RawMessage } from '../lane/frames.ts';
 import { noRequestWithin } from '../lane/single-request.ts';
@@ -68,7 +68,7 @@ export class WebCall implements CallSource {
     this.#protocol = protocol;
     this.#environment = environment;
     this.#exchange = exchangeOf(request, response);
-    this.#writer = new ResponseWriter(this.#exchange);
+    this.#writer = new ResponseWriter(this.#exchange, environment.clock);
     this.connection = this.#exchange.connection;
     this.header = headerReader(request.headers);
     this.#call = new Call(route.method, this, environment);
@@ -90,6 +90,7 @@ export class WebCall implements CallSource {
     const { requestTimeoutMs } = this.#environment.limits;
     this.#exchange.onClose(() => this.#closed());
     this.#call.values.set(pushKey, (response, onLeft) => this.#push(response, onLeft));
+    this.#call.values.set(readAtKey, () => this.#writer.readAtMs);
     if (this.#call.admit(this.#protocol.timeoutMs).isOver) return;
     this.#limitWait(requestTimeoutMs, () => this.#call.fail(noRequestWithin(requestTimeoutMs)));
     input.on('data', (chunk: Buffer) => this.#guard(() => this.#protocol.receive(chunk)));
@@ -166,9 +167,13 @@ export class WebCall implements CallSource {
     }
   }
 
-  #limitStall(): void {
-    const { stallMs } = this.#environment.limits;
-    this.#limitWait(stallMs, () => this.giveUp(notRead(stallMs)));
+  #limitStall(waitMs: number = this.#environment.limits.stallMs): void {
+    const { limits, clock } = this.#environment;
+    this.#limitWait(waitMs, () => {
+      const leftMs = this.#writer.readAtMs + limits.stallMs - clock.monotonicMs();
+      if (leftMs > 0) this.#limitStall(leftMs);
+      else this.giveUp(notRead(limits.stallMs));
+    });
   }
 
   #limitWait(limitMs: number, onLimit: () => void): void {

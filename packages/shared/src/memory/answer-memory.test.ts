@@ -17,6 +17,22 @@ function start() {
 }
 
 describe('response memory', () => {
+  test('a response stays for as long as its client is reading it', () => {
+    const { memory, wait } = start();
+    const ended = [];
+    memory.hold(600 * kibibyte, {}).watch(
+      () => ended.push('slow'),
+      () => 4_500,
+    );
+    memory.hold(100 * kibibyte, {}).watch(() => ended.push('stalled'));
+    wait(5_000);
+    memory.roomFor({});
+    assert.deepEqual(ended, ['stalled']);
+    wait(500);
+    memory.roomFor({});
+    assert.deepEqual([ended, memory.bytes], [['stalled', 'slow'], 0]);
+  });
+
   test('a connection that never reads cannot use the reserve for those that do', () => {
     const { memory } = start();
     const [greedy, good] = [{}, {}];

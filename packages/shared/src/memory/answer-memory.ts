@@ -12,7 +12,8 @@
  *   when one is dropped. Large responses that are never read cost the most, because their memory goes to the garbage
  *   collector.
  * - While less than half of the memory is free, responses that have waited for `patienceMs` are dropped, oldest first.
- *   Their `giveUp` ends the call, which frees the memory.
+ *   Their `giveUp` ends the call, which frees the memory. One that its client is still reading stays, because a client
+ *   on a slow network would otherwise start it again and again.
  *
  * Invariants: `bytes` is the sum of all held responses, and each is released exactly once, whoever releases it.
  */
@@ -30,8 +31,11 @@ export interface AnswerMemoryOptions {
 
 /** The memory reserved for one response until it is released. */
 export interface HeldAnswer {
-  /** Registers the callback that ends the call. Without one, the response is never evicted. */
-  watch(giveUp: () => void): void;
+  /**
+   * Registers the callback that ends the call. Without one, the response is never evicted. `readAtMs` returns when the
+   * client last took a part of it.
+   */
+  watch(giveUp: () => void, readAtMs?: () => number): void;
   /** Replaces the estimated size with the actual one. Returns false if there is not enough memory. */
   resize(bytes: number): boolean;
   /** Frees the memory once the bytes are sent, or if they never will be. Does nothing after `release` or `drop`. */
@@ -45,6 +49,7 @@ interface Held {
   readonly holder: object;
   readonly sinceMs: number;
   giveUp: (() => void) | undefined;
+  readAtMs: (() => number) | undefined;
   isReleased: boolean;
 }
 
@@ -107,12 +112,13 @@ export class AnswerMemory {
   hold(bytes: number, holder: object): HeldAnswer | undefined {
     if (!this.#fits(bytes, holder, 0)) return undefined;
     const sinceMs = this.#options.clock.monotonicMs();
-    const held: Held = { bytes, holder, sinceMs, giveUp: undefined, isReleased: false };
+    const held: Held = { bytes, holder, sinceMs, giveUp: undefined, readAtMs: undefined, isReleased: false };
     this.#held.add(held);
     this.#count(holder, bytes).heldAtMs = sinceMs;
     return {
-      watch: (giveUp) => {
+      watch: (giveUp, readAtMs) => {
         held.giveUp = giveUp;
+        held.readAtMs = readAtMs;
       },
       resize: (next) => {
         if (held.isReleased) return true;
@@ -150,6 +156,7 @@ export class AnswerMemory {
     for (const held of this.#held) {
       if (held.sinceMs > before || this.bytesMax - this.#bytes >= freeBytes) return;
       if (held.giveUp === undefined) continue;
+      if (held.readAtMs !== undefined && held.readAtMs() > before) continue;
       this.#givenUp++;
       this.#release(held, true);
       held.giveUp();

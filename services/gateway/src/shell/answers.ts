@@ -4,7 +4,7 @@
  */
 
 import { holdUntilLeft, notTaken, type RawContext, type RawMessage } from '@fleetmq/rpc';
-import { type OnLeft, sizeOf } from '@fleetmq/rpc/internal';
+import { type OnLeft, readAtKey, sizeOf } from '@fleetmq/rpc/internal';
 import { rightsOf } from '@fleetmq/security/gate';
 import { isScoped } from '@fleetmq/security/internal';
 import {
@@ -124,7 +124,7 @@ export class StreamAnswers {
   }
 
   #watch(held: HeldAnswer): OnLeft {
-    held.watch(() => this.#call.giveUp?.(notTaken()));
+    held.watch(() => this.#call.giveUp?.(notTaken()), this.#call.values.get(readAtKey));
     return (wasSent) => (wasSent ? held.release() : held.drop());
   }
 }
@@ -148,7 +148,8 @@ export function heldAnswers(
       onLeft?.(true);
       const answer = await source.next();
       if (answer === undefined) return { done: true, value: undefined };
-      onLeft = await answers.send(answer, (callback) => callback);
+      const accounted = answers.send(answer, (callback) => callback);
+      onLeft = accounted instanceof Promise ? await accounted : accounted;
       return { done: false, value: answer };
     };
     try {
