@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { createContextValues } from '@connectrpc/connect';
 import type { PeerConnection } from '@fleetmq/rpc';
 import { ownCallValues } from '@fleetmq/security/gate';
 import { DomainError, silentLogger } from '@fleetmq/shared';
@@ -22,7 +23,8 @@ const sourceOf = (next) => async () => ({ next, [Symbol.dispose]: () => undefine
 test('a subscription on a stalled connection starts once the client has read some data', async () => {
   let nowMs = 0;
   const { budgets, memory } = create(() => nowMs);
-  const call = { connection, signal: new AbortController().signal, draining: new AbortController().signal };
+  const { signal } = new AbortController();
+  const call = { connection, signal, draining: signal, values: createContextValues() };
   let reads = 0;
   const answers = sourceOf(() => {
     reads++;
@@ -71,7 +73,7 @@ test('while scoped callers have filled their memory, their shared responses wait
   const { budgets, memory } = create(() => 0);
   const stalled = memory.hold(48 * mebibyte, {});
   const { signal } = new AbortController();
-  const send = (answer, values) =>
+  const send = (answer, values = createContextValues()) =>
     heldAnswers(
       budgets,
       { connection: {}, signal, draining: signal, values },
