@@ -16,12 +16,13 @@ import {
   streamPrefixOf,
   toLatin1,
 } from '@fleetmq/shared/internal';
+import { LRUCache } from 'lru-cache';
 import type { NewMessage, Publication, Receipt } from '../../domain/messages/publish.ts';
 import { askCoordinator } from '../routing/coordinator-calls.ts';
 import type { MessageContext } from './calls.ts';
 import { type PublishDeps, publish } from './publish.ts';
 
-/** The headers of this many jobs are kept, at up to about 2 kB each. The oldest are dropped first. */
+/** The headers of this many jobs are kept, at up to about 2 kB each. */
 const jobsMax = 4_096;
 /** The headers may be what exceeds a limit, or what differs from a first attempt that a gateway of 0.8.0 has stored. */
 const refusalsOfHeaders: readonly string[] = ['RECORD_TOO_LARGE', 'INVALID_REQUEST', 'DUPLICATE_REQUEST'];
@@ -29,7 +30,7 @@ const refusalsOfHeaders: readonly string[] = ['RECORD_TOO_LARGE', 'INVALID_REQUE
 export class ChunkOwners {
   readonly #deps: PublishDeps;
   /** By the job's key prefix. An unknown job has no headers. */
-  readonly #headers = new Map<string, readonly RecordHeader[]>();
+  readonly #headers = new LRUCache<string, readonly RecordHeader[]>({ max: jobsMax });
 
   constructor(deps: PublishDeps) {
     this.#deps = deps;
@@ -71,7 +72,6 @@ export class ChunkOwners {
     const prefix = streamPrefixOf(job);
     const headers = this.#headers.get(prefix) ?? (await this.#lookUp(job, context));
     this.#headers.set(prefix, headers);
-    if (this.#headers.size > jobsMax) this.#headers.delete(this.#headers.keys().next().value as string);
     return headers;
   }
 
