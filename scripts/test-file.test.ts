@@ -76,7 +76,8 @@ describe('the verdict on a test file', () => {
       `describe('s', () => { before(() => { throw new Error('hook'); }); test('a', () => {}); });`,
     );
     assert.ok(hook.failed >= 1, JSON.stringify(hook));
-    assert.match(hook.failures.map(formatFailure).join('\n'), /hook/);
+    assert.equal(hook.failures.length, 1, 'the cancelled tests do not hide the cause');
+    assert.match(formatFailure(hook.failures[0]), /Error: hook/);
   });
 
   test('a file that does not end is ended, with the processes that it started', async (t) => {

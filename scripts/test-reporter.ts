@@ -43,8 +43,11 @@ function toLine(event: TestEvent): ReportLine | undefined {
   }
   if (event.type === 'test:pass') return undefined;
   const { name, file, line, details } = event.data;
-  // A suite also fails when one of its tests does, and that test has its own line. An error in a hook arrives as the cause.
-  if (details.type === 'suite' && !(details.error.cause instanceof Error)) return undefined;
+  // A suite also fails when one of its tests does, and its tests are cancelled when its hook fails. Only the cause gets a line.
+  const { failureType } = details.error as { readonly failureType?: string };
+  if (failureType === 'cancelledByParent') return undefined;
+  if (details.type === 'suite' && failureType === 'subtestsFailed') return undefined;
+  // An error in a hook arrives as the cause.
   const error = details.error.cause instanceof Error ? details.error.cause : details.error;
   return { kind: 'failure', name, location: `${file ?? '?'}:${line ?? 0}`, error: inspect(error, { depth: 6 }) };
 }

@@ -88,7 +88,6 @@ describe('the deployment guide', { skip: needsLinux.skip || lacksSystemd }, () =
     // proxy.test.ts runs these two.
     guide.take('proxy_pass');
     guide.take('grpc_pass');
-    guide.take('upstream fleetmq');
     // The shop runs behind this.
     guide.take('/etc/traefik');
     const additions = guide.take('RequiresMountsFor');
