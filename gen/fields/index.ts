@@ -786,6 +786,7 @@ export const SubscribeRequestField = {
   commitStart: 16 as Field<16, 'varint'>,
   replacesFetch: 17 as Field<17, 'varint'>,
   maxUncommitted: 18 as Field<18, 'varint'>,
+  processingTimeout: 19 as Field<19, 'bytes'>,
 } as const;
 
 /** rustmq.client.UnchangedKeys */

@@ -88,7 +88,7 @@ export type ProduceRequest = Message<"rustmq.client.ProduceRequest"> & {
   idempotencyKey: string;
 
   /**
-   * On a stream: any value, which the response echoes.
+   * On a stream: any value, which the response echoes. Unless it is 0, the response may overtake those of other partitions.
    *
    * @generated from field: uint64 correlation_id = 9;
    */
@@ -1504,7 +1504,8 @@ export const ProducerService: GenService<{
   },
   /**
    * Pipelines Produce requests on one stream. Responses are in order per partition and carry the request's
-   * correlation_id. The server stops reading the stream while 1,024 requests or 8 MiB are in flight.
+   * correlation_id. Requests without one get their responses in request order, whatever their partitions. The server
+   * stops reading the stream while 1,024 requests or 8 MiB are in flight.
    *
    * @generated from rpc rustmq.client.ProducerService.ProduceStream
    */

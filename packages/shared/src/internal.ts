@@ -20,6 +20,7 @@ export * from './conditions/shortages.ts';
 export * from './conditions/supervised-task.ts';
 export * from './contract/end-users.ts';
 export * from './contract/history-cursor.ts';
+export * from './contract/response-order.ts';
 export * from './contract/roster.ts';
 export * from './contract/unchanged-keys.ts';
 export { recognizeAcrossCopies } from './errors/across-copies.ts';

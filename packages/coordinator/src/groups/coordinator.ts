@@ -4,7 +4,7 @@
  * same state, which is how another broker takes over.
  *
  * Pure: no I/O, clock or randomness. A rejected call throws a DomainError and changes nothing. The only state that is
- * not stored is the members' deadlines (`sessions.ts`).
+ * not stored is the members' deadlines and the starts of their streams (`sessions.ts`).
  */
 
 import { DomainError, formatTopicPartition, isTopicName, type TopicPartitionName } from '@fleetmq/shared';
@@ -28,6 +28,7 @@ import {
   withoutOffsets,
 } from './offsets.ts';
 import { type GroupDescription, type GroupPage, type GroupSummary, membersOf, pageOf, summaryOf } from './overview.ts';
+import { findRepeats, mayRepeat, noStreamStarts, type StreamStarts, streamStartsAfter } from './repeated-input.ts';
 import {
   assertId,
   assertProtocol,
@@ -62,6 +63,8 @@ import {
 
 /** The interval between scans for expired offsets. */
 const sweepMs = 60_000;
+/** Within this time after a failover, every open stream has sent the new coordinator a heartbeat. */
+const streamsKnownMs = 10_000;
 
 /** Called when a suspect is about to be removed. */
 type OnPresumedDead = (groupId: string, member: Member) => void;
@@ -76,6 +79,7 @@ export class GroupCoordinator {
   readonly #sessions: Sessions;
   readonly #onPresumedDead: OnPresumedDead | undefined;
   #nextSweepMs = 0;
+  #startedAtMs: number | undefined;
 
   /** The memory that counts against `offsetBytesMax`. */
   get offsetBytes(): number {
@@ -155,6 +159,7 @@ export class GroupCoordinator {
     // A new member's session starts when `expire` first sees it stored, so a join that is never stored leaks nothing.
     if (group.members.has(memberId)) this.#sessions.touch(groupId, memberId, moment.nowMs, request.sessionTimeoutMs);
     const member = change.member(memberId) as Member;
+    this.#sessions.noteStream(groupId, memberId, noStreamStarts, member.epoch);
     const answer = { memberId, ...this.#memberStatus(member, moment), assignment: readableBy(member) };
     return { answer, records: change.records() };
   }
@@ -181,6 +186,9 @@ export class GroupCoordinator {
       memberEpoch,
     );
     this.#sessions.touch(groupId, memberId, moment.nowMs, member.sessionTimeoutMs);
+    const known = this.#sessions.streamStartsOf(groupId, memberId) ?? noStreamStarts;
+    const starts = streamStartsAfter(known, request.streamStarts ?? [], member, moment.topics);
+    this.#sessions.noteStream(groupId, memberId, starts, memberEpoch);
     if (request.extend && member.sessionTimeoutMs !== undefined) this.#sessions.extendReleases(groupId, memberId);
     const after = change.member(memberId) as Member;
     const readable = readableBy(after);
@@ -201,6 +209,7 @@ export class GroupCoordinator {
     if (member.epoch !== request.memberEpoch || member.held.size !== request.partitionCount) return false;
     if (member.topicPattern !== '' || !isSettled(member) || isTargetOutdated(group, member, moment)) return false;
     this.#sessions.touch(groupId, memberId, moment.nowMs, member.sessionTimeoutMs);
+    this.#sessions.noteStream(groupId, memberId, noStreamStarts, member.epoch);
     return true;
   }
 
@@ -242,7 +251,18 @@ export class GroupCoordinator {
       if (memberEpoch > member.epoch) throw staleEpoch(member, memberEpoch);
       this.#sessions.touch(groupId, memberId, moment.nowMs, member.sessionTimeoutMs);
     }
-    return decideCommit(group, member, request, moment, this.#roomOf(group));
+    const repeats = member && findRepeats(group, member, request, this.#streamStartsFor(group, request, moment));
+    return decideCommit(group, member, request, moment, this.#roomOf(group), repeats);
+  }
+
+  /** Throws NOT_AVAILABLE if the commit depends on a stream that this coordinator may not know of yet. */
+  #streamStartsFor(group: Group, request: CommitRequest, { nowMs }: CallMoment): StreamStarts {
+    const starts = this.#sessions.streamStartsOf(group.groupId, request.memberId);
+    if (starts !== undefined) return starts;
+    this.#startedAtMs ??= nowMs;
+    if (nowMs >= this.#startedAtMs + streamsKnownMs || !mayRepeat(group, request)) return noStreamStarts;
+    const text = `the coordinator of group ${group.groupId} has just started, and is waiting for the member's heartbeat`;
+    throw new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 200 });
   }
 
   /**
@@ -352,6 +372,7 @@ export class GroupCoordinator {
    */
   *expire(moment: CallMoment): Generator<Decision<readonly string[]>, void> {
     const { nowMs } = moment;
+    this.#startedAtMs ??= nowMs;
     const isSweep = nowMs >= this.#nextSweepMs;
     if (isSweep) this.#nextSweepMs = nowMs + sweepMs;
     for (const group of this.groups.values()) {

@@ -7,29 +7,21 @@ import { assertSameTopic, DomainError, formatTopicPartition, type TopicPartition
 import { isNewPartition, withoutBaselines, withoutGroup } from './baselines.ts';
 import type { OffsetRoom } from './offset-room.ts';
 import type { CallMoment, CommitRequest, Decision, OffsetAnswer, OffsetToCommit } from './requests.ts';
-import { stagedKey } from './staged.ts';
+import { stagedBefore } from './staged.ts';
 import { hasLeftTopic, hasOpaqueSubscriptions, mayReadTopic, subscribedBy } from './subscriptions.ts';
-import type {
-  CommittedOffset,
-  Group,
-  GroupRecord,
-  HeldPartition,
-  Member,
-  StagedOffset,
-  TopicsView,
-  TopicView,
-} from './values.ts';
+import type { CommittedOffset, Group, GroupRecord, HeldPartition, Member, TopicsView, TopicView } from './values.ts';
 
 const metadataMax = 4_096;
 const kafkaEarliest = -2n;
 
-/** `member` is undefined for a commit to a group without members. */
+/** `member` is undefined for a commit to a group without members. `repeats` is the result of `findRepeats`. */
 export function decideCommit(
   group: Group,
   member: Member | undefined,
   { offsets, memberEpoch, transaction }: CommitRequest,
   { topics, wallMs }: Pick<CallMoment, 'topics' | 'wallMs'>,
   room: OffsetRoom,
+  repeats?: ReadonlyMap<string, DomainError>,
 ): Decision<OffsetAnswer[]> {
   const { groupId } = group;
   const records: GroupRecord[] = [];
@@ -53,6 +45,7 @@ export function decideCommit(
       const held = member && heldBy(member, key, memberEpoch);
       const { topicId } = existingTopic(topics, wanted);
       if (wanted.metadata.length > metadataMax) throw longMetadata(wanted);
+      if (repeats?.has(key)) throw repeats.get(key);
       const value = { ...wanted, topicId, memberEpoch: ownEpoch, committedAtMs: wallMs };
       const staged = transaction && { ...value, ...transaction };
       const before = staged === undefined ? stored : stagedBefore(group, staged);
@@ -99,12 +92,6 @@ export function decideRestore(
     return [{ kind: 'offset', groupId, target, value }];
   });
   return { answer: undefined, records };
-}
-
-/** Returns the offset that the same transaction has already staged for this partition. */
-function stagedBefore({ staged }: Group, wanted: StagedOffset): StagedOffset | undefined {
-  const before = staged.get(stagedKey(wanted));
-  return before?.producerEpoch === wanted.producerEpoch ? before : undefined;
 }
 
 /** Returns the committed offsets of `partitions`, or all of the group's offsets if the list is empty. */

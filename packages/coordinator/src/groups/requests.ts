@@ -79,6 +79,15 @@ export interface HeartbeatRequest {
   readonly topics: readonly string[];
   /** Restarts the time that a member with its own session timeout has to release revoked partitions. */
   readonly extend?: boolean;
+  /** The partitions that the member reads through Subscribe. */
+  readonly streamStarts?: readonly StreamStart[];
+}
+
+/** Where a member's Subscribe started in a partition. See `repeated-input.ts`. */
+export interface StreamStart extends TopicPartitionName {
+  readonly offset: number;
+  /** Whether an earlier stream may have delivered the first record too. */
+  readonly mayRepeat: boolean;
 }
 
 export interface HeartbeatAnswer {

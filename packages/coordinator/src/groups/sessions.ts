@@ -3,6 +3,7 @@
  * a coordinator that takes over gives every member the full timeouts again.
  */
 import { Suspicions } from '../suspicions.ts';
+import type { StreamStarts } from './repeated-input.ts';
 import type { Group, Member } from './values.ts';
 
 interface Session {
@@ -15,6 +16,8 @@ interface Session {
   releaseUntilMs: number;
   /** The member state from which `releases` was computed. */
   member: Member | undefined;
+  /** What the member's heartbeats have reported about its stream, and in which epoch. Undefined before the first. */
+  stream?: { readonly starts: StreamStarts; readonly memberEpoch: number };
 }
 
 export class Sessions {
@@ -43,6 +46,18 @@ export class Sessions {
     if (session === undefined) return;
     session.releases = new Map();
     session.member = undefined;
+  }
+
+  /** Call this after `touch`. A report from an older epoch was delayed in transit, and is ignored. */
+  noteStream(groupId: string, memberId: string, starts: StreamStarts, memberEpoch: number): void {
+    const session = this.#groups.get(groupId)?.get(memberId);
+    if (session === undefined || memberEpoch < (session.stream?.memberEpoch ?? 0)) return;
+    session.stream = { starts, memberEpoch };
+  }
+
+  /** Returns undefined if the member has sent this coordinator no heartbeat yet. */
+  streamStartsOf(groupId: string, memberId: string): StreamStarts | undefined {
+    return this.#groups.get(groupId)?.get(memberId)?.stream?.starts;
   }
 
   hasCalled(groupId: string, memberId: string): boolean {

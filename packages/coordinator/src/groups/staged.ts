@@ -20,6 +20,15 @@ export function stagedKey({ producerId, topic, partition }: Pick<StagedOffset, '
   return `${producerId} ${formatTopicPartition(topic, partition)}`;
 }
 
+/** Returns the offset that the same transaction has already staged for this partition. */
+export function stagedBefore(
+  { staged }: Group,
+  wanted: Pick<StagedOffset, 'producerId' | 'producerEpoch' | 'topic' | 'partition'>,
+): StagedOffset | undefined {
+  const before = staged.get(stagedKey(wanted));
+  return before?.producerEpoch === wanted.producerEpoch ? before : undefined;
+}
+
 /**
  * Commits or discards a transaction's staged offsets. This is idempotent, because it also removes them. A group that
  * has nothing else is deleted with its last staged offset.

@@ -335,6 +335,14 @@ const entries = {
     remedy: 'wait for its producer, or run "fleetmq txn abort ID"',
     runbook: 'a-transaction-is-stuck',
   },
+  MEMBER_STALLED: {
+    severity: 'warning',
+    concerns: 'applications',
+    meaning:
+      "A member of a group's `Subscribe` has committed none of its records for its timeout, or was just removed for that reason.",
+    remedy: 'restart the member, or free its partitions with "fleetmq group remove-member GROUP MEMBER"',
+    runbook: 'a-group-is-lagging',
+  },
   BACKUP_STORE_NOT_SHARED: {
     severity: 'warning',
     concerns: 'store',

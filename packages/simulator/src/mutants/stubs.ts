@@ -4,10 +4,11 @@
  */
 import { Acknowledgments, NamedTransactions, Sequencer } from '@fleetmq/broker/internal';
 import { Producer, Replica } from '@fleetmq/broker/sim';
-import { TransactionCoordinator } from '@fleetmq/coordinator';
-import { DeliveryWindow, HeldResult, MemberPartitions } from '@fleetmq/gateway/internal';
+import { GroupCoordinator, TransactionCoordinator } from '@fleetmq/coordinator';
+import { DeliveryWindow, HeldResult, MemberPartitions, MemberProgress } from '@fleetmq/gateway/internal';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { IdempotencyWindow } from '@fleetmq/log/internal';
+import { ResponseOrder } from '@fleetmq/shared/internal';
 import type { WriteStyle } from '@fleetmq/testkit/internal';
 import { smallFleet } from '../fleet/seed.ts';
 import { historyRule, orderlyRule, outputTopic } from '../fleet/stubs/ledger.ts';
@@ -19,7 +20,7 @@ import { method, patch, together } from './mutant.ts';
 const orderly = stubs(2);
 
 function calm(overrides: Partial<StubSeed>, faultsMs = 8_000): StubsSeedPart {
-  const seed = { ...orderly.stubs, partitions: 2, hasOneEpochWriter: false, ...overrides };
+  const seed = { ...orderly.stubs, partitions: 2, hasOneEpochWriter: false, habits: {}, ...overrides };
   return { ...orderly, ...smallFleet, sendEveryMs: 2_000, faultsMs, stubs: seed };
 }
 
@@ -28,6 +29,13 @@ function writing(style: Omit<WriteStyle, 'isStreamed'>, faults: Partial<CallFaul
   const callFaults = { discard: 0, abort: 0, stall: 0, reset: 0, ...faults };
   const styles = [{ ...style, isStreamed: false }];
   return calm({ backlog: 0, writesMax: 1_000, styles, callFaults, isOrderly: false }, faultsMs);
+}
+
+/** Members whose streams end every second or two, while responses wait in their queues. */
+function queueing(): StubsSeedPart {
+  const callFaults = { discard: 0, abort: 0, stall: 0, reset: 0 };
+  const habits = { queuesResponses: true, subscribeDeadlineMs: 1_500 };
+  return calm({ backlog: 0, callFaults, habits, isOrderly: false }, 30_000);
 }
 
 /** No method decides the acknowledgment level, so this skips the wait of every write to the output but a marker. */
@@ -158,6 +166,38 @@ export const stubMutants: readonly FleetMutant[] = [
     fixed: calm({}),
     apply: () =>
       method(MemberPartitions.prototype, 'assign').withArguments(([assignment, nowMs]) => [assignment, nowMs, nowMs]),
+  },
+  {
+    name: 'repeated-input-committed',
+    about: 'a member of a Subscribe may commit records in a transaction a second time',
+    caughtBy: historyRule,
+    fixed: queueing(),
+    apply: () =>
+      method(GroupCoordinator.prototype, 'heartbeat').withArguments(([request, moment]) => [
+        { ...request, streamStarts: [] },
+        moment,
+      ]),
+  },
+  {
+    name: 'first-record-not-alone',
+    about: 'a response that repeats records may end at or after their first copy, which hides the repeat',
+    caughtBy: historyRule,
+    fixed: queueing(),
+    apply: () => patch(MemberPartitions.prototype, 'isAtRepeat', () => () => false),
+  },
+  {
+    name: 'stalled-member-stays',
+    about: 'a member that has left its loop without cancelling keeps its partitions',
+    caughtBy: 'stub callers transform and handle every record',
+    fixed: calm({ backlog: 0, abandonRate: 0.3, maxAgeSeconds: undefined, isOrderly: false }),
+    apply: () => patch(MemberProgress.prototype, 'judge', () => () => undefined),
+  },
+  {
+    name: 'responses-overtake',
+    about: "a response without a correlation_id overtakes another partition's",
+    caughtBy: historyRule,
+    fixed: calm({ backlog: 0, habits: { omitsCorrelationIds: true }, isOrderly: false }),
+    apply: () => patch(ResponseOrder.prototype, 'add', () => () => undefined),
   },
   {
     name: 'window-unlimited',

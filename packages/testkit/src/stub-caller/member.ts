@@ -3,6 +3,7 @@ import { type FetchResponse, IsolationLevel } from '@fleetmq/gen/client/consumer
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import type { StubRecord } from './history.ts';
 import { asStubError, checked, type Stubs } from './stubs.ts';
+import { WorkQueue } from './work-queue.ts';
 
 export interface MemberOptions {
   readonly groupId: string;
@@ -16,7 +17,7 @@ export interface MemberOptions {
 export interface Member {
   readonly groupId: string;
   readonly memberId: string;
-  /** The last epoch that the stream delivered before the records that are being handled. */
+  /** The last epoch that the stream has delivered. Unless responses are queued, it came before the records that are being handled. */
   memberEpoch: number;
 }
 
@@ -76,23 +77,48 @@ export async function runMember(stubs: Stubs, options: MemberOptions, handle: Ha
     const request = { groupId, topics: [topic] };
     const { memberId, memberEpoch } = await stubs.call((call) => stubs.consumer.joinGroup(request, call));
     const member = { groupId, memberId, memberEpoch };
-    while (await readStream(stubs, options, member, handle)) await stubs.backOff();
+    const queue = new WorkQueue();
+    const enqueue: Handler = (records) => {
+      // The pause stands for the time that the work takes.
+      queue.add(() => stubs.backOff().then(() => handle(records, member)));
+      return Promise.resolve(true);
+    };
+    const receive = stubs.habits.queuesResponses ? enqueue : handle;
+    while (await readStream(stubs, options, member, receive, queue.stopped)) await stubs.backOff();
+    await queue.stop();
     await stubs.backOff();
   }
 }
 
-/** Returns whether to subscribe again as the same member. */
-async function readStream(stubs: Stubs, options: MemberOptions, member: Member, handle: Handler): Promise<boolean> {
+/** Returns whether to subscribe again as the same member. `stopped` cancels the stream. */
+async function readStream(
+  stubs: Stubs,
+  options: MemberOptions,
+  member: Member,
+  handle: Handler,
+  stopped: AbortSignal,
+): Promise<boolean> {
   const { topic, maxAgeSeconds, isLeaving } = options;
+  const { subscribeDeadlineMs, maxBytes = 0, abandonsStreams } = stubs.habits;
   const request = {
     ...member,
     isolationLevel: IsolationLevel.READ_COMMITTED,
     ...(maxAgeSeconds !== undefined && { maxAge: { seconds: BigInt(maxAgeSeconds) } }),
+    ...(abandonsStreams && { processingTimeout: { seconds: BigInt(abandonsStreams.processingTimeoutSeconds) } }),
+    maxBytes,
   };
   const cancellation = new AbortController();
+  const cancel = (): void => cancellation.abort();
+  const call = {
+    signal: cancellation.signal,
+    ...(subscribeDeadlineMs !== undefined && { timeoutMs: subscribeDeadlineMs }),
+  };
   let wasAccepted = false;
+  let isAbandoned = false;
+  stopped.addEventListener('abort', cancel);
   try {
-    for await (const response of stubs.consumer.subscribe(request, { signal: cancellation.signal })) {
+    for await (const response of stubs.consumer.subscribe(request, call)) {
+      if (stopped.aborted) return false;
       wasAccepted = true;
       if (response.assignment !== undefined) {
         member.memberEpoch = response.memberEpoch;
@@ -100,19 +126,22 @@ async function readStream(stubs: Stubs, options: MemberOptions, member: Member, 
       }
       const records = recordsOf(checked(response));
       stubs.history.polls(member, records);
+      isAbandoned = records.length > 0 && abandonsStreams?.isDue() === true;
+      if (isAbandoned) return false;
       if (records.length > 0 && !(await handle(records, member))) return false;
       if (isLeaving?.()) return false;
       if (response.partitions.some(endsPartition)) return true;
     }
     return true;
   } catch (thrown) {
-    if (isRemoved(thrown)) return false;
+    if (stopped.aborted || isRemoved(thrown)) return false;
     const error = asStubError(thrown);
     // A stream ends with its login session, and the next one logs in again.
     if (error.isTransient || (wasAccepted && error.code === ErrorCode.UNAUTHENTICATED)) return true;
     throw error;
   } finally {
-    cancellation.abort();
+    stopped.removeEventListener('abort', cancel);
+    if (!isAbandoned) cancel();
   }
 }
 

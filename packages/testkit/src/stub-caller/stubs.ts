@@ -9,12 +9,27 @@ import { ErrorCode, ErrorCodeSchema, ErrorResponseSchema } from '@fleetmq/gen/co
 import type { Timers } from '@fleetmq/shared';
 import type { StubHistory } from './history.ts';
 
+/** What callers in other languages commonly do, although the manual does not suggest it. By default, the caller does none of it. */
+export interface Habits {
+  /** A member queues responses for one worker, subscribes again while that is busy, and commits with its newest epoch. */
+  readonly queuesResponses?: boolean;
+  /** Requests on a ProduceStream have no `correlation_id`, and are paired with the responses by their order. */
+  readonly omitsCorrelationIds?: boolean;
+  /** The deadline of a member's Subscribe. */
+  readonly subscribeDeadlineMs?: number | undefined;
+  /** The `max_bytes` of a member's Subscribe. */
+  readonly maxBytes?: number | undefined;
+  /** A member sometimes leaves its loop without cancelling the stream, and joins again. */
+  readonly abandonsStreams?: { readonly isDue: () => boolean; readonly processingTimeoutSeconds: number } | undefined;
+}
+
 export interface StubsOptions {
   readonly transport: Transport;
   readonly timers: Pick<Timers, 'after'>;
   readonly history: StubHistory;
   /** The deadline of every call but Subscribe. */
   readonly timeoutMs: number;
+  readonly habits?: Habits;
 }
 
 /** A response, or its result for one partition. */
@@ -45,13 +60,15 @@ export class Stubs {
   readonly consumer: Client<typeof ConsumerService>;
   readonly history: StubHistory;
   readonly callOptions: CallOptions;
+  readonly habits: Habits;
   readonly #timers: StubsOptions['timers'];
 
-  constructor({ transport, timers, history, timeoutMs }: StubsOptions) {
+  constructor({ transport, timers, history, timeoutMs, habits = {} }: StubsOptions) {
     this.producer = createClient(ProducerService, transport);
     this.consumer = createClient(ConsumerService, transport);
     this.history = history;
     this.callOptions = { timeoutMs };
+    this.habits = habits;
     this.#timers = timers;
   }
 

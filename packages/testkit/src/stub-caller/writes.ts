@@ -98,8 +98,10 @@ async function sendOnStream(
   offsets: Map<ProduceRequest, number>,
 ): Promise<void> {
   const responses = [];
-  for await (const response of stubs.producer.produceStream(numbered(requests), stubs.callOptions)) {
-    const request = requests[Number(response.correlationId)] as ProduceRequest;
+  const isNumbered = stubs.habits.omitsCorrelationIds !== true;
+  for await (const response of stubs.producer.produceStream(streamOf(requests, isNumbered), stubs.callOptions)) {
+    const index: number = isNumbered ? Number(response.correlationId) : responses.length;
+    const request = requests[index] as ProduceRequest;
     if (response.errorMessage === '') offsets.set(request, Number(response.offset));
     responses.push(response);
   }
@@ -109,6 +111,7 @@ async function sendOnStream(
   for (const response of responses) checked(response);
 }
 
-async function* numbered(requests: readonly ProduceRequest[]): AsyncGenerator<ProduceRequest> {
-  for (const [index, request] of requests.entries()) yield { ...request, correlationId: BigInt(index) };
+async function* streamOf(requests: readonly ProduceRequest[], isNumbered: boolean): AsyncGenerator<ProduceRequest> {
+  for (const [index, request] of requests.entries())
+    yield { ...request, correlationId: BigInt(isNumbered ? index : 0) };
 }

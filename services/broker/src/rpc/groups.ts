@@ -94,17 +94,20 @@ export function groupCalls(context: RpcContext): GroupCalls {
       const answer = await host.call((coordinator, moment) => {
         const decision = coordinator.heartbeat(heartbeat, moment);
         assertReadable(rightsOf(call), decision.answer.assignment ?? heartbeat.owned);
-        const { rebalanceTimeoutMs = 0 } = coordinator.groups.get(request.groupId)?.members.get(request.memberId) ?? {};
-        return { ...decision, answer: { ...decision.answer, rebalanceTimeoutMs } };
+        const member = coordinator.groups.get(request.groupId)?.members.get(request.memberId);
+        const { rebalanceTimeoutMs = 0, sessionTimeoutMs } = member ?? {};
+        return { ...decision, answer: { ...decision.answer, rebalanceTimeoutMs, sessionTimeoutMs } };
       });
-      const { memberEpoch, heartbeatMs, assignment, rebalanceTimeoutMs } = answer;
+      const { memberEpoch, heartbeatMs, assignment, rebalanceTimeoutMs, sessionTimeoutMs } = answer;
       return create(GroupHeartbeatResponseSchema, {
         memberEpoch,
         heartbeatInterval: durationToProto(heartbeatMs),
         missingTopics: [...answer.missingTopics],
-        ...(assignment === undefined
-          ? {}
-          : { assignment: { partitions: [...assignment] }, rebalanceTimeout: durationToProto(rebalanceTimeoutMs) }),
+        ...(assignment !== undefined && {
+          assignment: { partitions: [...assignment] },
+          rebalanceTimeout: durationToProto(rebalanceTimeoutMs),
+          ...(sessionTimeoutMs !== undefined && { sessionTimeout: durationToProto(sessionTimeoutMs) }),
+        }),
       });
     },
     async leaveGroup(request) {

@@ -46,7 +46,13 @@ export function joinFromProto(request: JoinGroupRequest, newMemberId: string): J
 
 export function heartbeatFromProto(request: GroupHeartbeatRequest): HeartbeatRequest {
   const { groupId, memberId, memberEpoch, topics, extend } = request;
-  return { groupId, memberId, memberEpoch, topics, ...(extend && { extend }), owned: request.owned.map(targetOf) };
+  const streamStarts = request.streamStarts.map(({ topicPartition, offset, mayRepeat }) => ({
+    ...targetOf(topicPartition),
+    offset: Number(offset),
+    mayRepeat,
+  }));
+  const owned = request.owned.map(targetOf);
+  return { groupId, memberId, memberEpoch, topics, ...(extend && { extend }), owned, streamStarts };
 }
 
 export function classicCallerFromProto({

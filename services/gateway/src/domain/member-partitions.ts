@@ -28,9 +28,15 @@ export interface PartitionOffset extends TopicPartitionName {
   readonly offset: number;
 }
 
+export interface PartitionStart extends PartitionOffset {
+  /** Whether an earlier stream may have delivered the first record too. Default false. */
+  readonly mayRepeat?: boolean;
+}
+
 interface Held {
   readonly target: TopicPartitionName;
   readonly topicId: string;
+  readonly start: PartitionStart;
   /** The offset after the last record that was sent, or else the start offset. */
   sent: number;
   /** This never exceeds `sent`. */
@@ -67,6 +73,25 @@ export class MemberPartitions {
   /** The partitions in which the member has not committed all that it was sent. */
   get uncommitted(): TopicPartitionName[] {
     return this.#held.filter(({ sent, committed }) => committed < sent).map(({ target }) => target);
+  }
+
+  get hasUncommitted(): boolean {
+    return this.#uncommitted > 0;
+  }
+
+  /** Whether the member has as many uncommitted offsets as it has allowed. */
+  get isAtLimit(): boolean {
+    return this.#uncommitted >= (this.#rules.uncommittedMax ?? Number.POSITIVE_INFINITY);
+  }
+
+  /** False for a live feed that has never committed. */
+  get isCommitting(): boolean {
+    return this.#rules.expectsCommits || this.#rules.uncommittedMax !== undefined || this.#window.hasCommitted;
+  }
+
+  /** Where the stream started in each partition that the member holds. */
+  get starts(): PartitionStart[] {
+    return this.#held.map(({ start }) => start);
   }
 
   get isRevoking(): boolean {
@@ -115,10 +140,11 @@ export class MemberPartitions {
    * Marks a partition as being read, and returns where to start: at the group's offset, unless the member has been sent more before a
    * revocation that was withdrawn. An assigned partition that is not passed here counts as released, so the coordinator assigns it again.
    */
-  begin({ topic, partition, offset }: PartitionOffset, topicId: string): number {
+  begin(start: PartitionStart, topicId: string): number {
+    const { topic, partition, offset } = start;
     const key = keyOf({ topic, partition });
     if (this.#heldOf(key)?.topicId !== topicId) this.#forget(key);
-    const held = this.#heldOf(key) ?? { target: { topic, partition }, topicId, sent: offset, committed: offset };
+    const held = this.#heldOf(key) ?? { target: { topic, partition }, topicId, start, sent: offset, committed: offset };
     this.#revoked.delete(key);
     this.#reading.set(key, held);
     return Math.max(offset, held.sent);
@@ -127,6 +153,12 @@ export class MemberPartitions {
   /** Returns the offset below which no record must be sent, or undefined if the partition is not being read. */
   sentOf(target: TopicPartitionName): number | undefined {
     return this.#reading.get(keyOf(target))?.sent;
+  }
+
+  /** Whether the next record must be sent alone, so that the coordinator can recognize a second commit of it. */
+  isAtRepeat(target: TopicPartitionName): boolean {
+    const held = this.#reading.get(keyOf(target));
+    return held?.start.mayRepeat === true && held.sent === held.start.offset;
   }
 
   /** See `DeliveryWindow.allowance`. */

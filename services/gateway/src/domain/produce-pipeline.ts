@@ -93,8 +93,8 @@ export class ProducePipeline implements TopicPartitionName {
     return this.#sent === 0 ? undefined : this.#upstream;
   }
 
-  add(head: ProduceHead, nowMs: number): void {
-    this.#requests.push({
+  add(head: ProduceHead, nowMs: number): PipelinedRequest {
+    const request: PipelinedRequest = {
       head,
       takenAtMs: nowMs,
       state: 'waiting',
@@ -103,7 +103,9 @@ export class ProducePipeline implements TopicPartitionName {
       failure: undefined,
       isOpen: false,
       isWritten: false,
-    });
+    };
+    this.#requests.push(request);
+    return request;
   }
 
   /**

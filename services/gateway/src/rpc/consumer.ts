@@ -14,6 +14,7 @@ import { watchMembers } from '../shell/routing/suspicions.ts';
 import type { Upstreams } from '../shell/routing/upstreams.ts';
 import type { SharedUpstreams } from '../shell/subscribe/shared-upstream.ts';
 import { subscribe } from '../shell/subscribe/subscribe.ts';
+import type { SubscribeOptions } from '../shell/subscribe/subscription.ts';
 import { decodeRequest } from '../wire/decode-request.ts';
 import type { FetchBounds } from '../wire/fetch.ts';
 import { assertWholeTransaction, isStrict, requireCommitted } from '../wire/strict.ts';
@@ -25,6 +26,7 @@ export interface ConsumerDeps {
   /** See `SubscribeOptions`. */
   readonly http1MemberMs: number;
   readonly commitsStart: boolean;
+  readonly conditions: SubscribeOptions['conditions'];
   readonly checksum: Checksum;
   readonly random: Random;
   readonly answers: Answers;
@@ -34,7 +36,8 @@ export interface ConsumerDeps {
 export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
   const { upstreams, sharedUpstreams, bounds, http1MemberMs, commitsStart, checksum, random, answers } = deps;
   const { partitionsMax } = bounds;
-  const subscribing = { sharedUpstreams, checksum, random, partitionsMax, http1MemberMs, commitsStart };
+  const { conditions } = deps;
+  const subscribing = { sharedUpstreams, checksum, random, partitionsMax, http1MemberMs, commitsStart, conditions };
   const { method } = ConsumerService;
   const toCoordinator = (call: DescMethod) => (request: Uint8Array, context: RawContext) =>
     callCoordinator(upstreams, call, request, context, random);

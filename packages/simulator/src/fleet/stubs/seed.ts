@@ -1,6 +1,6 @@
 /** Turns a fleet seed into one of the "stubs" scenario. */
 import { seededRandom } from '@fleetmq/shared';
-import { type WriteStyle, writeStyles } from '@fleetmq/testkit/internal';
+import { type Habits, type WriteStyle, writeStyles } from '@fleetmq/testkit/internal';
 import { oneOf } from '../operations.ts';
 import { type FleetSeedPart, fleetSeed } from '../seed.ts';
 
@@ -28,6 +28,9 @@ export interface StubSeed {
   /** Where a cancellation can be lost, only this ends the stream, because the simulated network never reports an unread one. */
   readonly maxAgeSeconds: number | undefined;
   readonly callFaults: CallFaults;
+  readonly habits: Omit<Habits, 'abandonsStreams'>;
+  /** The fraction of the responses at which a member leaves its loop without cancelling the stream. */
+  readonly abandonRate: number;
   readonly hasOneEpochWriter: boolean;
   /** Whether nodes, disks and the network fail, and members are killed and paused. */
   readonly hasCrashes: boolean;
@@ -53,6 +56,13 @@ export function stubs(seed: number): StubsSeedPart {
       commitEvery: oneOf(random, [37, 90]),
       maxAgeSeconds: isOrderly ? oneOf(random, [undefined, 15]) : 15,
       callFaults: { discard: 0.02, abort: 0.05, stall: sometimes(0.01), reset: sometimes(0.03) },
+      habits: {
+        queuesResponses: !isOrderly && oneOf(random, [false, true]),
+        omitsCorrelationIds: oneOf(random, [false, true]),
+        subscribeDeadlineMs: oneOf(random, [undefined, isOrderly ? 12_000 : 4_000]),
+        maxBytes: oneOf(random, [undefined, 50 * 2 ** 20]),
+      },
+      abandonRate: sometimes(0.03),
       hasOneEpochWriter: true,
       hasCrashes: !isOrderly,
       isOrderly,

@@ -26,6 +26,7 @@ const burstMax = 8;
 /** The backlog's batches are larger than the members' commits, and no multiple of them. */
 const backlogBatch = 250;
 const settledWithinMs = 120_000;
+const processingTimeoutSeconds = 8;
 
 /** One incarnation of a member. */
 interface Incarnation {
@@ -226,6 +227,14 @@ export class StubWorkload {
     const ledger = this.#ledger;
     const options = { process, ledger, isSlow, random: this.#random, faults: this.#seed.callFaults };
     const transport = new StubTransport(this.#world, options);
-    return new Stubs({ transport, timers: process.timers, history: ledger.history, timeoutMs: 5_000 });
+    const abandoning = { isDue: () => this.#abandonsStream(), processingTimeoutSeconds };
+    const habits = { ...this.#seed.habits, abandonsStreams: this.#seed.abandonRate > 0 ? abandoning : undefined };
+    return new Stubs({ transport, timers: process.timers, history: ledger.history, timeoutMs: 5_000, habits });
+  }
+
+  #abandonsStream(): boolean {
+    if (this.#world.isHealed || this.#random.next() >= this.#seed.abandonRate) return false;
+    this.#world.counts.add("fault: stub caller's abandoned stream");
+    return true;
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Serves one ProduceStream. Responses are sent in request order per partition, each with its request's correlation ID.
- * The requests and bytes in flight are limited to a window. When it is full, the stream is not read, so flow control
+ * Those without an ID are also in order across partitions (`ResponseOrder`). The requests and bytes in flight are limited to a window. When it is full, the stream is not read, so flow control
  * blocks the caller.
  *
  * A response that is ready early waits in its partition's queue. A request that cannot be decoded ends the stream with
@@ -11,7 +11,7 @@
 import type { RawMessage } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
 import { type BufferPool, DomainError, isDomainError, Ring, whenAborted } from '@fleetmq/shared';
-import { BusyMap, endOfStream, type PolledSource, PolledStream } from '@fleetmq/shared/internal';
+import { BusyMap, endOfStream, type PolledSource, PolledStream, ResponseOrder } from '@fleetmq/shared/internal';
 import type { StreamTrace } from '@fleetmq/telemetry';
 import {
   decodeProduce,
@@ -67,6 +67,7 @@ class ProduceWindow implements PolledSource<RawMessage> {
   readonly #options: ProduceStreamOptions;
   /** Each partition's unsent responses, in request order. */
   readonly #lanes = new BusyMap<string, Ring<Slot>>();
+  readonly #order = new ResponseOrder<Slot>(({ answer, bytes }) => this.#respond(answer as RawMessage, bytes));
   readonly #ready: Ring<RawMessage>;
   readonly #stops: readonly (() => void)[];
   #requests = 0;
@@ -132,6 +133,7 @@ class ProduceWindow implements PolledSource<RawMessage> {
     const lane = this.#options.isMultiplexed ? undefined : this.#laneOf(key);
     const slot: Slot = { answer: undefined, bytes: request.length };
     lane?.push(slot);
+    if (lane !== undefined) this.#order.add(slot, key, ask.correlationId);
     this.#requests++;
     this.#bytes += slot.bytes;
     const { producer, listener, rights, buffers, trace, isTranscoded } = this.#options;
@@ -180,7 +182,7 @@ class ProduceWindow implements PolledSource<RawMessage> {
   #release(key: string, lane: Ring<Slot>): void {
     for (let head = lane.peek(); head?.answer !== undefined; head = lane.peek()) {
       lane.shift();
-      this.#respond(head.answer, head.bytes);
+      this.#order.complete(head);
     }
     if (lane.size === 0) this.#lanes.delete(key);
   }

@@ -1,6 +1,6 @@
 /**
  * ProduceStream: forwards each request to its partition's leader over one upstream per leader, and returns the
- * responses in order per partition. It stops reading the stream once a window of requests and bytes is waiting for
+ * responses in order per partition, and across partitions where `ResponseOrder` requires it. It stops reading the stream once a window of requests and bytes is waiting for
  * responses that the caller has not read. `domain/produce-pipeline.ts` handles leader changes and failures.
  *
  * The stream ends when the caller has finished and every request has a response. A malformed request ends it with that
@@ -20,7 +20,7 @@ import {
   type TopicPartitionName,
   whenAborted,
 } from '@fleetmq/shared';
-import { BusyMap, endOfStream, type PolledSource, PolledStream } from '@fleetmq/shared/internal';
+import { BusyMap, endOfStream, type PolledSource, PolledStream, ResponseOrder } from '@fleetmq/shared/internal';
 import { type StreamTrace, streamTraceOf } from '@fleetmq/telemetry';
 import { deniedLocation, isKnown, type Leader } from '../../domain/locate.ts';
 import type { ProduceHead } from '../../domain/produce-pipeline.ts';
@@ -72,6 +72,7 @@ class ProduceStream implements PolledSource<Uint8Array> {
   readonly #pipelines = new BusyMap<string, ProducePipeline>();
   readonly #leaders = new Map<string, ProduceUpstream<Attempt>>();
   readonly #answers: Ring<PipelinedRequest>;
+  readonly #order = new ResponseOrder<PipelinedRequest>((request) => this.#answers.push(request));
   /** Each removes one. */
   readonly #listeners: readonly (() => void)[];
   #taken = 0;
@@ -183,7 +184,7 @@ class ProduceStream implements PolledSource<Uint8Array> {
     this.#taken++;
     this.#takenBytes += head.request.length;
     const nowMs = this.#nowMs();
-    pipeline.add(head, nowMs);
+    this.#order.add(pipeline.add(head, nowMs), key, head.correlationId);
     this.#wakeAt(nowMs + head.timeoutMs);
     this.#advance(pipeline, nowMs);
   }
@@ -196,7 +197,7 @@ class ProduceStream implements PolledSource<Uint8Array> {
       this.#wakeAt(pipeline.retryAtMs);
     }
     if (pipeline.hasWaiting && pipeline.retryAtMs <= nowMs) this.#send(pipeline, nowMs);
-    for (const request of pipeline.answered()) this.#answers.push(request);
+    for (const request of pipeline.answered()) this.#order.complete(request);
     // A late response may belong to a pipeline that was removed long ago, and its partition may have a new one by now.
     const key = pipeline.isEmpty ? keyOf(pipeline) : undefined;
     if (key !== undefined && this.#pipelines.get(key) === pipeline) this.#pipelines.delete(key);

@@ -9,11 +9,11 @@ import { rightsOf } from '@fleetmq/security/gate';
 import { type Clock, concatBytes, DomainError, TokenBucket } from '@fleetmq/shared';
 import { type ClusterChange, eventCategories } from '../../domain/query/cluster-changes.ts';
 import { encodeEvent, encodeRecordEvent } from '../../wire/query.ts';
+import { atLatest } from '../routing/offset-calls.ts';
 import { subscribeToGroups } from './group-changes.ts';
 import { drained, type OpenCall, type Queries } from './queries.ts';
 import { isolationLevelOf } from './query-spec.ts';
 import { planQuery, Scanner } from './scanner.ts';
-import { latest } from './selection.ts';
 
 const defaultRate = 1_000;
 const keptBytesMax = 16 * 1024;
@@ -28,7 +28,7 @@ export async function* subscribeToEvents(
   checkRequest(request);
   const { deps } = queries;
   const { clock } = deps.upstreams;
-  const { topics, partitions, filter, start = latest, cursor: token, clusterEvents: categories } = request;
+  const { topics, partitions, filter, start = atLatest, cursor: token, clusterEvents: categories } = request;
   using call = queries.open(context, request.clientId);
   const query = { filter, select: [], groupBy: [], windowMs: 0 };
   if (filter !== '') await planQuery(deps, query, topics);

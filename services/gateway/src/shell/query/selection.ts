@@ -5,20 +5,14 @@
  * the first one at the start time can be in range, but any later one can, so an end time does not shorten the offset
  * range.
  */
-import { create } from '@bufbuild/protobuf';
-import {
-  type IsolationLevel,
-  OffsetBoundary,
-  type StartPosition,
-  StartPositionSchema,
-} from '@fleetmq/gen/client/consumer';
+import type { IsolationLevel, StartPosition } from '@fleetmq/gen/client/consumer';
 import type { TopicImage } from '@fleetmq/metadata';
 import type { TimeRange } from '@fleetmq/query';
 import { type Checksum, DomainError, type TopicId, type TopicPartitionName } from '@fleetmq/shared';
 import { decodePageToken, encodePageToken, type TokenScope } from '../../domain/query/page-token.ts';
 import type { OffsetRange } from '../../domain/query/partition-scan.ts';
 import type { FetchContext } from '../fetch/fetch-calls.ts';
-import { findOffsets } from '../routing/offset-calls.ts';
+import { atLatest, findOffsets } from '../routing/offset-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 
 export interface SelectionParams {
@@ -45,10 +39,6 @@ type Target = Omit<OffsetRange, 'low' | 'high'>;
 
 const topicsMax = 100;
 const partitionsMax = 1_000;
-
-export const latest: StartPosition = create(StartPositionSchema, {
-  position: { case: 'boundary', value: OffsetBoundary.LATEST },
-});
 
 export class Selection {
   readonly params: SelectionParams;
@@ -99,7 +89,7 @@ export class Selection {
     const targets = resumed ?? this.addedPartitions();
     const [lows, ends, untils] = await Promise.all([
       resumed?.map(({ low }) => low) ?? this.offsetsAt(targets, start),
-      mode === 'live' ? [] : this.offsetsAt(targets, latest),
+      mode === 'live' ? [] : this.offsetsAt(targets, atLatest),
       until === undefined || this.times.untilMs !== undefined ? [] : this.offsetsAt(targets, until),
     ]);
     const open = Number.POSITIVE_INFINITY;

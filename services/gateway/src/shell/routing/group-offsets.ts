@@ -88,9 +88,18 @@ export async function commitOffsets(
 export async function findStarts(
   member: MemberCalls,
   targets: readonly TopicPartitionName[],
+  where: Starts,
+): Promise<(number | DomainError)[]> {
+  return startsAfter(member, targets, await fetchCommitted(member, targets), where);
+}
+
+/** Like `findStarts`, for a caller that has the result of `fetchCommitted`. */
+export async function startsAfter(
+  member: MemberCalls,
+  targets: readonly TopicPartitionName[],
+  committed: readonly OffsetResult[],
   { start, isolationLevel, commitsStart = true }: Starts,
 ): Promise<(number | DomainError)[]> {
-  const committed = await fetchCommitted(member, targets);
   const starts: (number | DomainError)[] = committed.map(({ offset }) => Number(offset));
   const startOf = typeof start === 'function' ? start : () => start;
   const open = committed.flatMap(({ offset, newPartition, topicId }, index) => {

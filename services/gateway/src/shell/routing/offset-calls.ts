@@ -6,6 +6,7 @@ import {
   type IsolationLevel,
   ListOffsetsPartitionResponseSchema,
   ListOffsetsRequestSchema,
+  OffsetBoundary,
   type StartPosition,
   StartPositionSchema,
 } from '@fleetmq/gen/client/consumer';
@@ -84,6 +85,10 @@ export interface Question extends TopicPartitionName {
   /** Undefined means the earliest offset. */
   readonly start: StartPosition | undefined;
 }
+
+export const atLatest: StartPosition = create(StartPositionSchema, {
+  position: { case: 'boundary', value: OffsetBoundary.LATEST },
+});
 
 /** Returns the position of an offset, which a lookup moves into the log's range. */
 export function atOffset(offset: number): StartPosition {

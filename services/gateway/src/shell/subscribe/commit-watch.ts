@@ -49,7 +49,7 @@ export class CommitWatch {
     while (isActive()) {
       if (!this.#isHurried) await upstreams.pause(this.#relaxedMs, signal, listen);
       if (this.#isHurried) await upstreams.pause(this.#hurriedMs, signal);
-      if (isActive()) await this.#ask();
+      if (isActive()) await this.ask();
     }
   }
 
@@ -65,9 +65,11 @@ export class CommitWatch {
     return Math.min(relaxedMs.max, Math.max(relaxedMs.min, waitedMs / 2));
   }
 
-  async #ask(): Promise<void> {
+  /** Looks up the commits now. Returns false if the coordinator did not respond. */
+  async ask(): Promise<boolean> {
     const { upstreams, subscription, partitions, delivery, member } = this.#options;
     const targets = partitions.uncommitted;
+    let hasResponse = true;
     try {
       const results = await fetchCommitted(member(), targets, { requireStable: false });
       const offsets = targets.map((target, index) => ({ ...target, offset: Number(results[index]?.offset ?? 0n) }));
@@ -75,10 +77,12 @@ export class CommitWatch {
     } catch (error) {
       // The heartbeats go to the same coordinator, and end the stream if the failure is permanent.
       if (!isDomainError(error)) throw error;
+      hasResponse = false;
     }
     // A member that has run out of records must get the next ones quickly.
     const isStarved = targets.length > 0 && partitions.uncommitted.length === 0;
     this.#hurriedMs = isStarved ? hurriedMs.min : Math.min(hurriedMs.max, 2 * this.#hurriedMs);
     if (delivery.isBlocked) subscription.resume();
+    return hasResponse;
   }
 }

@@ -63,7 +63,8 @@ export class MemberDelivery {
     const [first] = this.#held;
     if (first === undefined) return undefined;
     const nowMs = this.#clock.monotonicMs();
-    const allowance = this.#partitions.allowance(this.#backlog, nowMs);
+    const allowed = this.#partitions.allowance(this.#backlog, nowMs);
+    const allowance = this.#partitions.isAtRepeat(first.result) ? Math.min(1, allowed) : allowed;
     const wasBlocked = this.#isBlocked;
     this.#isBlocked = allowance === 0;
     if (this.#isBlocked && !wasBlocked) this.onBlocked?.();
@@ -82,6 +83,8 @@ export class MemberDelivery {
     const fields: Uint8Array[] = [];
     let left = allowance;
     for (let held = this.#held[0]; held !== undefined && left > 0; held = this.#held[0]) {
+      const isAtRepeat = this.#partitions.isAtRepeat(held.result);
+      if (isAtRepeat && fields.length > 0) break;
       const from = this.#sentOf(held);
       const portion = held.take(from, left);
       if (portion === undefined) break;
@@ -89,6 +92,7 @@ export class MemberDelivery {
       if (portion.endOffset > from) this.#partitions.noteSent({ topic, partition, offset: portion.endOffset }, nowMs);
       for (const field of portion.fields) fields.push(field);
       left -= portion.endOffset - from;
+      if (isAtRepeat && !held.isDone) break;
       this.#held.shift();
       if (held.isDone) continue;
       // A response has at most one result for each partition.

@@ -1,7 +1,8 @@
 /**
  * The group membership behind a subscription. While the stream is open and within its maximum age, it sends the
  * member's heartbeats and applies each new assignment to the subscription. It commits at most a partition's start, because
- * only the caller knows which records it has processed.
+ * only the caller knows which records it has processed. A partition's records are sent only once a heartbeat has reported
+ * its start, against which the coordinator checks the member's transactions.
  */
 
 import { ConsumerService, type SubscribeRequest } from '@fleetmq/gen/client/consumer';
@@ -9,16 +10,19 @@ import { durationFromProto } from '@fleetmq/metadata/wire';
 import type { RawContext } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError, isDomainError, type Random, type TopicPartitionName } from '@fleetmq/shared';
+import type { Conditions } from '@fleetmq/shared/internal';
 import type { MemberPartitions } from '../../domain/member-partitions.ts';
+import type { MemberProgress } from '../../domain/member-progress.ts';
 import { stepAfter } from '../../domain/retry.ts';
 import { type Reader, readerAt } from '../../domain/subscription.ts';
 import type { CallContext } from '../routing/broker-calls.ts';
 import { askCoordinator } from '../routing/coordinator-calls.ts';
-import { findStarts, type MemberCalls } from '../routing/group-offsets.ts';
-import { atOffset, findOffsets } from '../routing/offset-calls.ts';
+import { fetchCommitted, type MemberCalls, startsAfter } from '../routing/group-offsets.ts';
+import { atLatest, atOffset, findOffsets } from '../routing/offset-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 import { CommitWatch } from './commit-watch.ts';
 import type { MemberDelivery } from './member-delivery.ts';
+import { ProgressWatch } from './progress-watch.ts';
 import type { Subscription } from './subscription.ts';
 
 export interface MembershipOptions {
@@ -26,6 +30,8 @@ export interface MembershipOptions {
   readonly subscription: Subscription;
   readonly partitions: MemberPartitions;
   readonly delivery: MemberDelivery;
+  readonly progress: MemberProgress;
+  readonly conditions: Pick<Conditions, 'note'>;
   /** The request must name a group and a member. */
   readonly request: SubscribeRequest;
   readonly context: Pick<RawContext, 'draining' | 'header' | 'values'>;
@@ -44,12 +50,16 @@ export class Membership {
   readonly #options: MembershipOptions;
   readonly #partitions: MemberPartitions;
   readonly #commits: CommitWatch;
+  readonly #progress: ProgressWatch;
   readonly #ending = new AbortController();
   #memberEpoch: number;
   /** The epoch and the partitions of the last announcement. */
   #announced: string | undefined;
   /** When the last successful heartbeat was sent. A revocation that the next one reports is not older. */
   #beatAtMs: number;
+  /** The readers of the partitions whose starts the next heartbeat reports. */
+  #opened: readonly Reader[] = [];
+  /** Whether the member is no longer in its group. */
   #isFenced = false;
   #running: Promise<unknown> = Promise.resolve();
 
@@ -63,6 +73,7 @@ export class Membership {
       member: () => this.#calls(this.#ending.signal),
       isActive: () => this.#isActive,
     });
+    this.#progress = new ProgressWatch({ ...options, commits: this.#commits, clock: options.upstreams.clock });
   }
 
   /** Starts the heartbeats. Call it once. */
@@ -77,7 +88,10 @@ export class Membership {
   async end(isStaying: boolean): Promise<void> {
     this.#ending.abort(new DomainError('CANCELLED', 'the subscription has ended'));
     await this.#running;
-    if (isStaying || this.#isFenced) return;
+    if (!isStaying && !this.#isFenced) await this.#leave();
+  }
+
+  async #leave(): Promise<void> {
     try {
       await askCoordinator(
         this.#options,
@@ -109,8 +123,11 @@ export class Membership {
       let nextMs = retryMs;
       try {
         nextMs = await this.#beat(signal);
+        const stalled = await this.#progress.check();
+        if (stalled !== undefined) return await this.#remove(stalled);
       } catch (thrown) {
         if (signal.aborted) return;
+        this.#progress.noteOutage();
         const error = isDomainError(thrown)
           ? thrown
           : new DomainError('UNKNOWN_ERROR', 'group membership failed', { cause: thrown });
@@ -127,6 +144,13 @@ export class Membership {
     }
   }
 
+  /** It does not wait for the stream's end, which a member that has stopped reading would never reach. */
+  async #remove(error: DomainError): Promise<void> {
+    this.#isFenced = true;
+    this.#options.subscription.fail(error);
+    await this.#leave();
+  }
+
   /** Sends one heartbeat, and returns the delay until the next. */
   async #beat(signal: AbortSignal): Promise<number> {
     const { upstreams, subscription, delivery } = this.#options;
@@ -140,13 +164,20 @@ export class Membership {
     const owned = partitions.ownedAt(sentAtMs);
     // A released partition no longer counts toward the window.
     if (delivery.isBlocked) subscription.resume();
+    const streamStarts = partitions.starts.map(({ offset, mayRepeat = false, ...topicPartition }) => ({
+      topicPartition,
+      offset: BigInt(offset),
+      mayRepeat,
+    }));
     const answer = await askCoordinator(
       this.#options,
       method.groupHeartbeat,
-      { ...this.#caller, owned },
+      { ...this.#caller, owned, streamStarts },
       this.#callContext(signal),
     );
     this.#memberEpoch = answer.memberEpoch;
+    this.#progress.noteHeartbeat(answer, sentAtMs);
+    this.#startOpened();
     const nextMs = durationFromProto(answer.heartbeatInterval, 'heartbeat_interval') ?? retryMs;
     // A coordinator before 0.8.0 reports no timeout, and the member then has only its release delay.
     const timeoutMs = durationFromProto(answer.rebalanceTimeout, 'rebalance_timeout') ?? 0;
@@ -162,10 +193,17 @@ export class Membership {
       this.#commits.hurry();
       this.#announce();
     }
-    const readers = await this.#open(added, signal);
-    subscription.add(readers);
+    this.#opened = await this.#open(added, signal);
+    if (this.#opened.length > 0) return 0;
     this.#announce();
-    return readers.length === added.length ? nextMs : retryMs;
+    return added.length === 0 ? nextMs : retryMs;
+  }
+
+  #startOpened(): void {
+    if (this.#opened.length === 0) return;
+    this.#options.subscription.add(this.#opened);
+    this.#opened = [];
+    this.#announce();
   }
 
   /** The coordinator repeats the assignment for as long as the member holds a revoked partition. */
@@ -186,18 +224,26 @@ export class Membership {
     const { upstreams, request, context, commitsStart } = this.#options;
     for (const { topic } of targets) rightsOf(context).require('READ', 'topic', topic);
     const { start, isolationLevel } = request;
-    const starts = await findStarts(this.#calls(signal), targets, { start, isolationLevel, commitsStart });
+    const calls = this.#calls(signal);
+    const committed = await fetchCommitted(calls, targets);
+    const starts = await startsAfter(calls, targets, committed, { start, isolationLevel, commitsStart });
     const questions = targets.flatMap(({ topic, partition }, index) => {
       const offset = starts[index];
-      return typeof offset === 'number' ? { topic, partition, start: atOffset(offset) } : [];
+      const wasRead = committed[index]?.offset !== undefined;
+      return typeof offset === 'number' ? { topic, partition, start: atOffset(offset), wasRead } : [];
     });
+    const latest = questions.map((question) => ({ ...question, start: atLatest }));
+    const find = (asked: typeof questions) => findOffsets(upstreams, asked, isolationLevel, calls.context());
     // Committed offsets are resolved too, so that one that is no longer in the log moves to the log start offset.
-    const found = await findOffsets(upstreams, questions, isolationLevel, this.#callContext(signal));
-    return questions.flatMap(({ start: _, ...target }, index) => {
-      const topicId = upstreams.image.topicByName(target.topic)?.topicId;
+    const [found, ends] = await Promise.all([find(questions), find(latest)]);
+    return questions.flatMap(({ topic, partition, wasRead }, index) => {
+      const topicId = upstreams.image.topicByName(topic)?.topicId;
       const offset = found[index];
-      if (topicId === undefined || typeof offset !== 'number') return [];
-      return readerAt(target, topicId, this.#partitions.begin({ ...target, offset }, topicId));
+      const end = ends[index];
+      if (topicId === undefined || typeof offset !== 'number' || typeof end !== 'number') return [];
+      // No earlier stream can have delivered a record that did not exist yet.
+      const begun = { topic, partition, offset, mayRepeat: wasRead && offset < end };
+      return readerAt({ topic, partition }, topicId, this.#partitions.begin(begun, topicId));
     });
   }
 

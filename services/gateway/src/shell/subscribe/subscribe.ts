@@ -1,7 +1,7 @@
 /**
  * Subscribe: streams either the given partitions or those that a group assigns to the member (`membership.ts`). The
  * stream ends with status OK when max_age expires, the gateway starts to shut down or every partition has ended. A
- * reader resumes with its last cursor, and a group member by rejoining.
+ * reader resumes with its last cursor, and a group member by subscribing again.
  */
 
 import { type StartPosition, type SubscribeRequest, SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';
@@ -13,6 +13,7 @@ import { rightsOf } from '@fleetmq/security/gate';
 import { type Checksum, DomainError, toSafeInteger } from '@fleetmq/shared';
 import { deniedLocation } from '../../domain/locate.ts';
 import { MemberPartitions } from '../../domain/member-partitions.ts';
+import { MemberProgress } from '../../domain/member-progress.ts';
 import { isPassing, readerAt } from '../../domain/subscription.ts';
 import { decodeRequest } from '../../wire/decode-request.ts';
 import { errorResult, fetchLayout } from '../../wire/entries.ts';
@@ -55,6 +56,7 @@ function subscribeAsMember(
   const wantedMs = durationFromProto(request.releaseDelay, 'release_delay');
   const releaseDelayMs = wantedMs === undefined ? undefined : Math.min(wantedMs, releaseDelayMaxMs);
   const uncommittedMax = request.maxUncommitted === 0 ? undefined : request.maxUncommitted;
+  const processingTimeoutMs = durationFromProto(request.processingTimeout, 'processing_timeout') || undefined;
   const partitions = new MemberPartitions({ releaseDelayMs, expectsCommits: commitsStart, uncommittedMax });
   const delivery = new MemberDelivery(partitions, upstreams.clock);
   const subscription = new Subscription(upstreams, request, [], [], context, options, delivery);
@@ -63,9 +65,11 @@ function subscribeAsMember(
     subscription,
     partitions,
     delivery,
+    progress: new MemberProgress({ processingTimeoutMs, uncommittedMax }),
     request,
     context,
     random: options.random,
+    conditions: options.conditions,
     commitsStart,
   });
   membership.start();
@@ -75,7 +79,9 @@ function subscribeAsMember(
       subscription[Symbol.dispose]();
       // If the gateway ends the stream, the caller may still be processing and committing what it has received. A dead
       // member is removed when its session expires.
-      await membership.end(isEndedByServer(context) || request.stayMember);
+      // The end of the stream may be waiting behind unread responses when the caller's deadline cancels it.
+      const isPastEnd = context.deadlineMs !== undefined && upstreams.clock.monotonicMs() >= subscription.endAtMs;
+      await membership.end(isEndedByServer(context) || isPastEnd || request.stayMember);
     },
   };
 }

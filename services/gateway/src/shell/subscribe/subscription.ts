@@ -33,7 +33,7 @@ import {
   type TopicPartitionName,
   whenAborted,
 } from '@fleetmq/shared';
-import { BusySet } from '@fleetmq/shared/internal';
+import { BusySet, type Conditions } from '@fleetmq/shared/internal';
 import type { Leader } from '../../domain/locate.ts';
 import { isPassing, type PartitionResult, type Reader, SubscriptionState } from '../../domain/subscription.ts';
 import { errorResult, fetchLayout, fieldHeader } from '../../wire/entries.ts';
@@ -54,6 +54,7 @@ export interface SubscribeOptions {
   readonly http1MemberMs: number;
   /** The default of the request's `commit_start`. */
   readonly commitsStart: boolean;
+  readonly conditions: Pick<Conditions, 'note'>;
 }
 
 export type ReaderWithStart = Reader & { readonly start: StartPosition | undefined };
@@ -70,6 +71,8 @@ const retryBackoff = { baseMs: 20, maxMs: 300 };
 const unsharedMs = 10_000;
 /** A member that takes longer over one response of a leader closes its upstreams, which the leaders would otherwise reset as stalled. */
 const heldMaxMs = 10_000;
+/** A member's stream ends this long before its deadline, or a tenth of the deadline if that is less. */
+const deadlineMarginMs = 1_000;
 
 export class Subscription implements Disposable {
   readonly #upstreams: Upstreams;
@@ -121,10 +124,8 @@ export class Subscription implements Disposable {
     this.#refused = refused;
     const wantedMs = durationFromProto(request.heartbeatInterval, 'heartbeat_interval') ?? heartbeat.defaultMs;
     this.#heartbeatMs = Math.min(heartbeat.maxMs, Math.max(heartbeat.minMs, wantedMs));
-    const ageMs = durationFromProto(request.maxAge, 'max_age') ?? maxAgeMs;
-    const isSilent = this.#isMember && context.connection.protocol === 'http1';
-    const boundMs = isSilent ? options.http1MemberMs : maxAgeMs;
-    this.endAtMs = this.#nowMs() + Math.min(boundMs, ageMs === 0 ? boundMs : ageMs);
+    const ageMs = durationFromProto(request.maxAge, 'max_age') || maxAgeMs;
+    this.endAtMs = this.#nowMs() + Math.min(ageMs, this.#isMember ? memberAgeMs(context, options) : maxAgeMs);
     this.#heartbeatAtMs = nextHeartbeatAtMs(this.#nowMs(), this.#heartbeatMs);
     const stopListening = upstreams.onChange(() => {
       this.#hasMoved = true;
@@ -170,6 +171,11 @@ export class Subscription implements Disposable {
       if (nowMs >= this.#heartbeatAtMs || this.#owesFirstCursor()) return this.#answer(nowMs, []);
       await this.#wait();
     }
+  }
+
+  /** Whether the caller has stopped reading, so that even a heartbeat could not be sent. */
+  get isUnread(): boolean {
+    return this.#nowMs() > this.#heartbeatAtMs + this.#heartbeatMs;
   }
 
   /** Makes `next` check again whether a member may be sent more. */
@@ -454,6 +460,13 @@ export class Subscription implements Disposable {
     if (this.#resume !== undefined) (pacer ?? this.#options.sharedUpstreams.pacer).run(this.#resume);
     this.#resume = undefined;
   }
+}
+
+/** An expired deadline looks like a cancellation, which would take the member out of its group. */
+function memberAgeMs({ connection, deadlineMs }: RawContext, { http1MemberMs }: SubscribeOptions): number {
+  const ageMs = connection.protocol === 'http1' ? http1MemberMs : maxAgeMs;
+  if (deadlineMs === undefined) return ageMs;
+  return Math.min(ageMs, deadlineMs - Math.min(deadlineMarginMs, deadlineMs / 10));
 }
 
 /**
