@@ -11,6 +11,7 @@ import { conditionsPage, conditionsPagePath } from './conditions-page.ts';
 import { baselines, checkCompatibility } from './contract.ts';
 import { errorsPage, errorsPagePath } from './errors-page.ts';
 import { importRules, importRulesPath } from './import-rules.ts';
+import { serviceConfig, serviceConfigPath } from './service-config.ts';
 import { formatSeconds, refuse, root, runTool, type ToolResult } from './tools.ts';
 import { versionedFiles } from './version.ts';
 
@@ -30,6 +31,7 @@ const allChecks: readonly Check[] = [
   { name: 'contract: baseline', run: requireBaseline },
   { name: 'generated code', run: compareGenerated },
   { name: 'page of errors', run: compareErrorsPage },
+  { name: 'service config', run: compareServiceConfig },
   { name: 'import rules', run: compareImportRules },
   { name: 'version', run: compareVersion },
   { name: 'unused code', run: () => runTool('knip', ['--treat-config-hints-as-errors']) },
@@ -73,6 +75,12 @@ async function compareErrorsPage(): Promise<ToolResult> {
     output: equal ? '' : 'run `npm run generate` and commit docs/reference',
     tookMs: 0,
   };
+}
+
+async function compareServiceConfig(): Promise<ToolResult> {
+  const output =
+    'edit the method table instead of proto/grpc-service-config.json, run `npm run generate` and commit both';
+  return { code: has(serviceConfigPath, serviceConfig()) ? 0 : 1, output, tookMs: 0 };
 }
 
 async function compareImportRules(): Promise<ToolResult> {

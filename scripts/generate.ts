@@ -1,6 +1,6 @@
 /**
- * Generates gen/ from proto/, docs/reference/errors.md from the catalogue, biome/import-rules.json, and the copies
- * of the version. All of them are committed, and `npm run check` compares them.
+ * Generates gen/ from proto/, docs/reference/errors.md from the catalogue, the gRPC service config from the method table,
+ * biome/import-rules.json, and the copies of the version. All of them are committed, and `npm run check` compares them.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,9 +13,11 @@ if (code !== 0) process.exit(code);
 const { conditionsPage, conditionsPagePath } = await import('./conditions-page.ts');
 const { errorsPage, errorsPagePath } = await import('./errors-page.ts');
 const { importRules, importRulesPath } = await import('./import-rules.ts');
+const { serviceConfig, serviceConfigPath } = await import('./service-config.ts');
 const { versionedFiles } = await import('./version.ts');
 
 writeFileSync(errorsPagePath, errorsPage());
 writeFileSync(conditionsPagePath, conditionsPage());
+writeFileSync(serviceConfigPath, serviceConfig());
 for (const [path, text] of Object.entries(versionedFiles())) writeFileSync(join(root, path), text);
 writeFileSync(importRulesPath, importRules());

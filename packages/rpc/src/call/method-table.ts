@@ -1,5 +1,5 @@
 /**
- * Declares how each forwarded RPC is routed, whether it may be retried and whether it may share a stream. A listed service
+ * Declares how an RPC is routed if it is forwarded, whether it may be retried and whether it may share a stream. A listed service
  * does not compile unless all its methods are here. Services are imported only as types, so a client that loads this
  * table does not load their descriptors.
  */
@@ -8,13 +8,19 @@ import type { KafkaGroupService, KafkaTransactionService } from '@fleetmq/gen/br
 import type { KeyIndexService } from '@fleetmq/gen/broker/keys';
 import type { ProducerStateService } from '@fleetmq/gen/broker/producer_state';
 import type { SuspicionService } from '@fleetmq/gen/broker/suspicion';
+import type { AuthService } from '@fleetmq/gen/client/auth';
 import type { BackupService } from '@fleetmq/gen/client/backup';
+import type { ConditionService } from '@fleetmq/gen/client/conditions';
 import type { ConsumerService } from '@fleetmq/gen/client/consumer';
 import type { ErasureService } from '@fleetmq/gen/client/erasure';
 import type { ImportService } from '@fleetmq/gen/client/import';
+import type { KeyService } from '@fleetmq/gen/client/keys';
+import type { MetadataService } from '@fleetmq/gen/client/metadata';
+import type { MonitoringService } from '@fleetmq/gen/client/monitoring';
 import type { ProducerService } from '@fleetmq/gen/client/producer';
 import type { QueueService } from '@fleetmq/gen/client/queue';
 import type { AdminService } from '@fleetmq/gen/controller/admin';
+import type { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { type ErrorName, visitFields, WireReader } from '@fleetmq/shared';
 
 export interface MethodTraits<Field = string> {
@@ -23,7 +29,12 @@ export interface MethodTraits<Field = string> {
    * the broker can deduplicate the request.
    */
   readonly retry: 'safe' | 'unsafe' | 'per-request';
-  /** On such a retry, this error means that the earlier attempt succeeded. */
+  /**
+   * The published gRPC service config lets a stock library retry the call. Such a library sees neither the request nor the
+   * `doneCode`, so every retry must be harmless. Run `npm run generate` after a change.
+   */
+  readonly hasRetryPolicy?: true;
+  /** On a retry after an unknown outcome, this error means that the earlier attempt succeeded. */
   readonly doneCode?: ErrorName;
   /** The call goes to the coordinator of the ID in the field `key`. If an optional key is empty, any broker serves it. */
   readonly coordinator?: {
@@ -45,6 +56,7 @@ type ServiceTraits<Service extends DescService> = {
 };
 
 const safe = { retry: 'safe' } as const;
+const retried = { ...safe, hasRetryPolicy: true } as const;
 const unsafe = { retry: 'unsafe' } as const;
 const write = { retry: 'per-request', sharesStream: true } as const;
 const group = { ...safe, coordinator: { of: 'group', key: 'groupId' } } as const;
@@ -53,6 +65,21 @@ const queue = { ...safe, coordinator: { of: 'queue', key: 'queue' } } as const;
 const longPoll = { sharesStream: { unlessSet: 'maxWait' } } as const;
 
 export const methodTable: Readonly<Record<string, Readonly<Record<string, MethodTraits>>>> = {
+  'fleetmq.v1.MessageService': {
+    // A retry without an idempotency key stores the messages again.
+    publish: { retry: 'per-request' },
+    // A retry without a cursor leases other jobs, and those of the lost response use up an attempt.
+    work: { retry: 'per-request' },
+    // A retry without a cursor adds a member. The abandoned one commits nothing, and keeps its partitions only until it times out.
+    pull: retried,
+    createToken: retried,
+    revokeTokens: retried,
+    watch: retried,
+    history: retried,
+    getJob: retried,
+    cancelJob: retried,
+    setPresence: retried,
+  } satisfies ServiceTraits<typeof MessageService>,
   'rustmq.client.ProducerService': {
     produce: { retry: 'per-request' },
     produceBatch: write,
@@ -62,14 +89,14 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     commitTransaction: transaction,
     abortTransaction: transaction,
     forceAbortTransaction: transaction,
-    describeTransaction: transaction,
-    listTransactions: safe,
+    describeTransaction: { ...transaction, ...retried },
+    listTransactions: retried,
   } satisfies ServiceTraits<typeof ProducerService>,
   'rustmq.client.ConsumerService': {
-    fetch: safe,
-    fetchBatch: safe,
-    subscribe: safe,
-    listOffsets: safe,
+    fetch: retried,
+    fetchBatch: retried,
+    subscribe: retried,
+    listOffsets: retried,
     deleteRecords: safe,
     eraseRecords: safe,
     repairPartition: safe,
@@ -77,51 +104,79 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     groupHeartbeat: { ...group, caller: 'memberId' },
     leaveGroup: { ...group, doneCode: 'UNKNOWN_MEMBER' },
     commitOffsets: { ...group, sharesStream: true },
-    fetchOffsets: group,
+    fetchOffsets: { ...group, ...retried },
     resetOffsets: group,
-    describeGroup: group,
+    describeGroup: { ...group, ...retried },
     deleteGroup: { ...group, doneCode: 'GROUP_NOT_FOUND' },
     removeMember: { ...group, doneCode: 'UNKNOWN_MEMBER' },
     deleteOffsets: { ...group, doneCode: 'GROUP_NOT_FOUND' },
-    listGroups: safe,
+    listGroups: retried,
   } satisfies ServiceTraits<typeof ConsumerService>,
   'rustmq.client.QueueService': {
     pollJobs: { ...queue, ...longPoll, caller: 'workerId' },
-    listQueues: safe,
-    describeQueue: queue,
-    listJobs: queue,
+    listQueues: retried,
+    describeQueue: { ...queue, ...retried },
+    listJobs: { ...queue, ...retried },
     retryJobs: queue,
     discardJobs: queue,
     drainQueue: queue,
     forgetJobIds: queue,
     eraseJobs: queue,
-    getJob: queue,
-    awaitJobs: { ...queue, ...longPoll },
+    getJob: { ...queue, ...retried },
+    awaitJobs: { ...queue, ...longPoll, ...retried },
     setSchedule: queue,
-    listSchedules: queue,
+    listSchedules: { ...queue, ...retried },
     deleteSchedule: queue,
     shareWaits: { ...unsafe, ...longPoll },
   } satisfies ServiceTraits<typeof QueueService>,
   'rustmq.client.BackupService': {
-    getBackupStatus: safe,
+    getBackupStatus: retried,
     syncBackup: safe,
     resumeBackup: safe,
-    listBackups: safe,
-    getErasureStatus: safe,
+    listBackups: retried,
+    getErasureStatus: retried,
     verifyBackup: safe,
     planRestore: safe,
     startRestore: safe,
-    getRestore: safe,
+    getRestore: retried,
   } satisfies ServiceTraits<typeof BackupService>,
   'rustmq.client.ErasureService': { eraseSelected: safe } satisfies ServiceTraits<typeof ErasureService>,
   'rustmq.client.ImportService': {
-    listImports: safe,
+    listImports: retried,
     createImportTopic: safe,
     syncImport: safe,
     appendImport: safe,
     importOffsets: group,
     finishImport: safe,
   } satisfies ServiceTraits<typeof ImportService>,
+  'rustmq.client.AuthService': {
+    authenticate: unsafe,
+    logout: unsafe,
+    createToken: unsafe,
+    revokeTokens: unsafe,
+    whoAmI: retried,
+    listLoginMethods: retried,
+  } satisfies ServiceTraits<typeof AuthService>,
+  'rustmq.client.ConditionService': {
+    listConditions: retried,
+  } satisfies ServiceTraits<typeof ConditionService>,
+  'rustmq.client.KeyService': {
+    subscribeKeys: retried,
+    findLast: retried,
+    history: retried,
+  } satisfies ServiceTraits<typeof KeyService>,
+  'rustmq.client.MetadataService': {
+    getTopicMetadata: retried,
+    listTopics: retried,
+    getBrokerList: retried,
+    getPartitionLeader: retried,
+    getClusterMetadata: retried,
+    getSchema: retried,
+  } satisfies ServiceTraits<typeof MetadataService>,
+  'rustmq.client.MonitoringService': {
+    getThroughput: retried,
+    listTopicUsage: retried,
+  } satisfies ServiceTraits<typeof MonitoringService>,
   'rustmq.broker.KafkaGroupService': {
     joinClassicGroup: group,
     syncClassicGroup: group,
@@ -150,17 +205,17 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
   } satisfies ServiceTraits<typeof SuspicionService>,
   // Exactly the reads of this service are safe to retry.
   'rustmq.controller.AdminService': {
-    describeTopic: safe,
-    describeClusterConfig: safe,
-    describeCluster: safe,
-    listReassignments: safe,
-    listScramUsers: safe,
-    listAcls: safe,
-    evaluateAcl: safe,
-    listQuotas: safe,
-    listControllers: safe,
-    listFeatures: safe,
-    checkSchema: safe,
+    describeTopic: retried,
+    describeClusterConfig: retried,
+    describeCluster: retried,
+    listReassignments: retried,
+    listScramUsers: retried,
+    listAcls: retried,
+    evaluateAcl: retried,
+    listQuotas: retried,
+    listControllers: retried,
+    listFeatures: retried,
+    checkSchema: retried,
     createTopic: unsafe,
     deleteTopic: unsafe,
     alterTopicConfig: unsafe,
@@ -188,7 +243,7 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     inviteServer: unsafe,
     removeServer: unsafe,
     revokeInvitation: unsafe,
-    listServers: safe,
+    listServers: retried,
   } satisfies ServiceTraits<typeof AdminService>,
 };
 

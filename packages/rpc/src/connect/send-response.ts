@@ -6,6 +6,8 @@
 import type { ServerResponse } from 'node:http';
 import type { Writable } from 'node:stream';
 import type { UniversalServerResponse } from '@connectrpc/connect/protocol';
+import { previousAttemptsHeader } from '../call/retry-policy.ts';
+import { headerReader } from '../call/routes.ts';
 import { decodeStatusMessage, encodeStatusMessage, errorOfTrailers, pushbackOf } from '../lane/status.ts';
 import type { NodeHandler } from '../server/rpc-server-limits.ts';
 
@@ -28,7 +30,7 @@ export async function sendResponse(answer: UniversalServerResponse, response: Re
       await write(response, chunk.value);
       chunk = await chunks?.next();
     }
-    if (answer.trailer !== undefined) response.addTrailers(trailersOf(answer));
+    if (answer.trailer !== undefined) response.addTrailers(trailersOf(answer, response));
     response.end();
   } catch (error) {
     chunks?.throw?.(error).catch(() => undefined);
@@ -45,19 +47,21 @@ function isGrpcError(trailer: Headers | undefined): boolean {
 
 /** A gRPC client never retries a call whose headers have arrived, so this sends them and the status in one frame ("Trailers-Only"). */
 function sendOnlyTrailers(answer: UniversalServerResponse, response: Response): void {
-  const headers = { ...Object.fromEntries(answer.header ?? []), ...trailersOf(answer) };
+  const headers = { ...Object.fromEntries(answer.header ?? []), ...trailersOf(answer, response) };
   for (const [name, value] of Object.entries(headers)) response.setHeader(name, value);
   response.end();
 }
 
 /** The pushback is derived from the status, because the library also raises errors of its own. */
-function trailersOf({ trailer }: UniversalServerResponse): Record<string, string> {
+function trailersOf({ trailer }: UniversalServerResponse, response: Response): Record<string, string> {
   const trailers = Object.fromEntries(trailer ?? []);
   const message = trailers['grpc-message'];
   // The library also escapes punctuation such as commas and colons, which grpc-js would show undecoded.
   if (message !== undefined) trailers['grpc-message'] = encodeStatusMessage(decodeStatusMessage(message));
   const error = isGrpcError(trailer) ? errorOfTrailers(trailers) : undefined;
-  return error === undefined ? trailers : { ...trailers, ...pushbackOf(error) };
+  if (error === undefined) return trailers;
+  const header = headerReader(response.req.headers);
+  return { ...trailers, ...pushbackOf(error, header(previousAttemptsHeader)) };
 }
 
 /** Resolves when the response can take another chunk. */

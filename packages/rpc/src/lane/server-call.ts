@@ -10,6 +10,7 @@ import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from 'nod
 import type { DomainError, Timer } from '@fleetmq/shared';
 import { Call, type CallSource, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
+import { previousAttemptsHeader } from '../call/retry-policy.ts';
 import { headerReader, type RawRoute, streamsRequests } from '../call/routes.ts';
 import { connectionOfSession, type PeerConnection } from '../server/connection.ts';
 import { notRead } from '../server/held-answers.ts';
@@ -94,7 +95,7 @@ export class ServerCall implements CallSource {
 
   #sendStatus(error: DomainError | undefined): void {
     const stream = this.#stream;
-    if (error !== undefined) this.#trailers = errorTrailers(error);
+    if (error !== undefined) this.#trailers = errorTrailers(error, this.header(previousAttemptsHeader));
     if (error !== undefined && !stream.headersSent) sendOnlyTrailers(stream, this.#trailers);
     else if (this.#sendHeaders()) stream.end();
   }

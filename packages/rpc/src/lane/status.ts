@@ -23,6 +23,7 @@ import {
 } from '@fleetmq/shared';
 import { ForeignError, statusField } from '@fleetmq/shared/internal';
 import { toErrorResponse } from '../call/errors.ts';
+import { pushbackMs } from '../call/retry-policy.ts';
 
 /** Percent-encodes the percent sign, and everything that is not printable ASCII. */
 export function encodeStatusMessage(text: string): string {
@@ -45,7 +46,7 @@ export function decodeStatusMessage(encoded: string): string {
 }
 
 /** Returns the trailers that end a call with this error. Every value is safe to use in a header. */
-export function errorTrailers(error: DomainError): Record<string, string> {
+export function errorTrailers(error: DomainError, previousAttempts?: string): Record<string, string> {
   const status = statusOf(error.code);
   const message = boundText(error.message);
   const detail = toBinary(AnySchema, anyPack(ErrorResponseSchema, toErrorResponse(error)));
@@ -55,7 +56,7 @@ export function errorTrailers(error: DomainError): Record<string, string> {
     'grpc-status': String(status),
     'grpc-message': encodeStatusMessage(message),
     'grpc-status-details-bin': Buffer.from(details.finish()).toString('base64').replace(/=+$/, ''),
-    ...pushbackOf(error),
+    ...pushbackOf(error, previousAttempts),
   };
 }
 
@@ -64,14 +65,19 @@ const retriedStatuses: ReadonlySet<StatusName> = new Set(['resource_exhausted', 
 
 /**
  * Returns the trailer that tells a client's retry policy how long to wait. A negative value forbids the retry.
+ * `previousAttempts` is the request's `previousAttemptsHeader`.
  * Source: https://github.com/grpc/proposal/blob/master/A6-client-retries.md ("Pushback").
  */
-export function pushbackOf({ code, retriable, retryAfterMs }: DomainError): Record<string, string> {
+export function pushbackOf(
+  { code, retriable, retryAfterMs }: DomainError,
+  previousAttempts: string | undefined,
+): Record<string, string> {
   const name = 'grpc-retry-pushback-ms';
   if (!retriable && retriedStatuses.has(errorCatalogue[code].status)) return { [name]: '-1' };
-  if (retryAfterMs === undefined) return {};
+  const delayMs = pushbackMs(retryAfterMs ?? 0, previousAttempts);
+  if (delayMs === undefined) return {};
   // Clients parse a 32-bit integer.
-  return { [name]: String(Math.min(2 ** 31 - 1, Math.max(0, Math.ceil(retryAfterMs)))) };
+  return { [name]: String(Math.min(2 ** 31 - 1, Math.ceil(delayMs))) };
 }
 
 /** Returns the error, or undefined for status 0. `headers` must contain `grpc-status`. */

@@ -11,6 +11,9 @@ import { startServer } from '../testing/rpc-server.ts';
 const errors = {
   throttled: [new DomainError('LIMIT_EXCEEDED', 'full', { retryAfterMs: 1_250.5 }), '8', '1251'],
   'for months': [new DomainError('LIMIT_EXCEEDED', 'full', { retryAfterMs: 1e12 }), '8', '2147483647'],
+  briefly: [new DomainError('NOT_AVAILABLE', 'no leader', { retryAfterMs: 200 }), '14', undefined],
+  'at once': [new DomainError('LIMIT_EXCEEDED', 'full', { retryAfterMs: 0 }), '8', undefined],
+  'within the jitter': [new DomainError('NOT_AVAILABLE', 'loading', { retryAfterMs: 201 }), '14', '300'],
   'without a delay': [new DomainError('NOT_AVAILABLE', 'down'), '14', undefined],
   'too large': [new DomainError('REQUEST_TOO_LARGE', 'large'), '8', '-1'],
   missing: [new DomainError('TOPIC_NOT_FOUND', 'no topic'), '5', undefined],
@@ -75,6 +78,17 @@ for (const [refuser, options] of Object.entries(refusers)) {
     }
   });
 }
+
+test('the pushback of a retry is at least the backoff that it replaces', async () => {
+  await using server = await failingServer();
+  const expected = { 1: '1251', 2: '1251', 3: '2400', 4: '4800', 99999: '4800', '-1': '1251', many: '1251' };
+  for (const method of methods) {
+    for (const [attempts, pushback] of Object.entries(expected)) {
+      const outcome = await call(server, method, { 'x-error': 'throttled', 'grpc-previous-rpc-attempts': attempts });
+      assert.equal(outcome.pushback, pushback, `${method} after ${attempts}`);
+    }
+  }
+});
 
 test('a request over the size limit forbids its retry', async () => {
   await using server = await failingServer({ limits: { readMaxBytes: 100 } });
