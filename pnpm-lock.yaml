@@ -130,6 +130,9 @@ importers:
       string-width:
         specifier: 9.0.0
         version: 9.0.0
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
       zod:
         specifier: 'catalog:'
         version: 4.6.7

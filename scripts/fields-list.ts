@@ -84,6 +84,7 @@ export const numberedMessages: readonly string[] = [
   'rustmq.common.PartitionMetadata',
   'rustmq.common.Record',
   'rustmq.common.RecordBatch',
+  'rustmq.common.RpcStatus',
   'rustmq.common.TopicPartition',
   'rustmq.controller.MetadataEvent',
   'rustmq.controller.MetadataSnapshot',

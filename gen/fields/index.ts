@@ -871,6 +871,13 @@ export const RecordBatchField = {
   erasure: 21 as Field<21, 'bytes'>,
 } as const;
 
+/** rustmq.common.RpcStatus */
+export const RpcStatusField = {
+  code: 1 as Field<1, 'varint'>,
+  message: 2 as Field<2, 'bytes'>,
+  details: 3 as Field<3, 'bytes'>,
+} as const;
+
 /** rustmq.common.TopicPartition */
 export const TopicPartitionField = {
   topic: 1 as Field<1, 'bytes'>,

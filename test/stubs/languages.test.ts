@@ -1,10 +1,11 @@
 /** Go and Python generate stubs from `fleetmq proto export`, and use them beside an application's own `common` files. */
 import assert from 'node:assert/strict';
-import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { startFleet } from '@fleetmq/testkit';
+import { execute } from '../../apps/cli/src/testing/terminal.ts';
 import { buf, needsGo, needsPython } from '../foreign/toolchains.ts';
 import { generateGo, generatePython, runIn } from './testing/generate.ts';
 
@@ -51,6 +52,10 @@ for (const [name, { needs, blocked, build }] of Object.entries(languages)) {
       assert.equal(await outcomeOf('channels', { 'limits.streams-per-connection': 1 }), `${blocked} OK`);
     });
 
+    test("the exported status holds an error's detail", async () => {
+      assert.equal(await outcomeOf('details', {}), 'TOPIC_NOT_FOUND');
+    });
+
     test('no large write fails at the maximum connection age', async () => {
       // With four writers, two calls are in flight and two have not been sent when GOAWAY arrives.
       const gateway = { 'limits.connection-age-ms': '1s', 'limits.streams-per-connection': 2 };
@@ -58,3 +63,18 @@ for (const [name, { needs, blocked, build }] of Object.entries(languages)) {
     });
   });
 }
+
+test("in a buf module, the export's Go stubs and those of the project's own template compile", needsGo, async () => {
+  const project = join(scratch, 'buf');
+  mkdirSync(project);
+  for (const name of ['go.mod', 'go.sum'])
+    cpSync(new URL(`../foreign/go/${name}`, import.meta.url), join(project, name));
+  const local = ['go', 'run', 'google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12'];
+  const template = { version: 'v2', plugins: [{ local, out: 'gen', opt: 'paths=source_relative' }] };
+  writeFileSync(join(project, 'buf.gen.yaml'), JSON.stringify(template));
+  await runIn(project, buf, ['config', 'init']);
+  await execute(['proto', 'export', join(project, 'stubs'), '--only', 'client']);
+  await runIn(join(project, 'stubs'), buf, ['generate']);
+  await runIn(project, buf, ['generate']);
+  await runIn(project, 'go', ['build', './stubs/fleetmq/client', './gen/...']);
+});

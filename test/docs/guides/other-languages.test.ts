@@ -1,16 +1,34 @@
 /** Builds and runs the examples with the commands of docs/using/other-languages.md. ../other-languages.test.ts runs its curl calls. */
 import assert from 'node:assert/strict';
-import { cpSync, symlinkSync } from 'node:fs';
+import { cpSync, symlinkSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { smallJvm } from '../../conformance/java/java.ts';
 import { languages, python } from '../../examples/testing/programs.ts';
+import { buf, needsGo } from '../../foreign/toolchains.ts';
 import { Guide, readyLineOf } from '../testing/guide.ts';
 import { root } from '../testing/markdown.ts';
 
 const skip = Object.values(languages).find((language) => language.skip)?.skip;
+
+test('the first Go program publishes and pulls on an open server', needsGo, async () => {
+  // Go keeps its settings and caches.
+  const env = { ...process.env, HOME: homedir() };
+  delete env.PATH;
+  await using guide = new Guide('docs/using/other-languages.md', { env });
+  guide.env.PATH = [guide.env.PATH, dirname(buf)].join(delimiter);
+  const { url } = await readyLineOf(guide.start('fleetmq server --listen.client.port 0'));
+  guide.env.FLEETMQ_URL = url;
+  guide.replace['127.0.0.1:7600'] = new URL(url).host;
+
+  await guide.sh('--only v1');
+  writeFileSync(join(guide.directory, 'orders/main.go'), guide.take('package main'));
+  const run = guide.take('go run');
+  assert.equal(await guide.run(run), 'two teas\n');
+  assert.equal(await guide.run(run), 'two teas\n', 'the first run has committed its message');
+});
 
 test('the examples build and run as the guide says', { skip }, async () => {
   // The toolchains keep their settings and caches, and pip installs into the tests' virtual environment.
@@ -34,7 +52,7 @@ test('the examples build and run as the guide says', { skip }, async () => {
     await program.closed;
   }
 
-  guide.take('/Publish');
+  for (const text of ['--only v1', 'package main', 'go run', '/Publish']) guide.take(text);
   guide.take('protos_and_services'); // test/examples/languages.test.ts runs it.
   await guide.sh('topic create orders');
   const programs = guide.take('pip install').split('\n\n');

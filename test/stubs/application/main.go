@@ -16,7 +16,7 @@ import (
 	"example.com/foreign/fleetmq/common"
 	_ "example.com/foreign/fleetmq/controller"
 	_ "example.com/foreign/fleetmq/streaming"
-	_ "example.com/foreign/fleetmq/v1"
+	fleetmq "example.com/foreign/fleetmq/v1"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
@@ -81,6 +81,14 @@ func load() {
 	fmt.Println(strings.Join(slices.Collect(maps.Keys(seen)), " "))
 }
 
+// details reads an error's detail with the library's google.rpc.Status, and with the exported copy of it.
+func details() {
+	_, err := fleetmq.NewMessageServiceClient(openChannel()).Pull(context.Background(), &fleetmq.PullRequest{Topic: "missing"})
+	var exported common.RpcStatus
+	must(0, proto.Unmarshal(must(proto.Marshal(status.Convert(err).Proto())), &exported))
+	fmt.Println(must(exported.Details[0].UnmarshalNew()).(*common.ErrorResponse).Code)
+}
+
 func main() {
-	map[string]func(){"channels": channels, "load": load}[os.Args[1]]()
+	map[string]func(){"channels": channels, "details": details, "load": load}[os.Args[1]]()
 }

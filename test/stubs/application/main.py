@@ -8,7 +8,8 @@ import grpc
 
 import common
 from fleetmq.client import consumer_pb2, consumer_pb2_grpc, producer_pb2, producer_pb2_grpc
-from fleetmq.common import types_pb2
+from fleetmq.common import errors_pb2, status_pb2, types_pb2
+from fleetmq.v1 import fleetmq_pb2, fleetmq_pb2_grpc
 
 scenario, address, topic = sys.argv[1:]
 partition = types_pb2.TopicPartition(topic=topic)
@@ -53,4 +54,13 @@ def load():
     print(*set().union(*ThreadPoolExecutor(4).map(outcomes, range(4))))
 
 
-{"channels": channels, "load": load}[scenario]()
+def details():
+    """Reads an error's detail with only the exported stubs."""
+    try:
+        fleetmq_pb2_grpc.MessageServiceStub(open_channel()).Pull(fleetmq_pb2.PullRequest(topic="missing"))
+    except grpc.RpcError as error:
+        status = status_pb2.RpcStatus.FromString(dict(error.trailing_metadata())["grpc-status-details-bin"])
+        print(errors_pb2.ErrorCode.Name(errors_pb2.ErrorResponse.FromString(status.details[0].value).code))
+
+
+{"channels": channels, "details": details, "load": load}[scenario]()

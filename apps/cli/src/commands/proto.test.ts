@@ -41,6 +41,20 @@ test("the export compiles, and differs from the contract's client-facing files o
   for (const path of wanted) assert.ok(exported.has(`fleetmq/${path}`), path);
 });
 
+test('a selection has only its services, what they import, and the details of errors', async () => {
+  const expected = {
+    v1: 'common/errors common/status v1/fleetmq',
+    client:
+      'client/consumer client/metadata client/producer common/errors common/metadata common/schema common/status common/types',
+  };
+  for (const [selection, names] of Object.entries(expected)) {
+    const directory = newDirectory();
+    await exportTo(directory, '--only', selection);
+    const paths = names.split(' ').map((name) => `fleetmq/${name}.proto`);
+    assert.deepEqual([...compile(directory).keys()].sort(), paths);
+  }
+});
+
 test('it writes nothing if a file would change, unless it is forced', async () => {
   const directory = newDirectory();
   const own = join(directory, 'grpc-service-config.json');
@@ -81,6 +95,7 @@ test('bad input gets an error that names it', async () => {
     [[join(directory, 'file/below')], /not a directory.*file\/below/],
     [[join(directory, 'blocked')], /not a directory.*blocked\/fleetmq/],
     [[join(directory, 'new'), '--go-package', 'a b'], /'a b' is invalid.*Go import path/],
+    [[join(directory, 'new'), '--only', 'v2'], /'v2' is invalid.*v1, client/],
   ];
   for (const [args, expected] of cases) {
     const { code, err } = await exportTo(...args);

@@ -5,12 +5,21 @@ import { fileURLToPath } from 'node:url';
 import { UsageError } from '../failure.ts';
 import { type OutputFormat, printOne } from '../output/print.ts';
 import { countOf } from '../output/words.ts';
-import { exportedFiles, type Files, serviceConfigName } from '../proto/exported-files.ts';
+import { type BufLayout, bufLayoutOf, ownBufConfig } from '../proto/buf-layout.ts';
+import { bufTemplate, usualTemplateName } from '../proto/buf-template.ts';
+import {
+  type Destination,
+  exportedFiles,
+  type Files,
+  type Selection,
+  serviceConfigName,
+} from '../proto/exported-files.ts';
 import type { Terminal } from '../terminal.ts';
 
 interface ExportOptions {
   readonly output: OutputFormat;
   readonly goPackage?: string;
+  readonly only?: Selection;
   readonly force?: boolean;
 }
 
@@ -20,19 +29,42 @@ export async function exportProto(terminal: Terminal, directory: string, options
   if (directory === '' || statSync(directory, { throwIfNoEntry: false })?.isDirectory() === false)
     throw new UsageError(`"${directory}" is not a directory`);
   const goPackage = options.goPackage ?? goPackageOf(resolve(directory));
-  const files = exportedFiles(readContract(), goPackage ?? placeholderGoPackage);
+  const layout = bufLayoutOf(resolve(directory));
+  const destination: Destination = { goPackage: goPackage ?? placeholderGoPackage, layout };
+  const template = bufTemplate(destination, readIfPresent(join(directory, usualTemplateName)));
+  const protoFiles = exportedFiles(readContract(), options.only ?? 'all', destination);
+  const files = new Map([[template.name, template.text], ...protoFiles]);
+  if (layout.kind === 'excluded') files.set('buf.yaml', ownBufConfig);
   if (options.force !== true) refuseChanges(directory, files);
   for (const [path, text] of files) {
     const file = join(directory, path);
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, text);
   }
-  await printOne(terminal, options.output, { directory, goPackage, files: [...files.keys()] }, () => [
-    `wrote ${countOf(files.size, 'file')} to ${directory}; its buf.gen.yaml has the commands that generate stubs`,
+  const result = { directory, goPackage, files: [...files.keys()], goCommand: template.command };
+  await printOne(terminal, options.output, result, () => [
+    `wrote ${countOf(files.size, 'file')} to ${directory}; its ${template.name} has the commands that generate stubs`,
     goPackage === undefined
-      ? 'no go.mod was found, so for Go, set go_package_prefix in that file'
+      ? 'no go.mod was found, so for Go, export again with --go-package and --force'
       : `Go programs import the stubs from ${goPackage}/fleetmq/...`,
+    `to generate Go stubs, run this in that directory: ${template.command}`,
+    ...notesOn(layout, directory),
   ]);
+}
+
+function notesOn(layout: BufLayout, directory: string): string[] {
+  if (layout.kind === 'invalid')
+    return [`${layout.config} was ignored, so correct it and export again with --force: ${layout.reason}`];
+  if (layout.kind !== 'member') return [];
+  const excluded = layout.pathInModule === '' ? join(directory, 'fleetmq') : directory;
+  return [
+    `the files belong to a module of ${layout.config}, so the project's buf lint and buf generate include them`,
+    `to prevent that, exclude ${excluded} from that module, and export again with --force`,
+  ];
+}
+
+function readIfPresent(file: string): string | undefined {
+  return existsSync(file) ? readFileSync(file, 'utf8') : undefined;
 }
 
 /** An archive has `proto/` inside the package @fleetmq/gen, while a clone and the image have it beside that package. */

@@ -9,6 +9,7 @@ import type { IncomingHttpHeaders } from 'node:http2';
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 import { AnySchema, anyPack, anyUnpack } from '@bufbuild/protobuf/wkt';
 import { type ErrorResponse, ErrorResponseSchema } from '@fleetmq/gen/common/errors';
+import { RpcStatusField } from '@fleetmq/gen/internal';
 import {
   boundText,
   DomainError,
@@ -21,7 +22,7 @@ import {
   WireWriter,
   wireBytes,
 } from '@fleetmq/shared';
-import { ForeignError, statusField } from '@fleetmq/shared/internal';
+import { ForeignError } from '@fleetmq/shared/internal';
 import { toErrorResponse } from '../call/errors.ts';
 import { pushbackMs } from '../call/retry-policy.ts';
 
@@ -50,8 +51,8 @@ export function errorTrailers(error: DomainError, previousAttempts?: string): Re
   const status = statusOf(error.code);
   const message = boundText(error.message);
   const detail = toBinary(AnySchema, anyPack(ErrorResponseSchema, toErrorResponse(error)));
-  const details = new WireWriter().varintField(statusField.code, status);
-  details.textField(statusField.message, message).bytesField(statusField.details, detail);
+  const details = new WireWriter().varintField(RpcStatusField.code, status);
+  details.textField(RpcStatusField.message, message).bytesField(RpcStatusField.details, detail);
   return {
     'grpc-status': String(status),
     'grpc-message': encodeStatusMessage(message),
@@ -105,7 +106,7 @@ function findErrorResponse(header: string | string[] | undefined): ErrorResponse
 function readDetail(status: Uint8Array): ErrorResponse | undefined {
   const reader = new WireReader(status);
   while (!reader.done) {
-    if (reader.next() === statusField.details && reader.wireType === wireBytes) {
+    if (reader.next() === RpcStatusField.details && reader.wireType === wireBytes) {
       const response = anyUnpack(fromBinary(AnySchema, reader.view()), ErrorResponseSchema);
       if (response !== undefined) return response;
     } else reader.skip(reader.wireType);

@@ -5,6 +5,3 @@ export const mapEntryField = { key: 1, value: 2 } as const;
 
 /** Some of our binary formats are not protobuf, but write their texts as fields, which all have this number. */
 export const inlineTextField = 1;
-
-/** google.rpc.Status, which is the content of the trailer `grpc-status-details-bin`. */
-export const statusField = { code: 1, message: 2, details: 3 } as const;
