@@ -849,6 +849,9 @@ importers:
       '@bufbuild/protoplugin':
         specifier: 2.17.0
         version: 2.17.0(supports-color@7.2.0)
+      '@fleetmq/rpc':
+        specifier: workspace:*
+        version: link:../packages/rpc
       '@fleetmq/shared':
         specifier: workspace:*
         version: link:../packages/shared

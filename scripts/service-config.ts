@@ -1,7 +1,6 @@
 /** Renders proto/grpc-service-config.json from the method table. `generate` writes the file and `check` compares it. */
 import { join } from 'node:path';
-import { methodTable } from '../packages/rpc/src/call/method-table.ts';
-import { retryPolicy } from '../packages/rpc/src/call/retry-policy.ts';
+import { methodTable, retryPolicy } from '@fleetmq/rpc/internal';
 import { root } from './tools.ts';
 
 export const serviceConfigPath: string = join(root, 'proto', 'grpc-service-config.json');

@@ -1,7 +1,9 @@
 /** For FleetMQ's own packages. These names may change in any release. */
 
 export { DeadlinePassed } from './call/call.ts';
+export { methodTable } from './call/method-table.ts';
 export { type OnLeft, type Push, pushKey, readAtKey } from './call/push.ts';
+export { retryPolicy } from './call/retry-policy.ts';
 export { headerReader } from './call/routes.ts';
 export { piecesOf, sizeOf } from './lane/frames.ts';
 export { retireConnection, whenClosed } from './server/connection.ts';

@@ -37,7 +37,8 @@ export function exportedFiles(contract: Files, selection: Selection, { goPackage
     assert(text !== undefined, `the installed contract has no ${path}`);
     return text;
   };
-  const paths = new Set([...contract.keys().filter((path) => serviceFiles[selection].test(path)), ...errorFiles]);
+  const selected = [...contract.keys()].filter((path) => serviceFiles[selection].test(path));
+  const paths = new Set([...selected, ...errorFiles]);
   // Iterating over a Set also visits the elements that are added meanwhile.
   for (const path of paths) {
     for (const [imported] of read(path).matchAll(importedPath)) paths.add(imported);
