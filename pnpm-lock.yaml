@@ -130,6 +130,9 @@ importers:
       string-width:
         specifier: 9.0.0
         version: 9.0.0
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -846,6 +849,9 @@ importers:
       '@bufbuild/protoplugin':
         specifier: 2.17.0
         version: 2.17.0(supports-color@7.2.0)
+      '@fleetmq/rpc':
+        specifier: workspace:*
+        version: link:../packages/rpc
       '@fleetmq/shared':
         specifier: workspace:*
         version: link:../packages/shared

@@ -9,6 +9,7 @@ import type { IncomingHttpHeaders } from 'node:http2';
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 import { AnySchema, anyPack, anyUnpack } from '@bufbuild/protobuf/wkt';
 import { type ErrorResponse, ErrorResponseSchema } from '@fleetmq/gen/common/errors';
+import { RpcStatusField } from '@fleetmq/gen/internal';
 import {
   boundText,
   DomainError,
@@ -21,8 +22,9 @@ import {
   WireWriter,
   wireBytes,
 } from '@fleetmq/shared';
-import { ForeignError, statusField } from '@fleetmq/shared/internal';
+import { ForeignError } from '@fleetmq/shared/internal';
 import { toErrorResponse } from '../call/errors.ts';
+import { pushbackMs } from '../call/retry-policy.ts';
 
 /** Percent-encodes the percent sign, and everything that is not printable ASCII. */
 export function encodeStatusMessage(text: string): string {
@@ -45,17 +47,17 @@ export function decodeStatusMessage(encoded: string): string {
 }
 
 /** Returns the trailers that end a call with this error. Every value is safe to use in a header. */
-export function errorTrailers(error: DomainError): Record<string, string> {
+export function errorTrailers(error: DomainError, previousAttempts?: string): Record<string, string> {
   const status = statusOf(error.code);
   const message = boundText(error.message);
   const detail = toBinary(AnySchema, anyPack(ErrorResponseSchema, toErrorResponse(error)));
-  const details = new WireWriter().varintField(statusField.code, status);
-  details.textField(statusField.message, message).bytesField(statusField.details, detail);
+  const details = new WireWriter().varintField(RpcStatusField.code, status);
+  details.textField(RpcStatusField.message, message).bytesField(RpcStatusField.details, detail);
   return {
     'grpc-status': String(status),
     'grpc-message': encodeStatusMessage(message),
     'grpc-status-details-bin': Buffer.from(details.finish()).toString('base64').replace(/=+$/, ''),
-    ...pushbackOf(error),
+    ...pushbackOf(error, previousAttempts),
   };
 }
 
@@ -64,14 +66,19 @@ const retriedStatuses: ReadonlySet<StatusName> = new Set(['resource_exhausted', 
 
 /**
  * Returns the trailer that tells a client's retry policy how long to wait. A negative value forbids the retry.
+ * `previousAttempts` is the request's `previousAttemptsHeader`.
  * Source: https://github.com/grpc/proposal/blob/master/A6-client-retries.md ("Pushback").
  */
-export function pushbackOf({ code, retriable, retryAfterMs }: DomainError): Record<string, string> {
+export function pushbackOf(
+  { code, retriable, retryAfterMs }: DomainError,
+  previousAttempts: string | undefined,
+): Record<string, string> {
   const name = 'grpc-retry-pushback-ms';
   if (!retriable && retriedStatuses.has(errorCatalogue[code].status)) return { [name]: '-1' };
-  if (retryAfterMs === undefined) return {};
+  const delayMs = pushbackMs(retryAfterMs ?? 0, previousAttempts);
+  if (delayMs === undefined) return {};
   // Clients parse a 32-bit integer.
-  return { [name]: String(Math.min(2 ** 31 - 1, Math.max(0, Math.ceil(retryAfterMs)))) };
+  return { [name]: String(Math.min(2 ** 31 - 1, Math.ceil(delayMs))) };
 }
 
 /** Returns the error, or undefined for status 0. `headers` must contain `grpc-status`. */
@@ -99,7 +106,7 @@ function findErrorResponse(header: string | string[] | undefined): ErrorResponse
 function readDetail(status: Uint8Array): ErrorResponse | undefined {
   const reader = new WireReader(status);
   while (!reader.done) {
-    if (reader.next() === statusField.details && reader.wireType === wireBytes) {
+    if (reader.next() === RpcStatusField.details && reader.wireType === wireBytes) {
       const response = anyUnpack(fromBinary(AnySchema, reader.view()), ErrorResponseSchema);
       if (response !== undefined) return response;
     } else reader.skip(reader.wireType);
