@@ -744,7 +744,8 @@ export type JoinGroupRequest = Message<"rustmq.client.JoinGroupRequest"> & {
   groupId: string;
 
   /**
-   * The member ID, or empty for a new member.
+   * The member ID. A new member chooses a random one, such as a UUID, so that a retry adds no second member. If it is
+   * empty, the server chooses one.
    *
    * @generated from field: string member_id = 4;
    */

@@ -23,7 +23,12 @@ export interface MethodTraits<Field = string> {
    * the broker can deduplicate the request.
    */
   readonly retry: 'safe' | 'unsafe' | 'per-request';
-  /** On such a retry, this error means that the earlier attempt succeeded. */
+  /**
+   * The field by which the coordinator recognizes a retry. A gateway fills it in if it is empty, so its own retries are
+   * safe, but a caller's are safe only if the caller has set it.
+   */
+  readonly retryId?: Field;
+  /** On a retry, this error means that the earlier attempt succeeded. */
   readonly doneCode?: ErrorName;
   /** The call goes to the coordinator of the ID in the field `key`. If an optional key is empty, any broker serves it. */
   readonly coordinator?: {
@@ -58,7 +63,11 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     produceBatch: write,
     append: write,
     produceStream: { retry: 'per-request' },
-    initTransaction: { ...safe, coordinator: { ...transaction.coordinator, isOptional: true } },
+    initTransaction: {
+      retry: 'per-request',
+      retryId: 'incarnationId',
+      coordinator: { ...transaction.coordinator, isOptional: true },
+    },
     commitTransaction: transaction,
     abortTransaction: transaction,
     forceAbortTransaction: transaction,
@@ -73,7 +82,7 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     deleteRecords: safe,
     eraseRecords: safe,
     repairPartition: safe,
-    joinGroup: { ...group, caller: 'memberId' },
+    joinGroup: { ...group, retry: 'per-request', retryId: 'memberId', caller: 'memberId' },
     groupHeartbeat: { ...group, caller: 'memberId' },
     leaveGroup: { ...group, doneCode: 'UNKNOWN_MEMBER' },
     commitOffsets: { ...group, sharesStream: true },

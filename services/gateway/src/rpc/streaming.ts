@@ -31,8 +31,8 @@ export function streamingRoutes(node: GatewayNode): ServiceRoutes {
         loadChunk(loading, decodeRequest(LoadChunkRequestSchema, request), context),
     },
     {
-      updateQuery({ queryId, more, pause }, context) {
-        queries.find(queryId, context).update({ more, isPaused: pause });
+      updateQuery({ queryId, more, pause, sequence }, context) {
+        queries.find(queryId, context).update({ more, isPaused: pause, sequence });
         return {};
       },
       closeQuery({ queryId }, context) {

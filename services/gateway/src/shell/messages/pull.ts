@@ -110,7 +110,7 @@ export class PullCall {
 
   async #openCursor(): Promise<PullCursor> {
     const { upstreams, random } = this.#deps;
-    const { topic: name, group, cursor } = this.#params;
+    const { topic: name, group, cursor, memberId } = this.#params;
     // The caller has to start again as a new member, which must not wait for this one's timeout.
     if (cursor !== undefined && (await this.#isTopicGone(cursor)) && group !== '')
       await new PullMember(this.#deps, this.#params, cursor, this.#page, this.#context).abandon();
@@ -118,7 +118,7 @@ export class PullCall {
     if (isQueue(topic))
       throw new DomainError('INVALID_REQUEST', `${name} is a queue: lease its jobs with Work or QueueService.PollJobs`);
     if (cursor === undefined)
-      return newCursor({ topic: name, topicId: topic.topicId, group, memberId: randomId(random) });
+      return newCursor({ topic: name, topicId: topic.topicId, group, memberId: memberId || randomId(random) });
     if (cursor.topicId === topic.topicId) return cursor;
     const text = `the cursor belongs to another topic named ${name}, which was deleted or is in another cluster: start again without a cursor`;
     throw new DomainError('TOPIC_NOT_FOUND', text);

@@ -22,6 +22,8 @@ export class QueryControl {
   more = 0;
   readonly #closing = new AbortController();
   #updates = 0;
+  /** The highest `UpdateQueryRequest.sequence` that has been applied. */
+  #sequence = 0;
   #wake: (() => void) | undefined;
 
   constructor(id: string, staysOpen: boolean) {
@@ -33,7 +35,9 @@ export class QueryControl {
     return this.#closing.signal;
   }
 
-  update({ more = 0, isPaused = this.isPaused, staysOpen = this.staysOpen }): void {
+  update({ more = 0, isPaused = this.isPaused, staysOpen = this.staysOpen, sequence = 0 }): void {
+    if (sequence > 0 && sequence <= this.#sequence) return;
+    this.#sequence = Math.max(this.#sequence, sequence);
     this.#updates++;
     this.more += more;
     this.isPaused = isPaused;

@@ -34,7 +34,9 @@ export interface BrokerCall {
 /** Returns the broker's encoded response. */
 export async function callBroker(upstreams: Upstreams, call: BrokerCall, context: CallContext): Promise<Uint8Array> {
   const { method, request, choose, isCurrent } = call;
-  const { retry, doneCode } = traitsOf(method);
+  const { retry, retryId, doneCode } = traitsOf(method);
+  // `callCoordinator` has filled in the retry ID of every request that needs one.
+  const isSafe = retry === 'safe' || retryId !== undefined;
   const { signal, failsFast } = context;
   const headers = forwardedHeaders(context);
   const startedAtMs = upstreams.clock.monotonicMs();
@@ -56,7 +58,7 @@ export async function callBroker(upstreams: Upstreams, call: BrokerCall, context
     } catch (error) {
       if (!isDomainError(error) || signal.aborted) throw error;
       if (mayBeDone && error.code === doneCode) return emptyResponse;
-      if (stepAfter(error, retry === 'safe') !== 'retry') throw error;
+      if (stepAfter(error, isSafe) !== 'retry') throw error;
       mayBeDone ||= isOpen(error);
       lastFailure = error.message;
     }

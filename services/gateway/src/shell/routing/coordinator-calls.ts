@@ -1,6 +1,7 @@
 /**
  * Forwards group, transaction and queue calls as bytes to the coordinator, which is the leader of the partition that
- * the ID maps to. The gateway assigns a new member's ID, so a retried JoinGroup cannot create a second member.
+ * the ID maps to. The gateway fills in a missing member ID or incarnation ID, so that its own retry cannot create a
+ * second member or fence the caller.
  */
 import {
   create,
@@ -12,7 +13,7 @@ import {
   type MessageShape,
   toBinary,
 } from '@bufbuild/protobuf';
-import { ConsumerService, JoinGroupRequestSchema } from '@fleetmq/gen/client/consumer';
+import { JoinGroupRequestSchema } from '@fleetmq/gen/client/consumer';
 import { groupsTopic, partitionOfId, transactionsTopic } from '@fleetmq/metadata';
 import { readRequestField, traitsOf } from '@fleetmq/rpc';
 import { concatBytes, queuesTopic, type Random, randomId, readText, WireWriter, writeText } from '@fleetmq/shared';
@@ -37,12 +38,10 @@ export async function callCoordinator(
   const id = knownId ?? readId(method, request, coordinator?.key);
   if (coordinator === undefined || (coordinator.isOptional && id === ''))
     return await callAnyBroker(upstreams, method, request, context);
-  const isNew = method === ConsumerService.method.joinGroup && readId(method, request, 'memberId') === '';
-  const message = isNew ? withMemberId(request, randomId(random)) : request;
   const place = { topic: stateTopics[coordinator.of], id };
   const call: BrokerCall = {
     method,
-    request: message,
+    request: withRetryId(method, request, random),
     choose: () => coordinatorOf(upstreams, place),
     isCurrent: (broker) => isLedBy(locationOf(upstreams, place), broker),
     noBrokerText: 'the coordinator partition has no leader',
@@ -96,8 +95,10 @@ export function withClientHost(request: Uint8Array, host: string): Uint8Array {
   return concatBytes([request, new WireWriter(64).textField(number, host).finish()]);
 }
 
-/** Appends the member ID, which works because protobuf uses the last value of a field. */
-function withMemberId(request: Uint8Array, memberId: string): Uint8Array {
-  const { number } = JoinGroupRequestSchema.field.memberId;
-  return concatBytes([request, writeText(new WireWriter(64), number, memberId).finish()]);
+/** Appends a random retry ID if the method has one and it is empty. That works because protobuf uses the last value of a field. */
+function withRetryId(method: DescMethod, request: Uint8Array, random: Random): Uint8Array {
+  const { retryId = '' } = traitsOf(method);
+  const field = method.input.field[retryId];
+  if (field === undefined || readId(method, request, retryId) !== '') return request;
+  return concatBytes([request, writeText(new WireWriter(64), field.number, randomId(random)).finish()]);
 }

@@ -12,7 +12,7 @@ import { decodeRequest } from '../decode-request.ts';
 import type { FetchBounds } from '../fetch.ts';
 import { decodePullCursor, encodePullCursor } from './cursor.ts';
 
-export interface PullParams extends Pick<PullRequest, 'topic' | 'group' | 'leave' | 'extend' | 'asText' | 'clientId'> {
+export interface PullParams extends Pick<PullRequest, 'topic' | 'group' | 'leave' | 'extend' | 'asText' | 'clientId' | 'memberId'> {
   readonly cursor: PullCursor | undefined;
   /** Undefined means the earliest offset. */
   readonly start: StartPosition | undefined;
@@ -60,6 +60,7 @@ export function readPull(bytes: Uint8Array, bounds: FetchBounds, checksum: Check
     clientHost,
     asText,
     clientId,
+    memberId: group === '' ? '' : request.memberId,
     timeoutMs,
     cursor,
     start: startOf(request),
