@@ -53,8 +53,11 @@ for (const [last, removed] of [
     await three.grow(2, 3);
     for (const id of removed) {
       await three.client.admin.servers.remove(id);
+      // A retry succeeds, both while the server is leaving and once it is gone.
+      await three.client.admin.servers.remove(id);
       assert.match(await three.refusal(id, Promise.resolve()), /has been removed/);
       await waitFor('the removal', async () => !(await idsOf(three.client)).includes(id));
+      await three.client.admin.servers.remove(id);
     }
     await three.write();
     await three.machines.stop(last, 'SIGKILL');

@@ -64,7 +64,7 @@ const brokerDefaults = {
 };
 
 /** No node runs yet. */
-export async function planHeldCluster(mode: 'open' | 'secured', { overrides, gatewaySettings, brokerSettings } = {}) {
+export async function planHeldCluster(mode: 'open' | 'secured', { overrides, gatewaySettings, brokerSettings, server } = {}) {
   const stack = new AsyncDisposableStack();
   const files = mode === 'secured' ? await prepareLocalSecurity(temporaryFolder(stack), size) : undefined;
   const ports = await freePorts(size);
@@ -78,6 +78,7 @@ export async function planHeldCluster(mode: 'open' | 'secured', { overrides, gat
   const controller = new Seat('controller', () =>
     createController(configsOf.controller(plan.flagsOf('controller', 1)), {
       disk: disks.controller,
+      server,
       isBrokerRunning: () => broker.isRunning,
       failpoint: (point) => (point === 'before-apply' ? steps.applying.pass() : undefined),
     }),

@@ -115,7 +115,7 @@ export async function prepareWalk(cluster: HeldCluster, stack: AsyncDisposableSt
   return new Walk([...(await rpcProbes(cluster, facts, stack)), ...(await kafkaProbes(cluster, facts))]);
 }
 
-async function createFixtures({ urls, security, controller }: HeldCluster): Promise<ClusterFacts> {
+export async function createFixtures({ urls, security, controller }: HeldCluster): Promise<ClusterFacts> {
   const { topic, queue, group } = fixtures;
   await using client = await connectAdministrator({ url: urls.gateway }, security);
   await client.admin.createTopic(topic, { partitions: 1, config: { erasable: 'true' } });

@@ -31,14 +31,14 @@ export function appendImport(admin, ref, topic, records, range) {
   return callImport(admin, 'appendImport', { ref, topicPartition, ...content, ...range });
 }
 
-function batchOf({ offset, key, value, timestampMs }) {
+export function batchOf({ offset, key, value, timestampMs }) {
   const batch = create(RecordBatchSchema, {
     records: [{ key: key && Buffer.from(key), value: Buffer.from(value), timestamp: timestampFromMs(timestampMs) }],
   });
   return { baseOffset: BigInt(offset), endOffset: BigInt(offset + 1), records: toBinary(RecordBatchSchema, batch) };
 }
 
-function digestOf(records) {
+export function digestOf(records) {
   const builder = new DigestBuilder(tableChecksum);
   for (const { offset, key, value, timestampMs } of records) {
     const bytes = Buffer.from(value);
