@@ -9,11 +9,12 @@ for text in "$@"; do
   call Publish "$request" > /dev/null
 done
 
+member=$(openssl rand -hex 16)
 stopping=false leave=false cursor='""'
 trap 'stopping=true' INT TERM
 until $leave; do
   leave=$stopping # The last call only commits and leaves the group.
-  request='{"topic": "orders", "group": "baristas", "asText": true, "cursor": '"$cursor"', "leave": '$leave'}'
+  request='{"topic": "orders", "group": "baristas", "memberId": "'$member'", "asText": true, "cursor": '"$cursor"', "leave": '$leave'}'
   response=$(trap '' INT TERM; call Pull "$request") || { # A signal lets the call finish.
     (($? == outage)) && ! $stopping && continue
     exit 1

@@ -38,7 +38,7 @@ round() {
 }
 
 exec 3>&1 # The handler's output.
-stopping=false request='{}'
+stopping=false request='{"extend": true}' # With a cursor, a retry gets the job of a lost response.
 trap 'stopping=true' INT TERM
 until $stopping; do
   if next=$(round "$request"); then # Completes the previous job, unless it has failed.
@@ -47,4 +47,4 @@ until $stopping; do
     exit 1
   fi
 done
-work "$(jq '.leave = true' <<< "$request")" > /dev/null
+work "$(jq '.leave = true | del(.extend)' <<< "$request")" > /dev/null

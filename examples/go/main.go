@@ -32,7 +32,7 @@ func main() {
 		}
 	}
 
-	request := &fleetmq.PullRequest{Topic: "orders", Group: "baristas"}
+	request := &fleetmq.PullRequest{Topic: "orders", Group: "baristas", MemberId: rand.Text()}
 	for !request.Leave {
 		request.Leave = stopping.Err() != nil // The last call only commits and leaves the group.
 		response, err := stub.Pull(ctx, request)

@@ -19,7 +19,7 @@ stopping = threading.Event()
 for number in (signal.SIGINT, signal.SIGTERM):
     signal.signal(number, lambda *_: stopping.set())
 
-request = protos.PullRequest(topic="orders", group="baristas")
+request = protos.PullRequest(topic="orders", group="baristas", member_id=str(uuid.uuid4()))
 while not request.leave:
     request.leave = stopping.is_set()  # The last call only commits and leaves the group.
     response = call(stub.Pull, request, may_give_up=stopping.is_set)

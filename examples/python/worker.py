@@ -27,7 +27,7 @@ for number in (signal.SIGINT, signal.SIGTERM):
     signal.signal(number, lambda *_: stopping.set())
 
 executor = ThreadPoolExecutor(max_workers=1)
-cursor, failed = "", []
+cursor, failed = work(extend=True).cursor, []  # With a cursor, a retry gets the job of a lost response.
 while not stopping.is_set():
     # This completes the previous job, unless it has failed.
     response = work(cursor=cursor, failed=failed, max_jobs=1)  # With more, a crash would repeat healthy jobs.

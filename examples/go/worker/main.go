@@ -70,7 +70,8 @@ func main() {
 	defer conn.Close()
 	stub := fleetmq.NewMessageServiceClient(conn)
 
-	request := &fleetmq.WorkRequest{}
+	first := work(stub, &fleetmq.WorkRequest{Extend: true}) // With a cursor, a retry gets the job of a lost response.
+	request := &fleetmq.WorkRequest{Cursor: first.Cursor}
 	for stopping.Err() == nil {
 		response := work(stub, request) // Completes the previous job, unless it has failed.
 		request = run(stub, response)

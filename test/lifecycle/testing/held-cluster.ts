@@ -64,7 +64,10 @@ const brokerDefaults = {
 };
 
 /** No node runs yet. */
-export async function planHeldCluster(mode: 'open' | 'secured', { overrides, gatewaySettings, brokerSettings, server } = {}) {
+export async function planHeldCluster(
+  mode: 'open' | 'secured',
+  { overrides, gatewaySettings, brokerSettings, server } = {},
+) {
   const stack = new AsyncDisposableStack();
   const files = mode === 'secured' ? await prepareLocalSecurity(temporaryFolder(stack), size) : undefined;
   const ports = await freePorts(size);

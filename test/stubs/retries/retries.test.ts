@@ -144,7 +144,9 @@ test('the reads are declared free of side effects, in the contract or in the ser
     const { idempotency, parent, name } = unaryMethods.get(key);
     // Every call of fleetmq.v1 may be sent again, as the comment of its service says.
     if (parent.name === 'MessageService') return false;
-    return idempotency !== MethodOptions_IdempotencyLevel.NO_SIDE_EFFECTS && !retried.includes(`${parent.typeName}/${name}`);
+    return (
+      idempotency !== MethodOptions_IdempotencyLevel.NO_SIDE_EFFECTS && !retried.includes(`${parent.typeName}/${name}`)
+    );
   });
   assert.deepEqual(undeclared, []);
   for (const { method, needs, isUnsafe } of rows) {
@@ -159,7 +161,10 @@ test('the manual names every field that a retry needs, and every error that mean
   for (const { method, needs, doneCode, isUnsafe } of rows) {
     if (!needs && !doneCode && !isUnsafe) continue;
     const words = [unaryMethods.get(method).name, needs ?? doneCode ?? []].flat();
-    assert.ok(lines.some((line) => words.every((word) => line.includes(`\`${word}\``))), words.join(' '));
+    assert.ok(
+      lines.some((line) => words.every((word) => line.includes(`\`${word}\``))),
+      words.join(' '),
+    );
   }
 });
 

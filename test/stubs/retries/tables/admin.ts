@@ -37,7 +37,12 @@ function onLearner(fields: object, isAdded = false): Row['prepare'] {
   return async ({ rpc }) => {
     const listener = createServer((socket) => socket.destroy()).unref();
     await once(listener.listen(0, '127.0.0.1'), 'listening');
-    const learner = { controllerId: 9, host: '127.0.0.1', port: listener.address().port, diskId: randomBytes(16).toString('hex') };
+    const learner = {
+      controllerId: 9,
+      host: '127.0.0.1',
+      port: listener.address().port,
+      diskId: randomBytes(16).toString('hex'),
+    };
     if (isAdded) await rpc.AddController(learner);
     async function state(): Promise<unknown[]> {
       const { controllers } = await rpc.ListControllers({});
@@ -70,14 +75,17 @@ export const rows: Row[] = [
     }),
   },
   { method: 'AdminService.DeleteTopic', doneCode: 'TOPIC_NOT_FOUND', prepare: onTopic((name) => ({ name })) },
-  { method: 'AdminService.AlterTopicConfig', prepare: onTopic((name) => ({ name, set: { 'retention.ms': '7200000' } })) },
+  {
+    method: 'AdminService.AlterTopicConfig',
+    prepare: onTopic((name) => ({ name, set: { 'retention.ms': '7200000' } })),
+  },
   {
     method: 'AdminService.AddPartitions',
     doneCode: 'INVALID_REQUEST',
     async prepare({ rpc }, name) {
       await createTopic(rpc, name);
       return {
-        request: { name, totalCount: 2, },
+        request: { name, totalCount: 2 },
         state: async () => (await rpc.DescribeTopic({ name })).topic.partitions.length,
         cleanUp: () => rpc.DeleteTopic({ name }),
       };
@@ -106,7 +114,10 @@ export const rows: Row[] = [
     variant: 'with an expected version',
     doneCode: 'STALE_EPOCH',
     prepare: async ({ rpc }) => ({
-      request: { set: { 'retention.ms': '7200000' }, expectedVersion: (await rpc.DescribeClusterConfig({})).metadataVersion },
+      request: {
+        set: { 'retention.ms': '7200000' },
+        expectedVersion: (await rpc.DescribeClusterConfig({})).metadataVersion,
+      },
       state: () => rpc.DescribeClusterConfig({}),
       cleanUp: () => rpc.AlterClusterConfig({ remove: ['retention.ms'] }),
     }),
@@ -149,7 +160,12 @@ export const rows: Row[] = [
   },
   { method: 'AdminService.AddController', varying: ['controllers'], prepare: onLearner({}) },
   { method: 'AdminService.ReplaceController', varying: ['controllers'], prepare: onLearner({ replacedId: 2 }) },
-  { method: 'AdminService.RemoveController', varying: ['controllers'], doneCode: 'INVALID_REQUEST', prepare: onLearner({}, true) },
+  {
+    method: 'AdminService.RemoveController',
+    varying: ['controllers'],
+    doneCode: 'INVALID_REQUEST',
+    prepare: onLearner({}, true),
+  },
   {
     method: 'AdminService.TransferController',
     needs: 'target_id',

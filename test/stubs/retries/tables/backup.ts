@@ -63,7 +63,9 @@ export const rows: Row[] = [
       const { restoreId } = (await rpc.PlanRestore({ topic: fixtures.topic, newName })).summary;
       async function state(): Promise<unknown> {
         const restore = await rpc.GetRestore({ restoreId });
-        return restore.state === 'RESTORE_STATE_INACTIVE' ? restore.state : await restoredValues(rpc, restoreId, newName);
+        return restore.state === 'RESTORE_STATE_INACTIVE'
+          ? restore.state
+          : await restoredValues(rpc, restoreId, newName);
       }
       return { request: { restoreId }, state };
     },
@@ -89,6 +91,9 @@ export const rows: Row[] = [
   },
   {
     method: 'ImportService.FinishImport',
-    prepare: onImport((rpc, { ref }, name) => ({ request: { ref, topics: [name] }, state: () => importsOf(rpc, name) })),
+    prepare: onImport((rpc, { ref }, name) => ({
+      request: { ref, topics: [name] },
+      state: () => importsOf(rpc, name),
+    })),
   },
 ];

@@ -64,7 +64,11 @@ export const rows: Row[] = [
       };
     },
   },
-  { method: 'ConsumerService.LeaveGroup', doneCode: 'UNKNOWN_MEMBER', prepare: onGroup((name, rpc) => join(rpc, name)) },
+  {
+    method: 'ConsumerService.LeaveGroup',
+    doneCode: 'UNKNOWN_MEMBER',
+    prepare: onGroup((name, rpc) => join(rpc, name)),
+  },
   {
     method: 'ConsumerService.RemoveMember',
     doneCode: 'UNKNOWN_MEMBER',

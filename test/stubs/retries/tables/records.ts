@@ -131,7 +131,11 @@ export const rows: Row[] = [
   {
     method: 'ErasureService.EraseSelected',
     prepare: onTopic(
-      (name) => ({ topicPartition: partitionOf(name), selector: { keys: [Buffer.from('a')] }, offsets: { toOffset: 2 } }),
+      (name) => ({
+        topicPartition: partitionOf(name),
+        selector: { keys: [Buffer.from('a')] },
+        offsets: { toOffset: 2 },
+      }),
       ['a', 'b'],
       erasable,
     ),

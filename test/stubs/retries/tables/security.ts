@@ -19,7 +19,15 @@ function userOf(name: string, password: string) {
   const salted = pbkdf2Sync(password, salt, iterations, 32, 'sha256');
   const clientKey = hmac(salted, 'Client Key');
   const storedKey = createHash('sha256').update(clientKey).digest();
-  return { name, mechanism: 'SCRAM-SHA-256', iterations, salt, clientKey, storedKey, serverKey: hmac(salted, 'Server Key') };
+  return {
+    name,
+    mechanism: 'SCRAM-SHA-256',
+    iterations,
+    salt,
+    clientKey,
+    storedKey,
+    serverKey: hmac(salted, 'Server Key'),
+  };
 }
 
 function plainLogin(name: string, password: string): object {
@@ -59,7 +67,10 @@ function onLogin(requestOf: (name: string, anonymous) => object | Promise<object
 async function lastScramStep(name: string, anonymous): Promise<object> {
   const { mechanism, clientKey, storedKey } = userOf(name, 'old');
   const first = `n=${name},r=0123456789abcdefghij`;
-  const { authData, conversationId } = await anonymous.Authenticate({ mechanism, authData: Buffer.from(`n,,${first}`) });
+  const { authData, conversationId } = await anonymous.Authenticate({
+    mechanism,
+    authData: Buffer.from(`n,,${first}`),
+  });
   const last = `c=biws,${String(authData).split(',')[0]}`;
   const signature = hmac(storedKey, `${first},${authData},${last}`);
   const proof = clientKey.map((byte, index) => byte ^ signature[index]);
@@ -86,7 +97,13 @@ function onAcl(isCreated: boolean): Row['prepare'] {
 
 export const rows: Row[] = [
   { method: 'AuthService.Authenticate', upstream: [], prepare: onLogin((name) => plainLogin(name, 'old')) },
-  { method: 'AuthService.Authenticate', variant: 'that ends SCRAM, whose proof must not be replayed', isUnsafe: true, upstream: [], prepare: onLogin(lastScramStep) },
+  {
+    method: 'AuthService.Authenticate',
+    variant: 'that ends SCRAM, whose proof must not be replayed',
+    isUnsafe: true,
+    upstream: [],
+    prepare: onLogin(lastScramStep),
+  },
   {
     method: 'AuthService.Logout',
     doneCode: 'UNAUTHENTICATED',

@@ -20,7 +20,9 @@ export async function startCluster(stack: AsyncDisposableStack) {
     'transactions.replication-factor': 1,
   };
   const controller = { 'raft.election-timeout-ms': 3_000 };
-  const fleet = stack.use(await startFleet({ controllers: 2, brokers: 3, secure: true, settings: { broker, controller } }));
+  const fleet = stack.use(
+    await startFleet({ controllers: 2, brokers: 3, secure: true, settings: { broker, controller } }),
+  );
   const { security, client, url } = fleet;
   await fenceSpareBroker(fleet);
   await client.admin.unregisterBroker(3);

@@ -31,7 +31,9 @@ export class LostResponses {
     const open = prototype.rawBidi;
     mock.method(prototype, 'rawBidi', function (method: DescMethod, options: unknown) {
       const call = open.call(this, method, options);
-      return method.name === 'ProduceStream' ? { ...call, responses: untilLost(call.responses, () => claim(method)) } : call;
+      return method.name === 'ProduceStream'
+        ? { ...call, responses: untilLost(call.responses, () => claim(method)) }
+        : call;
     });
   }
 

@@ -21,7 +21,7 @@ public class Main {
       stopped.join();
     }));
 
-    var request = PullRequest.newBuilder().setTopic("orders").setGroup("baristas");
+    var request = PullRequest.newBuilder().setTopic("orders").setGroup("baristas").setMemberId(UUID.randomUUID().toString());
     try {
       while (!request.getLeave()) {
         request.setLeave(stopping); // The last call only commits and leaves the group.

@@ -54,8 +54,10 @@ public class Worker {
       stopped.join();
     }));
 
-    var request = WorkRequest.newBuilder();
     try {
+      // With a cursor, a retry gets the job of a lost response.
+      var first = work(connection, WorkRequest.newBuilder().setExtend(true));
+      var request = WorkRequest.newBuilder().setCursor(first.getCursor());
       while (!stopping) {
         var response = work(connection, request); // Completes the previous job, unless it has failed.
         request = run(connection, response);

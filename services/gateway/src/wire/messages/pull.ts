@@ -12,7 +12,8 @@ import { decodeRequest } from '../decode-request.ts';
 import type { FetchBounds } from '../fetch.ts';
 import { decodePullCursor, encodePullCursor } from './cursor.ts';
 
-export interface PullParams extends Pick<PullRequest, 'topic' | 'group' | 'leave' | 'extend' | 'asText' | 'clientId' | 'memberId'> {
+export interface PullParams
+  extends Pick<PullRequest, 'topic' | 'group' | 'leave' | 'extend' | 'asText' | 'clientId' | 'memberId'> {
   readonly cursor: PullCursor | undefined;
   /** Undefined means the earliest offset. */
   readonly start: StartPosition | undefined;
