@@ -34,7 +34,12 @@ export interface MethodTraits<Field = string> {
    * `doneCode`, so every retry must be harmless. Run `npm run generate` after a change.
    */
   readonly hasRetryPolicy?: true;
-  /** On a retry after an unknown outcome, this error means that the earlier attempt succeeded. */
+  /**
+   * The field by which the coordinator recognizes a retry. A gateway fills it in if it is empty, so its own retries are
+   * safe, but a caller's are safe only if the caller has set it.
+   */
+  readonly retryId?: Field;
+  /** On a retry, this error means that the earlier attempt succeeded. */
   readonly doneCode?: ErrorName;
   /** The call goes to the coordinator of the ID in the field `key`. If an optional key is empty, any broker serves it. */
   readonly coordinator?: {
@@ -70,8 +75,8 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     publish: { retry: 'per-request' },
     // A retry without a cursor leases other jobs, and those of the lost response use up an attempt.
     work: { retry: 'per-request' },
-    // A retry without a cursor adds a member. The abandoned one commits nothing, and keeps its partitions only until it times out.
-    pull: retried,
+    // Without a cursor or a member ID, a retry adds a member. The abandoned one commits nothing, and soon times out.
+    pull: { retry: 'per-request', hasRetryPolicy: true },
     createToken: retried,
     revokeTokens: retried,
     watch: retried,
@@ -85,7 +90,11 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     produceBatch: write,
     append: write,
     produceStream: { retry: 'per-request' },
-    initTransaction: { ...safe, coordinator: { ...transaction.coordinator, isOptional: true } },
+    initTransaction: {
+      retry: 'per-request',
+      retryId: 'incarnationId',
+      coordinator: { ...transaction.coordinator, isOptional: true },
+    },
     commitTransaction: transaction,
     abortTransaction: transaction,
     forceAbortTransaction: transaction,
@@ -100,7 +109,7 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     deleteRecords: safe,
     eraseRecords: safe,
     repairPartition: safe,
-    joinGroup: { ...group, caller: 'memberId' },
+    joinGroup: { ...group, retry: 'per-request', retryId: 'memberId', caller: 'memberId' },
     groupHeartbeat: { ...group, caller: 'memberId' },
     leaveGroup: { ...group, doneCode: 'UNKNOWN_MEMBER' },
     commitOffsets: { ...group, sharesStream: true },

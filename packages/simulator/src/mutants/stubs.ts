@@ -124,8 +124,9 @@ export const stubMutants: readonly FleetMutant[] = [
   },
   {
     name: 'interruption-unnoticed',
-    about: 'after a transaction has timed out, its remaining writes without an epoch join the next one',
-    caughtBy: historyRule,
+    about:
+      'after a transaction has timed out, its remaining writes without an epoch join the next one, and its commit is fenced',
+    caughtBy: 'only another process fences a producer',
     fixed: writing({ identity: 'nothing', joinsBy: 'client-id' }, { stall: 0.2 }),
     apply: () =>
       method(TransactionCoordinator.prototype, 'find').withAnswer((known) => {
