@@ -94,12 +94,14 @@ async function checkRow(row: Row): Promise<void> {
 /** The gateway either hides the loss, or reports a retriable error, after which the caller retries if it may. */
 async function checkLoss(row: Row, upstream: string, single: Result, retried: Result): Promise<void> {
   const { retry, retryId } = traitsOf(unaryMethods.get(row.method));
+  // The gateway does not forward a call of fleetmq.v1, but makes other calls for it.
+  const isRetriedByGateway = (retry === 'safe' && !row.method.startsWith('MessageService.')) || retryId !== undefined;
   const when = `after the gateway has lost the response of ${upstream}`;
   let isReported = false;
   async function lose(call: Call): Promise<Outcome> {
     const outcome = await lostResponses.during(upstream, call);
     isReported = isRetriable(outcome);
-    if (retry === 'safe' || retryId !== undefined) assert.equal(outcome.message, undefined, when);
+    if (isRetriedByGateway) assert.equal(outcome.message, undefined, when);
     return outcome;
   }
   if (!row.isUnsafe) {
