@@ -34,7 +34,7 @@ export interface ConsumerDeps {
 export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
   const { upstreams, sharedUpstreams, bounds, http1MemberMs, commitsStart, checksum, random, answers } = deps;
   const { partitionsMax } = bounds;
-  const subscribing = { sharedUpstreams, checksum, random, partitionsMax, http1MemberMs, commitsStart };
+  const subscribing = { sharedUpstreams, checksum, random, bounds, http1MemberMs, commitsStart };
   const { method } = ConsumerService;
   const toCoordinator = (call: DescMethod) => (request: Uint8Array, context: RawContext) =>
     callCoordinator(upstreams, call, request, context, random);

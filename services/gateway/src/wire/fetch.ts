@@ -112,8 +112,13 @@ export function fetchParamsOf(
   return { common: [common.finish()], entries, ...budget };
 }
 
+/** Applies the default and the maximum to a request's `max_bytes`. */
+export function clampBytes(maxBytes: number, bounds: Pick<FetchBounds, 'bytesDefault' | 'bytesMax'>): number {
+  return Math.min(maxBytes === 0 ? bounds.bytesDefault : maxBytes, bounds.bytesMax);
+}
+
 function clampBudget(budget: FetchBudget, bounds: Omit<FetchBounds, 'partitionsMax'>): FetchBudget {
-  const maxBytes = Math.min(budget.maxBytes === 0 ? bounds.bytesDefault : budget.maxBytes, bounds.bytesMax);
+  const maxBytes = clampBytes(budget.maxBytes, bounds);
   const minBytes = Math.min(Math.max(1, budget.minBytes), maxBytes);
   return { maxWaitMs: Math.min(budget.maxWaitMs, bounds.waitMaxMs), minBytes, maxBytes };
 }

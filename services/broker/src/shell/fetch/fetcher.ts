@@ -28,7 +28,7 @@ import {
 } from '@fleetmq/shared';
 import { LimitExceeded, type LimitLog } from '@fleetmq/shared/internal';
 import { hideAborted } from '../../domain/committed.ts';
-import { assertReaderEpoch, assertServable, BehindEnd, clampOffset, readableFrom } from '../../domain/fetch.ts';
+import { assertReaderEpoch, assertServable, BehindEnd, clampOffset, clientFetchBounds, readableFrom } from '../../domain/fetch.ts';
 import type { Position } from '../../wire/fetch.ts';
 import {
   type FetchPartitionParams,
@@ -125,7 +125,8 @@ export class Fetcher {
 
   /**
    * Runs one pass and returns a result for each requested partition, in order. Only the first batch may exceed
-   * `maxBytes`. Rejects with LIMIT_EXCEEDED while other responses fill the memory or too many reads wait for
+   * `maxBytes`, or one that grows when it is decompressed, if a client still accepts the response.
+   * Rejects with LIMIT_EXCEEDED while other responses fill the memory or too many reads wait for
    * decompression. A caller that retries passes the same `refusal`.
    */
   async readAll(
@@ -197,6 +198,7 @@ export class Fetcher {
     refusal: Refusal,
   ): Promise<ReadPass> {
     const answers: PartitionAnswer[] = [];
+    const grownBytesMax = Math.max(bytesMax, clientFetchBounds.bytesMax);
     let left = bytesMax;
     let bytes = 0;
     for (const ask of asks) {
@@ -204,7 +206,12 @@ export class Fetcher {
       const mustFit = bytes > 0;
       const wanted = ask.maxBytes === 0 ? left : Math.min(left, ask.maxBytes);
       const reading = this.read(ask, mustFit ? wanted : Math.max(1, wanted), context, mustFit);
-      const answer = reading instanceof Promise ? await reading : reading;
+      let answer = reading instanceof Promise ? await reading : reading;
+      // A batch that fitted as stored may have grown. The response is then full, so no more is decompressed in vain.
+      if (mustFit && answer.batches.length > 0 && bytes + answer.batches.length > grownBytesMax) {
+        answer = withoutBatches(answer, ask);
+        left = 0;
+      }
       const isSent = context.endsWhenFull !== true || isNews(answer);
       if (isSent) left = Math.max(0, left - answer.batches.length - partitionOverhead(ask.target));
       bytes += answer.batches.length;
@@ -509,6 +516,12 @@ export function failedAnswer(
     batches: nothing,
     aborted: noneAborted,
   };
+}
+
+/** Releases the answer's batches, and leaves them for the next read. */
+function withoutBatches(answer: PartitionAnswer, { fetchOffset }: FetchPartitionParams): PartitionAnswer {
+  answer.lease?.release();
+  return { ...answer, nextOffset: fetchOffset, batches: nothing, aborted: noneAborted, lease: undefined };
 }
 
 function failedIfLoading(answer: PartitionAnswer): PartitionAnswer {

@@ -6,6 +6,7 @@ import { type OpenBatch, openBatchInBackground, readBatchHeader, storedInflation
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { BatchSlices } from '@fleetmq/record/internal';
 import type { PartitionResult } from '../../domain/subscription.ts';
+import { fetchBounds } from '../../wire/fetch.ts';
 import { joinResult, splitResult } from '../../wire/subscribe.ts';
 
 export interface Portion {
@@ -20,6 +21,8 @@ interface HeldBatch {
   readonly baseOffset: number;
   readonly endOffset: number;
   readonly recordCount: number;
+  /** The size of its records as they would be sent, which grows if it is opened. */
+  size: number;
   /** What is left of it, once it has been opened. */
   slices?: BatchSlices;
 }
@@ -47,22 +50,26 @@ export class HeldResult {
     const batch = this.#batches.at(-1);
     if (batch === undefined || batch.slices !== undefined || fits(batch, from, allowance)) return undefined;
     const slice = (opened: OpenBatch): undefined => {
+      batch.size = opened.end - opened.start;
       batch.slices = new BatchSlices(opened, from);
     };
     const opening = openBatchInBackground(batch.bytes, { codecs: nodeCodecs, limits: storedInflationLimits });
     return opening instanceof Promise ? opening.then(slice) : slice(opening);
   }
 
-  /** Returns undefined if the next batch needs `prepare`. */
-  take(from: number, allowance: number): Portion | undefined {
+  /** Returns undefined if the next batch needs `prepare`, or does not fit into a response that already has `usedBytes`. */
+  take(from: number, allowance: number, usedBytes: number): Portion | undefined {
     const batches: Uint8Array[] = [];
     const heldBefore = this.#batches.length;
     let endOffset = from;
+    let bytes = usedBytes;
     for (let next = this.#batches.at(-1); next !== undefined; next = this.#batches.at(-1)) {
       const left = allowance - (endOffset - from);
       if (left <= 0 || (next.slices === undefined && !fits(next, endOffset, left))) break;
+      if (bytes > 0 && bytes + next.size > fetchBounds.bytesMax) break;
       const taken = next.slices === undefined ? next : next.slices.take(left);
       if (taken !== undefined) batches.push(taken.bytes);
+      bytes += taken?.bytes.length ?? 0;
       if (taken !== undefined && next.recordCount > 0) endOffset = taken.endOffset;
       if (next.slices?.isEmpty === false) break;
       this.#batches.pop();
@@ -74,7 +81,7 @@ export class HeldResult {
 
 function heldBatchOf(bytes: Uint8Array): HeldBatch {
   const { baseOffset, lastOffsetDelta, recordCount } = readBatchHeader(bytes);
-  return { bytes, baseOffset, endOffset: baseOffset + lastOffsetDelta + 1, recordCount };
+  return { bytes, size: bytes.length, baseOffset, endOffset: baseOffset + lastOffsetDelta + 1, recordCount };
 }
 
 /** The header of a compacted batch does not show where its last record is, and that is what the member will commit. */

@@ -81,13 +81,17 @@ export class MemberDelivery {
   #takeFields(allowance: number, nowMs: number): Uint8Array[] {
     const fields: Uint8Array[] = [];
     let left = allowance;
+    let bytes = 0;
     for (let held = this.#held[0]; held !== undefined && left > 0; held = this.#held[0]) {
       const from = this.#sentOf(held);
-      const portion = held.take(from, left);
+      const portion = held.take(from, left, bytes);
       if (portion === undefined) break;
       const { topic, partition } = held.result;
       if (portion.endOffset > from) this.#partitions.noteSent({ topic, partition, offset: portion.endOffset }, nowMs);
-      for (const field of portion.fields) fields.push(field);
+      for (const field of portion.fields) {
+        fields.push(field);
+        bytes += field.length;
+      }
       left -= portion.endOffset - from;
       this.#held.shift();
       if (held.isDone) continue;

@@ -39,7 +39,7 @@ export async function subscribe(
   context: RawContext,
   options: SubscribeOptions,
 ): Promise<AnswerSource> {
-  const request = readRequest(bytes, options.partitionsMax);
+  const request = readRequest(bytes, options.bounds.partitionsMax);
   if (request.groupId !== '') return subscribeAsMember(upstreams, request, context, options);
   const { readers, refused } = await openReaders(upstreams, request, context, options.checksum);
   return new Subscription(upstreams, request, readers, refused, context, options);

@@ -37,6 +37,7 @@ import { BusySet } from '@fleetmq/shared/internal';
 import type { Leader } from '../../domain/locate.ts';
 import { isPassing, type PartitionResult, type Reader, SubscriptionState } from '../../domain/subscription.ts';
 import { errorResult, fetchLayout, fieldHeader } from '../../wire/entries.ts';
+import { clampBytes, type FetchBounds } from '../../wire/fetch.ts';
 import { nextHeartbeatAtMs, type Pacer } from '../pacer.ts';
 import { forwardedHeaders, leaderEntriesMax, type Upstreams } from '../routing/upstreams.ts';
 import type { MemberDelivery, News } from './member-delivery.ts';
@@ -48,8 +49,8 @@ export interface SubscribeOptions {
   readonly sharedUpstreams: SharedUpstreams;
   readonly checksum: Checksum;
   readonly random: Random;
-  /** The maximum number of partitions in one subscription. */
-  readonly partitionsMax: number;
+  /** The limits of a fetch, which also apply to a subscription's partitions and responses. */
+  readonly bounds: FetchBounds;
   /** The maximum age of a group member's subscription over HTTP/1.1. */
   readonly http1MemberMs: number;
   /** The default of the request's `commit_start`. */
@@ -276,7 +277,8 @@ export class Subscription implements Disposable {
       clientId,
       isolationLevel,
       acceptedCodecs,
-      maxBytes,
+      // A leader allows other nodes larger responses than a client accepts.
+      maxBytes: clampBytes(maxBytes, this.#options.bounds),
       heartbeatInterval: durationToProto(this.#heartbeatMs),
       partitions: readers.map((reader) => this.#partitionOf(reader)),
     });
