@@ -65,6 +65,8 @@ export type FetchRequest = Message<"rustmq.client.FetchRequest"> & {
   /**
    * The size limit of the whole response. Default: 1 MiB. Values above 3 MiB are reduced to 3 MiB, or to 15 MiB between
    * nodes. Responses are smaller at the start of a connection or stream, and while the server is short of memory.
+   * The first batch is returned whatever its size. Batches that the server decompresses can also exceed a lower limit,
+   * but never take a response with several batches past 3 MiB.
    *
    * @generated from field: uint32 max_bytes = 6;
    */
@@ -2434,7 +2436,8 @@ export type DeleteRecordsRequest = Message<"rustmq.client.DeleteRecordsRequest">
   partitions: DeleteRecordsPartition[];
 
   /**
-   * How long to wait for the in-sync replicas. Default and maximum: 29 s. Larger values are reduced.
+   * How long a leader waits for the in-sync replicas. Default and maximum: 29 s. Larger values are reduced. After a
+   * TIMEOUT, a gateway retries until the call's deadline, which is 30 s for a call that has none.
    *
    * @generated from field: google.protobuf.Duration timeout = 4;
    */

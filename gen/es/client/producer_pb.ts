@@ -281,7 +281,7 @@ export type ProducePartitionData = Message<"rustmq.client.ProducePartitionData">
   batch?: RecordBatch | undefined;
 
   /**
-   * See ProduceRequest.default_timestamps.
+   * See ProduceRequest.default_timestamps. The batch's max_timestamp counts as the newest timestamp.
    *
    * @generated from field: bool default_timestamps = 3;
    */

@@ -2049,7 +2049,7 @@ export type Wait = Message<"rustmq.client.Wait"> & {
    */
   request: {
     /**
-     * A PollJobsRequest without reports. It waits for up to an hour.
+     * A PollJobsRequest without reports. It waits for up to an hour, whatever its max_wait.
      *
      * @generated from field: bytes poll_jobs = 2;
      */
@@ -2057,7 +2057,7 @@ export type Wait = Message<"rustmq.client.Wait"> & {
     case: "pollJobs";
   } | {
     /**
-     * An AwaitJobsRequest. It waits for up to 30 s.
+     * An AwaitJobsRequest. It waits for up to 30 s, whatever its max_wait.
      *
      * @generated from field: bytes await_jobs = 3;
      */
