@@ -146,7 +146,8 @@ export const preReleaseTests: readonly string[] = [
   'test/security/sha512-upgrade',
   'test/security/{client,nodes,quota,streams}',
   'test/storage/corrupt-batch',
-  'test/stubs/{examples,languages}',
+  'test/stubs/claims/{backups,many,outages}',
+  'test/stubs/{examples,languages,response-size}',
   'test/topics/{partition-limits,recreated-topic}',
   'test/tracing/servers',
 ];

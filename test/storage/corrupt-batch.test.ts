@@ -9,6 +9,7 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, type FleetOptions, startFleet } from '@fleetmq/testkit';
 import { commandsFor } from '../../apps/cli/src/testing/terminal.ts';
 import { temporaryFolder } from '../../packages/testkit/src/temporary-folder.ts';
+import { stubsOf } from '../stubs/testing/stubs.ts';
 import { flip } from './testing/flip.ts';
 
 const topic = 'orders';
@@ -362,7 +363,7 @@ test('a single node whose checkpoint is corrupt keeps its records when it is sal
   await waitFor('the conditions to clear', async () => (await errorsOf(fleet)).length === 0, patiently);
 });
 
-test('coordinators and queues resume after a repair, and groups are listed meanwhile', async () => {
+test('coordinators and queues resume after a repair, and groups are listed meanwhile only with allow_missing', async () => {
   await using stack = new AsyncDisposableStack();
   const folder = temporaryFolder(stack);
   await using fleet = await startIn(folder, { topics: orders(1) });
@@ -406,6 +407,9 @@ test('coordinators and queues resume after a repair, and groups are listed meanw
   const partial = await listed();
   assert.ok(partial.length > 0 && !partial.includes('group-0'), partial.join());
   assert.equal(missing.length, 1);
+  using stubs = stubsOf(`http://${fleet.brokers[0]}`);
+  assert.equal((await stubs.ListGroups({ allowMissing: true })).missing.length, 1);
+  await assert.rejects(stubs.ListGroups({}), /UNAVAILABLE: the coordinator of __groups-\d+ .* partition repair/);
   const { code, out, err } = await commandsFor(fleet.url).execute(['group', 'list']);
   assert.deepEqual([code, out.includes(partial[0] as string)], [0, true]);
   assert.match(err, /lacks the groups of __groups-\d+: .* run fleetmq partition repair __groups/);

@@ -88,7 +88,10 @@ async function subscribeAsMember({ topic, total }, fields) {
     count += countFetched(response);
     if (count >= total) break;
     member.memberEpoch = response.memberEpoch || member.memberEpoch;
-    const offsets = response.partitions.map(({ topicPartition, nextOffset }) => ({ topicPartition, offset: nextOffset }));
+    const offsets = response.partitions.map(({ topicPartition, nextOffset }) => ({
+      topicPartition,
+      offset: nextOffset,
+    }));
     if (offsets.length > 0) await gateway.CommitOffsets({ ...member, offsets });
   }
   stream.on('error', () => undefined).cancel();
@@ -126,7 +129,11 @@ const atGatewayOnly = {
 /** The RPCs without `max_bytes`, which limit their responses themselves. */
 const selfLimited = {
   SubscribeKeys({ topic, partitions, total }) {
-    const request = { topic, selection: { keys: [key] }, partitions: partitions.map((_, partition) => ({ partition })) };
+    const request = {
+      topic,
+      selection: { keys: [key] },
+      partitions: partitions.map((_, partition) => ({ partition })),
+    };
     return drain(gateway.SubscribeKeys(request), total, countFetched);
   },
   History({ topic, total }) {
@@ -143,7 +150,8 @@ const selfLimited = {
   },
   Watch({ topic, total }) {
     const stream = gateway.Watch({ feeds: times(2, () => ({ topic, allKeys: true, last: 10_000 })) });
-    const countOf = ({ updates }) => updates.filter(({ feed }) => feed === 1).flatMap(({ messages }) => messages).length;
+    const countOf = ({ updates }) =>
+      updates.filter(({ feed }) => feed === 1).flatMap(({ messages }) => messages).length;
     return drain(stream, total, countOf);
   },
   OpenQuery: ({ topic, total }) =>

@@ -254,6 +254,24 @@ describe('reassignments', () => {
 });
 
 describe('failed logs', () => {
+  test('are listed up to 10,000, for the cluster and for a topic', async () => {
+    await using fleet = await Fleet.start(1, 2);
+    const admin = await fleet.admin();
+    const { topic } = await admin.createTopic({ name: 'orders', partitionCount: 5_001, replicationFactor: 2 });
+    const failed = (length: number) =>
+      Array.from({ length }, (_, partition) => ({ topicId: topic?.topicId ?? '', partition, reason: 'EIO' }));
+    await fleet.play(1, { failedPartitions: failed(5_000) });
+    for (const [count, expected] of [
+      [4_999, 9_999],
+      [5_000, 10_000],
+      [5_001, 10_000],
+    ] as const) {
+      await fleet.play(2, { failedPartitions: failed(count) });
+      assert.equal((await admin.describeCluster({})).failedReplicas.length, expected);
+      assert.equal((await admin.describeTopic({ name: 'orders' })).failedReplicas.length, expected);
+    }
+  });
+
   test('are listed with their cause while their broker reports them, and lose leadership', async () => {
     await using fleet = await Fleet.start(1, 2);
     const admin = await fleet.admin();

@@ -1,6 +1,10 @@
 /** The claims about metadata, administration, logins, monitoring and imports, in a secured cluster. */
 import assert from 'node:assert/strict';
+import { create, toBinary } from '@bufbuild/protobuf';
+import { RecordBatchSchema } from '@fleetmq/gen/common/types';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { Metadata } from '@grpc/grpc-js';
+import { checkImportedBatch, DigestBuilder } from '../../../../packages/record/src/internal.ts';
 import {
   atGateway,
   bytes,
@@ -46,6 +50,16 @@ const appendImport = async (rpc, fields) => {
   await rpc.CreateImportTopic({ ref, name, sourceId: 'a', partitionCount: 1, replicationFactor: 1 });
   return rpc.AppendImport({ ref, topicPartition: { topic: name }, digest: {}, ...fields });
 };
+
+/** Imports one batch that ends at `endOffset`. */
+async function importBatch(rpc, records, endOffset) {
+  const encoded = toBinary(RecordBatchSchema, create(RecordBatchSchema, { records }));
+  const batch = { baseOffset: 0, endOffset, compressionType: 0, records: encoded, logAppendTimeMs: Date.now() };
+  const builder = new DigestBuilder(nodeChecksum);
+  // A batch that is too large has no digest. It is sent anyway, for the server to refuse.
+  await checkImportedBatch(batch, builder, { codecs: new Map(), checksum: nodeChecksum }).catch(() => undefined);
+  return appendImport(rpc, { toOffset: endOffset, batches: [batch], digest: builder.digest });
+}
 
 /** The user "partial" may read only the first partition of "pair". */
 const partial = { ...acl, principal: 'User:partial', resourceName: 'pair' };
@@ -394,5 +408,47 @@ export const rows = [
     limits({ min: 1, max: 64 }, (rpc, n) =>
       rpc.CreateImportTopic({ ref, name: unique(), sourceId: 'a'.repeat(n), partitionCount: 1, replicationFactor: 1 }),
     ),
+  ),
+  atGateway(
+    'ImportBatch.end_offset',
+    'At most 2^31 - 1 above base_offset.',
+    limits({ max: 2 ** 31 - 1 }, (rpc, n) => importBatch(rpc, [{}, { offsetDelta: n - 1 }], n)),
+  ),
+  atGateway(
+    'ImportBatch.records',
+    "At most 100,000 records and 4,128,768 bytes before compression, whatever the topic's max.message.bytes.",
+    async (rpc) => {
+      const withRecords = (count) => importBatch(rpc, new Array(count).fill({}), count);
+      assert.equal(await codeOf(withRecords(100_000)), 'OK');
+      await assert.rejects(withRecords(100_001), /100001 records .* too large/);
+      // The record's two tags and lengths take 10 bytes.
+      const withBytes = (size) => importBatch(rpc, [{ value: bytes(size - 10) }], 1);
+      assert.equal(await codeOf(withBytes(4_128_768)), 'OK');
+      await assert.rejects(withBytes(4_128_769), /4128769 bytes is too large/);
+    },
+  ),
+  atGateway(
+    'ImportedOffset.metadata',
+    'As in a commit, with the same limit.',
+    limits({ max: 4_096 }, async (rpc, n) => {
+      const topic = unique();
+      await rpc.CreateImportTopic({ ref, name: topic, sourceId: 'a', partitionCount: 1, replicationFactor: 1 });
+      return rpc.ImportOffsets({ ref, groupId: unique(), offsets: [{ topic, metadata: 'é'.repeat(n) }] });
+    }),
+  ),
+  atGateway('CreateTopicRequest.name', 'See TopicPartition.topic for the rules.', async (rpc) => {
+    await limits({ min: 1, max: 249 }, (_, n) => planTopic(rpc, { name: text(n) }))();
+    assert.equal(await codeOf(planTopic(rpc, { name: 'Az09._-' })), 'OK');
+    for (const name of ['.', '..', 'a b']) assert.equal(await codeOf(planTopic(rpc, { name })), 'INVALID_REQUEST');
+  }),
+  atGateway('Grant.partitions', 'see Acl.partitions. A scope can name 256 partitions in total.', async (rpc) => {
+    const grantOf = (count) => ({ ...partial, resourceType: 'partition', partitions: numbers(count) });
+    await limits({ min: 1, max: 256 }, (_, n) => rpc.CreateToken({ scope: [grantOf(n)] }))();
+    await limits({ max: 256 }, (_, n) => rpc.CreateToken({ scope: [grantOf(200), grantOf(n - 200)] }))();
+  }),
+  atGateway(
+    'RevokeTokensRequest.subject',
+    'See CreateTokenRequest.subject.',
+    limits({ min: 1, max: 256 }, (rpc, n) => rpc.RevokeTokens({ subject: text(n) })),
   ),
 ];

@@ -356,17 +356,19 @@ export const rows = [
     'A number above 0',
     limits({ min: 1 }, (rpc, requestId) => poll(rpc, { requestId })),
   ),
-  claim('Wait.await_jobs', 'It waits for up to 30 s.', async (rpc, { assertLasts, roundTrips, fleet }) => {
-    const sessionId = unique();
-    const maxWait = duration(20_000);
-    await assertLasts(20_000, () =>
-      shareWaits(rpc, { sessionId, waits: [awaitWait(1, duration(120_000))] }, { maxWait }),
-    );
-    const next = shareWaits(rpc, { sessionId, sequence: 2 }, { maxWait: duration(30_000) });
-    await roundTrips();
-    fleet.clock.advance(10_000);
-    assert.equal((await next).ended.length, 1);
-  }),
+  claim(
+    'Wait.await_jobs',
+    'It waits for up to 30 s, whatever its max_wait.',
+    async (rpc, { assertLasts, roundTrips, fleet }) => {
+      const sessionId = unique();
+      const maxWait = duration(20_000);
+      await assertLasts(20_000, () => shareWaits(rpc, { sessionId, waits: [awaitWait(1, duration(1))] }, { maxWait }));
+      const next = shareWaits(rpc, { sessionId, sequence: 2 }, { maxWait: duration(30_000) });
+      await roundTrips();
+      fleet.clock.advance(10_000);
+      assert.equal((await next).ended.length, 1);
+    },
+  ),
   claim(
     'RetryJobsRequest.jobs',
     '1 to 1,000 jobs',
@@ -472,6 +474,46 @@ export const rows = [
       ],
       (rpc, maxWait) => shareWaits(rpc, { waits: [pollWait(1, duration(600_000))] }, { maxWait }),
     ),
+  ),
+  claim('ShareWaitsResponse.ended', 'Up to 100 waits', async (rpc, { gateway, roundTrips }) => {
+    const [{ offset }] = (await publish(gateway, { delay: duration(dayMs) }, { topic: 'delayed' })).receipts;
+    const request = { queue: 'delayed', jobs: [{ offset }] };
+    const awaitJobs = definitions.AwaitJobs.requestSerialize(request);
+    const waits = times(101, (index) => ({ id: index + 1, awaitJobs }));
+    const sessionId = unique();
+    const endedIn = async (sequence, waits) => (await shareWaits(rpc, { sessionId, sequence, waits })).ended.length;
+    assert.deepEqual([await endedIn(1, waits.slice(0, 100)), await endedIn(2, waits.slice(100))], [0, 0]);
+    await gateway.CancelJob({ queue: 'delayed', ref: `0:${offset}` });
+    await rpc.AwaitJobs(request);
+    await roundTrips();
+    assert.deepEqual([await endedIn(3), await endedIn(4)], [100, 1]);
+  }),
+  claim(
+    'Wait.poll_jobs',
+    'It waits for up to an hour, whatever its max_wait.',
+    async (rpc, { fleet: { clock }, roundTrips }) => {
+      const sessionId = unique();
+      const startMs = clock.monotonicMs();
+      const call = (sequence, waits) => shareWaits(rpc, { sessionId, sequence, waits }, { maxWait: duration(30_000) });
+      // A call responds when the next one arrives, so one of them keeps the session open while the clock advances.
+      let waiting = call(1, [pollWait(1, duration(1))]);
+      await roundTrips();
+      let advancedMs = 0;
+      for (let sequence = 2; ; sequence++) {
+        const next = call(sequence);
+        const { ended } = await waiting;
+        waiting = next;
+        if (ended.length > 0) {
+          assert.ok(ended[0].response !== undefined, 'the wait has failed');
+          await Promise.all([waiting, shareWaits(rpc, { sessionId, sequence: sequence + 1 })]);
+          break;
+        }
+        assert.ok(advancedMs <= 3_660_000, 'it still waits after an hour');
+        clock.advance(20_000);
+        advancedMs += 20_000;
+      }
+      assert.ok(clock.monotonicMs() - startMs >= 3_600_000, `it ended after ${advancedMs} ms`);
+    },
   ),
 ];
 

@@ -28,12 +28,15 @@ const partitionOf = (topic, partition = 0) => ({ topicPartition: { topic, partit
 const quiet = [partitionOf('quiet')];
 const log = [partitionOf('log')];
 const large = [partitionOf('large')];
+const zipped = [partitionOf('zipped')];
 const partitionsOf = (count) => times(count, (index) => partitionOf('quiet', index));
 const key = Buffer.from('k');
 const selection = { keys: [key] };
 /** A gateway gives the broker only 2 s more than this, which a busy machine could exceed. */
 const maxWait = duration(30_000);
 const largeBytes = 250 * kib;
+/** Enough for a subscription's responses to grow to their limit, and past it. */
+const largeCount = 40;
 
 const hasRecords = ({ partitions }) => partitions.some(({ batches }) => batches.length > 0);
 const firstOffset = ({ partitions }) => recordsOf(partitions[0])[0].offset;
@@ -58,6 +61,16 @@ function assertGrowsTo(expected, read) {
     assert.ok(count <= expected, `a response has ${count} batches`);
     return count === expected || undefined;
   });
+}
+
+/** Subscribes to the large records, and returns the response that has the most. */
+async function fullestResponse(rpc, maxBytes) {
+  const responses = [];
+  await first(rpc.Subscribe({ partitions: large, maxBytes }), (response) => {
+    if (hasRecords(response)) responses.push(response);
+    return response.partitions[0]?.nextOffset === largeCount;
+  });
+  return responses.sort((left, right) => batchCount(right) - batchCount(left))[0];
 }
 
 /** Checks how long a silent member stays in its group. `enter` adds it to the group with the given ID. */
@@ -140,9 +153,9 @@ export async function prepare(rpc) {
   await write(log[0], { records: recordsWith(times(60, String), { key }) });
   await write(log[0], { records: recordsWith(['other'], { key: Buffer.from('other') }) });
   for (const partition of [0, 1]) await write(partitionOf('pair', partition), { records: recordsWith(['a']) });
-  await Promise.all(times(16, () => write(large[0], { records: [{ key, value: bytes(largeBytes) }] })));
+  await Promise.all(times(largeCount, () => write(large[0], { records: [{ key, value: bytes(largeBytes) }] })));
   const compressedRecords = zstdCompressSync(Buffer.from('3a00', 'hex'));
-  await write(partitionOf('zipped'), { batch: { compressionType: 2, compressedRecords, recordCount: 1 } });
+  await write(zipped[0], { batch: { compressionType: 2, compressedRecords, recordCount: 1 } });
   await Promise.all(times(101, () => rpc.CommitOffsets({ groupId: unique(), offsets: log })));
 }
 
@@ -198,14 +211,7 @@ export const rows = [
     }),
   ),
   claim('SubscribeRequest.max_bytes', 'the same default and maximum as FetchRequest.max_bytes', async (rpc) => {
-    for (const [maxBytes, count] of sizeCases) {
-      const counts = [];
-      await first(rpc.Subscribe({ partitions: large, maxBytes }), (response) => {
-        if (hasRecords(response)) counts.push(batchCount(response));
-        return response.partitions[0]?.nextOffset === 16;
-      });
-      assert.ok(Math.max(...counts) <= count, `the responses had ${counts} batches`);
-    }
+    for (const [maxBytes, count] of sizeCases) await assertGrowsTo(count, () => fullestResponse(rpc, maxBytes));
   }),
   claim('FetchPartition.partition_max_bytes', 'Default and maximum: max_bytes.', async (rpc) => {
     for (const [partitionMaxBytes, count] of [
@@ -217,18 +223,30 @@ export const rows = [
         rpc.Fetch({ partitions: [{ ...large[0], partitionMaxBytes }], maxBytes: 2 * mib, maxWait }),
       );
   }),
-  claim(
-    'FetchRequest.accepted_codecs',
-    'Default: none.',
-    gives([0, 2], (rpc) =>
-      Promise.all(
-        [[], ['COMPRESSION_ZSTD']].map(async (acceptedCodecs) => {
-          const { partitions } = await rpc.Fetch({ partitions: [partitionOf('zipped')], acceptedCodecs, maxWait });
-          return partitions[0].batches[0].compressionType;
-        }),
-      ),
-    ),
+  ...Object.entries({
+    FetchRequest: ['Default: none.', (rpc, fields) => rpc.Fetch({ partitions: zipped, maxWait, ...fields })],
+    FetchBatchRequest: [
+      'See FetchRequest.accepted_codecs.',
+      (rpc, fields) => rpc.FetchBatch({ topics: ['zipped'], maxWait, ...fields }),
+    ],
+    SubscribeRequest: [
+      'See FetchRequest.accepted_codecs.',
+      (rpc, fields) => first(rpc.Subscribe({ partitions: zipped, ...fields }), hasRecords),
+    ],
+  }).map(([name, [quote, read]]) =>
+    claim(`${name}.accepted_codecs`, quote, async (rpc) => {
+      const codecOf = async (acceptedCodecs) =>
+        (await read(rpc, { acceptedCodecs })).partitions[0].batches[0].compressionType;
+      assert.equal(await codecOf([]), 0);
+      assert.equal(await codecOf(['COMPRESSION_ZSTD']), 2);
+    }),
   ),
+  claim('FetchBatchRequest.min_bytes', 'See FetchRequest.min_bytes.', async (rpc, { assertLasts }) => {
+    const read = (fields) => () => rpc.FetchBatch({ topics: ['log'], maxWait, ...fields }, patiently());
+    await assertLasts(0, read({}));
+    await assertLasts(0, read({ minBytes: mib, maxBytes: 100 }));
+    await assertLasts(30_000, read({ minBytes: mib }));
+  }),
   claim(
     'FetchRequest.partitions',
     '1 to 1,000 partitions.',

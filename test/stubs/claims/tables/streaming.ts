@@ -1,7 +1,20 @@
 /** The claims of streaming/stream.proto, which only gateways serve. */
 import assert from 'node:assert/strict';
 import { committedValues, recordsWith } from '../../testing/stubs.ts';
-import { atGateway, bytes, codeOf, duration, first, gives, limits, mib, text, times, unique } from '../testing/rows.ts';
+import {
+  atGateway,
+  bytes,
+  codeOf,
+  duration,
+  first,
+  gives,
+  limits,
+  mib,
+  patiently,
+  text,
+  times,
+  unique,
+} from '../testing/rows.ts';
 
 const scanBytes = 8 * mib;
 
@@ -39,6 +52,14 @@ async function recordEvents(stream, count) {
   return events;
 }
 
+/** Returns why a query stops if its caller reads nothing for `ms`, which keeps it running without a pause. */
+async function reasonAfter(rpc, { clock }, ms) {
+  const stream = rpc.OpenQuery({ query: { topics: ['large'] } }, patiently());
+  for await (const { part } of stream.iterator({ destroyOnReturn: false })) if (part?.match) break;
+  clock.advance(ms);
+  return (await stream.toArray()).find(({ part }) => part?.done).part.done.reason;
+}
+
 export const options = {
   topics: {
     log: { partitions: 1 },
@@ -46,6 +67,7 @@ export const options = {
     aborted: { partitions: 1 },
     loaded: { partitions: 1 },
     live: { partitions: 1 },
+    large: { partitions: 1 },
   },
   settings: { gateway: { 'query.scan-bytes': scanBytes } },
 };
@@ -58,6 +80,7 @@ export async function prepare(rpc) {
   await write(rpc, 'aborted', ['1'], { transactionalId, producerId, producerEpoch, transactional: true });
   await rpc.AbortTransaction({ transactionalId, producerId, producerEpoch });
   await write(rpc, 'aborted', ['2']);
+  await Promise.all(times(24, () => write(rpc, 'large', [text(mib / 4)])));
 }
 
 export const rows = [
@@ -238,4 +261,26 @@ export const rows = [
       loadChunk(rpc, { format: 'ndjson' }, Buffer.alloc(n, `"${bytes(1_021)}"\n`)),
     ),
   ),
+  atGateway('QuerySpec.time_max', 'Default and', async (rpc, { fleet }) => {
+    assert.equal(await reasonAfter(rpc, fleet, 540_000), 'end');
+    assert.equal(await reasonAfter(rpc, fleet, 600_000), 'time_max');
+  }),
+  atGateway(
+    'SubscriptionRequest.filter',
+    'See QuerySpec.filter.',
+    limits({ max: 4_096 }, (rpc, n) => first(subscribe(rpc, { filter: `text == "${text(n - 10)}"` }))),
+  ),
+  atGateway('SubscriptionRequest.isolation_level', 'See QuerySpec.isolation_level.', async (rpc) => {
+    const firstValue = async (isolationLevel) => {
+      const [event] = await recordEvents(subscribe(rpc, { topics: ['aborted'], start: earliest, isolationLevel }), 1);
+      return String(event.record.value);
+    };
+    assert.equal(await firstValue(undefined), '2');
+    assert.equal(await firstValue('READ_UNCOMMITTED'), '1');
+  }),
+  atGateway('LoadChunkResponse.error_code', 'DUPLICATE_REQUEST: see BulkLoadHeader.load_id.', async (rpc) => {
+    const header = { loadId: unique() };
+    assert.equal(await codeOf(loadChunk(rpc, header, 'a\n1\n')), 'OK');
+    assert.equal(await codeOf(loadChunk(rpc, header, 'a\n2\n')), 'DUPLICATE_REQUEST');
+  }),
 ];

@@ -161,4 +161,10 @@ export const rows = [
       (rpc, wait) => getJob(rpc, { wait }),
     ),
   ),
+  atGateway('v1.HistoryRequest.keys', 'with the limits of a Feed', async (rpc) => {
+    await limits({ max: 5_000 }, (_, n) => history(rpc, { keys: names(n) }))();
+    await limits({ min: 1, max: 1_024 }, (_, n) => history(rpc, { keys: [text(n)] }))();
+    await limits({ max: 256 }, (_, n) => history(rpc, { keys: names(n, kib) }))();
+    await limits({ max: 32 }, (_, n) => history(rpc, { keyPrefixes: names(n) }))();
+  }),
 ];

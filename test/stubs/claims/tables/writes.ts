@@ -74,16 +74,24 @@ async function refusedRecords(send) {
 }
 
 /** Writes a record with each of these ages, and returns whether it has kept its timestamp. */
-async function keepsTimes(rpc, retention, agesMs) {
+async function keepsTimes(rpc, send, retention, agesMs) {
   const place = { topic: unique(), partition: 0 };
   await rpc.CreateTopic({ name: place.topic, config: { 'retention.ms': retention } });
   const { logAppendTime } = await produce(rpc, { topicPartition: place });
   for (const ageMs of agesMs) {
     const timestamp = duration(Number(logAppendTime) - ageMs);
-    await produce(rpc, { topicPartition: place, records: [{ timestamp }], defaultTimestamps: true });
+    await send(rpc, { topicPartition: place, records: [{ timestamp }], defaultTimestamps: true });
   }
   const { partitions } = await rpc.Fetch({ partitions: [{ topicPartition: place, fetchOffset: 1 }] });
   return partitions[0].batches.map(({ usesAppendTime }) => !usesAppendTime);
+}
+
+function replacesOldTimes(send) {
+  return async (rpc) => {
+    assert.deepEqual(await keepsTimes(rpc, send, '7d', [120_000, 181_000]), [true, false]);
+    assert.deepEqual(await keepsTimes(rpc, send, '1000s', [40_000, 101_000]), [true, false]);
+    assert.deepEqual(await keepsTimes(rpc, send, '-1', [86_400_000]), [true]);
+  };
 }
 
 export const options = { topics: { log: { partitions: 1 }, checked: { partitions: 1 }, trimmed: { partitions: 1 } } };
@@ -188,11 +196,15 @@ export const rows = [
   atGateway(
     'ProduceRequest.default_timestamps',
     "by more than 3 min or a tenth of the topic's retention.ms",
-    async (rpc) => {
-      assert.deepEqual(await keepsTimes(rpc, '7d', [120_000, 181_000]), [true, false]);
-      assert.deepEqual(await keepsTimes(rpc, '1000s', [40_000, 101_000]), [true, false]);
-      assert.deepEqual(await keepsTimes(rpc, '-1', [86_400_000]), [true]);
-    },
+    replacesOldTimes(produce),
+  ),
+  atGateway('AppendRequest.default_timestamps', 'See ProduceRequest.default_timestamps.', replacesOldTimes(append)),
+  atGateway(
+    'ProducePartitionData.default_timestamps',
+    'See ProduceRequest.default_timestamps.',
+    replacesOldTimes((rpc, { records, ...entry }) =>
+      batches(rpc, { partitions: [{ ...entry, batch: { records, maxTimestamp: records[0].timestamp } }] }),
+    ),
   ),
   claim(
     'ProduceBatchRequest.partitions',
@@ -332,4 +344,47 @@ export const rows = [
       return first(stream, ({ id }) => id === 1);
     }),
   ),
+  ...Object.entries({ ProduceBatchRequest: batches, AppendRequest: append }).map(([name, send]) =>
+    claim(`${name}.timeout`, 'It is limited like ProduceRequest.timeout.', async (rpc, cluster) => {
+      await timesOut([[3_600_000, 600_000]], send)(rpc, cluster);
+      await timesOut([[120_000, 30_000]], send, () => ({}))(rpc, cluster);
+    }),
+  ),
+  ...Object.entries({ ProduceRequest: produce, AppendRequest: append }).map(([name, send]) =>
+    claim(
+      `${name}.idempotency_key`,
+      'See RecordBatch.idempotency_key.',
+      limits({ max: 256 }, (rpc, n) => send(rpc, { idempotencyKey: unique().padEnd(n, 'x') })),
+    ),
+  ),
+  // Only a write that nothing acknowledges gets a response while no disk completes a write.
+  claim('ProduceBatchRequest.acks', 'See ProduceRequest.acks.', async (rpc, cluster) => {
+    const send = (acks) => (_, fields, options) => batches(rpc, { ...fields, acks }, options);
+    await timesOut([[30_000, 0]], send(undefined))(rpc, cluster);
+    await timesOut([[30_000, 30_000]], send('ACK_ALL'))(rpc, cluster);
+  }),
+  // No RPC returns this message, so the row checks the IDs that a transaction can have.
+  claim('TransactionMetadata.transaction_id', '1 to 249 characters', async (rpc) => {
+    await limits({ min: 1, max: 249 }, async (_, n) => {
+      await rpc.InitTransaction({ transactionalId: text(n) });
+      return rpc.DescribeTransaction({ transactionalId: text(n) });
+    })();
+  }),
+  atGateway('TopicUsage.rates', 'the last 10 to 15 s', async (rpc, { fleet: { clock } }) => {
+    const topic = unique();
+    await rpc.CreateTopic({ name: topic });
+    const rateOf = async () => (await rpc.ListTopicUsage({ prefix: topic })).topics[0].rates.recordsInPerSecond;
+    const startMs = clock.wallMs();
+    await produce(rpc, { topicPartition: { topic }, records: empty(150) });
+    const writtenMs = clock.wallMs();
+    let rate = await rateOf();
+    do {
+      assert.ok(rate >= 10 && rate <= 15, `150 records count as ${rate} a second`);
+      clock.advance(500);
+      const ageMs = clock.wallMs() - writtenMs;
+      rate = await rateOf();
+      assert.ok(rate === 0 || ageMs <= 15_000, `they still count after ${ageMs} ms`);
+    } while (rate > 0);
+    assert.ok(clock.wallMs() - startMs >= 10_000, 'they counted for less than 10 s');
+  }),
 ];

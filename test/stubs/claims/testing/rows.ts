@@ -18,6 +18,10 @@ export function atGateway(field, quote, check) {
   return { field, quote, check, listeners: ['gateway'] };
 }
 
+export function atBroker(field, quote, check) {
+  return { field, quote, check, listeners: ['broker'] };
+}
+
 let counter = 0;
 
 export function unique() {

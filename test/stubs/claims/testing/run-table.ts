@@ -12,12 +12,13 @@ import { comments } from './comments.ts';
 export async function runTable({ rows, options: { hasBackup, ...options }, prepare }) {
   const files = new AsyncDisposableStack();
   const backup = hasBackup && { 'backup.url': pathToFileURL(temporaryFolder(files)).href };
+  const broker = { 'groups.partitions': 1, 'transactions.partitions': 1, ...backup };
   const fleet = await startFleet({
     controllers: 1,
     brokers: 1,
     ...options,
     topics: { quiet: { partitions: 1 }, ...options.topics },
-    settings: { ...options.settings, broker: { 'groups.partitions': 1, 'transactions.partitions': 1, ...backup } },
+    settings: { ...options.settings, broker: { ...broker, ...options.settings?.broker } },
   });
   const channelCredentials = fleet.security && (await administratorOf(fleet));
   const stubs = {

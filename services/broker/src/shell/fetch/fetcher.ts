@@ -28,7 +28,14 @@ import {
 } from '@fleetmq/shared';
 import { LimitExceeded, type LimitLog } from '@fleetmq/shared/internal';
 import { hideAborted } from '../../domain/committed.ts';
-import { assertReaderEpoch, assertServable, BehindEnd, clampOffset, clientFetchBounds, readableFrom } from '../../domain/fetch.ts';
+import {
+  assertReaderEpoch,
+  assertServable,
+  BehindEnd,
+  clampOffset,
+  clientFetchBounds,
+  readableFrom,
+} from '../../domain/fetch.ts';
 import type { Position } from '../../wire/fetch.ts';
 import {
   type FetchPartitionParams,

@@ -37,7 +37,9 @@ async function recordCounts(batchesByPartition) {
   while (delivery.isHolding) {
     const news = await delivery.take();
     if (news === undefined) continue;
-    const batches = fromBinary(FetchResponseSchema, Buffer.concat(news.fields)).partitions.flatMap((each) => each.batches);
+    const batches = fromBinary(FetchResponseSchema, Buffer.concat(news.fields)).partitions.flatMap(
+      (each) => each.batches,
+    );
     counts.push(batches.reduce((sum, { recordCount }) => sum + recordCount, 0));
   }
   return counts;
