@@ -148,7 +148,7 @@ export const stubMutants: readonly FleetMutant[] = [
     apply: () =>
       together(
         method(HeldResult.prototype, 'prepare').withArguments(([, allowance]) => [0, allowance]),
-        method(HeldResult.prototype, 'take').withArguments(([, allowance]) => [0, allowance]),
+        method(HeldResult.prototype, 'take').withArguments(([, allowance, usedBytes]) => [0, allowance, usedBytes]),
       ),
   },
   {

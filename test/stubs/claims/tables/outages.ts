@@ -59,7 +59,8 @@ export async function prepare(rpc, { fleet }) {
 }
 
 export const rows = [
-  atGateway('ListGroupsRequest.include_lag', 'waits up to 2 s', async (rpc) => {
+  // A gateway might first send the call to the silent broker.
+  atBroker('ListGroupsRequest.include_lag', 'waits up to 2 s', async (rpc) => {
     const { groups } = await afterTwoSeconds(() => rpc.ListGroups({ prefix: 'lagging', includeLag: true }));
     const [{ groupId, lag, lagTime }] = groups;
     assert.deepEqual([groupId, lag, lagTime], ['lagging', undefined, null]);
