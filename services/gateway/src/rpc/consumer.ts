@@ -37,7 +37,7 @@ export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
   const { upstreams, sharedUpstreams, bounds, http1MemberMs, commitsStart, checksum, random, answers } = deps;
   const { partitionsMax } = bounds;
   const { conditions } = deps;
-  const subscribing = { sharedUpstreams, checksum, random, partitionsMax, http1MemberMs, commitsStart, conditions };
+  const subscribing = { sharedUpstreams, checksum, random, bounds, http1MemberMs, commitsStart, conditions };
   const { method } = ConsumerService;
   const toCoordinator = (call: DescMethod) => (request: Uint8Array, context: RawContext) =>
     callCoordinator(upstreams, call, request, context, random);
