@@ -9,7 +9,7 @@ import type { Gate, GateCall, ServiceRoutes } from '@fleetmq/rpc';
 import type { Caller } from '@fleetmq/security';
 import { freezeRequest, isSubjectRevoked } from '@fleetmq/security/internal';
 import { DomainError, isDomainError } from '@fleetmq/shared';
-import { relaying } from '@fleetmq/shared/internal';
+import { type Relay, relaying } from '@fleetmq/shared/internal';
 import type { AccessGate, Credentials } from './access-gate.ts';
 import { type Admission, admissionKey, unrestrictedAdmission } from './admission.ts';
 import {
@@ -78,16 +78,16 @@ function admitAll(_method: DescMethod, handler: Handler): Handler {
 function guarded(listener: Listener, method: DescMethod, handler: Handler): Handler {
   if (ruleOf(method).clients === 'anyone') return handler;
   if (streamsResponses(method)) {
-    return (input, context) =>
-      relaying(async function* (relay) {
-        using call = new GuardedCall(listener, await admitted(listener, method, context), context);
-        try {
-          yield* relay((call.start(handler, input) as AsyncIterable<unknown>)[Symbol.asyncIterator]());
-        } catch (error) {
-          call.fail(error);
-        }
-        call.succeed();
-      });
+    async function* stream(relay: Relay<unknown>, input: unknown, context: Context): AsyncGenerator<undefined> {
+      using call = new GuardedCall(listener, await admitted(listener, method, context), context);
+      try {
+        yield* relay((call.start(handler, input) as AsyncIterable<unknown>)[Symbol.asyncIterator]());
+      } catch (error) {
+        call.fail(error);
+      }
+      call.succeed();
+    }
+    return (input, context) => relaying((relay) => stream(relay, input, context));
   }
   return async (input, context) => {
     using call = new GuardedCall(listener, await admitted(listener, method, context), context);

@@ -8,48 +8,68 @@ export type Relay<Value> = (values: AsyncIterator<Value>) => AsyncIterable<undef
 
 const done: IteratorResult<never> = { done: true, value: undefined };
 
-/** Returns the values that `run` relays, for one reader. `run` must yield nothing else. */
+/**
+ * Returns the values that `run` relays, for one reader. `run` must yield nothing else. Let it call a generator function that is
+ * declared once, because each evaluation of a `function*` expression creates a prototype, which costs an idle stream about 500 bytes.
+ */
 export function relaying<Value>(run: (relay: Relay<Value>) => AsyncGenerator<undefined>): AsyncIterableIterator<Value> {
-  /** Set while `run` is suspended in a relay, until its values end. */
-  let source: AsyncIterator<Value> | undefined;
-  let lastRead: Promise<unknown> = Promise.resolve();
+  return new Relayed(run);
+}
 
-  async function* relay(values: AsyncIterator<Value>): AsyncGenerator<undefined> {
-    source = values;
+type Read<Value> = IteratorResult<Value> | Promise<IteratorResult<Value>>;
+
+class Relayed<Value> implements AsyncIterableIterator<Value> {
+  readonly #steps: AsyncGenerator<undefined>;
+  /** Set while the generator is suspended in a relay, until its values end. */
+  #source: AsyncIterator<Value> | undefined;
+  #lastRead: Promise<unknown> | undefined;
+
+  constructor(run: (relay: Relay<Value>) => AsyncGenerator<undefined>) {
+    this.#steps = run((values) => this.#relay(values));
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  next(): Promise<IteratorResult<Value>> {
+    const result = this.#read();
+    this.#lastRead = result;
+    return result;
+  }
+
+  /** Like a generator, it cleans up only once the read in flight has settled. */
+  async return(): Promise<IteratorResult<Value>> {
+    await this.#lastRead?.catch(() => undefined);
+    await this.#steps.return(undefined);
+    return done;
+  }
+
+  async *#relay(values: AsyncIterator<Value>): AsyncGenerator<undefined> {
+    this.#source = values;
     try {
       yield;
     } finally {
-      const open = source;
-      source = undefined;
+      const open = this.#source;
+      this.#source = undefined;
       await open?.return?.();
     }
   }
 
-  const steps = run(relay);
-  const onStep = (step: IteratorResult<undefined>): IteratorResult<Value> | Promise<IteratorResult<Value>> =>
-    step.done === true ? done : read();
-  const onError = (error: unknown): Promise<IteratorResult<Value>> => steps.throw(error).then(onStep);
-  const onResult = (result: IteratorResult<Value>): IteratorResult<Value> | Promise<IteratorResult<Value>> => {
-    if (result.done !== true) return result;
-    source = undefined;
-    return read();
-  };
-  const read = (): Promise<IteratorResult<Value>> =>
-    source === undefined ? steps.next().then(onStep) : source.next().then(onResult, onError);
+  #read(): Promise<IteratorResult<Value>> {
+    if (this.#source === undefined) return this.#after(this.#steps.next());
+    return this.#source.next().then(this.#onResult, this.#onError);
+  }
 
-  const relayed: AsyncIterableIterator<Value> = {
-    [Symbol.asyncIterator]: () => relayed,
-    next: () => {
-      const result = read();
-      lastRead = result;
-      return result;
-    },
-    // Like a generator, it cleans up only once the read in flight has settled.
-    return: async () => {
-      await lastRead.catch(() => undefined);
-      await steps.return(undefined);
-      return done;
-    },
+  #after(step: Promise<IteratorResult<undefined>>): Promise<IteratorResult<Value>> {
+    return step.then((result): Read<Value> => (result.done === true ? done : this.#read()));
+  }
+
+  readonly #onResult = (result: IteratorResult<Value>): Read<Value> => {
+    if (result.done !== true) return result;
+    this.#source = undefined;
+    return this.#read();
   };
-  return relayed;
+
+  readonly #onError = (error: unknown): Read<Value> => this.#after(this.#steps.throw(error));
 }

@@ -14,7 +14,7 @@ import {
   type HeldAnswer,
   type Timers,
 } from '@fleetmq/shared';
-import { type LimitLog, relaying } from '@fleetmq/shared/internal';
+import { type LimitLog, type Relay, relaying } from '@fleetmq/shared/internal';
 import type { FetchBounds } from '../wire/fetch.ts';
 import { AnswerQueue } from './answer-queue.ts';
 
@@ -139,25 +139,31 @@ export function heldAnswers(
   open: () => Promise<AnswerSource>,
   pause: Pause,
 ): AsyncIterableIterator<RawMessage> {
-  return relaying(async function* (relay) {
-    const answers = new StreamAnswers(budgets, call);
-    await answers.awaitCapacity(pause);
-    await using source = await open();
-    let onLeft: OnLeft | undefined;
-    const next = async (): Promise<IteratorResult<RawMessage>> => {
-      onLeft?.(true);
-      const answer = await source.next();
-      if (answer === undefined) return { done: true, value: undefined };
-      const accounted = answers.send(answer, (callback) => callback);
-      onLeft = accounted instanceof Promise ? await accounted : accounted;
-      return { done: false, value: answer };
-    };
-    try {
-      yield* relay({ next });
-    } finally {
-      onLeft?.(false);
-    }
-  });
+  return relaying((relay) => relayHeld(relay, new StreamAnswers(budgets, call), open, pause));
+}
+
+async function* relayHeld(
+  relay: Relay<RawMessage>,
+  answers: StreamAnswers,
+  open: () => Promise<AnswerSource>,
+  pause: Pause,
+): AsyncGenerator<undefined> {
+  await answers.awaitCapacity(pause);
+  await using source = await open();
+  let onLeft: OnLeft | undefined;
+  const next = async (): Promise<IteratorResult<RawMessage>> => {
+    onLeft?.(true);
+    const answer = await source.next();
+    if (answer === undefined) return { done: true, value: undefined };
+    const accounted = answers.send(answer, (callback) => callback);
+    onLeft = accounted instanceof Promise ? await accounted : accounted;
+    return { done: false, value: answer };
+  };
+  try {
+    yield* relay({ next });
+  } finally {
+    onLeft?.(false);
+  }
 }
 
 function hold(memory: AnswerMemory, { connection }: AnswerCall, answer: RawMessage): HeldAnswer | undefined {

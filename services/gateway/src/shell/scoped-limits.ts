@@ -13,7 +13,14 @@ import type { GateCall, PeerConnection, ServiceRoutes } from '@fleetmq/rpc';
 import { retireConnection, whenClosed } from '@fleetmq/rpc/internal';
 import { callerOf, gateCallOf, type Handler, streamsResponses, wrapHandlers } from '@fleetmq/security/gate';
 import { ownerOf } from '@fleetmq/security/internal';
-import { type Finding, type LimitLog, type MemoryBudget, relaying, type Subject } from '@fleetmq/shared/internal';
+import {
+  type Finding,
+  type LimitLog,
+  type MemoryBudget,
+  type Relay,
+  relaying,
+  type Subject,
+} from '@fleetmq/shared/internal';
 import type { GatewayConfig } from '../config.ts';
 import { CountLimit } from './count-limit.ts';
 import { isFeedKey } from './feeds/feed-stream.ts';
@@ -152,8 +159,14 @@ async function respondWithin(admit: () => Disposable, handle: () => unknown): Pr
 }
 
 function streamWithin(admit: () => Disposable, handle: () => unknown): AsyncIterable<unknown> {
-  return relaying(async function* (relay) {
-    using _admitted = admit();
-    yield* relay((handle() as AsyncIterable<unknown>)[Symbol.asyncIterator]());
-  });
+  return relaying((relay) => relayWithin(relay, admit, handle));
+}
+
+async function* relayWithin(
+  relay: Relay<unknown>,
+  admit: () => Disposable,
+  handle: () => unknown,
+): AsyncGenerator<undefined> {
+  using _admitted = admit();
+  yield* relay((handle() as AsyncIterable<unknown>)[Symbol.asyncIterator]());
 }

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { recordsWith } from '../../testing/stubs.ts';
 import { atBroker, atGateway, duration } from '../testing/rows.ts';
 
@@ -28,13 +29,15 @@ function deleteNext(rpc, timeout) {
   return rpc.DeleteRecords({ partitions: [{ topicPartition: replicated, beforeOffset: ++deletedCount }], timeout });
 }
 
-/** Calls between nodes time out in real time. The upper limit allows for a busy machine, but not for their usual 5 s. */
-async function afterTwoSeconds(call) {
-  const startMs = performance.now();
-  const response = await call();
-  const elapsedMs = performance.now() - startMs;
-  assert.ok(elapsedMs >= 1_800 && elapsedMs < 4_500, `it took ${elapsedMs} ms`);
-  return response;
+/** Calls between nodes time out in real time. No attempt could beat their usual 5 s, whereas a busy machine only delays some. */
+function afterTwoSeconds(call) {
+  return waitFor('an attempt of under 5 s', async () => {
+    const startMs = performance.now();
+    const response = await call();
+    const elapsedMs = performance.now() - startMs;
+    assert.ok(elapsedMs >= 1_800, `it took ${elapsedMs} ms`);
+    return elapsedMs < 4_800 && response;
+  });
 }
 
 export const options = {
