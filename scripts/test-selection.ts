@@ -42,7 +42,7 @@ export const extendedTests: readonly string[] = [
   'test/servers',
   'test/storage/last-copy',
   'test/stubs/claims/{edge-values,ordinary-actions}',
-  'test/stubs/retries',
+  'test/stubs/{progress,retries}',
   'test/transactions/exactly-once',
   // Exhaustive tests that start many programs or a browser.
   'apps/cli/src/{program,commands/{admin,bench,rebalance}}',

@@ -50,6 +50,7 @@ import { Sessions } from './sessions.ts';
 import { decideEnd, type TransactionEnd } from './staged.ts';
 import { GroupState, newGroup } from './state.ts';
 import { hasLostTopic, haveTopicsChanged, subscribedBy } from './subscriptions.ts';
+import { UnknownStreams } from './unknown-streams.ts';
 import {
   type Group,
   type GroupRecord,
@@ -63,8 +64,6 @@ import {
 
 /** The interval between scans for expired offsets. */
 const sweepMs = 60_000;
-/** Within this time after a failover, every open stream has sent the new coordinator a heartbeat. */
-const streamsKnownMs = 10_000;
 
 /** Called when a suspect is about to be removed. */
 type OnPresumedDead = (groupId: string, member: Member) => void;
@@ -78,8 +77,8 @@ export class GroupCoordinator {
   readonly #state = new GroupState();
   readonly #sessions: Sessions;
   readonly #onPresumedDead: OnPresumedDead | undefined;
+  readonly #unknownStreams = new UnknownStreams();
   #nextSweepMs = 0;
-  #startedAtMs: number | undefined;
 
   /** The memory that counts against `offsetBytesMax`. */
   get offsetBytes(): number {
@@ -160,6 +159,7 @@ export class GroupCoordinator {
     if (group.members.has(memberId)) this.#sessions.touch(groupId, memberId, moment.nowMs, request.sessionTimeoutMs);
     const member = change.member(memberId) as Member;
     this.#sessions.noteStream(groupId, memberId, noStreamStarts, member.epoch);
+    this.#unknownStreams.noteJoin(groupId, memberId, moment.nowMs);
     const answer = { memberId, ...this.#memberStatus(member, moment), assignment: readableBy(member) };
     return { answer, records: change.records() };
   }
@@ -259,8 +259,8 @@ export class GroupCoordinator {
   #streamStartsFor(group: Group, request: CommitRequest, { nowMs }: CallMoment): StreamStarts {
     const starts = this.#sessions.streamStartsOf(group.groupId, request.memberId);
     if (starts !== undefined) return starts;
-    this.#startedAtMs ??= nowMs;
-    if (nowMs >= this.#startedAtMs + streamsKnownMs || !mayRepeat(group, request)) return noStreamStarts;
+    const mayHaveStream = this.#unknownStreams.mayHaveOne(group.groupId, request.memberId, nowMs);
+    if (!mayHaveStream || !mayRepeat(group, request)) return noStreamStarts;
     const text = `the coordinator of group ${group.groupId} has just started, and is waiting for the member's heartbeat`;
     throw new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 200 });
   }
@@ -372,7 +372,7 @@ export class GroupCoordinator {
    */
   *expire(moment: CallMoment): Generator<Decision<readonly string[]>, void> {
     const { nowMs } = moment;
-    this.#startedAtMs ??= nowMs;
+    this.#unknownStreams.tick(nowMs);
     const isSweep = nowMs >= this.#nextSweepMs;
     if (isSweep) this.#nextSweepMs = nowMs + sweepMs;
     for (const group of this.groups.values()) {

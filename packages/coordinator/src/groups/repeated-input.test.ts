@@ -55,3 +55,7 @@ test('a new coordinator holds a doubtful commit until the heartbeat, but not for
   silent.held.moveOn();
   assert.equal(silent.transact(60), 'OK');
 });
+
+test('a member that has joined the new coordinator is not held', () => {
+  assert.equal(streaming().transact(40), 'OK');
+});

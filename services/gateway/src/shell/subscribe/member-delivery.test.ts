@@ -25,6 +25,7 @@ async function recordCounts(batchesByPartition) {
   const sent = [1, 0];
   const member = {
     allowance: () => 1_000,
+    isAtRepeat: () => false,
     sentOf: ({ partition }) => sent[partition],
     noteSent({ partition, offset }) {
       sent[partition] = offset;
