@@ -27,20 +27,20 @@ export interface JobReport extends JobPosition {
   readonly leaseRequestId: number;
   readonly outcome: 'running' | 'completed' | 'failed' | 'postponed' | 'rejected' | 'released';
   readonly error: string;
-  /** Replaces the backoff. */
+  /** How long to wait before the next attempt, instead of the queue's backoff. */
   readonly retryAfterMs: number | undefined;
   /** The fraction by which the backoff is shortened. */
   readonly jitter?: number;
   readonly stack?: string;
-  /** If a completed job has none, `error` may say why. */
+  /** What the handler returned. If a completed job has no result, `error` may say why. */
   readonly result?: Uint8Array | undefined;
-  /** For a running job. Empty keeps the last one. */
+  /** The progress of a running job. An empty string keeps the previous progress. */
   readonly progress?: string;
-  /** For a running job: its new value, and the request that carries it. */
+  /** A running job's new value from `updateValue`, and the ID of the worker's request that carries it. */
   readonly update?: { readonly value: Uint8Array; readonly requestId: number } | undefined;
-  /** For a postponed job. */
+  /** Whether a postponed job stops all other jobs of the queue from starting until it is due. */
   readonly holdsQueue?: boolean;
-  /** For a completed job. See `JobReport.ran_to_end`. */
+  /** Whether the handler of a completed job really ran to its end. See `JobReport.ran_to_end`. */
   readonly ranToEnd?: boolean;
 }
 
@@ -65,13 +65,16 @@ interface AttemptParts {
   readonly limits: QueueLimits;
   readonly hasJobUpdates: () => boolean;
   readonly onEvent: OnEvent;
-  /** Called when a job's progress is not kept, at a limit. */
+  /** Called when a job's progress is dropped because the queue's limit for progress has been reached. */
   readonly onProgressDropped: () => void;
   /** Called after an attempt has ended without finishing its job. */
   readonly onUnfinished: (job: Job) => void;
 }
 
-/** The ID of a scheduled job must outlast only the appends that were in flight when the job was read. */
+/**
+ * How long the ID of a schedule's job is remembered. That is only needed to drop a retried append of the same occurrence, which
+ * can only have been in flight when the job was read.
+ */
 const occurrenceMemoryMs = 600_000;
 
 export class Attempts {
@@ -96,11 +99,15 @@ export class Attempts {
     this.#index.update(job, 'same error');
   }
 
-  /** Returns false if the worker does not hold that lease, or the job is cancelled. A completion counts until the next lease. */
+  /**
+   * Applies a worker's report. Returns false if the worker does not hold that lease, or the job is cancelled. After a lease has
+   * expired, its worker can still complete the job until another lease begins.
+   */
   report(job: Job, workerId: string, report: JobReport, moment: QueueMoment): boolean {
     const lease = job.lease ?? job.expiredLease;
     if (lease?.workerId !== workerId || lease.requestId !== report.leaseRequestId) return false;
-    // A caller of Work skips a job that it is told it has lost, and its next call reports that job as completed.
+    // A caller of Work skips a job once it learns that the lease is lost, but its next call still reports that job as completed.
+    // After one refusal, a completion therefore counts only if the handler really ran.
     if (job.expiredLease && (report.outcome !== 'completed' || (job.expiredLease.isRefused && !report.ranToEnd))) {
       job.expiredLease.isRefused = true;
       return false;
@@ -119,7 +126,8 @@ export class Attempts {
   }
 
   extend(job: Job, { nowMs, settings }: QueueMoment, progress = ''): void {
-    // If stored state has two started jobs with one key, this need not be the heap of the running jobs.
+    // The job is usually in the heap of running jobs. It can be in another one if the stored state had two started jobs with the
+    // same key.
     const { heap, lease } = job;
     assert(heap !== undefined && lease !== undefined, 'only a running job has a lease to extend');
     heap.remove(job);
@@ -133,6 +141,10 @@ export class Attempts {
     if (!fits) this.#parts.onProgressDropped();
   }
 
+  /**
+   * How many characters the progress of all running jobs may take. The same limit applies to stack traces below metadata.version
+   * 21.
+   */
   get #extraTextMax(): number {
     return (keptShare(this.#parts.limits) * this.#parts.limits.textMax) / 4;
   }
@@ -147,7 +159,7 @@ export class Attempts {
     this.finish(job, moment);
   }
 
-  /** Forgets everything about a job except its ID. */
+  /** Finishes a job. If it has an ID, that stays for deduplication, and everything else is forgotten. */
   finish(job: Job, { wallMs, settings }: QueueMoment): void {
     if (job.id === '') {
       this.#index.delete(job);
@@ -181,7 +193,7 @@ export class Attempts {
     this.#endLease(job);
     forgetTurn(job);
     job.error = error.slice(0, jobErrorLengthMax).toWellFormed();
-    // `wallMs` is rounded down.
+    // `wallMs` is rounded down, so one more millisecond ensures that the whole delay passes.
     job.dueMs = delayMs === 0 ? wallMs : wallMs + delayMs + 1;
     job.waitMs = delayMs + 1;
     if (outcome === 'postponed') job.postponements = doublings + 1;
@@ -191,7 +203,10 @@ export class Attempts {
     this.#afterAttempt(job);
   }
 
-  /** Only a suspect can die of an expired lease, because any other job may have shared its worker with the culprit. */
+  /**
+   * Ends an attempt whose lease has expired. This makes the job dead only if it is a suspect, because any other job may merely
+   * have run in the same worker as the job that crashed it.
+   */
   expire(job: Job, moment: QueueMoment): void {
     if (job.isCancelled) {
       this.finish(job, moment);
@@ -224,7 +239,7 @@ export class Attempts {
     job.waitMs = 0;
   }
 
-  /** Leaves the job out of the indexes, for the caller to finish the change. */
+  /** Removes the job from the indexes and ends its lease. The caller must finish the change with `index.update`. */
   #endLease(job: Job): void {
     this.#index.remove(job);
     job.state = jobState.pending;

@@ -1,6 +1,7 @@
 /**
- * Cancelling a job frees its ID, but the jobs that are already in the backlog with that ID must not run in its place. Offsets
- * tell them from later ones, because a comparison of clocks could drop a job that was added just after the cancellation.
+ * Keeps the duplicates of a cancelled job from running. Cancelling a job frees its ID, but a job with that ID that is already in
+ * the backlog must not run in its place. Each entry therefore has the partitions' end offsets at the time of the cancellation,
+ * and applies only to jobs below them. Comparing times instead could drop a job that was added just after the cancellation.
  *
  * An entry is stored as a `fleetmq.storage.v1.CancelledJobId`.
  */
@@ -30,11 +31,12 @@ export class CancelledIds {
     return this.#entries.size;
   }
 
+  /** Whether this job was already in the backlog when another job with its ID was cancelled. */
   covers({ id, partition, offset }: Pick<NewJob, 'id' | 'partition' | 'offset'>): boolean {
     return id !== '' && offset < (this.#entries.get(id)?.ends[partition] ?? 0);
   }
 
-  /** Returns the highest end that an entry has for the partition. */
+  /** Returns the highest end offset that any entry has for the partition. */
   endOf(partition: number): number {
     return [...this.#entries.values()].reduce((most, { ends }) => Math.max(most, ends[partition] ?? 0), 0);
   }
@@ -46,13 +48,13 @@ export class CancelledIds {
       this.#store(id, known?.slot ?? this.#table.newSlot(), ends);
   }
 
-  /** Call this when a partition has been shortened, because other jobs will get its later offsets. */
+  /** Call this when a partition's log has been truncated, because new jobs will reuse the offsets from `endOffset` on. */
   truncate(partition: number, endOffset: number): void {
     for (const [id, { slot, ends }] of this.#entries)
       if ((ends[partition] ?? 0) > endOffset) this.#store(id, slot, ends.with(partition, endOffset));
   }
 
-  /** Deletes the entries that no coordinator needs any more. */
+  /** Deletes the entries whose backlogs have been read, and will not be read again after a failover. */
   sweep(): void {
     for (const [id, { slot, ends }] of this.#entries) {
       if (ends.some((end, partition) => this.#table.mayBeRead({ partition, offset: end - 1 }))) continue;

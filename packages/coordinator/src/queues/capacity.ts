@@ -13,7 +13,7 @@ export class Capacity {
   readonly #memory: QueueMemory;
   readonly #limits: QueueLimits;
   readonly #moment: () => QueueMoment;
-  /** By partition: the queue reads at least up to this offset. */
+  /** By partition: the offset up to which the queue reads even if its look-ahead is full. See `readThrough`. */
   readonly #wantedEnds: number[] = [];
 
   constructor(
@@ -32,18 +32,21 @@ export class Capacity {
     this.#moment = moment;
   }
 
-  /** The estimated heap of the unfinished jobs. */
+  /** The estimated memory of the unfinished jobs. */
   get usedBytes(): number {
     return this.#index.unfinishedBytes + this.#values.bytes;
   }
 
-  /** Whether a later job can pass or replace an earlier one, so that the look-ahead is not enough. */
+  /** Whether the queue needs to read its whole backlog, because a later job could overtake or replace an earlier one. */
   get needsBacklog(): boolean {
     if (this.#moment().settings.priorityLevels !== undefined || this.#index.debouncedCount > 0) return true;
     return this.#wantedEnds.some((end, partition) => this.#table.cursor(partition) < end);
   }
 
-  /** Whether the backlog must be searched for jobs with `ifPending`, because there are IDs that they could replace. */
+  /**
+   * Whether the unread backlog must be searched for jobs with `ifPending`. That is the case if the queue knows IDs that such a
+   * job could replace, and is not reading the backlog anyway.
+   */
   get searchesBacklog(): boolean {
     const hasIds = this.#index.ids.size > 0 || !this.#table.evictedIds.isEmpty;
     return hasIds && this.#moment().hasJobUpdates === true && !this.needsBacklog;
@@ -63,6 +66,7 @@ export class Capacity {
     return this.needsBacklog && this.usedBytes < this.backlogBytesMax && this.#memory.fitsBacklog;
   }
 
+  /** Describes the limit that keeps the queue from reading a backlog that it needs, if it has reached one. */
   get backlogLimit(): string | undefined {
     if (!this.needsBacklog || this.readsBacklog) return undefined;
     const limit = this.#memory.fitsBacklog ? 'half of queues.memory-bytes' : "its share of the broker's memory";
@@ -78,7 +82,10 @@ export class Capacity {
     );
   }
 
-  /** Jobs that cannot start do not fill the look-ahead, because they would hide those that can. */
+  /**
+   * Whether the partition has been read far enough ahead. That is never the case while none of its new jobs can start, because
+   * the unread part may have jobs that can.
+   */
   isLookAheadFull(partition: number, partitionCount: number): boolean {
     const { runnableMax, blockedMax } = this.#limits;
     const { schedule } = this.#index;
@@ -89,21 +96,27 @@ export class Capacity {
     return hasEnough && schedule.nextFreshOf(partition) !== undefined;
   }
 
-  /** Whether the rest of a read must be left unread. A read may exceed the queue's own limits, but not its grant. */
+  /**
+   * Whether to stop admitting the jobs of a read that is in progress. One read may exceed the queue's own limits, but not the
+   * memory that the broker's pool has granted.
+   */
   interruptsRead(partition: number, partitionCount: number): boolean {
     if (this.#memory.isFull) return true;
     if (this.#usedOfLookAhead(partition, partitionCount) < 1) return false;
     return this.isLookAheadFull(partition, partitionCount) && !this.readsBacklog;
   }
 
-  /** Returns the fraction of its granted look-ahead that the partition uses. */
+  /** Returns how much of its share of the granted look-ahead the partition uses, where 1 is all of it. */
   #usedOfLookAhead(partition: number, partitionCount: number): number {
     const { schedule, evictedAheadBytes } = this.#index;
     const jobs = (schedule.runnable[partition]?.size ?? 0) + (evictedAheadBytes[partition] ?? 0) / typicalJobBytes;
     return Math.max(jobs * partitionCount, schedule.blockedCount) / this.#memory.grant.lookAheadJobs;
   }
 
-  /** Whether the pages of overdue jobs are loaded. Memory alone must not prevent it, because running them frees memory. */
+  /**
+   * Whether to load the evicted pages whose delayed jobs have come due. Even when memory is full, they are loaded until enough
+   * jobs can start, because running jobs is what frees memory.
+   */
   get loadsOverdue(): boolean {
     const { schedule } = this.#index;
     if (!this.#isMemoryFull && !this.#memory.isFull) return true;
@@ -115,6 +128,7 @@ export class Capacity {
     return this.usedBytes >= (this.#limits.memoryBytes ?? Number.POSITIVE_INFINITY);
   }
 
+  /** Describes the limit that keeps the queue from reading new jobs, if it has reached one. */
   get readLimit(): string | undefined {
     const reason = this.#isMemoryFull
       ? `the jobs take ${this.#limits.memoryBytes} bytes of memory (see queues.memory-bytes)`
@@ -127,7 +141,9 @@ export class Capacity {
     return "the jobs take their share of the memory that the broker has for all queues (raise its memory limit, or Node's heap)";
   }
 
-  /** A broker of release 0.5.0 loads every job, so these limits hold for as long as one can take over. */
+  /**
+   * Below metadata.version 21, a broker of release 0.5.0 may take over. It keeps every job in memory, so its limits still apply.
+   */
   get #limitWithoutEviction(): string | undefined {
     if (this.#moment().hasJobUpdates) return undefined;
     const { delayed, returning, dead, blockedCount } = this.#index.schedule;
@@ -140,7 +156,10 @@ export class Capacity {
     return undefined;
   }
 
-  /** The queue's own `runningLimit` is not a fault, so it is not reported. */
+  /**
+   * Describes the limit that keeps the queue from leasing jobs, if it has reached one. The queue's own `runningLimit` is not
+   * reported, because reaching it is not a fault.
+   */
   get leaseLimit(): string | undefined {
     const { runningMax } = this.#limits;
     const isBusy = this.#index.schedule.running.size >= runningMax;

@@ -1,12 +1,13 @@
 /**
- * The stored form of a change to a page, from metadata.version 22. It is an attachment with three parts, each after its length:
+ * Encodes a change record, which stores only the jobs of a page that have changed. It needs metadata.version 22, and is an
+ * attachment with three parts, each preceded by its length:
  *
  *     1  a page (record-codec.ts) that has only the new and the changed jobs
  *     2  the deleted jobs, each as one byte with its offset in the page
- *     3  likewise, the changed jobs that keep their errors, which part 1 leaves out
+ *     3  in the same form, the changed jobs whose errors are unchanged, and are therefore left out of part 1
  *
- * A change applies to the stored page if it has a higher version, and is otherwise obsolete. It refers to no slot and no offset of
- * the state log, because a restore assigns new ones.
+ * A change applies if its version is higher than that of the stored page, and is otherwise obsolete. It names its page by
+ * partition and number, and not by a slot or an offset of the state log, because a restore assigns new ones.
  */
 import { assert, WireReader } from '@fleetmq/shared';
 import {
@@ -26,7 +27,7 @@ export interface Change {
   readonly sameErrorOffsets: readonly number[];
 }
 
-/** Says which page a record belongs to. */
+/** Identifies the page that a record belongs to, and says whether the record is a change or the page itself. */
 export interface PartName extends Required<Omit<Page, 'jobs'>> {
   readonly isChange: boolean;
 }
@@ -52,7 +53,10 @@ export function decodeChange(value: Uint8Array): Change {
   return { page, deletedOffsets: readOffsets(), sameErrorOffsets: readOffsets() };
 }
 
-/** Returns undefined for an attachment other than a change. Throws INVALID_REQUEST. */
+/**
+ * Returns the page that a stored value belongs to, or undefined if the value is neither a page nor a change. Throws
+ * INVALID_REQUEST.
+ */
 export function partNameOf(value: Uint8Array): PartName | undefined {
   const opened = openAttachment(value);
   if (opened === undefined) return { ...readPageName(new WireReader(value)), isChange: false };
@@ -70,7 +74,7 @@ export function foldPage(value: Uint8Array, changes: readonly Uint8Array[]): Pag
     assert(change.page.partition === page.partition && change.page.number === page.number, 'a change has another page');
     for (const offset of change.deletedOffsets) jobs.delete(offset);
     for (const job of change.page.jobs) {
-      // The earlier record is missing only if a repair of the state log has given it up.
+      // The job's earlier record, which has the error, is missing only if a repair of the state log has discarded it.
       if (change.sameErrorOffsets.includes(job.offset)) job.error = jobs.get(job.offset)?.error ?? '';
       jobs.set(job.offset, job);
     }

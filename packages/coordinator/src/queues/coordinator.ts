@@ -1,6 +1,6 @@
 /**
- * The queues of one partition of the internal topic, by topic ID. A replay only collects each slot's latest value, and
- * a queue is decoded when it is opened.
+ * Holds the state of all queues in one partition of the state log, by topic ID. While a broker replays that log, this only
+ * collects the latest value of each slot. A queue's values are decoded when the queue is opened.
  */
 import { assert } from '@fleetmq/shared';
 import type { Decision } from '../groups/requests.ts';
@@ -11,15 +11,15 @@ import { type ReplayOptions, StoredSlots } from './stored-slots.ts';
 import type { QueueRecord } from './values.ts';
 
 export class QueueCoordinator {
-  /** The queues that are not open. */
+  /** The stored values of the queues that have not been opened. */
   readonly #stored = new Map<string, StoredSlots>();
   readonly #open = new Map<string, JobTable>();
   readonly #replayedBytesMax: (queueCount: number) => number;
   readonly #options: ReplayOptions;
 
   /**
-   * The pages of a queue that is not open are evicted beyond `replayedBytesMax`, which gets the number of such queues. `apply` then
-   * needs each record's offset.
+   * `replayedBytesMax` gets the number of unopened queues, and returns how many bytes each may keep during the replay. Pages
+   * beyond that are evicted, so `apply` must then get each record's offset.
    */
   constructor(
     replayedBytesMax: (queueCount: number) => number = () => Number.POSITIVE_INFINITY,
@@ -43,12 +43,15 @@ export class QueueCoordinator {
     if (stored.logOffsets.size === 0) this.#stored.delete(topicId);
   }
 
-  /** Yields what must be read back before a queue is opened, because `apply` had evicted pages that then changed. */
+  /**
+   * Yields the reads of the state log that must finish before the queue is opened. They are for the pages that changed again
+   * after the replay had evicted them.
+   */
   *reads(topicId: string): Generator<PendingRead, void> {
     yield* this.#stored.get(topicId)?.reads() ?? [];
   }
 
-  /** Delays need a finer timer than the host's, so each queue is advanced by its own. */
+  /** Does nothing. Delays need a finer timer than the one that calls this, so the broker advances each queue with its own. */
   expire(): Iterable<Decision<unknown, QueueRecord>> {
     return [];
   }
@@ -66,7 +69,7 @@ export class QueueCoordinator {
     return table;
   }
 
-  /** See `snapshotOf`. None of the queue's pages may be evicted. */
+  /** Returns a copy of the queue's state for a restore (see `snapshotOf`). None of the queue's pages may be evicted. */
   snapshot(topicId: string, endOffsets: readonly number[]): Uint8Array[] {
     const values = this.#open.get(topicId)?.values() ?? new Map<number, Uint8Array>();
     const stored = this.#stored.get(topicId) ?? new StoredSlots();
@@ -78,7 +81,9 @@ export class QueueCoordinator {
     return snapshotOf(values, endOffsets);
   }
 
-  /** Stores consecutive values of a snapshot. The queue must not have been opened yet. */
+  /**
+   * Returns the records that store a snapshot's values, in consecutive slots from `firstSlot` on. The queue must not be open yet.
+   */
   restore(topicId: string, firstSlot: number, values: readonly Uint8Array[]): Decision<undefined, QueueRecord> {
     return { answer: undefined, records: values.map((value, index) => ({ topicId, slot: firstSlot + index, value })) };
   }
@@ -86,7 +91,7 @@ export class QueueCoordinator {
   /** Removes the state of a queue whose topic has been deleted. Its table must not be used again. */
   forget(topicId: string): Decision<undefined, QueueRecord> {
     const slots = this.#open.get(topicId)?.slots() ?? [...(this.#stored.get(topicId)?.logOffsets.keys() ?? [])];
-    // If the tombstones cannot be appended, the slots must still be known at the next try.
+    // The slots stay known until their deletions are stored, so that a failed append can be retried.
     const left = new StoredSlots();
     for (const slot of slots) left.logOffsets.set(slot, 0);
     if (this.#open.delete(topicId)) this.#stored.set(topicId, left);

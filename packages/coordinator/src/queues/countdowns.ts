@@ -1,9 +1,9 @@
 /**
- * Ends the delays and backoffs that were dated by a clock that was ahead. Such a wait seems to begin in the future. The queue then
- * measures it on the monotonic clock, from the moment at which it notices that.
+ * Ends the delays and backoffs whose due times were computed with a clock that was ahead. Such a job is *misdated*: its wait
+ * seems to begin in the future. Once the queue notices that, it counts the wait down on the monotonic clock.
  *
- * It must never start a job early. The stored due time therefore stays until the whole wait has passed: the wrong clock may be this
- * broker's, and a due time that was moved back to suit it would be overdue after the correction.
+ * It must never start a job early. The stored due time therefore stays unchanged until the whole wait has passed. The wrong clock
+ * may be this broker's own, and a due time that was moved to suit it would be overdue as soon as that clock is corrected.
  */
 import { endWait, waitStartOf } from './delays.ts';
 import { totalsOf } from './evicted-page.ts';
@@ -13,21 +13,21 @@ import type { JobTable } from './job-table.ts';
 import type { TablePage } from './table-page.ts';
 import type { Job, QueueMoment } from './values.ts';
 
-/** Covers the jobs of a page below an offset. Its times are monotonic. */
+/** Measures the waits of a page's jobs below `endOffset`. Its times are on the monotonic clock. */
 interface Countdown extends HeapItem<Countdown> {
   readonly page: TablePage;
   readonly endOffset: number;
   readonly startMs: number;
-  /** When the shortest of their waits is over. */
+  /** When the shortest of those waits ends. */
   readonly atMs: number;
 }
 
-/** A smaller difference between two clocks is skew. */
+/** Two clocks that differ by less than this both count as right. */
 const toleranceMs = 1_000;
-/** Beyond this many countdowns, each new job restarts the last one of its page. */
+/** Once there are this many countdowns, a new job restarts the last countdown of its page instead of getting its own. */
 const separateMax = 1_000;
 
-/** Returns the latest time at which the job is due by this clock. */
+/** Returns the latest time at which the job will be due, according to this broker's clock. */
 export function expectedDueMs(job: Job, wallMs: number): number {
   return isMisdated(job, wallMs) ? wallMs + (job.waitMs ?? 0) : job.dueMs;
 }
@@ -42,11 +42,14 @@ export class Countdowns {
   readonly #heap = new Heap<Countdown>((left, right) => left.atMs < right.atMs);
   /** By partition: the countdown that was started last for a new job. */
   readonly #newest: Countdown[] = [];
-  /** The offsets of the jobs whose attempts have ended during their pages' countdowns. This clock has dated their waits. */
+  /**
+   * By page: the offsets of the jobs whose attempts have ended while the page had a countdown. This broker's clock has computed
+   * their new due times, so the countdown does not apply to them.
+   */
   #returned = new WeakMap<TablePage, Set<number>>();
-  /** The jobs that have seemed misdated since the last `advance`, which has the current time. */
+  /** The new jobs that seemed misdated. The next `advance` checks them again, because it knows the current time. */
   #added: Job[] = [];
-  /** The latest wall-clock time since all pages were examined. */
+  /** The highest wall-clock time seen since all pages were last examined. If the clock falls below it, they are examined again. */
   #latestMs = Number.POSITIVE_INFINITY;
 
   constructor(table: JobTable, index: JobIndex) {
@@ -72,7 +75,7 @@ export class Countdowns {
     this.#returned.get(this.#table.pageAt(job) as TablePage)?.add(job.offset);
   }
 
-  /** Call this when a cursor has moved back, because other jobs will get those offsets. */
+  /** Call this when a cursor has moved back, because new jobs will reuse offsets that a countdown covers. */
   reset(): void {
     this.#latestMs = Number.POSITIVE_INFINITY;
   }

@@ -1,15 +1,16 @@
 /**
- * Erases single jobs. Unlike a cancellation, that leaves no result, and what must stay for a while has no key, subject, error or progress:
- * a running job until its lease ends, an ID until its duplicates have been read, and the tombstone of an unread job.
+ * Erases single jobs. Unlike a cancellation, an erasure leaves no result. Three things must stay for a while: a running job until
+ * its lease ends, an ID until its duplicates have been read, and the tombstone of an unread job. Their key, subject, error and
+ * progress are removed at once.
  */
 import type { QueueSteps, SafeParts } from './queue-steps.ts';
 import { noticeMs } from './results.ts';
 import { isFinished, isTombstone, type Job, type NewJob, type QueueMoment } from './values.ts';
 
-/** The other tombstones are left for cancellations. */
+/** Erasures may use this fraction of the queue's tombstones, so that cancellations keep working. */
 const tombstonesShare = 1 / 2;
 
-/** Whether the job of this record is unfinished. */
+/** Whether the record's job is unfinished, and so can be erased. */
 export function isErasable({ table }: QueueSteps, fields: NewJob): boolean {
   const job = table.get(fields);
   if (fields.offset >= table.cursor(fields.partition)) return job?.addedMs !== fields.addedMs;
@@ -21,7 +22,7 @@ export function eraseJob(queue: QueueSteps, fields: NewJob, moment: QueueMoment)
   const { table, index } = queue;
   if (fields.offset < table.cursor(fields.partition)) queue.remove(fields, moment);
   else if (isErasable(queue, fields)) {
-    // This is the tombstone of another job, which the log has lost.
+    // A tombstone at this offset belongs to an earlier job, whose record the log has lost.
     const outdated = table.get(fields);
     if (outdated !== undefined) index.delete(outdated);
     queue.cancel({ ...fields, id: '' }, [], tombstonesShare);
@@ -35,8 +36,9 @@ export function eraseJob(queue: QueueSteps, fields: NewJob, moment: QueueMoment)
 }
 
 /**
- * Returns the tombstones whose unread records may leave the disks. A job that was only cancelled gets its result when it is read, so its record
- * stays for as long as that result would. A cancelled replacement stays until it is read, because it must still replace the older job.
+ * Returns the tombstones whose unread records may be removed from the disks. The record of an erased job may be removed at once.
+ * A cancelled job gets its result only when it is read, so its record stays for as long as that result would. A cancelled job
+ * with `ifPending: 'replace'` stays until it is read, because it must still replace the older job.
  */
 export function removableTombstones({ index, table }: SafeParts, partition: number, moment: QueueMoment): Job[] {
   const expiredMs = moment.wallMs - Math.max(moment.settings.keepResultsMs, noticeMs);

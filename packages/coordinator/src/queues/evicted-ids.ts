@@ -1,21 +1,24 @@
 /**
- * Finds the evicted pages that may have a job ID, or a key. It keeps only a hash of each, so a page may turn out not to have it.
+ * Maps a job ID, or a key, to the evicted pages that may have it. It keeps only hashes, so a page may turn out not to have it.
  *
- * This is linear hashing (Litwin, 1980), which adds one bucket at a time. An ID therefore costs as little in a small queue as in a large
- * one, and growing never blocks the event loop.
+ * The table uses linear hashing (Litwin, 1980), which adds one bucket at a time. An ID therefore takes as little memory in a
+ * small queue as in a large one, and growing the table never blocks the event loop.
  */
 import { assert } from '@fleetmq/shared';
 import { hashOfId } from '@fleetmq/shared/internal';
 
-/** The mean number of entries in a bucket, over which its array's own size is spread. */
+/** The mean number of entries in a bucket. It is large so that the fixed size of a bucket's array hardly counts. */
 const bucketEntries = 64;
-/** An entry has a hash and a slot in one number, which takes 8 bytes. The hash's lowest bits choose the bucket, and are left out. */
+/**
+ * An entry packs a hash and a page's slot into one number, which takes 8 bytes. It leaves out the lowest six bits of the hash,
+ * because the bucket's index already has them.
+ */
 const bucketsMin = 2 ** 6;
 const slotsMax = 2 ** 27;
 
 export class EvictedIds {
   readonly #buckets: (number[] | undefined)[] = [];
-  /** A round splits each of `#roundSize` buckets in two, and has done so with the first `#splitCount`. */
+  /** The table doubles in rounds. The current round splits `#roundSize` buckets in two, and has split the first `#splitCount`. */
   #roundSize = bucketsMin;
   #splitCount = 0;
   #size = 0;

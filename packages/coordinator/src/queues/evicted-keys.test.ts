@@ -1,4 +1,4 @@
-/** Due jobs that leave the lines of their keys. */
+/** Due jobs that are unlisted: they leave the wait lists of their keys when they are evicted. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
@@ -88,7 +88,7 @@ test('in any history with many keys, jobs start in the order in which they do wi
     order: fc.constantFrom(undefined, 'added'),
     priorityLevels: fc.constantFrom(undefined, 3),
   });
-  let unlinedCount = 0;
+  let unlistedCount = 0;
   const history = fc.array(step, { minLength: 40, maxLength: 40 });
   const property = fc.property(history, variant, (steps, { keyCount, loadedBytes, ...own }) => {
     const settings = { hasChangeRecords: true, leaseMs: 3_600_000, ...own };
@@ -128,9 +128,9 @@ test('in any history with many keys, jobs start in the order in which they do wi
         return [answer, here.counts];
       });
       assert.deepEqual(actual, expected);
-      unlinedCount += Number(!queues[1].queue.table.evictedKeys.isEmpty);
+      unlistedCount += Number(!queues[1].queue.table.evictedKeys.isEmpty);
     }
   });
   fc.assert(property, { seed: 1, numRuns: 20, endOnFailure: true });
-  assert.ok(unlinedCount > 200, `jobs had left their lines in only ${unlinedCount} steps`);
+  assert.ok(unlistedCount > 200, `jobs were unlisted in only ${unlistedCount} steps`);
 });

@@ -1,12 +1,14 @@
 /**
- * What stays in memory of a page's jobs that are only in the state log. Of those that share one of the schedule's heaps, the first
- * leaves a stand-in with its turn. For example, 128 reminders leave one stand-in, which has the earliest due time.
+ * Builds the summary of a page's evicted jobs, which is all that stays in memory of them. The scheduler must still know when one
+ * of those jobs is next. So for each of its heaps that had some of them, the first job leaves a stand-in, which sorts as that job
+ * did. For example, 128 delayed jobs leave one stand-in, which has the earliest due time.
  *
- * Invariant: no evicted job comes before its stand-in. The first entry of a heap therefore has the right turn, and the schedule's
- * order is exact, as long as the page is loaded when a stand-in is next.
+ * Invariant: no evicted job comes before its stand-in. The scheduler's order is therefore exact, as long as the page is loaded
+ * whenever a stand-in is next.
  *
- * A due job with a key is in that key's line, so a campaign for many users would leave a stand-in for each job. Such jobs may therefore
- * leave their lines. They then share a stand-in, and no later job of one of their keys starts before the page is loaded.
+ * A due job with a key is on that key's wait list, so a page with due jobs for 128 different keys would leave 128 stand-ins. Such
+ * jobs may therefore be *unlisted*: they leave their wait lists, and share one stand-in. A later job with one of their keys then
+ * cannot start until the page is loaded.
  */
 
 import { assert } from '@fleetmq/shared';
@@ -44,41 +46,44 @@ import {
 
 export interface PageSummary extends Totals {
   readonly standIns: readonly StandIn[];
-  /** A character for each job, which is smaller than an array: its offset in the page, plus `pageOffsets` times its state's index. */
+  /**
+   * One character for each evicted job, which takes less memory than an array. Its code is the job's offset in the page, plus
+   * `pageOffsets` times the index of the job's state.
+   */
   readonly states: string;
-  /** The counts of the jobs other than those that have left a stand-in. */
+  /** The counts of the evicted jobs, except those that have left a stand-in. */
   readonly hidden: JobCounts;
   readonly idHashes: Uint32Array | undefined;
-  /** The short keys of the jobs that have left their lines. */
+  /** The short keys (`shortKeyOf`) of the unlisted jobs. */
   readonly keyHashes: Uint32Array | undefined;
-  /** For each of those keys: a time that none of its jobs has its turn before. */
+  /** For each of those keys: a lower bound for the turns of its unlisted jobs. */
   readonly keyTurnsMs: Float64Array | undefined;
-  /** The page's later changes concern only the jobs in memory, so a load does not read them. */
+  /** How many change records the page had when it was evicted. Later ones concern only jobs in memory, so a load skips them. */
   readonly changeCount: number;
-  /** After a failover, the jobs from this offset on are read again from the queue's log, so loading the page drops them. */
+  /** Set after a failover. The jobs from this offset on will be read again from the queue's log, so loading the page drops them. */
   validBefore: number | undefined;
 }
 
-/** These cover all evicted jobs. */
+/** Totals over all evicted jobs of a page, including those that have left a stand-in. */
 interface Totals {
-  /** The jobs that have had to wait for neither a time nor a key. */
+  /** The pending jobs that have neither a delay nor a key. */
   readonly runnableCount: number;
   readonly deadCount: number;
   readonly rememberedCount: number;
   readonly debouncedCount: number;
-  /** For countdowns.ts. */
+  /** When the latest delay or backoff began, and the length of the shortest. See countdowns.ts. */
   readonly lastWaitStartMs: number;
   readonly shortestWaitMs: number;
 }
 
-/** Entries that share a heap. */
+/** The evicted jobs that were in the same heap of the scheduler, and so share a stand-in. */
 interface Group {
   readonly standsFor: StandIn['standsFor'];
   first: Entry;
   lastBarrier: Barrier | undefined;
 }
 
-/** A page with no more keys than this keeps a stand-in for each. */
+/** If a page's due jobs have at most this many keys, each key keeps its own stand-in, and no job is unlisted. */
 const keysMax = 16;
 
 const noTotals: Totals = {
@@ -91,25 +96,25 @@ const noTotals: Totals = {
 };
 
 /**
- * Returns the summary of these jobs together with those that were evicted `earlier`, or undefined if too many would leave a stand-in. A
- * job that is due after `wallMs` counts as delayed. The jobs in `unlined` leave the lines of their keys.
+ * Returns the summary of these jobs together with those that were evicted `earlier`. Returns undefined if the stand-ins would
+ * take so much memory that evicting is not worthwhile. A job that is due after `wallMs` counts as delayed.
  */
 export function summaryOf(
   jobs: readonly Job[],
   wallMs: number,
   changeCount: number,
   earlier?: PageSummary,
-  unlined: ReadonlySet<Entry> = new Set(),
+  unlisted: ReadonlySet<Entry> = new Set(),
 ): PageSummary | undefined {
   assert(!jobs.some(isActive), 'an active job cannot be evicted');
   const entries = [...(earlier?.standIns ?? []), ...jobs];
-  const groups = groupsOf(entries, wallMs, unlined);
+  const groups = groupsOf(entries, wallMs, unlisted);
   if (!isWorthEvicting(bytesOfJobs(jobs), groups.size - (earlier?.standIns.length ?? 0))) return undefined;
   const firsts = new Set(Array.from(groups.values(), ({ first }) => first));
   const hidden = entries.filter((entry) => !firsts.has(entry));
   const hashes = [...(earlier?.idHashes ?? [])];
   for (const { id } of jobs) if (id !== '') hashes.push(hashOfId(id));
-  const turns = turnsByKey(unlined, earlier);
+  const turns = turnsByKey(unlisted, earlier);
   const codes = jobs.map(({ offset, state }) => (offset % pageOffsets) + pageOffsets * jobStates.indexOf(state));
   return {
     standIns: Array.from(groups.values(), standInOf),
@@ -125,21 +130,24 @@ export function summaryOf(
 }
 
 /**
- * Returns the jobs that should leave the lines of their keys. Those that were never delayed do not, because a queue reads only as many
- * of them as it needs.
+ * Returns the jobs that should be unlisted when they are evicted. Only delayed jobs that have come due qualify, because the
+ * look-ahead already limits the number of other jobs with keys.
  */
-export function linesToLeave(jobs: readonly Job[], wallMs: number): Job[] {
+export function jobsToUnlist(jobs: readonly Job[], wallMs: number): Job[] {
   const isUnstarted = ({ key, state, attempt }: Job): boolean =>
     key !== 0 && state === jobState.pending && attempt === 0;
   const due = jobs.filter((job) => isUnstarted(job) && job.dueMs > job.addedMs && job.dueMs <= wallMs);
   return new Set(due.map(({ key }) => key)).size > keysMax ? due : [];
 }
 
-/** Jobs without a due time are ordered by their offsets, so no time bounds their turns. */
-function turnsByKey(unlined: Iterable<Entry>, earlier: PageSummary | undefined): Map<number, number> {
+/**
+ * Returns the earliest turn of each key. It is 0 for a key that has a job without a due time, because such jobs are ordered by
+ * offset.
+ */
+function turnsByKey(unlisted: Iterable<Entry>, earlier: PageSummary | undefined): Map<number, number> {
   const turns = new Map<number, number>();
   for (const [index, key] of earlier?.keyHashes?.entries() ?? []) turns.set(key, earlier?.keyTurnsMs?.[index] ?? 0);
-  for (const job of unlined) {
+  for (const job of unlisted) {
     const key = shortKeyOf(job.key);
     const turnMs = isTimed(job) ? readyMsOf(job) : 0;
     turns.set(key, Math.min(turnMs, turns.get(key) ?? turnMs));
@@ -147,7 +155,7 @@ function turnsByKey(unlined: Iterable<Entry>, earlier: PageSummary | undefined):
   return turns;
 }
 
-/** Returns a stand-in if the page, which may have this job's key, may also have an earlier job with it. */
+/** Returns the stand-in of the page's unlisted jobs, if one of them may have this job's key and come before it. */
 export function standInBefore(job: Entry, { standIns, keyHashes, keyTurnsMs }: PageSummary): StandIn | undefined {
   const turnMs = keyTurnsMs?.[keyHashes?.indexOf(shortKeyOf(job.key)) ?? -1] ?? 0;
   if (Math.max(readyMsOf(job), job.addedMs) < turnMs) return undefined;
@@ -177,7 +185,7 @@ export function statesOf({ states }: PageSummary, number: number): Pick<Job, 'of
   return jobs;
 }
 
-/** Returns undefined if no such job is evicted. */
+/** Returns the state of the evicted job at this offset, or undefined if the page has none there. */
 export function stateIn({ states }: PageSummary, offset: number): JobState | undefined {
   const wanted = offset % pageOffsets;
   for (let index = 0; index < states.length; index++) {
@@ -191,17 +199,17 @@ function stateOfCode(code: number): JobState {
   return jobStates[Math.floor(code / pageOffsets)] as JobState;
 }
 
-/** Whether the job must stay in memory, because the queue may change it without being able to wait for its page. */
+/** Whether the job must stay in memory, because a report or a timer may change it, and those cannot wait for a page to load. */
 export function isActive(job: Job): boolean {
   const mustBeDiscarded = job.isReplaced === true && job.state === jobState.pending;
   const mayBeReported = job.lease !== undefined || job.expiredLease !== undefined;
   return mayBeReported || job.holdsQueue === true || mustBeDiscarded || isTombstone(job);
 }
 
-function groupsOf(entries: readonly Entry[], wallMs: number, unlined: ReadonlySet<Entry>): Map<string, Group> {
+function groupsOf(entries: readonly Entry[], wallMs: number, unlisted: ReadonlySet<Entry>): Map<string, Group> {
   const groups = new Map<string, Group>();
   for (const entry of entries) {
-    const isKeyed = entry.standsFor === 'keyed' || unlined.has(entry);
+    const isKeyed = entry.standsFor === 'keyed' || unlisted.has(entry);
     const [name, precedes] = isKeyed ? [keyedNameOf(entry), isReadyEarlier] : heapOf(entry, wallMs);
     const standsFor = isKeyed ? 'keyed' : name.startsWith('delayed') ? 'delayed' : 'others';
     const group = groups.get(name) ?? { standsFor, first: entry, lastBarrier: undefined };
@@ -212,10 +220,10 @@ function groupsOf(entries: readonly Entry[], wallMs: number, unlined: ReadonlySe
   return groups;
 }
 
-/** Returns a name for the entry's heap in the schedule, and that heap's order. */
+/** Returns a name for the scheduler's heap that holds the entry, and the order of that heap. */
 function heapOf(job: Entry, wallMs: number): [name: string, order: Order] {
   if (job.state !== jobState.pending) return [job.state, isDueEarlier];
-  // A started job holds its key, so no other job can stand for it.
+  // A job that has started keeps its key during its backoff, so it needs a stand-in of its own.
   if (job.key !== 0 && job.attempt > 0) return [`front ${job.offset}`, isDueEarlier];
   if (job.dueMs > wallMs || job.standsFor === 'delayed') return [delayedNameOf(job), isDueEarlier];
   if (job.key !== 0) return [`${job.key} ${isTimed(job)}`, isReadyEarlier];
@@ -224,13 +232,19 @@ function heapOf(job: Entry, wallMs: number): [name: string, order: Order] {
   return [isTimed(job) ? 'timed' : 'untimed', startsEarlier];
 }
 
-/** Once they are due, delayed jobs hold up others by their turns and their priorities. */
+/**
+ * Delayed jobs share a stand-in only if they will hold up the same other jobs when they are due. That depends on their priority,
+ * and on whether their turn is before their due time.
+ */
 function delayedNameOf(job: Entry): string {
   const name = passesWhenDue(job) ? 'delayed, passing' : 'delayed';
   return job.priority === undefined ? name : `${name} ${rankOf(job)}`;
 }
 
-/** The first job of such a group is first both among the keys and within its key, where priorities do not apply. */
+/**
+ * Unlisted jobs share a stand-in only if they have the same priority. Priorities apply between keys but not within a key, so only
+ * then is the group's first job first in both orders.
+ */
 function keyedNameOf(job: Entry): string {
   return `keyed ${isTimed(job)} ${rankOf(job)} ${job.isPromoted === true}`;
 }
@@ -257,7 +271,7 @@ function standInOf({ standsFor, first, lastBarrier }: Group): StandIn {
     ...(barrier !== undefined && { barrier }),
     ...(isPromoted && { isPromoted }),
     ...(keepsOffset && { keepsOffset }),
-    // A barrier can be a whole job, which must not stay in memory.
+    // `lastBarrier` may be a whole evicted job, so only its two fields are copied.
     ...(hasOtherBarrier && { lastBarrier: { addedMs: lastBarrier.addedMs, offset: lastBarrier.offset } }),
   };
 }

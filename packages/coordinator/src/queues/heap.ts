@@ -23,7 +23,7 @@ export class Heap<Item extends HeapItem<Item>> {
     return this.#items[0];
   }
 
-  /** In no particular order. */
+  /** Returns all items, in no particular order. */
   values(): Item[] {
     return [...this.#items];
   }

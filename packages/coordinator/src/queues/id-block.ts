@@ -1,6 +1,7 @@
 /**
- * The stored form of spilled IDs, and their hash. A block is a `fleetmq.storage.v1.QueueIdBlock`. Each of its entries has an ID in UTF-8
- * after its length, and then three varints: the job's partition, its offset and the time when it finished.
+ * Encodes the blocks in which spilled IDs are stored, and hashes those IDs. A block is a `fleetmq.storage.v1.QueueIdBlock`. Each
+ * of its entries has the length of an ID, that ID in UTF-8, and three varints: the job's partition, its offset and the time when
+ * it finished.
  */
 import { QueueIdBlockField } from '@fleetmq/gen/internal';
 import { readBytes, readUint53, visitFields, WireReader, WireWriter } from '@fleetmq/shared';
@@ -15,7 +16,7 @@ export interface IdBlock {
   readonly entries: Uint8Array;
 }
 
-/** Two independent hashes of 32 bits. The first chooses an ID's block, so it must not change. */
+/** Two independent 32-bit hashes of an ID. The first decides in which block the ID is stored, so it must never change. */
 export interface IdHash {
   readonly first: number;
   readonly second: number;
@@ -24,7 +25,10 @@ export interface IdHash {
 const utf8 = new TextEncoder();
 const scratch = new Uint8Array(1_024);
 
-/** Returns an ID in UTF-8, which is valid until the next call. Allocating it would cost more than the rest of a lookup. */
+/**
+ * Returns an ID in UTF-8. The next call overwrites the result, because allocating an array would cost more than the rest of a
+ * lookup.
+ */
 export function bytesOfId(id: string): Uint8Array {
   const { read, written } = utf8.encodeInto(id, scratch);
   return read === id.length ? scratch.subarray(0, written) : utf8.encode(id);
@@ -57,12 +61,12 @@ export function writeEntry(writer: WireWriter, id: Uint8Array, { partition, offs
   writer.varint(id.length).raw(id).varint(partition).varint(offset).varint(Math.max(0, dueMs));
 }
 
-/** Yields the ID of each entry. Throws INVALID_REQUEST, as the other readers do. */
+/** Yields the ID of each entry. Like the other functions that read entries, it throws INVALID_REQUEST if they are malformed. */
 export function* idsOf(entries: Uint8Array): Generator<Uint8Array, void> {
   for (const reader = new WireReader(entries); !reader.done; skipJob(reader)) yield reader.view();
 }
 
-/** Returns a finished job that has only the fields of the ID's entry. */
+/** Returns the entry with this ID as a finished job, which has only the entry's fields, or undefined if there is none. */
 export function findEntry(entries: Uint8Array, id: string): Job | undefined {
   const reader = seek(entries, bytesOfId(id))?.reader;
   if (reader === undefined) return undefined;
@@ -74,7 +78,7 @@ export function findEntry(entries: Uint8Array, id: string): Job | undefined {
   return job;
 }
 
-/** Returns a writer that has all other entries, or undefined if none has this ID. */
+/** Returns a writer that holds all entries except the one with this ID, or undefined if no entry has it. */
 export function withoutEntry(entries: Uint8Array, id: Uint8Array): WireWriter | undefined {
   const found = seek(entries, id);
   if (found === undefined) return undefined;
@@ -84,7 +88,7 @@ export function withoutEntry(entries: Uint8Array, id: Uint8Array): WireWriter | 
     .raw(entries.subarray(found.reader.position));
 }
 
-/** Returns where the ID's entry starts, and a reader that has just read the ID. */
+/** Finds the entry with this ID. Returns its start, and a reader that is positioned just after the ID. */
 function seek(
   entries: Uint8Array,
   id: Uint8Array,

@@ -1,12 +1,16 @@
 /**
- * A Bloom filter of job IDs. It is not stored, so its layout may change.
+ * A Bloom filter of job IDs. It is rebuilt after every restart and never stored, so its layout may change.
  *
- * A new ID is looked up in the filter of every segment, and each word that it reads is a cache miss. An ID therefore sets three bits in each of
- * four words, instead of one in twelve, and nine lookups in ten end at the first word. About one in 7,000 is a false positive.
+ * Each new ID is looked up in the filter of every segment, and each word that a lookup reads is a CPU cache miss. An ID therefore
+ * sets three bits in each of four words, instead of one bit in each of twelve. Nine lookups in ten end at the first word, and
+ * about one in 7,000 is a false positive.
  */
 import { type IdHash, mix } from './id-block.ts';
 
-/** One of the words that an ID sets. `place` is a fraction of the filter's length, so the same probes serve every filter. */
+/**
+ * One word that an ID sets, and its bits in that word. `place` is a fraction of the filter's length, so a probe fits filters of
+ * any size.
+ */
 export interface Probe {
   readonly place: number;
   readonly mask: number;

@@ -1,6 +1,7 @@
 /**
- * The IDs that one spill has moved out of the pages. They are divided among blocks by their hashes, so memory needs only a filter, and a
- * lookup reads one block. A segment is stored as its blocks and then a `fleetmq.storage.v1.QueueIdSegment`.
+ * A segment holds the job IDs that one spill has moved out of the pages. They are divided among blocks by their hashes, so only a
+ * Bloom filter stays in memory, and a lookup reads one block. A segment is stored as its blocks, followed by its head, which is a
+ * `fleetmq.storage.v1.QueueIdSegment`.
  */
 import { QueueIdSegmentField } from '@fleetmq/gen/internal';
 import { DomainError, readBytes, readUint53, visitFields, type WireReader } from '@fleetmq/shared';
@@ -9,7 +10,7 @@ import { IdFilter, probesOf } from './id-filter.ts';
 import { attachmentKind, attachmentWriter, decodeCursors, encodeCursors } from './record-codec.ts';
 import type { JobPosition } from './values.ts';
 
-/** See the message. */
+/** The fields of `QueueIdSegment`, which proto/storage/queues.proto describes. */
 export interface SegmentHead {
   readonly number: number;
   readonly lastMs: number;
@@ -17,17 +18,17 @@ export interface SegmentHead {
   readonly ends: readonly number[];
 }
 
-/** The objects of a segment, without its filter and its slots. */
+/** The estimated memory of a segment, without its filter and its blocks. */
 const segmentBytes = 768;
-/** A block's slot, and that slot's offset in the state log. */
+/** The memory for each block: its slot, and that slot's offset in the state log. */
 const blockBytes = 16;
 
 export class IdSegment {
   head: SegmentHead;
-  /** The slot of the head, once it is attached. */
+  /** The slot of the head. It is undefined until all blocks have been attached. */
   slot: number | undefined;
   readonly idCount: number;
-  /** The slot of each block. It is 0 for one that a repair of the state log has given up. */
+  /** The slot of each block, or 0 if a repair of the state log has discarded that block. */
   readonly slots: Uint32Array;
   readonly filter: IdFilter;
 
@@ -42,7 +43,7 @@ export class IdSegment {
     return segmentBytes + blockBytes * this.slots.length + this.filter.bytes;
   }
 
-  /** Whether the ID of this job is still taken. */
+  /** Whether the entry for this job still counts. A purge or a truncation narrows the range of offsets that do. */
   covers({ partition, offset }: JobPosition): boolean {
     return offset >= (this.head.starts[partition] ?? 0) && offset < (this.head.ends[partition] ?? 0);
   }
@@ -53,14 +54,17 @@ export class IdSegment {
   }
 }
 
-/** Builds the filters during a replay, so that it need not keep the blocks. A segment lacks its head until its queue is opened. */
+/**
+ * Builds the segments' filters while the state log is replayed, so that the blocks need not stay in memory. The segments get
+ * their heads only when the queue is opened.
+ */
 export class ReplayedIds {
-  /** By number. */
+  /** The segments by their numbers. */
   readonly segments: Map<number, IdSegment> = new Map();
-  /** By slot. */
+  /** The segment of each block, by the block's slot. */
   readonly blocks: Map<number, IdSegment> = new Map();
 
-  /** Throws INVALID_REQUEST. */
+  /** Adds a block that was replayed. Throws INVALID_REQUEST if it is malformed. */
   add(slot: number, { segment: number, index, blockCount, idCount, entries }: IdBlock): void {
     const segment =
       this.segments.get(number) ?? new IdSegment({ number, lastMs: 0, starts: [], ends: [] }, blockCount, idCount);

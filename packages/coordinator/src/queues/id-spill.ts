@@ -1,8 +1,9 @@
 /**
- * Moves the oldest IDs of finished jobs from their pages into a new segment (spilled-ids.ts), while the queue keeps working. It reads the
- * pages, stores the segment, and only then deletes the jobs, so every ID is in at least one place, also after a failover.
+ * Moves the oldest IDs of finished jobs from their pages into a new segment (spilled-ids.ts), while the queue keeps working. It
+ * reads the pages, stores the segment, and only then deletes the jobs, so every ID is in at least one place, even after a
+ * failover.
  *
- * An evicted page that has only such jobs, which is the usual case, is deleted without ever entering the queue's indexes.
+ * An evicted page usually has only finished jobs. Such a page is deleted without being loaded into the queue's indexes.
  */
 import { chunksOf } from '@fleetmq/shared';
 import type { PageSummary } from './evicted-page.ts';
@@ -15,26 +16,28 @@ import type { PendingRead } from './stored-pages.ts';
 import { entriesOf, jobsOf, slotsToLoad, type TablePage } from './table-page.ts';
 import { isStandIn, type Job, jobState } from './values.ts';
 
-/** What the caller does before it continues. A failed step may be skipped. */
+/** The I/O that the caller must do before it resumes the generator. If a step fails, the caller may skip it. */
 export type SpillStep =
   | { readonly kind: 'read'; readonly reads: readonly PendingRead[] }
   | { readonly kind: 'commit' }
   | { readonly kind: 'run'; readonly operation: Operation<void> };
 
-/** The jobs of one page that are in the segment. */
+/** The jobs of one page whose IDs have been copied into the segment. */
 interface Taken {
   readonly page: TablePage;
   readonly summary: PageSummary | undefined;
-  /** Each has a job's offset in the page. */
+  /** One character for each of those jobs, whose code is the job's offset in the page. */
   readonly characters: string;
 }
 
-/** The newest IDs are the ones that are looked up, so they stay in their pages. */
+/**
+ * A spill moves this fraction of the IDs. The newest stay in their pages, because most duplicates follow soon after the original.
+ */
 const spilledShare = 3 / 4;
 const pagesPerStep = 16;
 const blocksPerCommit = 16;
 
-/** Returns whether it has found any IDs to move. */
+/** Runs one spill, and returns whether it found any IDs to move. */
 export function* spillIds(queue: QueueState, bytesMax: number): Generator<SpillStep, boolean> {
   const { index, spilledIds } = queue;
   const idCount = Math.ceil(spilledShare * index.rememberedCount);
@@ -85,7 +88,7 @@ function* collect(queue: QueueState, builder: SegmentBuilder, idCount: number): 
   return taken;
 }
 
-/** A job that was removed is kept only until a backlog has been read (removed-ids.ts). */
+/** The ID of a removed job is not spilled, because it is needed only until the backlog has been read (removed-ids.ts). */
 function isSpillable({ table }: QueueState, job: Job): boolean {
   return job.state === jobState.finished && job.id !== '' && job.backlog === undefined && !table.mayBeRead(job);
 }
@@ -101,7 +104,10 @@ function oldestPages({ table }: QueueState): TablePage[] {
   return found.sort((left, right) => left.finishedMs - right.finishedMs).map(({ page }) => page);
 }
 
-/** A finished job never changes, so the jobs that are still at these offsets are those that were taken. */
+/**
+ * Returns the operation that deletes a page's spilled jobs. A finished job never changes, so any job that is still at one of
+ * these offsets is the one that was copied.
+ */
 function release({ table, index }: QueueState, taken: Taken, isCurrent: () => boolean): Operation<void> {
   const { page, summary, characters } = taken;
   const isWhole = (): boolean =>

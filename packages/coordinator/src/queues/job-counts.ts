@@ -4,11 +4,11 @@ import { type Entry, jobState } from './values.ts';
 export type JobStatus = 'waiting' | 'delayed' | 'running' | 'dead';
 
 export interface JobCounts extends Record<JobStatus, number> {
-  /** When the oldest unfinished job was added. These times are infinite if there is no such job. */
+  /** When the oldest unfinished job was added. This and the following times are infinite if there is no such job. */
   addedMs: number;
-  /** Since when the longest-waiting job has been due. */
+  /** When the job that has waited longest became due. */
   waitingMs: number;
-  /** When the next delayed job is due, and the counts stop being true. */
+  /** When the next delayed job becomes due, which makes these counts outdated. */
   dueMs: number;
 }
 
@@ -23,18 +23,21 @@ const none: JobCounts = {
   dueMs: never,
 };
 
-/** Returns undefined for a finished job. */
+/** Returns the job's status at this time, or undefined if it is finished. */
 export function statusAt({ state, dueMs }: Entry, wallMs: number): JobStatus | undefined {
   if (state === jobState.pending) return dueMs > wallMs ? 'delayed' : 'waiting';
   return state === jobState.running ? 'running' : state === jobState.dead ? 'dead' : undefined;
 }
 
-/** A job that was added after its due time has waited only since then, or since the first job that it replaced. */
+/**
+ * Returns when a job began to wait for a worker. If its due time was already past when it was added, that is the time of adding,
+ * or the time when the first job that it replaced was added.
+ */
 function waitingMsOf({ dueMs, addedMs, firstAddedMs = addedMs }: Entry): number {
   return dueMs === 0 ? addedMs : Math.max(dueMs, firstAddedMs);
 }
 
-/** Returns `others` together with the counts of these jobs. */
+/** Returns the sum of `others` and the counts of these jobs. */
 export function countJobs(jobs: readonly Entry[], wallMs: number, others: JobCounts = none): JobCounts {
   const counts = { ...others };
   for (const job of jobs) {

@@ -1,6 +1,6 @@
 /**
- * Keeps the indexes of a queue's jobs in step with its table. They are never stored. Call `remove` before any field of a job
- * changes, and `update` afterwards.
+ * Keeps the scheduler and the other indexes of a queue's jobs consistent with its table. The indexes are never stored. Call
+ * `remove` before you change any field of a job, and `update` afterward.
  */
 import { assert } from '@fleetmq/shared';
 import { type PageSummary, standInBefore } from './evicted-page.ts';
@@ -8,41 +8,41 @@ import type { JobTable } from './job-table.ts';
 import { bytesOfHashes, bytesOfJob, bytesOfKeys, bytesOfSummary, evictedIdBytes } from './memory.ts';
 import { isOlder } from './order.ts';
 import type { JobChange } from './page-records.ts';
-import { Schedule } from './schedule.ts';
+import { Scheduler } from './schedule.ts';
 import { entriesOf, type TablePage } from './table-page.ts';
 import { type Entry, isDebounced, isStandIn, isTombstone, type Job, jobState } from './values.ts';
 
 export class JobIndex {
-  readonly schedule: Schedule = new Schedule((job) => this.#standInBefore(job));
+  readonly schedule: Scheduler = new Scheduler((job) => this.#standInBefore(job));
   /** The running jobs by worker ID. */
   readonly workers: Map<string, Set<Job>> = new Map();
-  /** The jobs that are in memory. */
+  /** The jobs that are in memory and have an ID, by that ID. */
   readonly ids: Map<string, Job> = new Map();
   readonly tombstones: Set<Job> = new Set();
   /** The running jobs that are cancelled. */
   readonly stopping: Set<Job> = new Set();
-  /** The postponed jobs that hold the queue. One that is due may still be listed. */
+  /** The postponed jobs that hold the whole queue (`holdQueue`). A job may still be listed after it has become due. */
   readonly holders: Set<Job> = new Set();
   deadCount = 0;
-  /** The pages that have evicted jobs which are waiting or delayed. */
+  /** The number of pages whose evicted jobs include waiting or delayed ones. */
   pendingPageCount = 0;
-  /** By partition: the estimated heap of the evicted jobs that could start now. */
+  /** By partition: the estimated memory of the summaries of evicted jobs that could start now. */
   readonly evictedAheadBytes: number[] = [];
-  /** The completed jobs that are kept for their IDs. */
+  /** The number of finished jobs that are kept for their IDs, in total and in memory. */
   rememberedCount = 0;
   loadedRememberedCount = 0;
-  /** The characters of the errors and IDs of the unfinished jobs of loaded pages. */
+  /** The total length of the errors and IDs of the unfinished jobs in memory. */
   textLength = 0;
   stackLength = 0;
   progressLength = 0;
-  /** The waiting, delayed and running jobs that have `ifPending`. */
+  /** The number of waiting, delayed and running jobs that have `ifPending`. */
   debouncedCount = 0;
-  /** The estimated heap of unfinished jobs, and of the completed ones that are kept for their IDs. */
+  /** The estimated memory of the unfinished jobs, and of the finished ones that are kept for their IDs. */
   unfinishedBytes = 0;
   rememberedBytes = 0;
   readonly #table: JobTable;
 
-  /** The stored leases last until `expiresAtMs`. */
+  /** Indexes the jobs of a table that was just opened. Each running job gets a new lease that lasts until `expiresAtMs`. */
   constructor(table: JobTable, wallMs: number, expiresAtMs: number) {
     this.#table = table;
     this.schedule.advance(wallMs);
@@ -53,7 +53,7 @@ export class JobIndex {
     for (const page of table.pages()) this.enterPage(page);
   }
 
-  /** The pages that may have the ID must be loaded. */
+  /** Returns the job with this ID. The caller must have loaded every page that may have it. */
   withId(id: string): Job | undefined {
     if (id === '') return undefined;
     const job = this.ids.get(id);
@@ -61,7 +61,7 @@ export class JobIndex {
     return job;
   }
 
-  /** Adds what has come into memory of a page. */
+  /** Indexes the given jobs and summary of a page, which have just come into memory. */
   enterPage({ jobs, summary }: Pick<TablePage, 'jobs' | 'summary'>): void {
     for (const job of jobs) this.#enter(job);
     if (summary === undefined) return;
@@ -69,7 +69,7 @@ export class JobIndex {
     this.#countEvicted(summary, 1);
   }
 
-  /** Removes what is about to leave memory of a page. */
+  /** Removes the given jobs and summary of a page from the indexes, before they leave memory. */
   removePage({ jobs, summary }: Pick<TablePage, 'jobs' | 'summary'>): void {
     for (const job of jobs) this.remove(job);
     if (summary === undefined) return;
@@ -105,7 +105,7 @@ export class JobIndex {
     if (held?.delete(job) === true && held.size === 0) this.workers.delete(lease.workerId);
   }
 
-  /** Returns the stand-in of a page that may have an earlier job with this job's key. */
+  /** Returns the stand-in of a page whose unlisted jobs may include an earlier one with this job's key. */
   #standInBefore(job: Entry): Entry | undefined {
     for (const { summary } of this.#table.pagesWithKey(job.key)) {
       const earlier = summary && standInBefore(job, summary);
@@ -162,8 +162,9 @@ export class JobIndex {
 }
 
 /**
- * A large change spans several batches, so a failover can keep the start of a job without the end of the job that had
- * its key before. No worker has received the later job, and it is made to wait for its key again.
+ * Repairs a key that has two started jobs. A large change spans several batches, so a failover can keep the start of a job and
+ * lose the end of the previous job with that key. No worker has received the later job, because its change was never fully
+ * committed, so it goes back to waiting for its key.
  */
 function undoSecondStarts(table: JobTable): void {
   const started = new Map<number, Entry>();
@@ -185,7 +186,7 @@ function undoSecondStarts(table: JobTable): void {
 function startedBefore(job: Entry, rival: Entry): boolean {
   const isStopping = (entry: Entry): boolean => !isStandIn(entry) && entry.isCancelled === true;
   if (isStopping(job) !== isStopping(rival)) return isStopping(job);
-  // A stand-in is not running, so it is not the job that has just been started.
+  // A running job is never evicted, so a stand-in cannot be the job whose start has to be undone.
   if (isStandIn(job) !== isStandIn(rival)) return isStandIn(job);
   return job.attempt === rival.attempt ? isOlder(job, rival) : job.attempt > rival.attempt;
 }

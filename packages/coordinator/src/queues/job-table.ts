@@ -1,11 +1,11 @@
 /**
- * Holds a queue's jobs by position, in the pages in which they are stored, and tracks what has yet to be stored. Every
- * offset below a partition's cursor that is not in a page is finished.
+ * Holds a queue's jobs by partition and offset, in the pages in which they are stored, and tracks what has yet to be stored. A
+ * job that is below its partition's cursor and in no page is finished.
  *
- * A page's record is keyed by a slot that later pages reuse. The number of keys, and so of tombstones, then depends on
- * the backlog and not on how many jobs have ever run.
+ * The key of a page's record in the state log is a slot number, which later pages reuse. The number of keys that compaction must
+ * track therefore depends on the size of the backlog, and not on how many jobs have ever run.
  *
- * Jobs may be evicted (paging.ts). A method that needs one asserts that its caller has loaded it (operations.ts).
+ * Jobs may be evicted (paging.ts). A method that needs a job asserts that its caller has loaded it (operations.ts).
  */
 import { assert, type WireReader } from '@fleetmq/shared';
 import { partNameOf } from './change-codec.ts';
@@ -37,12 +37,12 @@ import {
 } from './values.ts';
 
 export class JobTable {
-  /** The pages that have no evicted jobs, and those that have some. */
+  /** The candidates for eviction: `loaded` has pages whose jobs are all in memory, and `partial` those that are partly evicted. */
   readonly loaded: LoadedPages = new LoadedPages();
   readonly partial: LoadedPages = new LoadedPages();
-  /** The pages that must be loaded in order to fold them. */
+  /** The evicted pages that must be loaded so that they can be folded. */
   readonly unfolded: Set<TablePage> = new Set();
-  /** Whether the cluster is known to be at metadata.version 22. */
+  /** Whether the cluster is known to be at metadata.version 22, so that change records may be written. */
   storesChanges: boolean;
   pageCount = 0;
   readonly evictedIds: EvictedIds;
@@ -57,19 +57,19 @@ export class JobTable {
   readonly #logOffsets: number[] = [];
   /** The changed pages by slot, in the order of their first change. */
   readonly #dirty = new Map<number, PendingPage>();
-  /** Those that have reserved a slot for a change, by that slot. */
+  /** The changed pages that have reserved a slot for a change record, by that slot. */
   readonly #changing = new Map<number, PendingPage>();
-  /** The highest version of any record. */
+  /** The highest version of any page or change record. Each new one gets the next. */
   #version: number;
   #areCursorsDirty = false;
   #storedCursors: readonly number[];
-  /** The stored attachments that their owners have not taken, by slot. */
+  /** The attachments that were found when the queue was opened, by slot, until their owners `take` them. */
   readonly attachments: Map<number, Uint8Array> = new Map();
-  /** Likewise, the blocks of results that the replay has evicted. */
+  /** The blocks of results that the replay has evicted, until `Results` takes them. */
   readonly evictedResults: ResultBlock[];
-  /** Likewise, the blocks of spilled IDs. */
+  /** The blocks of spilled IDs that the replay has evicted, until `SpilledIds` takes them. */
   readonly replayedIds: ReplayedIds;
-  /** The encoders of the changed attachments by slot. Undefined deletes one. */
+  /** The changed attachments by slot, each as the function that encodes it, or as undefined if it is deleted. */
   readonly #dirtyAttachments = new Map<number, (() => Uint8Array) | undefined>();
   readonly #freeSlots: number[] = [];
   #lastSlot = cursorsSlot;
@@ -104,7 +104,10 @@ export class JobTable {
     }
   }
 
-  /** A failover can leave jobs past the cursor. They will be read again, so they must not run before that. */
+  /**
+   * Drops a page's jobs that are past the cursor, which a failover can leave behind. They will be read again, and must not run
+   * before that.
+   */
   #forgetUnread({ partition, number, jobs, summary }: TablePage): void {
     const cursor = this.cursor(partition);
     if (number < pageOf(cursor)) return;
@@ -117,7 +120,7 @@ export class JobTable {
     return this.#cursors[partition] ?? 0;
   }
 
-  /** Whether a successor might read this position. */
+  /** Whether the next coordinator would read this position after a failover, because the stored cursor has not passed it. */
   mayBeRead({ partition, offset }: JobPosition): boolean {
     return offset >= (this.#storedCursors[partition] ?? 0);
   }
@@ -129,7 +132,7 @@ export class JobTable {
     this.#areCursorsDirty = true;
   }
 
-  /** The job must be loaded. */
+  /** Returns the job at this position, if there is one. It must not be evicted. */
   get(position: JobPosition): Job | undefined {
     const job = this.getLoaded(position);
     assert(job !== undefined || this.evictedState(position) === undefined, 'a job was used before it was loaded');
@@ -161,7 +164,7 @@ export class JobTable {
     return (stateIn(page.summary, position.offset) ?? jobState.finished) !== jobState.finished;
   }
 
-  /** Asserts that a job can be added at this position. */
+  /** Asserts that this position's page, if it exists, has no evicted jobs, so that a job can be added to it. */
   requirePage(position: JobPosition): void {
     const page = this.pageAt(position);
     if (page !== undefined) jobsOf(page);
@@ -189,13 +192,16 @@ export class JobTable {
     if (change === 'anything' || !jobs.has(job.offset)) jobs.set(job.offset, change);
   }
 
-  /** Has the page stored whole, as soon as it is in memory. */
+  /** Makes the next commit store the whole page. An evicted page is stored once it has been loaded. */
   fold(page: TablePage): void {
     if (page.summary === undefined) this.#pendingOf(page).mustFold = true;
     else this.unfolded.add(page);
   }
 
-  /** A page's older records still have the errors of the jobs that its changes have removed, so this folds it if it has changes. */
+  /**
+   * Folds a page if it has change records. That lets compaction remove its older records, which still have the errors of removed
+   * jobs.
+   */
   foldChanges(page: TablePage): void {
     if (page.changeSlots.length > 0) this.fold(page);
   }
@@ -277,7 +283,7 @@ export class JobTable {
     return this.#evicted.get(slot);
   }
 
-  /** Returns the pages whose evicted jobs may have left the line of this key. */
+  /** Returns the pages whose unlisted jobs (evicted-page.ts) may have this key. */
   pagesWithKey(key: number): TablePage[] {
     if (key === 0 || this.evictedKeys.isEmpty) return [];
     return this.evictedKeys.slotsOfHash(shortKeyOf(key)).map((slot) => this.#evicted.get(slot) as TablePage);
@@ -294,7 +300,7 @@ export class JobTable {
     return this.#freeSlots.pop() ?? ++this.#lastSlot;
   }
 
-  /** Passes the stored attachments of one kind to their owner, once. */
+  /** Yields the stored attachments of one kind, and forgets them. Their owner calls this when the queue is opened. */
   *take(kind: number): Generator<{ readonly slot: number; readonly reader: WireReader }, void> {
     for (const [slot, value] of this.attachments) {
       const opened = openAttachment(value);
@@ -307,7 +313,7 @@ export class JobTable {
     this.#dirtyAttachments.set(slot, encode);
   }
 
-  /** Deletes an attachment. Its slot must not be used again. */
+  /** Deletes an attachment. The caller must not use the slot again, because it becomes free for other records. */
   detach(slot: number): void {
     this.#dirtyAttachments.set(slot, undefined);
   }
@@ -329,7 +335,10 @@ export class JobTable {
     return this.#areCursorsDirty || this.#dirty.size > 0 || this.#dirtyAttachments.size > 0;
   }
 
-  /** Returns what has yet to be stored, in such an order that no prefix skips a job or finishes one without its result. */
+  /**
+   * Returns the records that have yet to be stored. A failover may keep only the first few, so attachments come first and cursors
+   * last. That way, no job is skipped, and none is finished without its result.
+   */
   changes(): QueueRecord[] {
     const topicId = this.#topicId;
     const records: QueueRecord[] = [];
@@ -352,7 +361,7 @@ export class JobTable {
     return { topicId, slot: pending.changeSlot, value: changeOf(pending, version) };
   }
 
-  /** Call this when a record from `changes` is in the log, before anything else changes. */
+  /** Call this when a record from `changes` has been appended to the state log, before the table changes again. */
   onStored({ slot, value }: QueueRecord, logOffset = 0): void {
     this.#logOffsets[slot] = logOffset;
     if (this.#dirtyAttachments.delete(slot) && value === undefined) this.#freeSlots.push(slot);
@@ -365,7 +374,7 @@ export class JobTable {
     const { page, changeSlot } = pending;
     this.#dirty.delete(page.slot);
     if (changeSlot !== undefined) this.#changing.delete(changeSlot);
-    // A page that was only folded is still next to be evicted.
+    // Folding alone does not count as a use, so such a page keeps its position in the order of eviction.
     if (pending.jobs.size > 0) this.#register(page);
     if (slot === page.slot) this.#onFolded(pending);
     else {
@@ -375,7 +384,7 @@ export class JobTable {
     }
   }
 
-  /** The page's changes are deleted only now, so no failover can lose them without the record that replaces them. */
+  /** Deletes the change records of a page that has been stored whole. Doing that any earlier could lose them in a failover. */
   #onFolded({ page, changeSlot }: PendingPage): void {
     for (const slot of page.changeSlots.splice(0)) this.detach(slot);
     page.changeBytes = 0;

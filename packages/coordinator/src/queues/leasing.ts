@@ -1,7 +1,8 @@
 /**
- * Chooses the jobs of one response: by priority, and from the partitions in turn. A worker holds at most one suspect.
+ * Chooses the jobs for one response to a worker: by priority, and within a priority from each partition in turn. A worker holds
+ * at most one suspect, which is a job that may be crashing its workers (`isSuspect`).
  *
- * Invariant: no job passes one of a higher priority that only waits for its page, its record or the reader.
+ * Invariant: a job never overtakes one with a higher priority that is only waiting for its page or its record to be read.
  */
 import { jobPriorityLevelsMax } from '@fleetmq/shared/internal';
 import type { Attempts } from './attempts.ts';
@@ -21,7 +22,7 @@ interface LeaseRequest {
   readonly isLoading: (job: Job) => boolean;
 }
 
-/** Only the first job of a response may exceed this. */
+/** The size limit of the jobs in one response. Only a response with a single job may exceed it. */
 export const jobResponseBytes = 1_048_576;
 
 export class Leasing {

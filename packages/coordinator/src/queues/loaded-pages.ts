@@ -1,4 +1,4 @@
-/** Pages whose jobs in memory are worth evicting, in the order of their last use, with their estimated heap. */
+/** The pages that are candidates for eviction, least recently used first, and the estimated memory of their jobs. */
 import { assert } from '@fleetmq/shared';
 import { bytesOfJobs, isWorthEvicting } from './memory.ts';
 import type { TablePage } from './table-page.ts';
@@ -26,7 +26,7 @@ export class LoadedPages {
     assert(this.#sizes.size > 0 ? this.bytes > 0 : this.bytes === 0, 'the loaded pages do not add up to their size');
   }
 
-  /** Least recently used first. */
+  /** Returns the pages, least recently used first. */
   pages(): Iterable<TablePage> {
     return this.#sizes.keys();
   }

@@ -1,4 +1,7 @@
-/** Says how to load a slot of the state log, and what the queue's own work is waiting for. Steps say that in operations.ts. */
+/**
+ * Tells the broker how to load an evicted page or block from the state log, and which ones the queue's background work is waiting
+ * for. What a caller's request needs is declared in operations.ts.
+ */
 import type { Countdowns } from './countdowns.ts';
 import { logOffsetsOf } from './paging.ts';
 import type { QueueState } from './queue-memory.ts';
@@ -20,7 +23,10 @@ export class Loads {
     this.#moment = moment;
   }
 
-  /** Returns the slots for the work that `Queue.advance` and eviction have had to leave. Each call names only the next ones. */
+  /**
+   * Returns the slots that must be loaded before `Queue.advance` and eviction can continue. It returns only the next few, so call
+   * it again after loading them.
+   */
   maintenance(overdueMax = 1): number[] {
     const { table, index, results, countdowns } = this.#queue;
     const [unfolded] = table.unfolded;
@@ -33,7 +39,10 @@ export class Loads {
     return [...due, countdowns.awaitedPage(this.#moment().nowMs), unfolded, block].flatMap(slotsToLoad);
   }
 
-  /** Returns how to load a slot, unless it is in memory. Finishing does nothing if what is evicted has changed meanwhile. */
+  /**
+   * Returns the read that loads a slot, or undefined if it is in memory. If the slot has been loaded or evicted again by the time
+   * the read finishes, its result is ignored.
+   */
   read(slot: number): PendingRead | undefined {
     const { table, paging, results, spilledIds } = this.#queue;
     const page = table.evictedAt(slot);

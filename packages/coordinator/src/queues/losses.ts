@@ -1,6 +1,7 @@
 /**
- * Remembers how far a limit has shortened `deduplicationMs` and `keepResultsMs`, for as long as that can affect a caller. From
- * metadata.version 23, it is stored as a `fleetmq.storage.v1.QueueLosses`, so that a new coordinator still reports it.
+ * Records that a memory limit has made the queue forget IDs before `deduplicationMs`, or results before `keepResultsMs`, for as
+ * long as that can affect a caller. From metadata.version 23, this is stored as a `fleetmq.storage.v1.QueueLosses`, so that a new
+ * coordinator still reports it.
  */
 import { QueueLossesField } from '@fleetmq/gen/internal';
 import { readUint53, visitFields } from '@fleetmq/shared';
@@ -8,16 +9,16 @@ import type { JobTable } from './job-table.ts';
 import { attachmentKind, attachmentWriter } from './record-codec.ts';
 import type { QueueMoment } from './values.ts';
 
-/** The times for which a queue has all IDs and all results. Each is undefined unless it is shorter than its setting. */
+/** How far back the queue still has all IDs, and all results. Each is undefined unless it is shorter than its setting. */
 interface KeptWindows {
   readonly keptIdsMs: number | undefined;
   readonly keptResultsMs: number | undefined;
 }
 
 export class Losses {
-  /** How many have been lost under this coordinator. */
+  /** How many IDs and results this coordinator has forgotten early. */
   readonly counts = { ids: 0, results: 0 };
-  /** When the newest job finished that has lost its ID or its result. */
+  /** The latest finishing time of any job whose ID, or whose result, was forgotten early. */
   readonly #lastMs = { ids: 0, results: 0 };
   readonly #table: JobTable;
   #slot: number | undefined;
@@ -40,13 +41,16 @@ export class Losses {
     this.#isChanged = true;
   }
 
-  /** Call this when what was lost would be gone anyway. A setting that is raised later must not bring the report back. */
+  /**
+   * Stops reporting a loss. Call this once the lost IDs or results would have been removed anyway, so that raising the setting
+   * later does not bring the report back.
+   */
   end(kind: 'ids' | 'results'): void {
     this.#isChanged ||= this.#lastMs[kind] > 0;
     this.#lastMs[kind] = 0;
   }
 
-  /** Call this before the changes that have caused a loss are stored. */
+  /** Ends the reports that are over, and stores the rest. Call this before the changes that have caused a loss are committed. */
   advance(moment: QueueMoment): void {
     if (this.#lastMs.ids + this.#lastMs.results > 0) {
       const { keptIdsMs, keptResultsMs } = this.windows(moment);
@@ -64,7 +68,7 @@ export class Losses {
     );
   }
 
-  /** An ID is needed until the queue has read the jobs that were added within its time. */
+  /** The time for IDs counts back from the oldest unread job, and not from now, because that job may still be a duplicate. */
   windows({ wallMs, settings, unreadFromMs = [] }: QueueMoment): KeptWindows {
     const shortened = (lastMs: number, nowMs: number, wantedMs: number): number | undefined => {
       const keptMs = Math.max(0, nowMs - lastMs);

@@ -1,12 +1,14 @@
 /**
- * Divides one budget among all queues of a broker.
+ * Divides one memory budget among all queues of a broker. A queue has *cached* bytes, which it can evict, and *needed* bytes,
+ * which it cannot.
  *
- * Cached bytes are taken back from the queues that were used least recently. Needed bytes cannot be taken back, so a queue may grow only
- * to a multiple of what is still free (Choudhury and Hahne's dynamic threshold, for the buffers of switches). One queue alone can
- * therefore have the whole budget, the largest queues stop first, and the others still find room. Equal shares would give one busy queue
- * among 300 idle ones almost nothing.
+ * Cached bytes are taken back from the queues that were used least recently. For needed bytes, a queue may grow only to a
+ * multiple of what is still free (Choudhury and Hahne's dynamic threshold, which network switches use for their buffers). A
+ * single queue can therefore have the whole budget, the largest queues stop growing first, and the others still get memory. Equal
+ * shares would leave one busy queue among 300 idle ones with almost nothing.
  *
- * Only a busy queue asks for its grant. When one exceeds it, the largest queue gives way first, even if that is idle.
+ * Only a busy queue renews its grant. When one exceeds its grant, the largest queue must free memory first, even if that one is
+ * idle.
  */
 import { assert } from '@fleetmq/shared';
 import { typicalJobBytes } from './memory.ts';
@@ -14,11 +16,11 @@ import { typicalJobBytes } from './memory.ts';
 export interface PoolMember {
   readonly neededBytes: number;
   readonly cachedBytes: number;
-  /** Whether it has IDs or results that it would give up. */
+  /** Whether the queue has IDs or results that it could forget early to free memory. */
   readonly canGiveWay?: boolean;
-  /** Makes it renew its grant soon, and keep to it. */
+  /** Asks the queue to renew its grant soon, and to free what exceeds it. */
   giveWay?(): void;
-  /** Evicts as much as it can of what exceeds this. */
+  /** Evicts cached bytes until at most this many are left, as far as that is possible. */
   shrink?(cachedBytesMax: number): void;
 }
 
@@ -26,19 +28,19 @@ export interface PoolMember {
 export interface PoolBudget {
   neededBytesMax(): number;
   cachedBytesMax(): number;
-  /** Reports what a new member has loaded before it joined. */
+  /** Called with the bytes that a new member had already loaded when it joined the pool. */
   adopt?(bytes: number): void;
 }
 
-/** What one queue may hold, until it asks again. */
+/** The memory that one queue may use, until its next `update`. */
 export interface Grant {
   readonly bytes: number;
-  /** What every queue gets, however full the pool is. */
+  /** The minimum that every queue gets, however full the pool is. */
   readonly assuredBytes: number;
-  /** The limit of a backlog that is read for its priorities. */
+  /** How much the queue may use for reading its whole backlog, as priorities require. */
   readonly backlogBytes: number;
   readonly lookAheadJobs: number;
-  /** Whether the queue gives up nothing before it has asked again, because it is within `bytes` or a larger one is giving way. */
+  /** Whether the queue need not forget anything yet, because it is within `bytes`, or a larger queue is freeing memory. */
   readonly isSpared?: boolean;
 }
 
@@ -49,11 +51,14 @@ export const unlimitedGrant: Grant = {
   lookAheadJobs: Number.POSITIVE_INFINITY,
 };
 
-/** A queue may hold this many times what is free. The pool exceeds its budget by the inverse, so that a single queue gets all of it. */
+/**
+ * A queue may hold this many times the free memory. The pool may exceed its budget by one such part, so that a single queue can
+ * get the whole budget.
+ */
 const multiple = 16;
-/** The queues have equal parts of this fraction of the budget assured. */
+/** This fraction of the budget is divided equally among the queues, as their assured minimum. */
 const assured = { share: 1 / 32, bytesMin: 32_768 };
-/** When the budget falls, this much is left for the summaries of what is then evicted. */
+/** When the budget falls, the queues may still grow by this fraction, because evicting jobs creates summaries. */
 const headroom = 1 / 8;
 /** Evicting a little more than necessary saves visiting the queues after every commit. */
 const shrunkShare = 15 / 16;
@@ -69,7 +74,7 @@ export class MemoryPool {
    * members again after each one's commit would then take all the time.
    */
   readonly #candidates = new Set<PoolMember>();
-  /** The most that a member was allowed to keep when it stopped being a candidate. */
+  /** The largest allowance with which a member was removed from `#candidates`. If allowances fall to half of that, all return. */
   #keptBytes = 0;
   #bytesMax = 0;
 
@@ -77,19 +82,20 @@ export class MemoryPool {
     this.#budget = budget;
   }
 
-  /** Notes what a member holds now. Its first call adds it to the pool. */
+  /** Records what a member holds now, and returns its new grant. The first call adds the member to the pool. */
   update(member: PoolMember): Grant {
     if (!this.#members.has(member)) this.#budget.adopt?.(member.neededBytes);
     this.leave(member);
     this.#candidates.add(member);
     this.#count(member);
-    // If other uses of the process make the budget fall, the queues keep what they hold, and so forget nothing for that.
+    // If other parts of the process make the budget fall, the queues may keep what they hold, so that they forget no IDs or
+    // results.
     const heldBytes = this.neededBytes + headroom * (this.neededBytes + this.cachedBytes);
     this.#bytesMax = Math.max(this.#budget.neededBytesMax(), Math.min(this.#bytesMax, heldBytes));
     const othersBytes = this.neededBytes - member.neededBytes;
     const assuredBytes = Math.max(assured.bytesMin, (assured.share * this.#bytesMax) / this.#members.size);
     const bytes = Math.max(assuredBytes, this.#bytesMax - (othersBytes * multiple) / (multiple + 1));
-    // Reading ahead only saves time, so it leaves half of the budget to what must be kept.
+    // Reading ahead only saves time, so it stops at half of the budget. The other half is for what the queues must keep.
     const spareBytes = this.#bytesMax / 2 - othersBytes;
     const isOver = member.neededBytes > bytes;
     const larger = isOver ? this.#largestAbove(member) : undefined;
@@ -110,7 +116,7 @@ export class MemoryPool {
     assert(this.#members.size > 0 || this.neededBytes + this.cachedBytes === 0, 'memory is counted without a queue');
   }
 
-  /** Brings the caches within the budget. Each member keeps half of an equal share. */
+  /** Evicts until the cached bytes are within the budget. Each member may keep half of an equal share. */
   shrink(): void {
     const bytesMax = this.#budget.cachedBytesMax();
     if (this.cachedBytes <= bytesMax) return;
@@ -131,7 +137,7 @@ export class MemoryPool {
     }
   }
 
-  /** Returns the largest member that can give way, if it is larger than this one. */
+  /** Returns the largest member that can free memory, if it is larger than this one. */
   #largestAbove(member: PoolMember): PoolMember | undefined {
     let largest: PoolMember | undefined;
     let largestBytes = member.neededBytes;

@@ -1,42 +1,46 @@
 /**
- * Estimates a queue's heap, and divides its `memoryBytes`. A coordinator needs the same memory again after a restart, so reading
- * more than fits would keep the broker down.
+ * Estimates the memory that a queue's objects take, and divides `memoryBytes` among its uses. The limit matters beyond one
+ * process: a coordinator needs the same memory again after a restart, so reading more jobs than fit would crash it at every
+ * start.
  *
- * Invariant: only unfinished jobs stop the reading. The IDs of completed ones give way, because they expire only as it advances.
+ * Invariant: only unfinished jobs can stop a queue from reading. The IDs of finished jobs are forgotten early instead, because
+ * they expire only as the reader advances, and so would stop it permanently.
  */
 import type { Job, QueueLimits } from './values.ts';
 
 /** Measured on Node 24: a delayed job takes 188 bytes, and with a key and an ID 273 plus the ID's length. */
 const jobBytes = 192;
 const idBytes = 80;
-/** Properties that are added later are stored outside the object. */
+/** What rare fields add to a job, because V8 stores properties that are added later outside the object. */
 const optionBytes = 48;
-/** Under load, a broker with long IDs takes more memory than their heap alone. */
+/** This is more than one byte, because under load a broker with long IDs takes more memory than its heap shows. */
 const idCharacterBytes = 1.5;
 /** A job with a key and a UUID. */
 export const typicalJobBytes = 330;
-/** The line of a key that has a due job, with its entry in a map. */
-export const keyLineBytes = 112;
-/** What the jobs that wait for a key add to its line: two heaps. */
-export const blockedLineBytes = 384;
+/** The wait list of a key that has a due job, including its entry in the scheduler's map. */
+export const waitListBytes = 112;
+/** What a wait list adds once it has a second job: two heaps. */
+export const blockedListBytes = 384;
 /** A page without its jobs and its summary. */
 export const pageBytes = 256;
 /** A page's summary without its stand-ins and IDs. */
 const summaryBytes = 512;
-/** A hash in its page's summary, and an entry of `EvictedIds` with the spare capacity of its array. */
+/**
+ * One ID of an evicted job: its hash in the page's summary, and its entry in `EvictedIds`, including that array's spare capacity.
+ */
 export const evictedIdBytes = 16;
-/** What stays in memory of a value that a worker has given its job. */
+/** What stays in memory of a value that a handler has saved with `updateValue`. */
 export const updatedValueBytes = 192;
 /** A kept result with its entries in two maps, but without its bytes and its ID. */
 export const keptResultBytes = 400;
-/** Without load, each result has its own block. */
+/** A block of results without its contents. In a quiet queue, each result has its own block. */
 export const resultBlockBytes = 200;
 /** An evicted block with its summary, and what each result adds to that. */
 export const evictedBlockBytes = 640;
 export const evictedResultBytes = 21;
 /** An entry of `SameTimes` with a bucket of its own. */
 export const sameTimeBytes = 256;
-/** A stored page is at most this many times smaller than its jobs in memory. */
+/** A page's jobs take at most this many times as much memory as the page's stored record. */
 const pageExpansion = 40;
 /** From this `memoryBytes` upward, `keptShare` is 1. */
 const ampleBytes = 368 * 2 ** 20;
@@ -69,17 +73,17 @@ export function bytesOfSummary(jobCount: number, standInCount: number): number {
   return summaryBytes + 2 * jobCount + standInCount * (jobBytes + optionBytes);
 }
 
-/** What the IDs of a summary add to it. */
+/** Returns what the hashes of IDs add to a page's summary. */
 export function bytesOfHashes(hashes: Uint32Array | undefined): number {
   return hashes === undefined ? 0 : jobBytes + evictedIdBytes * hashes.length;
 }
 
-/** Each key also has a time. */
+/** Returns what the keys of unlisted jobs add to a page's summary. Each has a hash and a time. */
 export function bytesOfKeys(hashes: Uint32Array | undefined): number {
   return hashes === undefined ? 0 : bytesOfHashes(hashes) + jobBytes + 8 * hashes.length;
 }
 
-/** Whether evicting jobs that take this much would free at least a quarter of it. */
+/** Whether evicting jobs that take `bytes` would free at least a quarter of that, after their summary is subtracted. */
 export function isWorthEvicting(bytes: number, standInCount = 1): boolean {
   return bytesOfSummary(0, standInCount) <= (3 * bytes) / 4;
 }
@@ -93,32 +97,41 @@ export function replayedBytesMax(limits: QueueLimits): number {
   return loadedBytesMax(limits) / pageExpansion;
 }
 
-/** The IDs of completed jobs get what unfinished jobs and results leave, and the newest are always kept. */
+/**
+ * Returns the memory for the IDs of finished jobs. They get what other uses leave, and at least a sixteenth, so the newest are
+ * always kept.
+ */
 export function rememberedBytesMax({ memoryBytes = Number.POSITIVE_INFINITY }: QueueLimits, usedBytes: number): number {
   return Math.max(memoryBytes - usedBytes, memoryBytes / 16);
 }
 
-/** A queue that reads its whole backlog leaves the other half to delayed jobs and IDs. */
+/** Returns the memory for reading the whole backlog. That is half, so that the rest is left for delayed jobs and IDs. */
 export function backlogBytesMax({ memoryBytes = Number.POSITIVE_INFINITY }: QueueLimits): number {
   return Math.floor(memoryBytes / 2);
 }
 
-/** How many entries each of the two generations of `SameTimes` has. Above the minimum, both take up to a 32nd of the memory. */
+/**
+ * Returns the number of entries in each of the two generations of `SameTimes`. Above the minimum, both together take at most 1/32
+ * of the memory.
+ */
 export function sameTimesMax({ memoryBytes = Number.POSITIVE_INFINITY }: QueueLimits): number {
   return Math.min(25_000, Math.max(1_000, memoryBytes / 64 / sameTimeBytes));
 }
 
-/** From metadata.version 22, only the summaries of evicted results are limited. */
+/** Returns the memory for the summaries of evicted results. From metadata.version 22, this is the only limit on results. */
 export function evictedResultsBytesMax({ memoryBytes = ampleBytes }: QueueLimits): number {
   return memoryBytes / 2;
 }
 
-/** The limit of all results at metadata.version 21, where a broker that keeps them in memory can take over. */
+/** Returns the memory for all results at metadata.version 21, where an older broker that cannot evict them may take over. */
 export function resultsBytesMax({ memoryBytes = ampleBytes }: QueueLimits): number {
   return memoryBytes / 4;
 }
 
-/** The fraction of their limits that progress may use, and below metadata.version 21 also results and stack traces. */
+/**
+ * Returns the fraction to which a small `memoryBytes` reduces the limit on progress. Below metadata.version 21, it also reduces
+ * the limits on results and stack traces.
+ */
 export function keptShare({ memoryBytes = ampleBytes }: QueueLimits): number {
   return Math.min(1, memoryBytes / ampleBytes);
 }

@@ -1,4 +1,7 @@
-/** Keeps `Queue.needs` of release 0.7.0 working. Each method returns what an operation is missing. */
+/**
+ * Keeps the deprecated `Queue.needs` of release 0.7.0 working. Each method returns the slots that must be loaded for one
+ * operation.
+ */
 import type { Loads } from './loads.ts';
 import type { Operations } from './operations.ts';
 import type { Results } from './results.ts';

@@ -1,6 +1,7 @@
 /**
- * Turns a record into a job, from its key and headers alone. Any producer can write them, and the write has already
- * been acknowledged, so a record that makes no sense becomes a dead job with the reason as its error.
+ * Turns a record into a job, using only its key and headers. Any producer can write those, and it is too late to refuse the
+ * write, which has already been acknowledged. A record with an invalid header therefore becomes a dead job, with the reason as
+ * its error.
  */
 
 import { jobDelayHeader, jobDelayMaxMs, jobIdBytesMax, jobIdHeader, occurrenceOf } from '@fleetmq/shared';
@@ -48,9 +49,9 @@ interface Timing {
 
 type Header = JobRecord['headers'][number];
 
-/** A producer checks a due time against its own clock, which may be ahead. */
+/** A due time may exceed the longest delay by this much, because the producer has checked it against a clock that may be ahead. */
 const clockSkewMs = 86_400_000;
-/** The end of the year 9999. A later intent could not be stored, and is ignored. */
+/** The end of the year 9999. A later intended time could not be stored, and is ignored. */
 const intentMaxMs = 253_402_300_800_000;
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
@@ -84,7 +85,8 @@ export function jobOfRecord(partition: number, record: JobRecord, addedMs: numbe
     error = `invalid header ${jobDelayHeader}: expected ${jobDueTimePrefix} and milliseconds since 1970, up to ${days} days ahead`;
   if (delayMs !== undefined && delayMs > maxMs)
     error = `invalid header ${jobDelayHeader}: expected decimal digits, from 0 to ${maxMs} (${days} days)`;
-  // With its ID, a job that is dead from the start could be dropped as a duplicate, and its error would not be seen.
+  // A job that is dead from the start loses its ID here. Otherwise it could be dropped as a duplicate, which would hide its
+  // error.
   if (options.ifPending && error !== '') id = '';
   const dueMs = error !== '' ? addedMs : dueMsOf(addedMs, delayMs, atMs);
   const job = { partition, offset, key: key === undefined ? 0 : hashKey(key), id, addedMs, dueMs, error };
@@ -97,7 +99,10 @@ export function jobOfRecord(partition: number, record: JobRecord, addedMs: numbe
   return Object.assign(job, options);
 }
 
-/** A time that does not set the due time counts as an invalid delay, until a further header gives one. */
+/**
+ * Reads one delay header. An intended time (`~MS`), or a due time that the cluster cannot use yet, needs a second header with a
+ * delay. Until that follows, the delay counts as invalid.
+ */
 function readTiming(text: string, timing: Timing, { hasJobUpdates }: JobRules): void {
   const isDueTime = text.startsWith(jobDueTimePrefix);
   if (isDueTime || text.startsWith(jobIntendedTimePrefix))
@@ -106,28 +111,36 @@ function readTiming(text: string, timing: Timing, { hasJobUpdates }: JobRules): 
   else timing.delayMs = numberOf(text);
 }
 
-/** A producer takes its record's timestamp just after it has computed the delay, so their sum has none of the network's jitter. */
+/**
+ * Returns the time that the sender meant the job for. A producer takes a record's timestamp just after it has computed the delay,
+ * so their sum does not depend on how long the request took.
+ */
 function intentOf(record: JobRecord, addedMs: number, { delayMs, intent }: Timing): Intent | undefined {
   if (intent !== undefined || !delayMs) return intent;
   const sentMs = record.hasTimestamp ? record.timestampMs : undefined;
   return { timeMs: (sentMs ?? addedMs) + delayMs, source: sentMs === undefined ? 'append' : 'sender' };
 }
 
-/** Returns 0 for a job that has neither a delay nor a due time. A due time can be before the append. */
+/** Returns the job's due time, or 0 if it has neither a delay nor a due time. The result can be earlier than the append. */
 function dueMsOf(addedMs: number, delayMs: number | undefined, atMs: number | undefined): number {
-  // Append times are rounded down to a millisecond.
+  // Append times are rounded down, so one more millisecond ensures that the whole delay passes.
   if (atMs === undefined) return delayMs ? addedMs + delayMs + 1 : 0;
-  // A time that has passed for the producer must not delay the job, even if the producer's clock is ahead.
+  // A delay of 0 says that the due time had passed on the producer's clock. The job is then due at once, even if that clock is
+  // ahead.
   return Math.max(1, delayMs === 0 ? Math.min(atMs, addedMs) : atMs);
 }
 
-/** Sets the header's option, if it is one. Returns what was expected if its value is invalid. */
+/**
+ * If the header is a job option, this sets it in `options`. If its value is invalid, this returns a description of the valid
+ * ones.
+ */
 function readOption({ key, value }: Header, options: JobOptions, rules: JobRules): string | undefined {
   const { priorityLevels, hasJobUpdates } = rules;
   if (key === jobPriorityHeader && priorityLevels !== undefined) {
     const priority = numberOf(textOf(value, 20));
     if (priority < 1 || !Number.isFinite(priority)) return `1 to ${priorityLevels}`;
-    // A priority above the levels runs last, because the queue may have had more when the job was added.
+    // A priority beyond the queue's levels is valid and runs last, because the queue may have had more levels when the job was
+    // added.
     if (priority < priorityLevels) options.priority = priority;
   } else if (key === jobAttemptsHeader) {
     options.attemptsMax = numberOf(textOf(value, 20));
@@ -161,7 +174,10 @@ function textOf(bytes: Uint8Array, bytesMax: number): string {
   }
 }
 
-/** Joins FNV-1a with 16 bits of a second hash, and is never 0. Hashes are stored, so this must not change. */
+/**
+ * Returns a key's 48-bit hash, which is never 0. It joins FNV-1a with 16 bits of a second hash. Hashes are stored, so this must
+ * never change.
+ */
 function hashKey(key: Uint8Array): number {
   let [low, high] = [0x811c_9dc5, 0x9747_b28c];
   for (const byte of key) {

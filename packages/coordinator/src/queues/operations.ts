@@ -1,4 +1,7 @@
-/** Everything that a queue does with jobs, results or IDs that may be evicted. Each operation declares what it needs beside its step. */
+/**
+ * Everything that a broker does with jobs, results or IDs that may be evicted. Each operation declares what must be loaded, next
+ * to the step that uses it (operation.ts).
+ */
 import type { CancelledIds } from './cancelled-ids.ts';
 import type { Capacity } from './capacity.ts';
 import { eraseJob, isErasable } from './erasure.ts';
@@ -22,31 +25,37 @@ interface QueueParts extends QueueSteps {
   readonly spilledIds: SpilledIds;
 }
 
-/** A position whose job, if it has one, is in memory. The methods are those of `Queue`. */
+/** The job at a position, which is in memory if it exists. The methods call those of `Queue` for that position. */
 export interface LoadedJob<Found = Job | undefined> {
   readonly job: Found;
   retry(moment: QueueMoment): boolean;
   remove(moment: QueueMoment): boolean;
 }
 
-/** A position whose whole page is in memory, so that it can get a tombstone. */
+/** Like `LoadedJob`, but the whole page is in memory, so that an unread job can get a tombstone in it. */
 export interface CancellableJob extends LoadedJob {
   cancel(fields: NewJob, endOffsets: readonly number[], share?: number): boolean;
 }
 
-/** What a queue knows of a position. */
+/** What a queue knows about the job at a position. */
 export interface Lookup {
   readonly job: Job | undefined;
   readonly result: JobResult | undefined;
+  /** Whether the job is unread, unfinished, dead, completed, cancelled or unknown. */
   readonly fate: Fate;
-  /** For an unread job that will be dropped when it is read, this is the fate that it will then have. Otherwise it is `fate`. */
+  /**
+   * For an unread job that will be dropped as a duplicate or as cancelled, this is what `fate` will be once it has been read. For
+   * any other job, it is the same as `fate`.
+   */
   readonly foreseen: Fate;
-  /** The kept keys of the position, and of the job that `foreseen` names. */
+  /** The stored key (`Job.keyText`) of the job at this position, and that of the job that `foreseen` refers to. */
   readonly keyText: string | undefined;
   readonly foreseenKeyText: string | undefined;
 }
 
-/** A block of results that is in memory, unless it has been merged or has expired. The methods are those of `Results`. */
+/**
+ * A block of results that is in memory, unless it has meanwhile been merged or has expired. The methods call those of `Results`.
+ */
 export interface LoadedResults {
   completed(moment: QueueMoment, start: ResultCursor | undefined): JobResult[];
   erase(erased: ReadonlySet<JobResult>): void;
@@ -93,7 +102,7 @@ export class Operations {
     );
   }
 
-  /** Like `JobTable.foldChanges`, but the next commit stores the page. */
+  /** Loads the page and then calls `JobTable.foldChanges`, so that the very next commit stores the page. */
   foldChanges(page: TablePage): Operation<void> {
     return new Operation(
       () => slotsToLoad(page),
@@ -110,7 +119,7 @@ export class Operations {
     );
   }
 
-  /** It can need many pages, unless the range is within one page or has no end. */
+  /** See `Queue.drop`. This may have to load many pages, unless the range is within one page or has no end. */
   drop(partition: number, startOffset: number, endOffset: number): Operation<number> {
     const range = { partition, startOffset, endOffset, forgetsIds: endOffset === Number.POSITIVE_INFINITY };
     return new Operation(
@@ -126,7 +135,7 @@ export class Operations {
     );
   }
 
-  /** Pass the `fields` of a job that may be unread. */
+  /** Returns what is known about a job. If the job may be unread, pass the `fields` from its record. */
   lookup(position: JobPosition, moment: QueueMoment, fields?: NewJob): Operation<Lookup> {
     const queue = this.#queue;
     const missing = (): number[] => {
@@ -150,10 +159,10 @@ export class Operations {
     });
   }
 
-  /** Returns the job that has been read with this ID. */
+  /** Returns the job with this ID, among those that the queue has read. */
   withId(id: string, { wallMs, settings }: QueueMoment): Operation<Job | undefined> {
     const { index, spilledIds } = this.#queue;
-    // A spilled ID stays until its whole segment has expired.
+    // A spilled ID is deleted only when its whole segment has expired, so its own time must be checked here.
     const unlessExpired = (job: Job | undefined): Job | undefined =>
       job && job.dueMs + settings.deduplicationMs > wallMs ? job : undefined;
     return new Operation(
@@ -202,7 +211,7 @@ export class Operations {
     return offset >= this.#queue.table.cursor(partition);
   }
 
-  // The remaining methods return the slots that are missing in order to read one thing.
+  // Each of the remaining methods returns the slots that must be loaded in order to read one thing.
 
   #pageAt(position: JobPosition): number[] {
     return slotsToLoad(this.#queue.table.pageAt(position));
@@ -219,7 +228,7 @@ export class Operations {
     return original === undefined ? own : own.concat(this.#fate(original));
   }
 
-  /** An ID is both in a page and spilled for a short time, and a job with `ifPending` frees it in both places. */
+  /** During a spill, an ID is both in a page and in a segment. A job with `ifPending` must free it in both places. */
   #id({ id, ifPending }: Pick<NewJob, 'id' | 'ifPending'>): number[] {
     const { index, table, spilledIds } = this.#queue;
     if (id === '') return [];
@@ -227,7 +236,7 @@ export class Operations {
     return table.evictedIds.slotsOf(id).concat(spilledIds.missing(id));
   }
 
-  /** The barrier of a backdated job may be in an overdue page, or in one that has evicted its key. */
+  /** A backdated job needs its key's barrier (order.ts). That may be in an overdue page, or among a page's unlisted jobs. */
   #barrier(fields: NewJob): number[] {
     const { index, capacity, table } = this.#queue;
     const overdue = capacity.loadsOverdue ? index.schedule.overdue.first : undefined;

@@ -1,10 +1,15 @@
 /**
- * `QueuePage.order`: what order.ts, same-times.ts and countdowns.ts know of some of its jobs. It needs no feature level. Releases up to
- * 0.6.0 skip the field and drop it when they rewrite the page, and the jobs then have the order of their due times.
+ * Encodes `QueuePage.order`, which has the fields that order.ts, same-times.ts and countdowns.ts keep for some of a page's jobs.
+ * It needs no feature level: releases up to 0.6.0 skip the field and drop it when they rewrite the page, and the jobs then start
+ * in the order of their due times.
  *
- * It is a run of varints. Each entry has the job's index in the page, and a word with the flags below and, in its lowest two bits,
- * 1 plus the index of the intent's source, or 0. The intent's time, and the barrier's time and offset, follow as signed differences
- * from the job's due time, append time and offset, and then the length of its wait.
+ * The field is a sequence of varints. Each entry begins with the job's index in the page, and a word with the flags below. The
+ * lowest two bits of that word are 1 plus the index of the intent's source, or 0 if there is no intent. These follow, if present:
+ *
+ *     the intent's time       as a signed difference from the job's due time
+ *     the barrier's time      as a signed difference from the job's append time
+ *     the barrier's offset    as a signed difference from the job's offset
+ *     the length of the job's wait
  */
 import { DomainError, type WireReader, WireWriter } from '@fleetmq/shared';
 import { intentSources, type Job } from './values.ts';

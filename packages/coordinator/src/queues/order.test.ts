@@ -116,11 +116,11 @@ test("in any history, a key's due jobs have one total order, and start in it", (
       }
     }
     here.pass(10_000);
-    const line = model
+    const ordered = model
       .dueOf('a', here.timeMs)
       .map(({ offset }) => here.having({ partition: 0, offset }).table.get({ partition: 0, offset }));
-    for (const [i, left] of line.entries())
-      for (const [j, right] of line.entries()) assert.equal(isReadyEarlier(left, right), i < j);
+    for (const [i, left] of ordered.entries())
+      for (const [j, right] of ordered.entries()) assert.equal(isReadyEarlier(left, right), i < j);
     here.evict();
     runAndCompare(Number.POSITIVE_INFINITY);
     assert.deepEqual(model.jobs, []);

@@ -1,18 +1,23 @@
 /**
- * The order in which due jobs start for the first time. Each job has a turn, and the due jobs of a key start by their turns, and
- * at equal turns by offset. Priorities do not apply within a key.
+ * Defines the order in which due jobs start their first attempts. Each job has a *turn*, which is a time. The due jobs of a key
+ * start in the order of their turns, and by offset if their turns are equal. Priorities do not apply within a key.
  *
- *     job                                        turn
- *     without a delay, or with `keepsOffset`     its append
- *     promoted, or dead and retried              its append
- *     with a delay or a due time                 its due time, which same-times.ts may have put off
- *     with a due time before its barrier         directly after the barrier, and among such jobs by due time
+ *     The job                                         Its turn
+ *     has no delay, or has `keepsOffset`              its append time
+ *     was promoted, or was dead and has been retried  its append time
+ *     has a delay or a due time                       its due time, which same-times.ts may have put off
+ *     has a due time before its barrier's append      directly after the barrier, and among such jobs by due time
  *
- * A job's barrier is the last job of its key that was added before it without a due time, unless the key has run out of due jobs
- * since. It is fixed when the job is read, so the turn is a property of the job, and adding one job never reorders two others.
- * A failover or an eviction may forget a finished barrier that no job follows. A new job then has its turn at its due time.
+ * A job is *timed* if its due time decides its turn, and *backdated* if that time had already passed when it was added. A
+ * backdated job must not overtake the untimed jobs that were added to its key before it. The last of those is its *barrier*. A
+ * key forgets its barrier when it runs out of due jobs.
  *
- * Keys, and jobs without one, compete by priority. Within a priority, promoted jobs start first, and the others by their turns.
+ * A job's barrier is fixed when the job is read. Its turn therefore depends only on its own fields, and adding one job never
+ * reorders two others. A failover or an eviction may forget a finished barrier that no job follows yet. A new job then has its
+ * turn at its due time.
+ *
+ * Different keys, and jobs without a key, compete by priority. Within a priority, promoted jobs start first, and the others in
+ * the order of their turns.
  */
 import { jobPriorityLevelsMax } from '@fleetmq/shared/internal';
 import { Heap } from './heap.ts';
@@ -20,7 +25,10 @@ import { type Barrier, type Entry, hasError, isStandIn, type Job } from './value
 
 export type Order = (left: Entry, right: Entry) => boolean;
 
-/** A key spans partitions only if its producers partition differently, or if partitions were added. */
+/**
+ * Whether `left` was added first. Across partitions, only append times can tell. A key has jobs in several partitions only if its
+ * producers partition differently, or if partitions were added.
+ */
 export function isOlder(left: Entry, right: Entry): boolean {
   return left.partition === right.partition ? left.offset < right.offset : left.addedMs < right.addedMs;
 }
@@ -29,28 +37,31 @@ export function isDueEarlier(left: Entry, right: Entry): boolean {
   return left.dueMs === right.dueMs ? isOlder(left, right) : left.dueMs < right.dueMs;
 }
 
-/** Whether an unstarted job is ordered by its due time. A dead job that is retried has an error, and returns to its offset. */
+/**
+ * Whether an unstarted job is ordered by its due time. A dead job that has been retried is not: it still has its error, and is
+ * ordered by its offset again.
+ */
 export function isTimed(job: Entry): boolean {
   return job.dueMs !== 0 && !hasError(job) && !job.keepsOffset;
 }
 
-/** The time of the job's turn. */
+/** Returns the job's turn. */
 export function readyMsOf(job: Entry): number {
   if (!isTimed(job) || job.isPromoted) return job.addedMs;
   return job.barrier?.addedMs ?? job.dueMs;
 }
 
-/** Whether the job's turn can be long before its due time. */
+/** Whether the job's turn can be long before its due time, so that it overtakes waiting jobs once it is due. */
 export function passesWhenDue({ isPromoted, keepsOffset }: Entry): boolean {
   return isPromoted === true || keepsOffset === true;
 }
 
-/** Whether a new job's due time is before it, or the first job that it has replaced, was added. */
+/** Whether a new job's due time had already passed when it was added, or when the first job that it replaced was added. */
 export function isBackdated(job: Entry): boolean {
   return isTimed(job) && job.dueMs < startMsOf(job);
 }
 
-/** Returns the later of `known` and the barrier that this job is or follows. */
+/** Returns the later of two barriers: `known`, and this job if it is a barrier, or else the barrier that it follows. */
 export function lastBarrierOf(job: Entry, known: Barrier | undefined): Barrier | undefined {
   const isBarrier = job.dueMs === 0 || (job.attempt === 0 && !isTimed(job));
   const hidden = isStandIn(job) ? job.lastBarrier : undefined;
@@ -59,12 +70,18 @@ export function lastBarrierOf(job: Entry, known: Barrier | undefined): Barrier |
   return (own.addedMs - known.addedMs || own.offset - known.offset) < 0 ? known : own;
 }
 
-/** Gives a backdated job its key's last barrier, if its due time would pass that. A replacement keeps the turn that it inherits. */
+/**
+ * Gives a backdated job its key's last barrier, if it would otherwise overtake that. A job that has replaced an older one keeps
+ * that job's earlier turn.
+ */
 export function placeBehind(job: Job, { addedMs, offset }: Barrier): void {
   if (job.dueMs < addedMs) job.barrier = { addedMs: Math.min(addedMs, job.firstAddedMs ?? addedMs), offset };
 }
 
-/** Call this when an attempt has ended other than by a release. The job's first turn is then over. */
+/**
+ * Clears the fields that order only a job's first attempt. Call this when an attempt has ended, unless the worker has released
+ * the job.
+ */
 export function forgetTurn(job: Job): void {
   job.intent &&= undefined;
   job.barrier &&= undefined;
@@ -72,15 +89,17 @@ export function forgetTurn(job: Job): void {
   job.keepsOffset &&= false;
 }
 
-/** When the job could first have started. For one that has replaced others, that is when the first of them could. */
+/** Returns the earliest time at which the job could have started. If it has replaced other jobs, the first of those counts. */
 function startMsOf(job: Entry): number {
   return Math.max(readyMsOf(job), job.firstAddedMs ?? job.addedMs);
 }
 
 /**
- * Compares the turns of jobs that have never started. Two rules hold even where the turns would say otherwise: untimed jobs keep
- * their offset order, although a new leader's clock can be behind, and a backdated job does not pass an earlier untimed one that is
- * not its barrier, such as one of another key. `Line` keeps timed and untimed jobs apart, so that neither rule can disorder a heap.
+ * Whether `left` has an earlier turn than `right`, where neither has ever started. There are two exceptions to comparing turns:
+ *
+ * Untimed jobs keep their offset order, even if a new leader's clock is behind. And a backdated job does not overtake an earlier
+ * untimed job that is not its barrier, such as one with another key. These can make the order intransitive, so `DueJobs`
+ * keeps timed and untimed jobs in separate heaps.
  */
 export function isReadyEarlier(left: Entry, right: Entry): boolean {
   if (!isTimed(left) && !isTimed(right)) return isOlder(left, right);
@@ -94,7 +113,7 @@ function compareTimed(left: Entry, right: Entry): number {
   return (left.barrier ?? left).offset - (right.barrier ?? right).offset || left.dueMs - right.dueMs;
 }
 
-/** A lower rank runs first. */
+/** Returns the job's priority, or the lowest possible one if it has none. A lower rank runs first. */
 export const rankOf = ({ priority }: Entry): number => priority ?? jobPriorityLevelsMax;
 
 function byPriority(order: Order): Order {
@@ -105,12 +124,12 @@ function byPriority(order: Order): Order {
 }
 
 export const startsEarlier: Order = byPriority(isReadyEarlier);
-/** By due time, so that a job that keeps returning goes behind the others. */
+/** Orders jobs that are due for another attempt. It uses due times, so that a job that keeps failing goes after the others. */
 export const returnsEarlier: Order = byPriority(isDueEarlier);
 export const isEarlierSuspect: Order = byPriority(isOlder);
 
-/** Due jobs that have never started. A job leaves through its own `heap`. */
-export class Line {
+/** An ordered set of due jobs that have never started. To remove a job, call `job.heap.remove`. */
+export class DueJobs {
   readonly timed: Heap<Entry>;
   readonly untimed: Heap<Entry>;
   readonly #order: Order;

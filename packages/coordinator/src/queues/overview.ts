@@ -9,24 +9,27 @@ export type { JobStatus };
 
 export interface QueueOverview {
   readonly counts: Readonly<Record<JobStatus, number>>;
-  /** Undefined if no job waits. */
+  /** How long the job that has waited longest has been due, or undefined if no job is waiting. */
   readonly longestWaitMs: number | undefined;
-  /** Undefined if every job is finished. */
+  /** The age of the oldest unfinished job, or undefined if there is none. */
   readonly oldestAgeMs: number | undefined;
 }
 
-/** Returns undefined for a finished job. */
+/** Returns the job's status, or undefined if it is finished. */
 export function statusOf({ index }: SafeParts, job: Job): JobStatus | undefined {
   return statusAt(job, index.schedule.wallMs);
 }
 
-/** What is known of a job. A duplicate has the position and the fate of its original, if the queue keeps results. */
+/**
+ * What has become of a job so far. If the queue keeps results, a duplicate reports the position and the state of its original
+ * job.
+ */
 export type Fate =
   | { readonly kind: 'unfinished' | 'dead'; readonly at: Job }
   | { readonly kind: 'completed' | 'cancelled'; readonly at: JobPosition; readonly result: JobResult | undefined }
   | { readonly kind: 'unread' | 'unknown'; readonly at: JobPosition };
 
-/** The job, its result and its original must be loaded. */
+/** Returns what has become of the job at a position. The job, its result and, for a duplicate, its original must be in memory. */
 export function fateOf(queue: QueueSteps, at: JobPosition, moment: QueueMoment): Fate {
   const stored = queue.table.get(at);
   const job = stored?.backlog === undefined ? stored : undefined;
@@ -40,7 +43,7 @@ export function fateOf(queue: QueueSteps, at: JobPosition, moment: QueueMoment):
   return { kind: job?.isCancelled || result?.kind === 'cancelled' ? 'cancelled' : 'completed', at, result };
 }
 
-/** Adds up the counts that the pages keep. */
+/** Returns the counts for the whole queue, by adding up those that the pages keep. */
 export function overviewOf({ table, index: { schedule } }: SafeParts, wallMs: number): QueueOverview {
   const total = countJobs([], wallMs);
   for (const page of table.pages()) {
@@ -60,7 +63,7 @@ export function overviewOf({ table, index: { schedule } }: SafeParts, wallMs: nu
 
 export const allStatuses: readonly JobStatus[] = ['waiting', 'delayed', 'running', 'dead'];
 
-/** Whether the page has a job with one of these statuses. It need not be loaded. */
+/** Whether the page has a job with one of these statuses. The page may be evicted. */
 export function hasStatus(
   { index: { schedule } }: SafeParts,
   page: TablePage,
@@ -96,7 +99,7 @@ export function* unfinishedOffsets({ table }: SafeParts, partition: number): Gen
   for (const page of table.pagesOf(partition)) {
     if (!hasUnfinished(page)) continue;
     for (const { offset, state } of jobStatesOf(page)) {
-      // See `PageSummary.validBefore`.
+      // The jobs past the cursor were left by a failover, and do not count (`PageSummary.validBefore`).
       if (offset >= table.cursor(partition)) return;
       if (state !== jobState.finished) yield offset;
     }

@@ -1,31 +1,32 @@
 /**
- * Decides whether a changed page is stored as a change (change-codec.ts), or is folded: written whole, which makes its changes obsolete.
+ * Decides how to store a page that has changed: as a small change record (change-codec.ts), or by *folding* it. Folding writes
+ * the whole page, which makes its earlier change records obsolete.
  *
- * A page is folded once its changes have cost twice as much as the fold does, so folds add about half to what is written. Each change has
- * a slot of its own, because compaction keeps only a slot's last record. One record with all changes so far would save those slots, but
- * would be rewritten every time, like the page.
+ * A page is folded once its change records have cost twice as many bytes as the fold does, so folds add about half to what is
+ * written. Each change record has its own slot, because compaction keeps only a slot's last record. A single record with all
+ * changes so far would save those slots, but would have to be rewritten every time, like the page itself.
  */
 import { assert } from '@fleetmq/shared';
 import { encodeChange } from './change-codec.ts';
 import { jobAt, type TablePage } from './table-page.ts';
 import type { Job } from './values.ts';
 
-/** What may have changed of a job. An error is long, so a change repeats it only if it is new. */
+/** Whether a job's error may have changed. Errors are long, so a change record has one only if it is new. */
 export type JobChange = 'anything' | 'same error';
 
-/** What has yet to be stored of a page. */
+/** The changes to a page that have yet to be stored. */
 export interface PendingPage {
   readonly page: TablePage;
   /** The added, changed and deleted jobs by offset. */
   readonly jobs: Map<number, JobChange>;
   mustFold: boolean;
-  /** Reserved for the page's next change. */
+  /** The slot that is reserved for the page's next change record. */
   changeSlot: number | undefined;
 }
 
-/** What a change costs besides its value: its key, and later its tombstone. */
+/** The bytes that a change record costs in addition to its value: its key, and later the record that deletes it. */
 export const changeOverheadBytes = 96;
-/** A page with this many changes is folded, whatever that costs. */
+/** A page with this many change records is always folded. */
 export const changesMax = 512;
 const evictedChanges = { min: 4, max: 32, pageBytesEach: 2_048 };
 
@@ -40,7 +41,7 @@ export function shouldFold({ page, jobs, mustFold }: PendingPage): boolean {
   return 2 * unchangedBytes <= page.changeBytes + changeOverheadBytes;
 }
 
-/** Whether the page must be folded before it is evicted, because loading it takes one read for each change. */
+/** Whether the page must be folded before it is evicted, because loading it would take one read for each change record. */
 export function isSlowToLoad({ jobs, changeSlots }: TablePage): boolean {
   const { min, max, pageBytesEach } = evictedChanges;
   const bytes = jobs.reduce((sum, job) => sum + storedBytesOf(job), 0);
@@ -65,7 +66,7 @@ export function changeOf({ page, jobs: changes, mustFold }: PendingPage, version
   return encodeChange({ page: { partition, number, jobs, version }, deletedOffsets, sameErrorOffsets });
 }
 
-/** An estimate. */
+/** Estimates the bytes that a job takes in a stored page. */
 function storedBytesOf({ id, error, stack = '', keyText = '', subject = '' }: Job): number {
   return 12 + id.length + error.length + stack.length + keyText.length + subject.length;
 }

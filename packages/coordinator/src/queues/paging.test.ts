@@ -81,7 +81,7 @@ function assertIndexed({ table, schedule }) {
   const scheduled = heaps.reduce((sum, { size }) => sum + size, schedule.runnableCount + schedule.blockedCount);
   assert.equal(scheduled, jobs.length);
   const unblocked = [schedule.running, schedule.suspects, ...schedule.returning];
-  const mayRun = (job) => unblocked.includes(job.heap) || schedule.runnable.some((line) => line.has(job));
+  const mayRun = (job) => unblocked.includes(job.heap) || schedule.runnable.some((due) => due.has(job));
   const keys = jobs.filter((job) => job.key !== 0 && mayRun(job)).map(({ key }) => key);
   assert.equal(new Set(keys).size, keys.length);
 }

@@ -1,15 +1,16 @@
 /**
- * Evicts the jobs of the pages that were used least recently once those in memory exceed their budget, and loads them again.
+ * Evicts jobs when those in memory exceed their budget, starting with the pages that were used least recently, and loads them
+ * again.
  *
- * Reminders are due in another order than they were added in, so each is in another page than the one before. If pages were only
- * evicted whole, every job would cost a load. From metadata.version 22, a page therefore keeps the jobs that will start first, and one
- * load serves all of those.
+ * Delayed jobs are often due in a different order than they were added in, so consecutive ones are in different pages. If pages
+ * were only evicted whole, every such job would cost a load. From metadata.version 22, a page therefore keeps in memory the jobs
+ * that will start first, so that one load serves several of them.
  *
- * Invariant: only a job whose current state is in the log is evicted, and an evicted job does not change.
+ * Invariant: a job is evicted only if its current state is in the state log, and an evicted job never changes.
  */
 import { assert } from '@fleetmq/shared';
 import { foldPage } from './change-codec.ts';
-import { isActive, linesToLeave, statesOf, summaryOf } from './evicted-page.ts';
+import { isActive, jobsToUnlist, statesOf, summaryOf } from './evicted-page.ts';
 import type { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
 import type { LoadedPages } from './loaded-pages.ts';
@@ -20,21 +21,24 @@ import type { TablePage } from './table-page.ts';
 import { type Job, jobState, type QueueLimits } from './values.ts';
 
 const aheadPagesMax = 64;
-/** Enough for a page whose jobs have IDs and long errors. */
+/** The memory to allow for each page that is loaded ahead. It is enough for a page whose jobs have IDs and long errors. */
 const aheadPageBytes = 262_144;
-/** The fraction of the budget that the pages with evicted jobs may take. */
+/** The fraction of the budget that partly evicted pages may take. */
 const partialShare = 3 / 4;
 
-/** One call of `evict`. */
+/** The state of one call of `evict`. */
 interface Eviction {
   readonly pinned: ReadonlySet<number | undefined>;
   readonly gone: Job[];
-  /** What the pages take that can be evicted as soon as they are folded. */
+  /** The memory of the pages that are being folded first, and will be evicted after the next commit. */
   foldingBytes: number;
 }
 
 export class Paging {
-  /** False if the last eviction left so little memory that pages which are loaded ahead would displace each other. */
+  /**
+   * Whether it is useful to load pages ahead. It is false if the last eviction left so little memory that they would evict each
+   * other.
+   */
   keepsNextJobs = true;
   readonly #table: JobTable;
   readonly #index: JobIndex;
@@ -46,7 +50,7 @@ export class Paging {
     this.#limits = limits;
   }
 
-  /** The estimated heap of the jobs that may be evicted. */
+  /** The estimated memory of the jobs that may be evicted. */
   get bytes(): number {
     return this.#table.loaded.bytes + this.#table.partial.bytes;
   }
@@ -63,15 +67,15 @@ export class Paging {
     return this.#index.loadedRememberedCount > this.#limits.rememberedMax;
   }
 
-  /** How many pages may be loaded before their jobs are next in line. */
+  /** How many pages may be loaded ahead, before their jobs are next to start. */
   get aheadCount(): number {
     if (this.#table.storesChanges && this.bytesMax > 0) return aheadPagesMax;
     return Math.min(aheadPagesMax, Math.floor(this.bytesMax / aheadPageBytes));
   }
 
   /**
-   * Returns the jobs that have left memory. The pages in the `pinned` slots stay. A page that has to be folded first is evicted by a
-   * call after the next commit.
+   * Evicts jobs until the rest is within `bytesMax`, and returns them. The pages in the `pinned` slots stay. If a page has to be
+   * folded first, call this again after the next commit.
    */
   evict(pinned: ReadonlySet<number | undefined>, bytesMax: number = this.bytesMax): Job[] {
     const { loaded, partial, storesChanges } = this.#table;
@@ -86,7 +90,7 @@ export class Paging {
     return eviction.gone;
   }
 
-  /** `value` and `changes` are the page's records in the state log. Throws INVALID_REQUEST if one is malformed. */
+  /** Loads an evicted page. `value` and `changes` are its records in the state log. Throws INVALID_REQUEST if one is malformed. */
   load(slot: number, value: Uint8Array, changes: readonly Uint8Array[] = []): void {
     const page = this.#table.evictedAt(slot);
     assert(page?.summary !== undefined, 'only an evicted page can be loaded');
@@ -111,7 +115,7 @@ export class Paging {
         eviction.foldingBytes += bytesOfJobs(page.jobs);
       } else if (!table.isPending(page.slot)) {
         eviction.gone.push(...this.#evictPage(page, keptBytes));
-        // What cannot be evicted now is considered again when the page's next change is stored.
+        // Jobs that had to stay are considered again when the page's next change is stored.
         pages.delete(page);
       }
     }
@@ -125,8 +129,8 @@ export class Paging {
     const kept = page.jobs.filter(stays);
     if (kept.length > 0 && !this.#table.storesChanges) return [];
     const gone = page.jobs.filter((job) => !stays(job));
-    const unlined = linesToLeave(gone, wallMs).filter((job) => schedule.canLeaveLine(job));
-    const summary = summaryOf(gone, wallMs, page.changeSlots.length, page.summary, new Set(unlined));
+    const unlisted = jobsToUnlist(gone, wallMs).filter((job) => schedule.canUnlist(job));
+    const summary = summaryOf(gone, wallMs, page.changeSlots.length, page.summary, new Set(unlisted));
     if (summary === undefined) return [];
     this.#index.removePage({ jobs: gone, summary: page.summary });
     this.#table.replace(page, kept, summary);
@@ -135,12 +139,12 @@ export class Paging {
   }
 }
 
-/** Returns where the state log has the evicted jobs of a page. */
+/** Returns the offsets of the records in the state log that hold a page's evicted jobs. */
 export function logOffsetsOf(table: JobTable, { slot, changeSlots, summary }: TablePage): number[] {
   return [slot, ...changeSlots.slice(0, summary?.changeCount)].map((each) => table.logOffsetOf(each));
 }
 
-/** Decodes them from the records at those offsets. Throws INVALID_REQUEST. */
+/** Decodes a page's evicted jobs from the records at `logOffsetsOf`. Throws INVALID_REQUEST if one is malformed. */
 export function evictedJobsOf(page: TablePage, value: Uint8Array, changes: readonly Uint8Array[]): Job[] {
   assert(page.summary !== undefined, 'a page has no evicted jobs');
   const stored = foldPage(value, changes);

@@ -1,7 +1,9 @@
 /**
- * Keeps a queue within what the broker's pool grants it (memory-pool.ts). Cached bytes can be evicted, and needed bytes cannot.
+ * Keeps one queue within the memory that the broker's pool has granted it (memory-pool.ts). It evicts jobs and results, decides
+ * when to spill IDs, and as a last resort forgets IDs and results early.
  *
- * Invariant: the oldest IDs and results give way before the reading stops, because IDs expire only as it advances.
+ * Invariant: the oldest IDs and results are forgotten before the queue stops reading. IDs expire only as the reader advances, so
+ * they could otherwise stop it permanently.
  */
 import type { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
@@ -27,9 +29,12 @@ export interface QueueState {
 
 /** The fraction of a queue's cache that results may take. */
 const resultsShare = 1 / 4;
-/** The fraction of the grant that IDs, and likewise results, keep in any case. */
+/** IDs, and likewise results, are never forgotten early while they take less than this fraction of the grant. */
 const keptShare = 1 / 16;
-/** IDs are spilled once their pages take this fraction of what a backlog may, and a new segment may take this fraction of the grant. */
+/**
+ * A spill starts when the IDs in pages take `pagesShare` of the memory for a backlog. A new segment may take `segmentShare` of
+ * the grant.
+ */
 const spill = { pagesShare: 1 / 8, segmentShare: 1 / 12, idsMin: 256, restMs: 10_000 };
 
 export class QueueMemory {
@@ -49,12 +54,13 @@ export class QueueMemory {
     this.#moment = moment;
   }
 
-  /** Nothing is evicted below metadata.version 21. */
+  /** The memory that can be evicted. Below metadata.version 21, that is none. */
   get cachedBytes(): number {
     const { paging, results, spilledIds } = this.#queue;
     return this.#moment().hasJobUpdates ? paging.bytes + results.index.loadedBytes + spilledIds.loadedBytes : 0;
   }
 
+  /** The memory that cannot be evicted. */
   get neededBytes(): number {
     const { table, index, results, values, spilledIds } = this.#queue;
     const jobsBytes = index.unfinishedBytes + index.rememberedBytes + index.progressLength + values.bytes;
@@ -64,7 +70,10 @@ export class QueueMemory {
     return Math.max(0, Math.ceil(bytes - this.cachedBytes));
   }
 
-  /** Whether the queue must stop reading. The assured bytes come on top of the grant, as room for the jobs that pass through. */
+  /**
+   * Whether the queue must stop reading. It may exceed its grant by the assured bytes, so that new jobs can still run when IDs
+   * and results fill the grant.
+   */
   get isFull(): boolean {
     return this.neededBytes >= this.grant.bytes + this.grant.assuredBytes;
   }
@@ -105,17 +114,23 @@ export class QueueMemory {
     return spill.segmentShare * Math.min(this.grant.bytes, this.#limits.memoryBytes ?? Number.POSITIVE_INFINITY);
   }
 
-  /** Call this if a spill has found nothing that it could move. The IDs in the pages give way meanwhile. */
+  /**
+   * Pauses spilling. Call this if a spill has found nothing to move. Meanwhile, the IDs in pages are forgotten early if memory is
+   * short.
+   */
   restFromSpilling(): void {
     this.#restsUntilMs = this.#moment().nowMs + spill.restMs;
   }
 
-  /** Whether the queue would free memory if its grant were too small. */
+  /** Whether the queue has enough IDs or results to free memory by forgetting some early. */
   get canGiveWay(): boolean {
     return Math.max(this.#resultsBytes, this.#idsBytes) > keptShare * this.grant.bytes;
   }
 
-  /** Gives up the oldest results or IDs: beyond the grant whichever take more, and then the IDs beyond the queue's own limits. */
+  /**
+   * Forgets the oldest results or IDs early. While the queue exceeds its grant, this takes from whichever of the two uses more
+   * memory. It then forgets the IDs that exceed the queue's own limits.
+   */
   makeRoom(): void {
     const { results } = this.#queue;
     const moment = this.#moment();
@@ -133,7 +148,10 @@ export class QueueMemory {
     return hasSpilledIds === true && nowMs >= this.#restsUntilMs && this.#queue.index.rememberedCount >= spill.idsMin;
   }
 
-  /** The needed bytes that spilling is about to free. Reading may stop for them, but nothing is given up. */
+  /**
+   * The needed bytes that a spill is about to free. They may stop the reading for a moment, but nothing is forgotten because of
+   * them.
+   */
   get #spillingBytes(): number {
     const { builder } = this.#queue.spilledIds;
     return builder === undefined && !this.wantsSpill ? 0 : this.#pagedIdsBytes + (builder?.bytes ?? 0);
@@ -149,7 +167,9 @@ export class QueueMemory {
     return this.#pagedIdsBytes + spilledIds.bytes + (spilledIds.builder?.bytes ?? 0);
   }
 
-  /** A lower bound, because the cache does not say how much of it is IDs. */
+  /**
+   * The needed bytes of the IDs that are still in pages. This is a lower bound, because it assumes that all cached bytes are IDs.
+   */
   get #pagedIdsBytes(): number {
     const { index, paging } = this.#queue;
     return Math.max(0, index.rememberedBytes - (this.#moment().hasJobUpdates ? paging.bytes : 0));

@@ -1,9 +1,13 @@
-/** The methods of a queue that assert that their jobs are in memory. A broker reaches them only through operations.ts. */
+/**
+ * Separates the methods of a queue that need their jobs in memory from those that do not. A broker's code gets only the `Safe`
+ * types, so it can reach the others only through operations.ts, which loads the jobs first.
+ */
 import type { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
 import type { Results } from './results.ts';
 import type { Job, JobPosition, NewJob, QueueMoment } from './values.ts';
 
+/** The methods that assert that their jobs are in memory. */
 export interface QueueSteps {
   readonly table: JobTable;
   readonly index: JobIndex;
@@ -18,10 +22,10 @@ export interface QueueSteps {
   cancel(fields: NewJob, endOffsets: readonly number[], share?: number): boolean;
 }
 
-/** What can be used of a table whatever is evicted. */
+/** The members of a table that work whether or not jobs are evicted. */
 export type SafeTable = Omit<JobTable, 'get' | 'from' | 'add' | 'requirePage' | 'values'>;
 
-/** Likewise, of a queue's parts. */
+/** The parts of a queue, each reduced to the members that work whether or not anything is evicted. */
 export interface SafeParts {
   readonly table: SafeTable;
   readonly index: Omit<JobIndex, 'withId'>;

@@ -1,10 +1,12 @@
 /**
- * The rules of one queue: which jobs it admits, replaces, cancels and leases. attempts.ts decides what becomes of a leased job.
+ * The rules of one queue: which jobs it admits, replaces, cancels and leases. Start reading here. docs/internals/coordinators.md
+ * describes the subdirectories, and defines the terms that they use.
  *
- * Unlike groups, a queue changes in memory first and is stored afterwards, one record per changed page. The caller must
- * therefore commit `table.changes()` before it reveals anything, and a change that could not be stored stays pending.
+ * Unlike a group, a queue changes in memory first, and is stored afterward with one record for each changed page. The caller must
+ * therefore commit `table.changes()` before it sends any response. A change that could not be stored stays pending.
  *
- * A broker adds, cancels, retries and drops jobs through `operations`, which say what it must load first. Polls and `advance` need nothing.
+ * To add, cancel, retry or drop jobs, a broker uses `operations`, which say what it must load first. Polls and `advance` never
+ * need to load anything.
  */
 
 import { occurrenceOf } from '@fleetmq/shared';
@@ -31,7 +33,7 @@ import { dropJobs, Expiry } from './removal.ts';
 import { removeJob, wasRemovedBefore } from './removed-ids.ts';
 import { Results } from './results.ts';
 import { SameTimes } from './same-times.ts';
-import type { Schedule } from './schedule.ts';
+import type { Scheduler } from './schedule.ts';
 import { SpilledIds } from './spilled-ids.ts';
 import { Tally } from './tally.ts';
 import { Timetable } from './timetable.ts';
@@ -50,18 +52,21 @@ import {
   type StandIn,
 } from './values.ts';
 
-/** A deposed coordinator may extend leases for this long, so its successor adds it to those that it finds. */
+/**
+ * A coordinator that has been replaced may go on extending leases for this long, so the new one adds this to every lease that it
+ * finds.
+ */
 export const queueLeaderLeaseMs = 1_000;
-/** An append time that is further ahead is from a wrong clock, and must not make every ID look expired. */
+/** An append time that is further ahead than this comes from a wrong clock, and must not make every ID look expired. */
 const appendSkewMs = 60_000;
 
-/** What a broker may use of a queue, whose jobs can be evicted. */
+/** The members of a queue that work whether or not jobs are evicted. A broker uses only these. */
 export type SafeQueue = Omit<Queue, keyof QueueSteps | 'spilledIds' | 'needs'> & SafeParts;
 
 export class Queue implements QueueSteps {
   readonly table: JobTable;
   readonly index: JobIndex;
-  readonly schedule: Schedule;
+  readonly schedule: Scheduler;
   readonly rate: RateWindow;
   readonly results: Results;
   readonly timetable: Timetable;
@@ -78,7 +83,10 @@ export class Queue implements QueueSteps {
   readonly countdowns: Countdowns;
   /** No job is leased while this is above 0. */
   suspensions = 0;
-  /** The IDs that were forgotten early, and the progress that was not kept, at a limit. The caller resets them. */
+  /**
+   * How many IDs were forgotten early, and how many progress updates were dropped, because of a limit. The caller resets these
+   * counts.
+   */
   evictedIdCount = 0;
   droppedProgressCount = 0;
   readonly #limits: QueueLimits;
@@ -87,7 +95,7 @@ export class Queue implements QueueSteps {
   readonly #leasing: Leasing;
   readonly #sameTimes: SameTimes;
   readonly #expiry: Expiry;
-  /** From the last `advance`. */
+  /** The time and the settings from the last `advance`. */
   #moment: QueueMoment;
 
   constructor(table: JobTable, limits: Partial<QueueLimits>, moment: QueueMoment, onEvent: OnEvent) {
@@ -163,7 +171,7 @@ export class Queue implements QueueSteps {
     return false;
   }
 
-  /** Returns the stand-ins whose pages must be loaded because time has passed. */
+  /** Returns the stand-ins whose pages must be loaded now, because their jobs have come due or have expired. */
   dueStandIns(): StandIn[] {
     const overdue = this.schedule.overdue.first as StandIn | undefined;
     const expired = this.#expiry.standIns.filter(({ heap }) => heap !== undefined);
@@ -177,14 +185,14 @@ export class Queue implements QueueSteps {
     return hasRoom && capacity.readLimit === undefined;
   }
 
-  /** Adds a job that was read at or after the cursor. Returns undefined if it is cancelled or a duplicate. */
+  /** Admits a job that was read at or after the cursor. Returns undefined if it has been cancelled or is a duplicate. */
   add(fields: NewJob, wallMs: () => number = () => this.#moment.wallMs): Job | undefined {
     const job = createJob(fields);
     this.#sameTimes.align(job);
     this.table.requirePage(fields);
     const known = this.index.withId(fields.id) ?? this.spilledIds.find(fields.id);
     const occurrence = fields.id === '' ? undefined : occurrenceOf(fields.id);
-    // A leader whose clock is ahead must not make the schedule skip occurrences.
+    // If the partition leader's clock is ahead, its append time must not make the schedule skip occurrences.
     if (occurrence !== undefined) this.timetable.onAdded(occurrence, Math.min(fields.addedMs, wallMs()));
     const tombstone = this.index.tombstones.size === 0 ? undefined : this.table.get(fields);
     if (tombstone?.isErased && tombstone.addedMs === fields.addedMs) return undefined;
@@ -195,7 +203,7 @@ export class Queue implements QueueSteps {
       if (fields.ifPending === 'replace' && known !== undefined && isOlder(known, job)) this.#supersede(known, fields);
       return undefined;
     }
-    // The log has lost the cancelled job, and this is another one.
+    // The tombstone has another append time, so the log has lost the cancelled job, and this one has reused its offset.
     if (tombstone !== undefined) this.index.delete(tombstone);
     if (fields.maxWaitMs !== undefined) limitWait(job, fields.maxWaitMs, known);
     if (known !== undefined && this.originalOf(fields) === undefined) this.#supersede(known, fields);
@@ -217,7 +225,7 @@ export class Queue implements QueueSteps {
     return job;
   }
 
-  /** Returns the job for which this one would be dropped as a duplicate. */
+  /** Returns the job that this one duplicates, or undefined if it is not a duplicate. */
   originalOf(fields: NewJob): Job | undefined {
     const { id, ifPending } = fields;
     const known = this.index.withId(id) ?? this.spilledIds.find(id);
@@ -232,7 +240,10 @@ export class Queue implements QueueSteps {
     return keptMs !== undefined && known.dueMs + keptMs <= addedMs ? undefined : known;
   }
 
-  /** Frees the ID of a job for a newer one. */
+  /**
+   * Frees the ID of an older job for a new one. With `ifPending: 'replace'`, it also cancels the older job, now or after its
+   * attempt.
+   */
   #supersede(known: Job, { ifPending }: NewJob): void {
     if (ifPending === undefined) this.spilledIds.onExpired(known.id);
     else this.spilledIds.delete(known.id);
@@ -249,7 +260,8 @@ export class Queue implements QueueSteps {
 
   /** Drops the unfinished jobs in this range of offsets, whose records no longer exist, and returns their number. */
   drop(partition: number, startOffset: number, endOffset: number): number {
-    // A remembered ID outlives its record, unless a new record may take its offset.
+    // A finished job's ID is normally kept after its record is gone. A range without an end means that the log was truncated, so
+    // new records will reuse those offsets.
     const forgetsIds = endOffset === Number.POSITIVE_INFINITY;
     if (forgetsIds) {
       this.countdowns.reset();
@@ -265,7 +277,7 @@ export class Queue implements QueueSteps {
     dropJobs(this.table, this.index, { partition, startOffset: 0, endOffset, forgetsIds: true });
   }
 
-  /** Applies what has happened because time has passed. */
+  /** Applies everything that depends on time: delays and leases end, results and IDs expire, and memory limits are enforced. */
   advance(moment: QueueMoment): void {
     const { schedule } = this;
     this.table.storesChanges ||= moment.hasChangeRecords === true;
@@ -282,13 +294,14 @@ export class Queue implements QueueSteps {
     this.memory.makeRoom();
     this.evictedIdCount += this.losses.counts.ids - lostBefore;
     this.losses.advance(moment);
-    // At a limit, jobs must not wait for others that cannot be read or loaded.
+    // A job normally waits for unread or evicted jobs that may be due before it. At a limit, those cannot be read, so it must not
+    // wait.
     const isLimited = this.capacity.readLimit !== undefined || this.capacity.backlogLimit !== undefined;
     this.schedule.unreadFromMs = isLimited ? [] : (moment.unreadFromMs ?? []);
     this.schedule.awaitsOverdue = this.schedule.overdue.size === 0 || this.capacity.loadsOverdue;
   }
 
-  /** Call this if `memory.wantsSpill`, and take all of its steps before you call it again. */
+  /** Runs one spill. Call this if `memory.wantsSpill`, and finish all of its steps before you call it again. */
   *spillIds(): Generator<SpillStep, void> {
     const hasMoved = yield* spillIds(this, this.memory.segmentBytesMax);
     if (!hasMoved) this.memory.restFromSpilling();
@@ -311,10 +324,10 @@ export class Queue implements QueueSteps {
     return jobs.length;
   }
 
-  /** Returns false if the worker does not hold that lease, or the job is cancelled. */
+  /** Applies a worker's report about a job. Returns false if the worker does not hold that lease, or the job is cancelled. */
   report(workerId: string, report: JobReport, moment: QueueMoment): boolean {
     const job = this.table.getLoaded(report);
-    // An evicted job is not running.
+    // A running job is never evicted, so the worker cannot hold this job's lease.
     if (job === undefined && this.table.isUnfinished(report)) return false;
     if (job === undefined || job.state === jobState.finished) {
       const isCancelled = this.results.kindOf(report, moment) === 'cancelled';
@@ -323,7 +336,7 @@ export class Queue implements QueueSteps {
     return this.#attempts.report(job, workerId, report, moment);
   }
 
-  /** Returns the jobs that an earlier try of this request has leased, with fresh leases. */
+  /** If this request is a retry, returns the jobs that it leased the first time, and renews their leases. */
   leasedTo({ workerId, requestId }: Lessee, moment: QueueMoment): Job[] {
     const jobs: Job[] = [];
     for (const job of this.index.workers.get(workerId) ?? [])
@@ -332,7 +345,7 @@ export class Queue implements QueueSteps {
     return jobs;
   }
 
-  /** @deprecated Use `schedule.next()`, whose type says that it has stand-ins if jobs are evicted. */
+  /** @deprecated Use `schedule.next()`. Both can return stand-ins if jobs are evicted, but only that one's type says so. */
   nextJobs(): Job[] {
     return this.schedule.next() as Job[];
   }
@@ -342,7 +355,7 @@ export class Queue implements QueueSteps {
     return Math.min(this.schedule.runnableCount, this.#allowance(moment));
   }
 
-  /** Leases up to `wanted` jobs. A job whose record `isLoading` holds up those with a lower priority. */
+  /** Leases up to `wanted` jobs. While a job's record `isLoading`, no job with a lower priority is leased. */
   lease(
     lessee: Lessee,
     wanted: number,
@@ -361,7 +374,10 @@ export class Queue implements QueueSteps {
     return Math.min(this.capacity.freeSlots, this.rate.allowance(moment));
   }
 
-  /** Gives a dead job all its attempts again, or promotes a delayed job. Returns false for any other, or a replaced one. */
+  /**
+   * Gives a dead job all its attempts again, or *promotes* a delayed job, which ends its delay or backoff. Returns false for any
+   * other job, and for one that has been replaced.
+   */
   retry(position: JobPosition, { wallMs }: QueueMoment): boolean {
     const job = this.table.get(position);
     if (job === undefined || (job.state !== jobState.dead && job.heap !== this.schedule.delayed)) return false;
@@ -391,7 +407,7 @@ export class Queue implements QueueSteps {
     return true;
   }
 
-  /** Like `discard` without a result, but the job's duplicates in the backlog remain duplicates. */
+  /** Like `discard`, but it keeps no result, and the job's duplicates that are already in the backlog still do not run. */
   remove(position: JobPosition, moment: QueueMoment): boolean {
     const job = this.table.get(position);
     if (job === undefined || isFinished(job)) return false;
@@ -402,8 +418,8 @@ export class Queue implements QueueSteps {
   }
 
   /**
-   * Like `discard`, for a job that may be unread, together with its duplicates below `endOffsets`. Throws LIMIT_EXCEEDED
-   * once `share` of `tombstonesMax` is in use.
+   * Like `discard`, but the job may be unread. Its duplicates below `endOffsets` are cancelled too. Throws LIMIT_EXCEEDED once
+   * the fraction `share` of `tombstonesMax` is in use.
    */
   cancel(fields: NewJob, endOffsets: readonly number[], share = 1): boolean {
     const tombstonesMax = share * this.#limits.tombstonesMax;
@@ -424,19 +440,19 @@ export class Queue implements QueueSteps {
     return true;
   }
 
-  /** Deletes the tombstones and the updated values that no coordinator needs any more. */
+  /** Deletes the tombstones, cancelled IDs and updated values that would not be needed even after a failover. */
   sweep(): void {
     this.values.sweep();
     this.cancelledIds.sweep();
     for (const job of this.index.tombstones) if (!this.table.mayBeRead(job)) this.index.delete(job);
   }
 
-  /** A retry of a replaced job would write its older value last. */
+  /** Cancels a replaced job instead of retrying it, because the retry could overwrite the work of the newer job. */
   #discardIfReplaced(job: Job): void {
     if (job.isReplaced && this.#canBeReplacedNow(job)) this.discard(job, this.#moment.settings.keepResultsMs > 0);
   }
 
-  /** A job that holds the queue stays until the hold ends. */
+  /** A running job stays until its attempt ends, and a job that holds the queue stays until the hold ends. */
   #canBeReplacedNow(job: Job): boolean {
     const isHolding = job.holdsQueue === true && !this.schedule.isDue(job);
     return job.state === jobState.pending && !isHolding;

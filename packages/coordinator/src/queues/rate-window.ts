@@ -1,8 +1,8 @@
 /**
- * Counts the attempts that a queue has started within its rate limit's sliding window. Starts that are close together share
- * a bucket and count as late as the last of them, which keeps the state small and never lets too many through.
+ * Counts the attempts that a queue has started within the sliding window of its rate limit. Starts that are close together share
+ * a bucket, which has the time of the last of them. That keeps the state small, and never lets too many attempts start.
  *
- * It is stored as pairs of varints, a wall-clock time and a count, so that the limit holds across a failover.
+ * The buckets are stored, so that the limit holds across a failover. Each is a pair of varints: a wall-clock time and a count.
  */
 import type { JobTable } from './job-table.ts';
 import { attachmentKind, attachmentWriter } from './record-codec.ts';
@@ -27,7 +27,7 @@ export class RateWindow {
   allowance({ wallMs, settings: { rateLimit } }: QueueMoment): number {
     if (rateLimit === undefined) return Number.POSITIVE_INFINITY;
     const buckets = this.#buckets;
-    // A clock that was ahead must not stop the queue until that time comes.
+    // A bucket from a clock that was ahead would otherwise stop the queue until that time has come.
     for (const bucket of buckets) bucket.atMs = Math.min(bucket.atMs, wallMs);
     while ((buckets[0]?.atMs ?? wallMs) + rateLimit.perMs < wallMs) buckets.shift();
     return Math.max(
@@ -36,13 +36,16 @@ export class RateWindow {
     );
   }
 
-  /** Returns when to look at a used-up allowance again, and infinity while some is left. */
+  /** Returns when another attempt may start if the limit has been reached, and otherwise infinity. */
   reopensAtMs(moment: QueueMoment): number {
     if (this.allowance(moment) > 0) return Number.POSITIVE_INFINITY;
     return (this.#buckets[0]?.atMs ?? 0) + (moment.settings.rateLimit?.perMs ?? 0) + 1;
   }
 
-  /** Counts the latest starts from when their commit ended, so that a slow one does not bring two windows together. */
+  /**
+   * Moves the newest bucket to the time when its jobs were sent. After a slow commit, they would otherwise start too close to
+   * those of the next window.
+   */
   onDelivered(wallMs: number): void {
     const last = this.#buckets.at(-1);
     if (last !== undefined) last.atMs = wallMs;

@@ -1,15 +1,20 @@
 /**
- * The stored form of queues. proto/storage/queues.proto has its messages, and this file specifies the rest.
+ * Encodes a queue's records in the state log. proto/storage/queues.proto has the messages, and this file specifies the rest.
  *
- * `QueuePage.jobs` is a compact run of varints. Each job has its offset
- * within the page, a word with its state (2 bits) and the flags below, and its append time as a signed difference from
- * the base time. The flagged fields follow in the order of their flags. Texts are indexes into `QueuePage.texts`.
+ * `QueuePage.jobs` is a sequence of varints. Each job has its offset within the page, a word with its state (2 bits) and the
+ * flags below, and its append time as a signed difference from the page's base time. The fields whose flags are set follow, in
+ * the order of those flags. A text is stored as an index into `QueuePage.texts`. A backoff is stored as twice its delay, plus 1
+ * if it is fixed.
  *
- * From metadata.version 17, there are flags above `error`, and a slot may hold an attachment. That begins with a zero byte,
- * which no page does and which an older release refuses, and then its kind. The file of each kind describes the rest.
- * The flags from `keyText` upward, and the tally, are from metadata.version 20. A backoff is twice its delay, plus 1 if it is fixed.
- * Those from `holdsQueue` upward, and updated values, are from metadata.version 21. The flags from `backlog` upward, versions and changes
- * (change-codec.ts) are from metadata.version 22. Spilled IDs and losses are from metadata.version 23.
+ * A slot may hold an *attachment* instead of a page. That begins with a zero byte, followed by its kind. No page begins with a
+ * zero byte, so a release that predates attachments refuses one. The file that owns each kind describes the rest of it.
+ *
+ *     From metadata.version   Flags                      Other additions
+ *     17                      those above `error`        attachments
+ *     20                      from `keyText` upward      the tally
+ *     21                      from `holdsQueue` upward   updated values
+ *     22                      from `backlog` upward      versions, and change records (change-codec.ts)
+ *     23                                                 spilled IDs and losses
  */
 import { QueueCursorsField, QueueKeyField, QueuePageField } from '@fleetmq/gen/internal';
 import {
@@ -27,7 +32,7 @@ import { encodeOrder, readOrder } from './order-codec.ts';
 import { createJob, type Job, type JobState, jobState, type QueueRecord } from './values.ts';
 import { unzigzag, zigzag } from './zigzag.ts';
 
-/** The number of consecutive offsets that share a record. */
+/** The number of consecutive offsets in one page. */
 export const pageOffsets = 128;
 export const cursorsSlot = 0;
 export const attachmentKind = {
@@ -42,12 +47,12 @@ export const attachmentKind = {
   idSegment: 9,
   losses: 10,
 } as const;
-/** All of an updated value's slot except the value's own bytes fits in this. */
+/** The most that an updated value's record takes, without the bytes of the value itself. */
 export const updatedValueHeadBytes = 64;
 
 export const pageOf = (offset: number): number => Math.floor(offset / pageOffsets);
 
-/** The jobs of one page that are not forgotten, sorted by offset. */
+/** The jobs of one page that the queue still keeps, sorted by offset. */
 export interface Page {
   readonly partition: number;
   readonly number: number;
@@ -80,7 +85,7 @@ const flag = {
   erased: 2_097_152,
 } as const;
 const wordMax = 4_194_303;
-/** This limit is generous because lengths are checked when a job or a request arrives. */
+/** The longest text that a page may have. It is generous, because the real limits are checked when a job or a request arrives. */
 const textMax = 65_536;
 
 export function encodeQueueRecord({ topicId, slot, value }: QueueRecord): StoredRecord {
@@ -92,7 +97,10 @@ export function encodeQueueRecord({ topicId, slot, value }: QueueRecord): Stored
   };
 }
 
-/** Returns undefined for a barrier. The value is copied but not decoded, since most are overwritten during a replay. */
+/**
+ * Returns undefined for a record without a topic ID, which a coordinator writes only to confirm its leadership. The value is
+ * copied but not decoded, because a replay overwrites most values.
+ */
 export function decodeQueueRecord({ key, value }: StoredRecord): QueueRecord | undefined {
   let [topicId, slot] = ['', 0];
   visitFields(new WireReader(key), (field, reader) => {
@@ -106,7 +114,7 @@ export function attachmentWriter(kind: number, bytes = 512): WireWriter {
   return WireWriter.transient(bytes).byte(0).varint(kind);
 }
 
-/** Returns undefined for a page. */
+/** Returns an attachment's kind and a reader for the rest of it, or undefined if the value is a page. */
 export function openAttachment(value: Uint8Array): { readonly kind: number; readonly reader: WireReader } | undefined {
   if (value[0] !== 0) return undefined;
   const reader = new WireReader(value, 1);
@@ -216,7 +224,7 @@ function optionFlagsOf({
   );
 }
 
-/** Leases expire at time 0 until the caller renews them. Throws INVALID_REQUEST for a malformed page. */
+/** Decodes a page. Its leases expire at time 0, until the caller renews them. Throws INVALID_REQUEST if it is malformed. */
 export function decodePage(value: Uint8Array): Page {
   let [partition, number, baseMs, version] = [0, 0, 0, 0];
   let run = new WireReader(value, 0, 0);

@@ -1,4 +1,7 @@
-/** Removes the jobs that no one has settled or cancelled: those that have expired, and those whose records are gone. */
+/**
+ * Removes jobs and IDs without a request from a worker or a user: those that have expired or exceed a limit, and the jobs whose
+ * records are gone.
+ */
 import type { Heap } from './heap.ts';
 import type { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
@@ -24,7 +27,7 @@ export interface DroppedRange {
   readonly partition: number;
   readonly startOffset: number;
   readonly endOffset: number;
-  /** Whether the IDs of completed jobs go too. */
+  /** Whether the IDs of finished jobs are removed too. */
   readonly forgetsIds: boolean;
 }
 
@@ -36,11 +39,11 @@ interface ExpiryParts {
 }
 
 export class Expiry {
-  /** The stand-ins at which the last `advance` stopped. It continues once their pages are loaded. */
+  /** The stand-ins of evicted jobs that may have expired. `advance` stops at them, and continues once their pages are loaded. */
   standIns: StandIn[] = [];
   readonly #queue: ExpiryParts;
   readonly #limits: QueueLimits;
-  /** How many IDs have yet to be forgotten for `forgetOldestIds`. */
+  /** How many IDs `keepLimits` still has to forget, because `forgetOldestIds` found no segment to drop. */
   #owedCount = 0;
 
   constructor(queue: ExpiryParts, limits: QueueLimits) {
@@ -59,7 +62,10 @@ export class Expiry {
     return Math.min((dead.first?.dueMs ?? never) + deadMs, finishedMs + deduplicationMs);
   }
 
-  /** Forgets a segment of IDs early or, if there is none, makes `advance` forget a page's worth. Returns whether it was a segment. */
+  /**
+   * Drops the oldest segment of IDs early, and returns true. If there is no segment, it makes `keepLimits` forget up to one page
+   * of IDs, and returns false.
+   */
   forgetOldestIds(): boolean {
     const { index, spilledIds, losses } = this.#queue;
     const { oldest } = spilledIds;
@@ -67,7 +73,7 @@ export class Expiry {
       this.#owedCount = Math.min(pageOffsets, index.rememberedCount);
       return false;
     }
-    // The IDs of a segment without a head are still in their pages.
+    // A segment without a stored head is still being spilled. Its IDs are also in their pages, so none is lost.
     if (oldest.slot !== undefined) losses.add('ids', oldest.idCount, oldest.head.lastMs);
     spilledIds.dropOldest();
     return true;
@@ -80,7 +86,7 @@ export class Expiry {
     const { keepDeadMs = Number.POSITIVE_INFINITY, keepDeadCount = Number.POSITIVE_INFINITY } = settings;
     const { dead, remembered } = index.schedule;
     this.standIns = [];
-    // Callers that wait for a result must be able to learn of the error.
+    // A dead job stays for a short time in any case, so that callers that wait for its result can learn of the error.
     const noticedMs = wallMs - Math.min(settings.keepResultsMs, noticeMs);
     this.#removeWhile(
       dead,
@@ -97,7 +103,10 @@ export class Expiry {
     while (spilledIds.oldest !== undefined && spilledIds.oldest.head.lastMs <= forgottenMs) spilledIds.dropOldest();
   }
 
-  /** Forgets the IDs beyond the queue's own limits. If it `spills`, only those that it has spilled count. */
+  /**
+   * Forgets the IDs that exceed the queue's own limits. If `spills` is true, the IDs in pages do not count, because a spill will
+   * move them.
+   */
   keepLimits(moment: QueueMoment, resultsBytes: number, spills: boolean): void {
     const { index, spilledIds, losses } = this.#queue;
     const bytesMax = rememberedBytesMax(this.#limits, index.unfinishedBytes + resultsBytes);

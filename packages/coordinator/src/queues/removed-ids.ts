@@ -1,9 +1,11 @@
 /**
- * Whether a job is a duplicate must depend on when it was added, and not on when the queue reads it. A job that is drained, discarded
- * or expired therefore stays in its page until the backlog of that moment has been read, and its ID applies to that backlog alone.
- * Offsets delimit the backlog, because a comparison of clocks could drop a job that was added just after the removal.
+ * Keeps the duplicates of a removed job from running. Whether a job is a duplicate must depend on when it was added, and not on
+ * when the queue reads it. A job that is drained, discarded or expired therefore stays in its page until the backlog that existed
+ * at that moment has been read. Its ID applies only to that backlog, which is described by end offsets. Comparing times instead
+ * could drop a job that was added just after the removal.
  *
- * This needs metadata.version 22. It costs no memory once the page is evicted, unlike cancelled-ids.ts, which also covers unread jobs.
+ * This needs metadata.version 22. cancelled-ids.ts does the same for cancellations, and also works for unread jobs. But its
+ * entries stay in memory, whereas these are evicted with their pages.
  */
 import type { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
@@ -12,10 +14,13 @@ import { type Job, type JobPosition, jobState, type QueueMoment } from './values
 
 /** The backlog's append times may be this far ahead of the coordinator's clock. */
 const skewMs = 60_000;
-/** The backlogs of any further partitions are not covered, so that a page always fits in a record. */
+/**
+ * End offsets are kept for at most this many partitions, so that a page always fits in a record. Duplicates in any others may
+ * run.
+ */
 const partitionsMax = 512;
 
-/** Turns a job that is not in the indexes into one that is kept for its ID. */
+/** Marks a job as finished, and clears everything that deduplication does not need. The job must not be in the indexes. */
 export function keepOnlyId(job: Job, finishedMs: number): void {
   forgetTurn(job);
   job.state = jobState.finished;
@@ -33,7 +38,8 @@ export function removeJob(job: Job, table: JobTable, index: JobIndex, moment: Qu
   const { wallMs, settings, endOffsets = [] } = moment;
   const keptMs = job.state === jobState.dead ? settings.keepDeadMs : undefined;
   const expiryMs = job.dueMs + (keptMs ?? Number.POSITIVE_INFINITY);
-  // For a job that has expired, and while a partition's end is unknown, the append times have to decide.
+  // An expired job's ID became free in the past, so today's end offsets do not apply. Append times then decide, as they do for a
+  // partition whose end is unknown.
   const ends = endOffsets.map((end) => (expiryMs <= wallMs ? Number.POSITIVE_INFINITY : end));
   const freedMs = Math.min(expiryMs, ends.every(Number.isFinite) ? wallMs + skewMs : wallMs);
   const hasBacklog = ends.some((end, partition) => table.mayBeRead({ partition, offset: end - 1 }));
@@ -42,14 +48,14 @@ export function removeJob(job: Job, table: JobTable, index: JobIndex, moment: Qu
     return;
   }
   index.remove(job);
-  // Like a completed job's, its ID then expires once the reader has passed `freedMs`.
+  // With this finishing time, the ID expires like any other, once the reader has passed `freedMs`.
   keepOnlyId(job, freedMs - settings.deduplicationMs);
-  // It is a text because a page stores equal texts once.
+  // The offsets are kept as a text, because a page stores equal texts only once.
   job.backlog = ends.slice(0, partitionsMax).join();
   index.update(job);
 }
 
-/** Whether the job was removed before the one at this position was added. */
+/** Whether the job was removed before the job at this position was added, so that the latter is not its duplicate. */
 export function wasRemovedBefore({ backlog }: Job, { partition, offset }: JobPosition): boolean {
   return backlog !== undefined && offset >= Number(backlog.split(',')[partition] ?? 0);
 }

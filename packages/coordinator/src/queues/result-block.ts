@@ -1,4 +1,7 @@
-/** The results that share a record. An evicted block keeps only what finds them: their positions, and hashes of their IDs. */
+/**
+ * A block holds the results that share one record in the state log. An evicted block keeps only what is needed to find its
+ * results: their positions, and hashes of their IDs.
+ */
 import { assert } from '@fleetmq/shared';
 import { hashOfId } from '@fleetmq/shared/internal';
 import type { HeapItem } from './heap.ts';
@@ -21,14 +24,14 @@ export interface ResultBlock extends HeapItem<ResultBlock> {
 interface BlockSummary {
   readonly startOffset: number;
   readonly endOffset: number;
-  /** These three have an element for each result. A kind is the digit of its index. */
+  /** These three have one element for each result. Each character of `kinds` is a digit, which is an index into `resultKinds`. */
   readonly offsets: number[];
   readonly partitions: readonly number[];
   readonly kinds: string;
   readonly idHashes: Uint32Array | undefined;
 }
 
-/** Takes the place of the offset of a result that loading the block will drop. */
+/** In a summary, this replaces the offset of a result that will be dropped when the block is loaded. */
 const invalid = -1;
 
 export function blockOf(slot: number, results: readonly JobResult[]): ResultBlock {
@@ -72,7 +75,7 @@ export function evictBlock(block: ResultBlock): void {
   };
 }
 
-/** Returns undefined unless the block is evicted, and has a result for this job. */
+/** Returns the kind of the job's result, or undefined unless the block is evicted and has a result for that job. */
 export function evictedKindOf(
   { summary }: ResultBlock,
   { partition, offset }: JobPosition,
@@ -89,7 +92,7 @@ export function hasEvictedDuplicates({ summary }: ResultBlock): boolean {
   return summary?.kinds.includes(String(resultKinds.indexOf('duplicate'))) === true;
 }
 
-/** Hides the results that are not valid, and returns whether the block has any. */
+/** Hides the results of an evicted block that are not valid, and returns whether any result is hidden. */
 export function markInvalid(
   { offsets, partitions }: BlockSummary,
   isValid: (position: JobPosition) => boolean,

@@ -1,8 +1,10 @@
 /**
- * The stored form of a block of results, which is a run of varints. Each result has its partition, offset, two times, kind and attempt,
- * then for a duplicate the original's partition and offset, and then its ID and its bytes, each after its length. From
- * metadata.version 20, the kind may have the flag `hasKey`, and the key then follows in the same way. From metadata.version 22,
- * the same holds for `hasSubject`.
+ * Encodes a block of results as a sequence of varints and byte strings. Each result has its partition, offset, append time,
+ * finishing time, kind and attempt. A duplicate then has its original's partition and offset. The job's ID and the result's bytes
+ * follow, each preceded by its length.
+ *
+ * From metadata.version 20, the kind may have the flag `hasKey`, and the key then follows in the same form. From metadata.version
+ * 22, the same holds for `hasSubject` and the subject.
  */
 import type { WireReader } from '@fleetmq/shared';
 import { attachmentKind, attachmentWriter } from './record-codec.ts';
@@ -15,7 +17,7 @@ const hasSubject = 8;
 export interface JobResult extends JobPosition {
   readonly addedMs: number;
   readonly finishedMs: number;
-  /** An unreported job has completed, but its worker sent no result. */
+  /** The kind `unreported` means that the job has completed, but its worker sent no result. */
   readonly kind: (typeof resultKinds)[number];
   readonly attempt: number;
   /** Empty for a duplicate, and for a job without an ID. */
@@ -24,9 +26,9 @@ export interface JobResult extends JobPosition {
   readonly keyText?: string;
   /** See `Job.subject`. */
   readonly subject?: string;
-  /** The job that a duplicate was dropped for. */
+  /** For a duplicate: the job whose ID it repeated. */
   readonly original: JobPosition | undefined;
-  /** What the handler returned or, if unreported, the reason as UTF-8. */
+  /** What the handler returned. For the kind `unreported`, this is the reason why there is no result, in UTF-8. */
   readonly bytes: Uint8Array;
 }
 

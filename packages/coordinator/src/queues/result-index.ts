@@ -1,6 +1,7 @@
 /**
- * Finds a queue's results, and adds up their sizes. Those in memory are in maps. The summaries of the others are searched one by one,
- * because an index would double their memory, and nearly all lookups are for a job that has just ended.
+ * Finds a queue's results, and adds up their sizes. The results in memory are found through maps. The summaries of evicted blocks
+ * are searched one by one, because an index would double their memory, and nearly all lookups are for a job that has just
+ * finished.
  */
 import { assert } from '@fleetmq/shared';
 import { hashOfId } from '@fleetmq/shared/internal';
@@ -13,14 +14,14 @@ import type { JobPosition } from './values.ts';
 export class ResultIndex {
   /** The newest result in memory with each job ID. */
   readonly byId: Map<string, JobResult> = new Map();
-  /** In the order in which they came into memory. */
+  /** The blocks in memory, in the order in which they were created or loaded. */
   readonly loaded: Set<ResultBlock> = new Set();
-  /** By slot. */
+  /** The evicted blocks, by slot. */
   readonly evicted: Map<number, ResultBlock> = new Map();
-  /** These two cover all results. */
+  /** The number and the stored size of all results, including the evicted ones. */
   count = 0;
   size = 0;
-  /** The estimated heap of the loaded blocks, and of the summaries of the others. */
+  /** The estimated memory of the loaded blocks, and that of the summaries of the evicted ones. */
   loadedBytes = 0;
   evictedBytes = 0;
   /** By partition, and then by offset. */
@@ -35,7 +36,7 @@ export class ResultIndex {
     return this.size + keptResultBytes * this.count + resultBlockBytes * this.#blocks.size;
   }
 
-  /** Newest first. */
+  /** Returns all blocks, newest first. */
   blocks(): ResultBlock[] {
     return this.#blocks.values().sort((left, right) => right.lastMs - left.lastMs);
   }
@@ -50,7 +51,7 @@ export class ResultIndex {
     return undefined;
   }
 
-  /** Returns the newest evicted block that may have a newer result with this ID than `byId` has. */
+  /** Returns the newest evicted block that may have a result with this ID, unless the result in `byId` is newer. */
   evictedWithId(id: string): ResultBlock | undefined {
     const hash = hashOfId(id);
     let newestMs = this.byId.get(id)?.finishedMs ?? -1;

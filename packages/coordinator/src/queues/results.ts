@@ -1,9 +1,9 @@
 /**
- * Keeps what became of finished jobs, for queues that set `queue.results.ms`. The results of one commit form a block, which is evicted,
- * loaded and dropped as a whole. They are not in the pages, because 128 results need not fit in a record.
+ * Keeps the results of finished jobs, for queues that set `queue.results.ms`. The results of one commit form a block, which is
+ * evicted, loaded and dropped as a whole. They are not stored in the pages, because 128 results may not fit in one record.
  *
- * From metadata.version 22, consecutive small blocks are merged once, so that a result that has a commit to itself does not keep a slot
- * and a summary to itself. A failover can then leave a result in two blocks.
+ * In a quiet queue, each commit has one result, which would need a slot and a summary of its own. From metadata.version 22,
+ * consecutive small blocks are therefore merged once. A failover during a merge can leave a result in two blocks.
  */
 import { assert } from '@fleetmq/shared';
 import type { JobTable } from './job-table.ts';
@@ -32,11 +32,14 @@ import {
 export type ResultCursor = Pick<JobResult, 'finishedMs' | 'partition' | 'offset'>;
 
 const blockBytes = 262_144;
-/** Blocks below a quarter of these sizes are merged, until they reach either. */
+/** The target size of a merged block. Blocks below a quarter of both limits are merged until they reach either. */
 const merged = { count: 128, size: 131_072 };
 /** A merged block spans at most this fraction of `keepResultsMs`, because its oldest result stays on disk as long as its newest. */
 const mergedSpan = 1 / 16;
-/** Every queue knows of a cancellation or a duplicate for this long, so that its caller can learn of it. */
+/**
+ * Even a queue without results remembers a cancellation or a duplicate for this long, so that the caller can learn of it. Such a
+ * result is called a notice.
+ */
 export const noticeMs = 60_000;
 const noBytes = new Uint8Array(0);
 
@@ -70,20 +73,20 @@ export class Results {
     return this.index.loadedBytes + this.index.evictedBytes;
   }
 
-  /** The result must be loaded. */
+  /** Returns the job's result, unless it has expired. It must not be evicted. */
   get(position: JobPosition, moment: QueueMoment): JobResult | undefined {
     const result = this.index.get(position);
     assert(this.evictedBlockOf(position) === undefined, 'a result was used before it was loaded');
     return result !== undefined && isKept(result, moment) ? result : undefined;
   }
 
-  /** Like `get`, without loading anything. An evicted result counts as kept for as long as its block. */
+  /** Returns the kind of the job's result without loading it. An evicted result counts as kept until its whole block expires. */
   kindOf(position: JobPosition, moment: QueueMoment): JobResult['kind'] | undefined {
     const block = this.evictedBlockOf(position);
     return block === undefined ? this.get(position, moment)?.kind : evictedKindOf(block, position);
   }
 
-  /** Returns undefined if the job's result is in memory, or if it has none. */
+  /** Returns the evicted block that has the job's result, or undefined if the result is in memory or does not exist. */
   evictedBlockOf(position: JobPosition): ResultBlock | undefined {
     if (this.index.evictedBytes === 0 || this.index.get(position) !== undefined) return undefined;
     return this.#hasEnded(position) ? this.index.evictedAt(position) : undefined;
@@ -102,7 +105,7 @@ export class Results {
     return blocks.flatMap(({ results }) => results.filter(isWanted)).sort(newestFirst);
   }
 
-  /** Adds the result of a job, if its queue keeps results or its caller needs a notice. */
+  /** Adds a job's result, if the queue keeps results, or if the result is a notice (`noticeMs`). */
   keep(
     job: Job,
     kind: JobResult['kind'],
@@ -182,7 +185,10 @@ export class Results {
     else this.#enterWith(block, kept);
   }
 
-  /** Call this when a cursor has moved back, because other jobs will get those offsets. */
+  /**
+   * Drops the results of jobs past the cursors. Call this when a cursor has moved back, because new jobs will reuse those
+   * offsets.
+   */
   dropUnread(): void {
     for (const block of this.index.blocks()) {
       this.index.delete(block);
@@ -201,7 +207,7 @@ export class Results {
     }
   }
 
-  /** `value` is the block's record in the state log. */
+  /** Loads an evicted block. `value` is its record in the state log. */
   load(block: ResultBlock, value: Uint8Array): void {
     const opened = openAttachment(value);
     assert(opened?.kind === attachmentKind.results, 'a slot does not hold results');
@@ -210,7 +216,10 @@ export class Results {
     this.#enterWith(block, results);
   }
 
-  /** A duplicate is kept while its original is known. */
+  /**
+   * Copies the results of an expiring block's duplicates into a new block, if their original jobs are unfinished or still have
+   * results.
+   */
   #renewDuplicates({ results }: ResultBlock, moment: QueueMoment): void {
     for (const result of results) {
       const { original } = result;
@@ -221,7 +230,8 @@ export class Results {
 
   #isWithinLimits({ hasJobUpdates, hasChangeRecords }: QueueMoment): boolean {
     const { count, size, evictedBytes, bytesIfLoaded } = this.index;
-    // A broker whose metadata is behind must not drop what its predecessor was allowed to keep.
+    // This broker's metadata may be behind. If the stored state shows the higher level, its limit applies, so that no results are
+    // lost.
     if (hasChangeRecords || this.#table.storesChanges) return evictedBytes <= evictedResultsBytesMax(this.#limits);
     if (hasJobUpdates) return bytesIfLoaded <= resultsBytesMax(this.#limits);
     const { resultsMax, textMax } = this.#limits;
@@ -241,7 +251,7 @@ export class Results {
     if (unmerged.count >= merged.count || unmerged.size >= merged.size) this.#merge();
   }
 
-  /** The first block is stored with all results before the others are deleted. */
+  /** Moves all results into the first block. That is stored before the other blocks are deleted, so a failover loses none. */
   #merge(): void {
     const [first, ...others] = this.#unmerged.blocks;
     this.#unmerged = { blocks: [], count: 0, size: 0 };
@@ -258,7 +268,10 @@ export class Results {
     return position.offset < this.#table.cursor(position.partition) && !this.#table.isUnfinished(position);
   }
 
-  /** A failover can keep a result without the end of its job, which may then end differently. */
+  /**
+   * Adds a block to the index, without the results of unfinished jobs. A failover can keep a result and lose the end of its job,
+   * which then runs again and may end differently.
+   */
   #enterValid(block: ResultBlock): void {
     const hasEnded = (position: JobPosition): boolean => this.#hasEnded(position);
     if (block.summary === undefined) {
@@ -269,7 +282,7 @@ export class Results {
     this.index.add(block);
   }
 
-  /** Adds a block to the index as a loaded one, and stores it if it has lost results. */
+  /** Adds a block to the index with these results in memory. If that is fewer than it had, the block is stored again. */
   #enterWith(block: ResultBlock, results: JobResult[]): void {
     if (results.length < block.count) this.#store(block);
     this.index.add(Object.assign(block, blockOf(block.slot, results)));

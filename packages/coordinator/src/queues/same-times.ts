@@ -1,26 +1,28 @@
 /**
- * Keeps the jobs of a key that were meant for the same time in the order of adding. Many senders express a time as the delay that
- * is left, which counts from the append, so a slow request makes its job due later than the next one. Such a next job is made due
- * together with its predecessor, and their offsets then decide.
+ * Makes the jobs of a key that were meant for the same time start in the order in which they were added. Many senders express a
+ * time as the remaining delay. That counts from the append, so a slow request makes its job due later than the next job. This
+ * file then puts off that next job until both are due together, and their offsets decide the order.
  *
- * It must never make a job due earlier, so no sender can pass another job by what it claims to have meant. Comparing due times
- * with a tolerance instead would not be transitive, and would not stop a job from starting just before its predecessor is due.
+ * It must never make a job due earlier, so that no sender can overtake another job by claiming an earlier time. Comparing due
+ * times with a tolerance would not work instead: that order is not transitive, and a job could still start just before its
+ * predecessor is due.
  *
- * Shifts must never chain toward earlier times, or delays of 2000, 1970, 1940 ms and so on would all end with the first. A job that
- * was meant for an earlier time than its predecessor therefore waits only for that one's unshifted due time.
+ * Putting off must not spread from job to job toward earlier times. Otherwise, delays of 2000, 1970, 1940 ms and so on would all
+ * end together with the first. A job that was meant for an earlier time than its predecessor therefore waits only for the due
+ * time that the predecessor had before it was put off.
  */
 import { assert } from '@fleetmq/shared';
 import type { JobTable } from './job-table.ts';
 import { sameTimeBytes, sameTimesMax } from './memory.ts';
-import type { Schedule } from './schedule.ts';
+import type { Scheduler } from './schedule.ts';
 import { entriesOf, type TablePage } from './table-page.ts';
 import { type Intent, type Job, jobState, type NewJob, type QueueLimits } from './values.ts';
 
-/** By source: how much earlier than its `timeMs` an intent's real time may be. */
+/** By the source of an intent: how much earlier than its `timeMs` the time that the sender really meant may be. */
 const slackMs = { exact: 0, sender: 40, append: 250 } as const;
 /** No job is put off by more than this. */
 const shiftMaxMs = 10_000;
-/** A new coordinator recalls the jobs of this many of the newest pages. */
+/** After a failover, the intended times are recovered from this many of the newest pages. */
 const recalledPagesMax = 200;
 
 interface Entry extends Intent {
@@ -36,13 +38,13 @@ export class SameTimes {
   readonly #table: JobTable;
   readonly #entriesMax: number;
   readonly #bytesMax: () => number;
-  /** By key and bucket. When the current generation is full, it replaces the previous one. */
+  /** The entries by `bucketOf`, in two generations. When the current generation is full, it replaces the previous one. */
   #current = new Map<string, Entry[]>();
   #previous = new Map<string, Entry[]>();
   #currentCount = 0;
   #previousCount = 0;
   #lastDueMs = 0;
-  /** The stored pages that have yet to be recalled, newest first. Undefined until the first job needs them. */
+  /** The pages whose times have yet to be recovered after a failover, newest first. It is undefined until a job needs them. */
   #unrecalled: TablePage[] | undefined;
 
   constructor(table: JobTable, limits: QueueLimits, bytesMax: () => number) {
@@ -55,7 +57,10 @@ export class SameTimes {
     return (this.#currentCount + this.#previousCount) * (sameTimeBytes + bucketNameBytes);
   }
 
-  /** Recalls the stored times that this job may depend on, and returns the evicted page at which that has stopped, if any. */
+  /**
+   * Recovers the intended times from the stored pages, if this job may depend on them. If that has to stop at an evicted page, it
+   * returns the page, which the caller must load before it calls again.
+   */
   recallFor({ key, dueMs, intent }: NewJob): TablePage | undefined {
     if (key === 0 || (dueMs === 0 && intent === undefined)) return undefined;
     this.#unrecalled ??= newestTimedPages(this.#table);
@@ -67,7 +72,7 @@ export class SameTimes {
     return undefined;
   }
 
-  /** Puts off a new job until the earlier ones of its key and its time are due. */
+  /** Puts off a new job until the earlier jobs with the same key and the same intended time are due. */
   align(job: Job): void {
     const intent = intentOf(job);
     if (intent === undefined) return;
@@ -109,13 +114,16 @@ export class SameTimes {
   }
 
   /** Frees the entries once all of their jobs have started. */
-  expire(schedule: Schedule): void {
+  expire(schedule: Scheduler): void {
     if (this.#currentCount === 0 || schedule.wallMs < this.#lastDueMs) return;
     const waitingCount = schedule.runnableCount + schedule.blockedCount + schedule.overdue.size;
     if (waitingCount === 0) this.#startGeneration(new Map());
   }
 
-  /** Pages do not store unshifted times. If a job may have been put off, the time that it was meant for is the best estimate. */
+  /**
+   * Recovers one job's entry. Pages do not store the due time from before `align`, so for a job that may have been put off, its
+   * intended time serves as the estimate.
+   */
   #recall(job: Job): void {
     const intent = intentOf(job);
     if (intent === undefined) return;
@@ -141,20 +149,23 @@ export class SameTimes {
   }
 }
 
-/** Returns undefined unless the job has a key, and is waiting for its first attempt at a time that its sender chose. */
+/**
+ * Returns the time that the job was meant for, or undefined unless it has a key and is waiting for its first attempt at a chosen
+ * time.
+ */
 function intentOf({ key, state, attempt, error, isPromoted, intent, dueMs }: Job): Intent | undefined {
   if (key === 0 || state !== jobState.pending || attempt > 0 || error !== '' || isPromoted) return undefined;
   return intent ?? (dueMs === 0 ? undefined : { timeMs: dueMs, source: 'exact' });
 }
 
-/** Jobs that were appended together have spent the same time in the network. */
+/** Jobs that were appended together have spent the same time in the network, so the smaller tolerance applies to them. */
 function mayBeSameTime(left: Intent, right: Intent, isSameAppend: boolean): boolean {
   const { source } = left.timeMs > right.timeMs ? left : right;
   const toleranceMs = source === 'append' && isSameAppend ? slackMs.sender : slackMs[source];
   return Math.abs(left.timeMs - right.timeMs) <= toleranceMs;
 }
 
-/** Times that may be the same are in one bucket, or in adjacent ones. */
+/** Two times that may count as the same are always in the same bucket or in adjacent ones. */
 function bucketOf(key: number, timeMs: number): string {
   return `${key} ${Math.floor(timeMs / slackMs.append)}`;
 }

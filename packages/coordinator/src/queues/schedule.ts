@@ -1,20 +1,21 @@
 /**
- * Decides which jobs may run next, by due time, key and priority. It is an index of the jobs and is never stored. A job must
- * be removed before any of its fields change, and added again afterwards.
+ * The scheduler decides which jobs may run next, by due time, key and priority. It is an index of the jobs, and is never stored.
+ * Remove a job before you change any of its fields, and add it again afterward.
  *
- * Invariants: only the front job of a key is runnable. A job that has started stays the front until it is finished or
- * dead, also during its backoff. A job that waits for its initial delay has no claim on its key.
+ * Each key that has due jobs has a *wait list*. Invariants: only the front job of a wait list can run. A job that has started
+ * stays at the front until it is finished or dead, even during its backoff. A job joins the list only when its initial delay has
+ * ended.
  */
 import { assert } from '@fleetmq/shared';
 import { jobPriorityLevelsMax } from '@fleetmq/shared/internal';
 import { Heap } from './heap.ts';
-import { blockedLineBytes, keyLineBytes } from './memory.ts';
+import { blockedListBytes, waitListBytes } from './memory.ts';
 import {
+  DueJobs,
   isDueEarlier,
   isEarlierSuspect,
   isReadyEarlier,
   isTimed,
-  Line,
   lastBarrierOf,
   passesWhenDue,
   rankOf,
@@ -24,57 +25,63 @@ import {
 } from './order.ts';
 import { type Barrier, type Entry, isSuspect, type Job, jobState, type Lease, shortKeyOf } from './values.ts';
 
-interface KeyLine {
+interface WaitList {
   front: Entry;
   /** The key's other due jobs. */
-  blocked: Line | undefined;
-  /** The last barrier of any job that has joined the line. */
+  blocked: DueJobs | undefined;
+  /** The last barrier (order.ts) of any job that has joined this list. */
   barrier: Barrier | undefined;
 }
 
-/** The earliest turn that a job behind an overdue stand-in can have. */
+/** Returns the earliest turn that any of the evicted jobs of an overdue stand-in can have. */
 const hiddenFromMs = (standIn: Entry): number => (passesWhenDue(standIn) ? 0 : standIn.dueMs);
 
-/** A running job is never evicted. */
+/** The entry is a whole job and not a stand-in, because a running job is never evicted. */
 const leaseEndOf = (running: Entry): number => ((running as Job).lease as Lease).expiresAtMs;
 
-export class Schedule {
+export class Scheduler {
   readonly delayed: Heap<Entry> = new Heap<Entry>(isDueEarlier);
-  /** The due stand-ins of delayed jobs. Their pages must be loaded to learn which other jobs are due. */
+  /**
+   * The stand-ins of delayed jobs that have come due. Their pages must be loaded to learn which of their other jobs are due too.
+   */
   readonly overdue: Heap<Entry> = new Heap<Entry>((left, right) =>
     passesWhenDue(left) === passesWhenDue(right) ? isDueEarlier(left, right) : passesWhenDue(left),
   );
   readonly running: Heap<Entry> = new Heap<Entry>((left, right) => leaseEndOf(left) < leaseEndOf(right));
   readonly dead: Heap<Entry> = new Heap<Entry>(isDueEarlier);
+  /** The finished jobs that are kept for their IDs, oldest first. */
   readonly remembered: Heap<Entry> = new Heap<Entry>(isDueEarlier);
-  /** The runnable suspects. */
+  /** The suspects (`isSuspect`) that could start now. */
   readonly suspects: Heap<Entry> = new Heap<Entry>(isEarlierSuspect);
-  /** The runnable jobs that have never started, by partition, so that a partition that cannot be read holds up no other. */
-  readonly runnable: Line[] = [];
-  /** Likewise, those that are due for another attempt. */
+  /**
+   * The jobs that could start their first attempt now. They are kept by partition, so that an unreadable partition holds up no
+   * other.
+   */
+  readonly runnable: DueJobs[] = [];
+  /** By partition: the jobs that could start another attempt now. */
   readonly returning: Heap<Entry>[] = [];
-  /** See `QueueMoment`. A delayed job waits for the unread jobs that may be due before it. */
+  /** See `QueueMoment.unreadFromMs`. A delayed job does not start while an unread job may have an earlier turn. */
   unreadFromMs: readonly number[] = [];
-  /** Whether a new job waits for the overdue pages, whose jobs may be due before it. */
+  /** Whether a first attempt must wait until the overdue pages are loaded, because their jobs may have earlier turns. */
   awaitsOverdue = true;
-  /** By partition: whether the last job that started was a returning one. */
+  /** By partition: whether the last job that started was one from `returning`. */
   readonly #hasReturned: boolean[] = [];
   /** The number of overdue stand-ins by rank. */
   readonly #overdueCounts: number[] = new Array(jobPriorityLevelsMax + 1).fill(0);
   #blockedCount = 0;
-  #blockedLineCount = 0;
-  readonly #keys = new Map<number, KeyLine>();
+  #blockedListCount = 0;
+  readonly #keys = new Map<number, WaitList>();
   readonly #standInBefore: (job: Entry) => Entry | undefined;
   #wallMs = 0;
 
-  /** `standInBefore` finds the jobs that have left the line of this job's key (evicted-page.ts), and may precede it. */
+  /** `standInBefore` returns the stand-in of any unlisted jobs (evicted-page.ts) that may have a job's key and come before it. */
   constructor(standInBefore: (job: Entry) => Entry | undefined = () => undefined) {
     this.#standInBefore = standInBefore;
   }
 
-  /** The estimated heap of the keys' lines. */
+  /** The estimated memory of the keys' wait lists. */
   get bytes(): number {
-    return keyLineBytes * this.#keys.size + blockedLineBytes * this.#blockedLineCount;
+    return waitListBytes * this.#keys.size + blockedListBytes * this.#blockedListCount;
   }
 
   get wallMs(): number {
@@ -89,7 +96,10 @@ export class Schedule {
     return [...this.runnable, ...this.returning].reduce((sum, { size }) => sum + size, this.suspects.size);
   }
 
-  /** The lowest priority that may start. A job of this rank may be due, but has to wait for an overdue page or for the reader. */
+  /**
+   * The lowest priority that may start now. Lower ones must wait, because a job with this priority may be due, but is held up by
+   * an overdue page or by the reader.
+   */
   get rankMax(): number {
     const overdueRank = this.awaitsOverdue ? this.#overdueCounts.findIndex((count) => count > 0) : -1;
     let rank = overdueRank < 0 ? jobPriorityLevelsMax : overdueRank;
@@ -112,7 +122,7 @@ export class Schedule {
     );
   }
 
-  /** Returns the partition's next job. New and returning jobs of one priority take turns. */
+  /** Returns the partition's next job. Within a priority, first attempts and further attempts alternate. */
   nextOf(partition: number): Entry | undefined {
     const fresh = this.nextFreshOf(partition);
     const returning = this.returning[partition]?.first;
@@ -121,13 +131,16 @@ export class Schedule {
     return this.#hasReturned[partition] ? fresh : returning;
   }
 
-  /** Returns the partition's next job that has never started, unless one that is not in memory may be due before it. */
+  /**
+   * Returns the partition's next job for a first attempt. Returns undefined while an unread or evicted job may have an earlier
+   * turn.
+   */
   nextFreshOf(partition: number): Entry | undefined {
-    const line = this.runnable[partition];
-    let job = line?.first;
+    const due = this.runnable[partition];
+    let job = due?.first;
     if (job !== undefined && isTimed(job) && !job.isPromoted) {
-      const untimed = line?.untimed.first;
-      // The unread jobs were also added after this one, which is all that a new coordinator knows of them.
+      const untimed = due?.untimed.first;
+      // A new coordinator may not know yet when the unread jobs were added, but that was no earlier than `untimed`.
       const unreadFromMs = Math.max(this.unreadFromMs[partition] ?? job.dueMs, untimed?.addedMs ?? 0);
       if (job.dueMs > unreadFromMs) job = untimed;
     }
@@ -136,9 +149,12 @@ export class Schedule {
     return this.#standInBefore(job) ?? job;
   }
 
-  /** Whether a due job could leave the line of its key without having to be loaded again before any other job can start. */
-  canLeaveLine(job: Entry): boolean {
-    const { front, blocked } = this.#keys.get(job.key) as KeyLine;
+  /**
+   * Whether it is useful to unlist a due job (evicted-page.ts). It is not if the job's page would have to be loaded again before
+   * any other job could start.
+   */
+  canUnlist(job: Entry): boolean {
+    const { front, blocked } = this.#keys.get(job.key) as WaitList;
     const isLate = (entry: Entry): boolean => {
       const first = this.runnable[entry.partition]?.first;
       return first !== undefined && startsEarlier(first, entry);
@@ -146,18 +162,18 @@ export class Schedule {
     const hasKey = ({ first }: Heap<Entry>): boolean =>
       first !== undefined && shortKeyOf(first.key) === shortKeyOf(job.key);
     if (!isLate(job) || this.runnable.some(({ timed, untimed }) => hasKey(timed) || hasKey(untimed))) return false;
-    // A job with a higher priority may be waiting for this one.
+    // A job with a higher priority may be on the wait list behind this one, and so be next to start.
     return (
       job !== front || blocked === undefined || [...blocked.timed.values(), ...blocked.untimed.values()].every(isLate)
     );
   }
 
-  /** Call this before a runnable job is removed in order to start. */
+  /** Call this when a job is about to start, before you remove it. */
   onStart({ partition, heap }: Entry): void {
     this.#hasReturned[partition] = heap === this.returning[partition];
   }
 
-  /** Makes the jobs that are due at this time runnable, or queues them behind their keys. */
+  /** Sets the time. Each job that has become due is made runnable, or joins the wait list of its key. */
   advance(wallMs: number): void {
     this.#wallMs = wallMs;
     for (let job = this.delayed.first; job !== undefined && this.isDue(job); job = this.delayed.first) {
@@ -181,18 +197,18 @@ export class Schedule {
   }
 
   remove(job: Entry): void {
-    const line = job.key === 0 ? undefined : this.#keys.get(job.key);
+    const list = job.key === 0 ? undefined : this.#keys.get(job.key);
     this.#countIfOverdue(job, -1);
-    if (line?.blocked?.has(job)) this.#blockedCount--;
+    if (list?.blocked?.has(job)) this.#blockedCount--;
     job.heap?.remove(job);
-    if (line?.front !== job) return;
-    const next = line.blocked?.first;
+    if (list?.front !== job) return;
+    const next = list.blocked?.first;
     if (next !== undefined) {
-      this.#promote(line, next);
+      this.#promote(list, next);
       return;
     }
     this.#keys.delete(job.key);
-    if (line.blocked !== undefined) this.#blockedLineCount--;
+    if (list.blocked !== undefined) this.#blockedListCount--;
   }
 
   barrierOf(key: number): Barrier | undefined {
@@ -209,42 +225,42 @@ export class Schedule {
   }
 
   #join(job: Entry): void {
-    const line = this.#keys.get(job.key);
-    if (line === undefined) {
+    const list = this.#keys.get(job.key);
+    if (list === undefined) {
       this.#keys.set(job.key, { front: job, blocked: undefined, barrier: lastBarrierOf(job, undefined) });
       this.#place(job);
       return;
     }
-    line.barrier = lastBarrierOf(job, line.barrier);
-    this.#block(line, job);
-    const { front } = line;
+    list.barrier = lastBarrierOf(job, list.barrier);
+    this.#block(list, job);
+    const { front } = list;
     if (!this.takesOver(job, front)) return;
     front.heap?.remove(front);
-    this.#block(line, front);
-    // An unstarted job must not pass the blocked ones, whatever its time says.
-    this.#promote(line, job.attempt > 0 ? job : (line.blocked?.first as Entry));
+    this.#block(list, front);
+    // A job that has not started may become the front only if it is also first among the blocked jobs.
+    this.#promote(list, job.attempt > 0 ? job : (list.blocked?.first as Entry));
   }
 
-  #block(line: KeyLine, job: Entry): void {
-    if (line.blocked === undefined) {
-      line.blocked = new Line(isReadyEarlier);
-      this.#blockedLineCount++;
+  #block(list: WaitList, job: Entry): void {
+    if (list.blocked === undefined) {
+      list.blocked = new DueJobs(isReadyEarlier);
+      this.#blockedListCount++;
     }
-    line.blocked.push(job);
+    list.blocked.push(job);
     this.#blockedCount++;
   }
 
-  #promote(line: KeyLine, blocked: Entry): void {
+  #promote(list: WaitList, blocked: Entry): void {
     blocked.heap?.remove(blocked);
     this.#blockedCount--;
-    line.front = blocked;
+    list.front = blocked;
     this.#place(blocked);
   }
 
   #place(job: Entry): void {
     while (this.runnable.length <= job.partition) {
       this.returning.push(new Heap<Entry>(returnsEarlier));
-      this.runnable.push(new Line(startsEarlier));
+      this.runnable.push(new DueJobs(startsEarlier));
     }
     if (job.state === jobState.running) this.running.push(job);
     else if (!this.isDue(job)) this.delayed.push(job);

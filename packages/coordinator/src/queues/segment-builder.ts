@@ -3,13 +3,16 @@ import { WireWriter } from '@fleetmq/shared';
 import { blockIndexOf, bytesOfId, hashOf, withoutEntry, writeEntry } from './id-block.ts';
 import type { Job } from './values.ts';
 
-/** An entry with a UUID. */
+/** The typical size of an entry, whose ID is a UUID. */
 const entryBytes = 48;
-/** A lookup reads a whole block, but smaller ones would need more slots. */
+/** The target size of a block. Smaller blocks would make a lookup read less, but would need more slots. */
 const blockBytes = 16_384;
-/** The blocks are only about equally full. */
+/** Hashing fills the blocks only about equally, so each has this much more capacity than its target size. */
 const slack = 1.25;
-/** IDs that were chosen to share a block must not make it too large for a record. */
+/**
+ * The segment is full once any block has this size, so that IDs that were chosen to collide cannot make a block too large for a
+ * record.
+ */
 const blockBytesMax = 131_072;
 
 export class SegmentBuilder {
@@ -28,7 +31,7 @@ export class SegmentBuilder {
     this.blocks = Array.from({ length: blockCount }, () => new WireWriter(slack * blockBytes));
   }
 
-  /** The memory that it takes. */
+  /** The memory of the blocks. */
   get bytes(): number {
     return slack * this.#bytesMax;
   }

@@ -3,23 +3,29 @@ import { decodeChange, encodeChange, partNameOf } from './change-codec.ts';
 import { cursorsSlot, decodeCursors, decodePage, encodeCursors, encodePage } from './record-codec.ts';
 import { isTombstone, type Job, jobState } from './values.ts';
 
-/** A copy whose partitions end at given offsets. Running jobs are available again there, since their workers belong to the original. */
+/**
+ * Copies a queue whose partitions end at the given offsets in the restore. Its running jobs become pending again, because their
+ * workers belong to the original queue.
+ */
 export class QueueCopy {
   readonly #cursors: readonly number[];
   readonly #endOffsets: readonly number[];
 
-  /** `cursors` is the original's first slot, which may be empty. */
+  /** `cursors` is the value of the original queue's first slot, which may be empty. */
   constructor(cursors: Uint8Array, endOffsets: readonly number[]) {
     this.#cursors = decodeCursors(cursors);
     this.#endOffsets = endOffsets;
   }
 
-  /** The copy's first slot. */
+  /** The value of the copy's first slot. */
   get cursors(): Uint8Array {
     return encodeCursors(this.#endOffsets.map((end, partition) => Math.min(this.#cursors[partition] ?? 0, end)));
   }
 
-  /** Returns the copy of any other slot. A page stays even if it loses all jobs, because its changes may add others. */
+  /**
+   * Returns the copy of any other slot's value. A page is kept even if it loses all its jobs, because its change records may add
+   * others.
+   */
   of(value: Uint8Array): Uint8Array {
     const name = partNameOf(value);
     if (name === undefined) return value;
@@ -57,7 +63,7 @@ export function snapshotOf(stored: ReadonlyMap<number, Uint8Array>, endOffsets: 
   return [copy.cursors, ...others];
 }
 
-/** The interrupted attempt counts as an expired lease, and so not as a failure. */
+/** Makes a running job pending. The interrupted attempt counts as an expired lease, and not as a failure. */
 function withoutLease(job: Job): Job {
   if (job.lease === undefined) return job;
   return { ...job, state: jobState.pending, lease: undefined, expirations: job.expirations + 1 };

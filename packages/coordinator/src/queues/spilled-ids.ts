@@ -1,8 +1,9 @@
 /**
- * Keeps the IDs of finished jobs that have been moved out of their pages (id-spill.ts), from metadata.version 23. An ID takes 22 bytes
- * of memory in an evicted page, and 2.5 here. A page's job takes precedence over an entry here with the same ID.
+ * Keeps and finds the IDs of finished jobs that have been *spilled*, which means moved from their pages into segments
+ * (id-spill.ts). This needs metadata.version 23. An ID takes 22 bytes of memory in an evicted page, and 2.5 bytes here. If a page
+ * has a job with the same ID, that job takes precedence.
  *
- * Segments are never merged, because they expire whole, in about the order in which they were written.
+ * Segments are never merged, because each expires as a whole, and they do so in about the order in which they were written.
  */
 import { assert } from '@fleetmq/shared';
 import { blockIndexOf, bytesOfId, decodeIdBlock, encodeIdBlock, findEntry, hashOf, withoutEntry } from './id-block.ts';
@@ -14,27 +15,27 @@ import type { SegmentBuilder } from './segment-builder.ts';
 import type { PendingRead } from './stored-pages.ts';
 import type { Job } from './values.ts';
 
-/** A block that may have an ID. */
+/** A block that may have a given ID, according to its segment's filter. */
 interface Candidate {
   readonly segment: IdSegment;
   readonly index: number;
   readonly slot: number;
 }
 
-/** Blocks are rarely needed twice, so they are evicted beyond this many. */
+/** A block is rarely needed twice, so all are evicted once more than this many are in memory. */
 const loadedMax = 8;
 
 export class SpilledIds {
-  /** The spill that is in progress. Whatever outdates its work resets this. */
+  /** The builder of the spill that is in progress. Setting it to undefined abandons that spill. */
   builder: SegmentBuilder | undefined;
   readonly #table: JobTable;
-  /** The one whose last job finished first comes first. */
+  /** Sorted by when their last jobs finished, oldest first. */
   #segments: IdSegment[] = [];
   #segmentsBytes = 0;
   #lastNumber = 0;
   /** The entries of the blocks in memory, by slot. */
   readonly #loaded = new Map<number, Uint8Array>();
-  /** An operation asks about one ID several times. */
+  /** The result of the last lookup, because one operation asks about the same ID several times. */
   #lastLookup: { readonly id: string; readonly candidates: readonly Candidate[] } | undefined;
 
   /** Throws INVALID_REQUEST if a record is malformed. */
@@ -54,7 +55,7 @@ export class SpilledIds {
     }
     replayed.blocks.clear();
     replayed.segments.clear();
-    // After a restore, the jobs past the cursors are read again, or are other jobs.
+    // After a restore, the offsets past the cursors will be read again or reused, so their entries must not count.
     this.#narrow((head) => ({
       ...head,
       ends: head.ends.map((end, partition) => Math.min(end, table.cursor(partition))),
@@ -88,7 +89,7 @@ export class SpilledIds {
       .filter((slot) => !this.#loaded.has(slot));
   }
 
-  /** Returns the last job that finished with this ID. It is in no page, and may have expired. */
+  /** Returns the job with this ID that finished last. It is built from its entry and is in no page, and its ID may have expired. */
   find(id: string): Job | undefined {
     let last: Job | undefined;
     for (const { segment, slot } of this.#candidatesOf(id)) {
@@ -106,7 +107,10 @@ export class SpilledIds {
     }
   }
 
-  /** Call this when a new job takes an expired ID. Its stored entry can stay, but a segment must not get two. */
+  /**
+   * Call this when a new job takes an expired ID. A stored entry can stay, but the segment that is being built must not get two
+   * entries with that ID.
+   */
   onExpired(id: string): void {
     this.builder?.delete(bytesOfId(id));
   }
@@ -131,7 +135,7 @@ export class SpilledIds {
     this.#drop(this.oldest as IdSegment);
   }
 
-  /** Returns undefined unless the slot has a block that is not in memory. */
+  /** Returns the read that loads the slot's block, or undefined unless the slot has a block that is not in memory. */
   read(slot: number): PendingRead | undefined {
     const segment = this.#loaded.has(slot) ? undefined : this.#segments.find(({ slots }) => slots.includes(slot));
     if (segment === undefined) return undefined;
@@ -150,9 +154,10 @@ export class SpilledIds {
       if (!pinned.has(slot) && !this.#table.isPending(slot)) this.#loaded.delete(slot);
   }
 
-  /** Returns a segment for the builder's IDs. They can be found as soon as `addBlock` has taken them. */
+  /** Creates the segment for a builder's IDs. Each of them can be found as soon as `addBlock` has added its block. */
   addSegment({ lastMs, ends, blocks, idCount }: SegmentBuilder): IdSegment {
-    // The state log may still have the blocks of a segment that was dropped before the last failover.
+    // The number comes from the time, so that it is not reused. The state log may still have blocks of a segment that was dropped
+    // before the last failover.
     this.#lastNumber = Math.max(this.#lastNumber + 1, lastMs);
     const segment = new IdSegment({ number: this.#lastNumber, lastMs, starts: [], ends }, blocks.length, idCount);
     this.#add(segment);
@@ -166,7 +171,10 @@ export class SpilledIds {
     this.#lastLookup = undefined;
   }
 
-  /** Call this after the last block. Attachments are stored in order, and before the pages that then lose these IDs. */
+  /**
+   * Completes a segment. Call this after its last block. Attachments are stored in order and before pages, so the IDs cannot
+   * leave their pages before the head is stored.
+   */
   storeHead(segment: IdSegment): void {
     segment.slot ??= this.#table.newSlot();
     this.#table.attach(segment.slot, () => encodeSegmentHead(segment.head));
@@ -201,7 +209,10 @@ export class SpilledIds {
     return candidates;
   }
 
-  /** A spill in progress is given up, together with its segment if that has no head yet. Its IDs are still in their pages then. */
+  /**
+   * Narrows the range of offsets that each segment covers, and drops those that become empty. It also abandons a spill in
+   * progress, and drops its segment if that has no head yet, since those IDs are still in their pages.
+   */
   #narrow(narrowed: (head: SegmentHead) => SegmentHead): void {
     this.builder = undefined;
     for (const segment of this.#segments) {

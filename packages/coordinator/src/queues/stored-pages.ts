@@ -1,18 +1,19 @@
 /**
- * Collects the records of a queue's pages during a replay. Most are overwritten, so a page is decoded only in order to evict it, or
- * when the queue is opened.
+ * Collects the records of a queue's pages while the state log is replayed. Most records are overwritten by later ones, so a page
+ * is decoded only in order to evict it, or when the queue is opened.
  *
- * A page's summary cannot be updated. If a change follows the eviction, the page is incomplete, and is read again after the replay.
+ * The summary of an evicted page cannot be updated. If the replay finds a later change record, the page is *incomplete*, and is
+ * read again after the replay.
  */
 import { assert } from '@fleetmq/shared';
 import { foldPage, type PartName } from './change-codec.ts';
 import { EvictedIds } from './evicted-ids.ts';
-import { isActive, linesToLeave, type PageSummary, summaryOf } from './evicted-page.ts';
+import { isActive, jobsToUnlist, type PageSummary, summaryOf } from './evicted-page.ts';
 import { changeOverheadBytes } from './page-records.ts';
 import type { TablePage } from './table-page.ts';
 import type { Job } from './values.ts';
 
-/** The record of a page or of a change. */
+/** One record of a page: the page itself, or a change record. */
 interface Part {
   readonly page: StoredPage;
   readonly slot: number;
@@ -30,22 +31,22 @@ interface StoredPage {
   evicted: { readonly parts: LiveParts; readonly jobs: Job[]; readonly summary: PageSummary } | undefined;
 }
 
-/** The page's own record, and then the changes that apply to it, in order. */
+/** The page's own record, followed by the change records that apply to it, in order. */
 type LiveParts = readonly [Part, ...Part[]];
 
 /** Records that must be read back from the state log. */
 export interface PendingRead {
   readonly logOffsets: readonly number[];
-  /** Takes their values in the same order. */
+  /** Call this with the values of those records, in the same order. */
   finish(values: readonly Uint8Array[]): void;
 }
 
-/** Keeping a record of this size is cheaper than reading it again. */
+/** A change record of up to this size stays in memory, which is cheaper than reading it again. */
 const smallBytes = 256;
 const standInsMax = 24;
 
 export class StoredPages {
-  /** It is filled during the replay, because doing so at once would block the event loop for a second per million IDs. */
+  /** This is filled during the replay, because filling it all at once would block the event loop for a second per million IDs. */
   readonly evictedIds: EvictedIds = new EvictedIds();
   readonly evictedKeys: EvictedIds = new EvictedIds();
   /** The highest version of any record. */
@@ -105,7 +106,10 @@ export class StoredPages {
     }
   }
 
-  /** Returns the pages, and the slots whose deletion a failover or a repair has lost. Throws INVALID_REQUEST. */
+  /**
+   * Returns the pages, and the slots of obsolete records whose deletion was lost in a failover or a repair. Throws
+   * INVALID_REQUEST if a record is malformed.
+   */
   open(): { readonly pages: TablePage[]; readonly obsoleteSlots: number[] } {
     const pages: TablePage[] = [];
     const obsoleteSlots: number[] = [];
@@ -138,8 +142,9 @@ export class StoredPages {
     if (jobs.length > 0 && parts.at(-1)?.version === 0) return;
     const gone = all.filter((job) => !isActive(job));
     const wallMs = this.#wallMs();
-    const current = summaryOf(gone, wallMs, parts.length - 1, undefined, new Set(linesToLeave(gone, wallMs)));
-    // Otherwise its overdue jobs count as delayed, and the open queue loads the page once it has memory for their keys.
+    const current = summaryOf(gone, wallMs, parts.length - 1, undefined, new Set(jobsToUnlist(gone, wallMs)));
+    // If the due jobs would leave too many stand-ins, they are summarized as if they were still delayed. The open queue then
+    // loads the page once it has memory for their keys.
     const isSmall = current !== undefined && current.standIns.length <= standInsMax;
     const summary = isSmall ? current : summaryOf(gone, 0, parts.length - 1);
     if (summary === undefined) return;
@@ -164,8 +169,8 @@ function keyOf({ partition, number }: Pick<StoredPage, 'partition' | 'number'>):
 }
 
 /**
- * Returns undefined if the page has been deleted. Two slots have the same page if a repair of the state log has given up the deletion
- * of one, and the newer record then counts.
+ * Returns the records that make up a page, or undefined if it has been deleted. If a repair of the state log has discarded a
+ * deletion, two slots can have the same page, and the newer record counts.
  */
 function livePartsOf({ parts }: StoredPage): LiveParts | undefined {
   const sorted = parts.toSorted((left, right) => left.version - right.version || left.logOffset - right.logOffset);
@@ -174,7 +179,10 @@ function livePartsOf({ parts }: StoredPage): LiveParts | undefined {
   return own && [own, ...sorted.slice(index + 1)];
 }
 
-/** Deleting one of its parts discards a summary, so only a newer part can have outdated it. */
+/**
+ * Whether the page has a summary that covers all these parts. Deleting a part discards the summary, so only an added part can
+ * make it outdated.
+ */
 function isSummarized({ evicted }: StoredPage, parts: LiveParts): boolean {
   return evicted?.parts[0] === parts[0] && evicted.parts.length === parts.length;
 }

@@ -1,6 +1,6 @@
 /**
- * Collects the latest value of each slot of a queue that is not open. Those that exceed a budget are evicted, oldest first. A
- * malformed value is kept as it is, so that opening its queue reports it without failing the coordinator's other queues.
+ * Collects the latest value of each slot of a queue that has not been opened. Beyond a budget, the oldest values are evicted. A
+ * malformed value is kept as it is, so that only opening its own queue fails, and the coordinator's other queues keep working.
  */
 
 import { isDomainError } from '@fleetmq/shared';
@@ -13,13 +13,19 @@ import { decodeResults } from './result-codec.ts';
 import { type PendingRead, StoredPages } from './stored-pages.ts';
 
 export interface ReplayOptions {
-  /** Default: results stay in memory. */
+  /** Whether the replay evicts blocks of results too. By default they stay in memory. */
   readonly evictsResults?: boolean;
-  /** Default: the pages of overdue jobs are loaded again once their queue is open. */
+  /**
+   * The clock that tells which delayed jobs are due. Without it, all count as delayed, and their pages are loaded again once the
+   * queue is open.
+   */
   readonly wallMs?: () => number;
 }
 
-/** Evicting a page decodes its jobs, which then are garbage, so one call evicts at most this much more than it must. */
+/**
+ * The most that one call evicts beyond what it must. Evicting a page decodes its jobs, so evicting many at once would create a
+ * lot of garbage.
+ */
 const extraBytesMax = 131_072;
 
 export class StoredSlots {
@@ -40,7 +46,7 @@ export class StoredSlots {
     this.pages = new StoredPages(wallMs);
   }
 
-  /** An absent value deletes the slot. */
+  /** Sets a slot's value, or deletes the slot if `value` is undefined. */
   set(slot: number, value: Uint8Array | undefined, logOffset: number): void {
     if (this.logOffsets.delete(slot)) {
       this.#forgetRecent(slot);
@@ -60,7 +66,7 @@ export class StoredSlots {
 
   evictDownTo(bytesMax: number): void {
     if (this.#recentBytes <= bytesMax) return;
-    // Evicting more than necessary saves starting an iteration for every record.
+    // Evicting more than necessary means that this loop need not run again for the next record.
     const targetBytes = bytesMax - Math.min(bytesMax / 2, extraBytesMax);
     for (const slot of this.#recent.keys()) {
       if (this.#recentBytes <= targetBytes) return;

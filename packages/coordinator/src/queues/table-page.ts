@@ -1,6 +1,6 @@
 /**
- * A page of a queue's table. Each of its jobs is either in memory or evicted (evicted-page.ts). Below metadata.version 22, every change
- * rewrites the page, so its jobs are evicted all together.
+ * A page of a queue's table, as it is kept in memory. Each of its jobs is either in `jobs` or evicted (evicted-page.ts). Below
+ * metadata.version 22, every change rewrites the whole page, so either all of its jobs are evicted or none.
  */
 import { assert } from '@fleetmq/shared';
 import { type PageSummary, statesOf } from './evicted-page.ts';
@@ -15,17 +15,17 @@ export interface TablePage {
   jobs: Job[];
   /** Present exactly while some jobs are evicted. */
   summary: PageSummary | undefined;
-  /** The changes that were stored after the page itself, oldest first, and what they have cost. */
+  /** The slots of the change records that were stored after the page itself, oldest first, and the bytes that those have cost. */
   changeSlots: number[];
   changeBytes: number;
-  /** Remembered by `countsOf` until a job changes. */
+  /** The result of `countsOf`, which is cached until a job changes. */
   counts: JobCounts | undefined;
 }
 
-/** Counting fewer jobs is cheaper than keeping their counts. */
+/** A page with fewer entries does not cache its counts, because counting them again is cheaper. */
 const countedJobsMin = 4;
 
-/** Returns what the page has in the schedule. */
+/** Returns the page's entries in the scheduler: its jobs in memory, and the stand-ins of the others. */
 export function entriesOf({ jobs, summary }: Pick<TablePage, 'jobs' | 'summary'>): readonly Entry[] {
   return summary === undefined ? jobs : [...jobs, ...summary.standIns];
 }
@@ -49,7 +49,7 @@ export function jobStatesOf({ jobs, summary, number }: TablePage): readonly Pick
   return [...statesOf(summary, number), ...jobs].sort((left, right) => left.offset - right.offset);
 }
 
-/** Returns the slot of a page or a block of results if any of it is evicted. */
+/** Returns the slot of a page or a block of results if any of it is evicted, and otherwise an empty list. */
 export function slotsToLoad(page: { readonly slot: number; readonly summary: unknown } | undefined): number[] {
   return page?.summary === undefined ? [] : [page.slot];
 }

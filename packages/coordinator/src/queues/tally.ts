@@ -1,6 +1,6 @@
 /**
- * Counts a queue's completed jobs, and measures its recent rates. The count is stored as one varint, at most once per `sample`,
- * so that settling a job stores nothing more.
+ * Counts a queue's completed jobs, and measures its recent rates. The count is stored as one varint, and only by `sample`, so
+ * that completing a job needs no additional record.
  */
 import type { JobTable } from './job-table.ts';
 import { attachmentKind, attachmentWriter } from './record-codec.ts';

@@ -1,6 +1,6 @@
 /**
- * A queue's schedules. An occurrence stays due until its job is known to be in the log, and the next one is the first after
- * that time, so one job stands for all that an outage missed.
+ * Keeps a queue's schedules, which add jobs repeatedly. An occurrence stays due until its job is known to be in the queue's log.
+ * The next occurrence is the first one after that time, so an outage that misses several occurrences adds only one job.
  *
  * A schedule is stored as a `fleetmq.storage.v1.QueueSchedule`.
  */
@@ -24,7 +24,7 @@ import { firstOccurrence, occurrenceAfter, type Timing } from './timing.ts';
 
 export interface NewSchedule extends Timing {
   readonly id: string;
-  /** The encoded `Record` of its jobs. */
+  /** The encoded `Record` that each occurrence appends. */
   readonly record: Uint8Array;
   /** Whether an occurrence is skipped while the last job is waiting or delayed. */
   readonly skipsIfPending?: boolean;
@@ -35,16 +35,16 @@ export interface JobSchedule extends NewSchedule {
   readonly nextMs: number;
   /** When `nextMs` was chosen. */
   readonly plannedMs: number;
-  /** The occurrence that last added a job. Only a schedule that skips stores it. */
+  /** The last occurrence that added a job. It is stored only with `skipsIfPending`. */
   readonly lastMs?: number;
 }
 
 const schedulesMax = 1_000;
-/** All schedules fit into one response. */
+/** The limit of all schedules' records together, so that they fit into one response. */
 const totalBytesMax = 2 * 1_048_576;
-/** With this, a job's ID stays within its own limit. */
+/** A job's ID contains its schedule's ID, and this limit keeps it within `jobIdBytesMax`. */
 const idBytesMax = 150;
-/** A plan from further in the future was made with a wrong clock. */
+/** If `plannedMs` is further in the future than this, the clock that set it was wrong. */
 const clockErrorMaxMs = 3_600_000;
 
 export class Timetable {
@@ -96,20 +96,23 @@ export class Timetable {
     return this.#schedules.delete(id);
   }
 
-  /** Records that the occurrence's job was in the log at `addedMs`. Repeating it changes nothing. */
+  /**
+   * Advances a schedule, because this occurrence's job was appended at `addedMs`. A second call for the same occurrence changes
+   * nothing.
+   */
   onAdded({ id, atMs }: Occurrence, addedMs: number): void {
     const known = this.#schedules.get(id);
     if (known?.nextMs === atMs)
       this.#plan(known.skipsIfPending ? { ...known, lastMs: atMs } : known, Math.max(atMs, addedMs));
   }
 
-  /** Records that the occurrence adds no job. */
+  /** Advances a schedule past an occurrence that adds no job. */
   skip({ id, atMs }: Occurrence, wallMs: number): void {
     const known = this.#schedules.get(id);
     if (known?.nextMs === atMs) this.#plan(known, Math.max(atMs, wallMs));
   }
 
-  /** Plans again what a wrong clock has put off. */
+  /** Computes the next time again for each schedule that was planned with a clock that was ahead. */
   correct(wallMs: number): void {
     for (const known of this.#schedules.values())
       if (known.plannedMs > wallMs + clockErrorMaxMs) this.#plan(known, wallMs);

@@ -13,7 +13,7 @@ const [everyMsMin, everyMsMax] = [100, 366 * 86_400_000];
 const cronLengthMax = 500;
 const [minuteMs, dayMs] = [60_000, 86_400_000];
 const never = Number.MAX_SAFE_INTEGER;
-/** A formatter is slow to create. There is at most one for each time zone. */
+/** One formatter for each time zone, because creating them is slow. */
 const formatters = new Map<string, Intl.DateTimeFormat>();
 
 /** Returns the first occurrence of a new schedule. Throws INVALID_REQUEST. */
@@ -32,7 +32,7 @@ export function firstOccurrence(timing: Timing, nowMs: number): number {
     refuse(`unknown time zone ${JSON.stringify(timeZone.slice(0, 100))}: expected a name such as Europe/Berlin`);
   }
   const invalid = `invalid cron expression ${JSON.stringify(cron.slice(0, 100))}`;
-  // Croner also takes dates and years, with which a schedule would end.
+  // Croner also accepts dates and years. They are refused, because such a schedule would end.
   if (cron.length > cronLengthMax || !/^(@\w+|[^\s:]+( [^\s:]+){4,5})$/.test(cron))
     refuse(`${invalid}: expected five fields, or six with the seconds first, as in "30 2 * * 1-5"`);
   let atMs: number;
@@ -45,8 +45,11 @@ export function firstOccurrence(timing: Timing, nowMs: number): number {
 }
 
 /**
- * Returns the first occurrence after `timeMs`. An interval keeps the phase of `knownMs`, which is any occurrence. As in Unix
- * cron, fixed times of day are neither skipped nor repeated when clocks change. Croner does that only for a single time.
+ * Returns the first occurrence after `timeMs`. For an interval, that is a multiple of `everyMs` away from `knownMs`, which is any
+ * other occurrence.
+ *
+ * As in Unix cron, a fixed time of day is neither skipped nor repeated when clocks change. Croner handles that only for an
+ * expression with a single time, so fixed times are evaluated in local time here, and then converted.
  */
 export function occurrenceAfter({ cron, timeZone, everyMs }: Timing, timeMs: number, knownMs: number): number {
   if (cron === '') return knownMs + (Math.floor((timeMs - knownMs) / everyMs) + 1) * everyMs;
@@ -58,7 +61,7 @@ export function occurrenceAfter({ cron, timeZone, everyMs }: Timing, timeMs: num
   for (let localMs = next(timeMs + offsetMsAt(timeMs, timeZone)); localMs !== never; ) {
     const atMs = firstReached(localMs, timeZone);
     if (atMs > timeMs) return atMs;
-    // Clocks have gone back, and this whole minute has had its turn.
+    // Clocks have gone back, and this local minute has already occurred once.
     localMs = next(localMs - (localMs % minuteMs) + minuteMs - 1);
   }
   return never;
@@ -71,7 +74,7 @@ function firstReached(localMs: number, timeZone: string): number {
   return atMs;
 }
 
-/** Throws a RangeError for an unknown zone. */
+/** Returns the zone's offset from UTC at this time. Throws a RangeError for an unknown zone. */
 function offsetMsAt(timeMs: number, timeZone: string): number {
   const key = timeZone.toLowerCase();
   const formatter = formatters.get(key) ?? new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' });

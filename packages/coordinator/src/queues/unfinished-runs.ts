@@ -1,24 +1,28 @@
 /**
- * Tells a partition's replicas which records a queue still needs, so that a parked job does not keep the finished ones after it.
- * The encoding is that of `RetainJobsRequest.runs`. An outdated list is safe, because a finished job never becomes unfinished.
+ * Tells a partition's replicas which records a queue still needs. Without that list, one *parked* job, which is dead or waits for
+ * long, would keep all finished jobs after it on disk. The list alternates between runs of finished and unfinished offsets, as in
+ * `RetainJobsRequest.runs`. An outdated list is safe, because a finished job never becomes unfinished.
  */
 import { WireReader, WireWriter } from '@fleetmq/shared';
 import { unfinishedOffsets } from './overview.ts';
 import type { SafeParts } from './queue-steps.ts';
 import { jobState } from './values.ts';
 
-/** This fits in a request, and holds about a million runs. */
+/** The size limit of a list. It fits in a request, and holds about a million runs. */
 const bytesMax = 3 * 1_048_576;
-/** A job that will finish within this time is simply waited for. */
+/** A job that is due within this time of its append, and is not yet older than that, does not count as parked. */
 const parkedMs = 60_000;
 
 interface JobList {
   readonly runs: Uint8Array;
   /** The number of jobs that were visited. */
   readonly jobCount: number;
-  /** Whether a finished job follows an unfinished one, so that trimming cannot remove it. */
+  /** Whether a finished job follows an unfinished one, so that deleting the start of the log cannot remove it. */
   readonly hasHoles: boolean;
-  /** False if the runs were too many. Those with few finished jobs between them are then joined, and those jobs stay on disk. */
+  /**
+   * False if there were too many runs. Unfinished runs that are close together are then joined, and the finished jobs between
+   * them stay on disk.
+   */
   readonly isExact: boolean;
 }
 
@@ -30,7 +34,7 @@ export function startsWithParked(queue: SafeParts, partition: number, wallMs: nu
   return job === undefined || job.state === jobState.dead || Math.max(wallMs, job.dueMs) >= job.addedMs + parkedMs;
 }
 
-/** `cancelled` has the offsets of unread or running jobs that count as finished. */
+/** Returns a partition's list. `cancelled` has the offsets of unread or running jobs that count as finished. */
 export function unfinishedRunsOf(queue: SafeParts, partition: number, cancelled: readonly number[] = []): JobList {
   for (let gapMax = 0; ; gapMax = 4 * gapMax + 3) {
     const list = encodeRuns(queue, partition, new Set(cancelled), gapMax);
@@ -38,7 +42,10 @@ export function unfinishedRunsOf(queue: SafeParts, partition: number, cancelled:
   }
 }
 
-/** The last run is a finished one. Returns undefined if the runs exceed `bytesMax`. */
+/**
+ * Joins unfinished runs that are at most `gapMax` apart. The list ends with a finished run, because everything after it is
+ * needed. Returns undefined if it exceeds `bytesMax`.
+ */
 function encodeRuns(
   queue: SafeParts,
   partition: number,

@@ -1,9 +1,9 @@
 /**
- * Keeps the values that workers have given their jobs, in place of those in the queue's log. A value stays on disk, in a slot of
- * its own: the job's partition, offset and append time, the attempt and the request that set it, and its length, as varints, and
- * then its bytes.
+ * Keeps the values that handlers have saved with `updateValue`, which replace those in the queue's log. Each value stays on disk,
+ * in a slot of its own. Its record has seven varints, in the order of `readHead`, followed by the value's bytes.
  *
- * Invariant: a value is deleted only after the end of its job is in the log, so no failover brings back the older value.
+ * Invariant: a value is deleted only after its job is stored as finished, so that no failover can run the job with its older
+ * value.
  */
 import { assert, type WireReader } from '@fleetmq/shared';
 import type { JobTable } from './job-table.ts';
@@ -14,7 +14,7 @@ import type { Job, JobPosition } from './values.ts';
 export interface UpdatedValue extends JobPosition {
   readonly slot: number;
   readonly addedMs: number;
-  /** These two identify the lease. */
+  /** The attempt and `leaseRequestId` together identify the lease under which the value was saved. */
   readonly attempt: number;
   readonly leaseRequestId: number;
   readonly requestId: number;
@@ -26,7 +26,7 @@ const sweptMax = 50_000;
 export class UpdatedValues {
   readonly #table: JobTable;
   readonly #entries = new Map<string, UpdatedValue>();
-  /** Where the last sweep stopped. */
+  /** The position at which the last sweep stopped. */
   #swept: Iterator<UpdatedValue, undefined> = this.#entries.values();
 
   constructor(table: JobTable) {
@@ -41,14 +41,14 @@ export class UpdatedValues {
     return this.#entries.size * updatedValueBytes;
   }
 
-  /** This many calls of `sweep` look at every value, wherever the last one stopped. */
+  /** The number of calls of `sweep` that are sure to examine every value, wherever the last call stopped. */
   get sweepsPerRound(): number {
     return this.#entries.size === 0 ? 0 : Math.ceil(this.#entries.size / sweptMax) + 2;
   }
 
   get(job: Job): UpdatedValue | undefined {
     const entry = this.#entries.size === 0 ? undefined : this.#entries.get(nameOf(job));
-    // If the log has lost a job, another one has its offset.
+    // If the log has lost a job, another job has reused its offset, and must not get its value.
     return entry?.addedMs === job.addedMs ? entry : undefined;
   }
 
@@ -71,7 +71,7 @@ export class UpdatedValues {
     });
   }
 
-  /** Deletes the values of finished jobs. Each call looks at some of them. */
+  /** Deletes the values of finished jobs. Each call examines at most `sweptMax` values. */
   sweep(): void {
     for (let count = 0; count < sweptMax; count++) {
       const { value: entry } = this.#swept.next();
@@ -86,7 +86,7 @@ export class UpdatedValues {
   }
 }
 
-/** Returns the job's value from what its slot holds. */
+/** Returns the job's value from the record in its slot. */
 export function updatedValueOf(stored: Uint8Array): Uint8Array {
   const opened = openAttachment(stored);
   assert(opened?.kind === attachmentKind.updatedValue, "a slot does not hold a job's value");

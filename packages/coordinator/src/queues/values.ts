@@ -15,23 +15,23 @@ export interface Lessee {
 export interface Lease extends Lessee {
   /** On the monotonic clock. It is not stored, because a new coordinator grants fresh leases. */
   expiresAtMs: number;
-  /** It is not stored either, because the worker repeats it. */
+  /** The handler's last progress. It is not stored either, because the worker repeats it in every extension. */
   progress?: string;
 }
 
 /**
- * How an intent is known: from a due time, from a delay and the sender's own clock, or from a delay and the append time. Their indexes
- * are stored.
+ * Where an intended time comes from: a due time, a delay plus the sender's own clock, or a delay plus the append time. The
+ * indexes are stored, so this order must not change.
  */
 export const intentSources = ['exact', 'sender', 'append'] as const;
 
-/** The time for which a job's sender meant it. See same-times.ts. */
+/** The time that a job's sender meant it for. See same-times.ts. */
 export interface Intent {
   readonly timeMs: number;
   readonly source: (typeof intentSources)[number];
 }
 
-/** A job without a due time, which the later jobs of its key must not pass. See order.ts. */
+/** A job without a due time, which later jobs with the same key must not overtake. See order.ts. */
 export interface Barrier {
   readonly addedMs: number;
   readonly offset: number;
@@ -39,25 +39,29 @@ export interface Barrier {
 
 /** What a job's headers ask for. Each is absent by default. */
 export interface JobOptions {
-  /** From 1, which runs first. Absent for the queue's lowest. */
+  /** From 1, which runs first. It is absent for the queue's lowest priority. */
   priority?: number;
   attemptsMax?: number;
   backoff?: { readonly delayMs: number; readonly isFixed: boolean };
-  /** What becomes of a waiting or delayed job with this ID. No other job makes this one a duplicate. */
+  /**
+   * Whether a waiting or delayed job with the same ID is kept or replaced. A job in any other state does not make this one a
+   * duplicate.
+   */
   ifPending?: 'keep' | 'replace';
   /** Limits how long replacements put the job off. It is applied when the job is read, and not kept. */
   maxWaitMs?: number;
-  /** Only a job with a key has one, and only if it differs from an exact `dueMs`. */
+  /** The time that the job was meant for. Only a job with a key has this, and only if it is not simply an exact `dueMs`. */
   intent?: Intent | undefined;
   /** The queue had `queue.order=added` when the job was read, so its due time does not decide its turn. */
   keepsOffset?: boolean;
-  /** The due time counts from the append. It is applied when the job is read, and not kept. */
+  /** Whether the due time comes from a delay, and so counts from the append. It is applied when the job is read, and not kept. */
   hasDelay?: boolean;
 }
 
 /**
- * A pending job is waiting or delayed. A finished one has completed or was removed, and is kept only while its ID is remembered or,
- * without an ID, as the tombstone of a job that was cancelled before it was read. The values are KIP-932's, and are released.
+ * A pending job is waiting or delayed. A finished job has completed or was removed. It is kept only to remember its ID or, if it
+ * has no ID, as a *tombstone*, which marks a job that was cancelled before it was read. The strings are the state names of
+ * KIP-932, and must not change, because they are released.
  */
 export const jobState = {
   pending: 'available',
@@ -67,22 +71,31 @@ export const jobState = {
 } as const;
 export type JobState = (typeof jobState)[keyof typeof jobState];
 
-/** A queue may hold a million of these, so they are changed in place, and rare fields are absent. */
+/** A queue may hold a million jobs, so they are changed in place, and rarely used fields are absent. */
 export interface Job extends JobPosition, JobOptions, HeapItem<Entry> {
-  /** A 48-bit hash of the key, or 0 for none. Keys that collide merely run one at a time. */
+  /** A 48-bit hash of the key, or 0 if there is none. If two keys collide, their jobs merely run one at a time. */
   readonly key: number;
-  /** The start of the key, if an end user or an erasure may ask for the job after its record is gone. See `grantedPartOf`. */
+  /**
+   * The start of the key. It is kept if an end user or an erasure may ask for the job after its record is gone. See
+   * `grantedPartOf`.
+   */
   keyText?: string;
-  /** The end user that added the job, or empty for none. If this is present, then so is `keyText` for a job that has a key. */
+  /**
+   * The end user who added the job, or an empty string for none. If this field is present and the job has a key, `keyText` is
+   * present too.
+   */
   subject?: string | undefined;
   /** Empty if the job has no ID. */
   id: string;
   /** The append time, in milliseconds since 1970-01-01 UTC. */
   readonly addedMs: number;
   state: JobState;
-  /** When the job is due, or 0 if it was never delayed. If dead, when it died; if finished, when it finished. */
+  /**
+   * When a pending job is due, or 0 if it was never delayed. For a dead job, this is when it died, and for a finished one, when
+   * it finished.
+   */
   dueMs: number;
-  /** The delay or backoff that ends at `dueMs`, or 0 if that is a fixed time. See countdowns.ts. */
+  /** The length of the delay or backoff that ends at `dueMs`, or 0 if `dueMs` is a fixed time. See countdowns.ts. */
   waitMs?: number;
   /** The number of attempts that have started. */
   attempt: number;
@@ -91,45 +104,53 @@ export interface Job extends JobPosition, JobOptions, HeapItem<Entry> {
   /** How many of them the handler postponed. Users do not see those as attempts. */
   postponements?: number;
   error: string;
-  /** Only a dead job has one. */
+  /** The stack trace of the last error. Only a dead job has one. */
   stack?: string;
   /** A cancelled job that is running keeps its key until its lease ends. */
   isCancelled?: true;
-  /** Reading the job of this tombstone must store nothing about it. */
+  /** Marks the tombstone of an erased job. When that job is read, nothing about it may be stored. */
   isErased?: true;
   /** A newer job replaced this one while it was running or dead, so it gets no further attempt. */
   isReplaced?: boolean;
   /** No job of the queue starts until this postponed one is due. */
   holdsQueue?: boolean;
-  /** For a job with a maximum wait: when the first of the jobs that it has replaced was added. */
+  /** For a job with `maxWaitMs`: when the first job in its chain of replacements was added. */
   firstAddedMs?: number;
-  /** For a job whose due time had passed when it was added: the job of its key that it follows nevertheless. */
+  /** For a job whose due time had already passed when it was added: the job with the same key that it must not overtake. */
   barrier?: Barrier | undefined;
   /** `retry` has ended the job's delay or backoff. */
   isPromoted?: boolean;
-  /** The job has been removed, and is kept only for its duplicates in this backlog. See removed-ids.ts. */
+  /**
+   * Present if the job has been removed, and is kept only to drop its duplicates. It lists the end offsets of the backlog that
+   * may have some. See removed-ids.ts.
+   */
   backlog?: string;
   /** Only a `StandIn` has this. */
   readonly standsFor?: undefined;
   /** Present exactly while the job is running. */
   lease: Lease | undefined;
-  /** The last lease, if it has expired and the job is waiting for the next. It is not stored. */
+  /**
+   * The last lease, if it has expired and the job has not started again. Its worker may still complete the job. It is not stored.
+   */
   expiredLease?: (Lessee & { isRefused: boolean }) | undefined;
 }
 
 type OrderFields = Pick<Job, 'key' | 'addedMs' | 'state' | 'dueMs' | 'attempt' | 'expirations'> &
   Pick<Job, 'priority' | 'firstAddedMs' | 'barrier' | 'isPromoted' | 'keepsOffset'>;
 
-/** Has the turn of the first of some evicted jobs, and holds their place in the schedule. See evicted-page.ts. */
+/**
+ * Represents some evicted jobs of one page in the scheduler. It has the fields by which the first of those jobs is ordered. See
+ * evicted-page.ts.
+ */
 export interface StandIn extends JobPosition, Readonly<OrderFields>, HeapItem<Entry> {
-  /** One for `keyed` jobs has no key itself, because they have left the lines of their keys. */
+  /** Which jobs it represents. `keyed` means unlisted jobs, which have various keys, so such a stand-in has no key itself. */
   readonly standsFor: 'delayed' | 'keyed' | 'others';
   readonly hasError: boolean;
   /** The last barrier among those jobs. */
   readonly lastBarrier?: Barrier;
 }
 
-/** What the schedule orders. */
+/** What the scheduler orders: a job in memory, or a stand-in for evicted ones. */
 export type Entry = Job | StandIn;
 
 export const isStandIn = (entry: Entry): entry is StandIn => entry.standsFor !== undefined;
@@ -175,7 +196,7 @@ export function createJob(fields: NewJob): Job {
   return job;
 }
 
-/** The part of a key's hash that stays in memory when its jobs leave its line. */
+/** Returns the 32 bits of a key's hash that stay in memory when its jobs are unlisted. */
 export const shortKeyOf = (key: number): number => key >>> 0;
 
 /** The number of attempts that users see. */
@@ -187,7 +208,10 @@ export function isTombstone({ state, id }: Job): boolean {
   return state === jobState.finished && id === '';
 }
 
-/** One expired lease is usually a deployment or a lost machine. After two, the job itself may be the cause. */
+/**
+ * Whether the job is a *suspect*, which may be what crashes its workers. One expired lease usually means a deployment or a lost
+ * machine, so it takes two.
+ */
 export function isSuspect(job: Entry): boolean {
   return job.expirations >= 2;
 }
@@ -222,6 +246,7 @@ export interface QueueSettings {
   readonly runningLimit?: number;
 }
 
+/** The current time, settings and feature levels, which the broker passes in because the queue has no clock of its own. */
 export interface QueueMoment {
   /** The monotonic time, which leases use. */
   readonly nowMs: number;
@@ -238,36 +263,42 @@ export interface QueueMoment {
   readonly hasChangeRecords?: boolean;
   /** Whether it is at metadata.version 23, and so spills IDs. */
   readonly hasSpilledIds?: boolean;
-  /** By partition: where the log ends, or infinity if that is unknown. Default: nothing is unread. */
+  /** By partition: the end offset of the queue's log, or infinity if that is unknown. By default, nothing is unread. */
   readonly endOffsets?: readonly number[];
-  /** By partition: no job that can be read, but has not been, was appended before this time. Default: there are none. */
+  /** By partition: a lower bound for the append times of the committed jobs that are still unread. By default, there are none. */
   readonly unreadFromMs?: readonly number[];
 }
 
-/** Each applies to one queue. Reading stops at a limit, and one read per partition may exceed it. */
+/** The limits of one queue. It stops reading when it reaches one, but the last read of each partition may exceed it. */
 export interface QueueLimits {
-  /** The look-ahead: jobs that could start now for the first time. The partitions share it equally. */
+  /** The size of the look-ahead: the number of jobs that could start their first attempt now. The partitions share it equally. */
   readonly runnableMax: number;
-  /** Jobs that are due but wait for their key. From metadata.version 21, reading continues unless a job can start. */
+  /**
+   * The number of due jobs that wait for their keys. From metadata.version 21, the queue reads beyond this while no job can
+   * start.
+   */
   readonly blockedMax: number;
-  /** Below metadata.version 21: delayed and dead jobs, and those that are due for another attempt. */
+  /** Below metadata.version 21: the number of jobs that are delayed, dead or due for another attempt. */
   readonly parkedMax: number;
   /**
-   * Progress gets a quarter of this many characters. Below metadata.version 21, the errors and IDs of unfinished jobs get all of
-   * it, results half, and stack traces a quarter.
+   * A number of characters, of which progress may use a quarter. Below metadata.version 21, the errors and IDs of unfinished jobs
+   * may use all of it, results half, and stack traces a quarter.
    */
   readonly textMax: number;
   /** No more jobs are leased while this many run. */
   readonly runningMax: number;
-  /** The IDs of completed jobs in memory. Beyond this, pages are evicted, or below metadata.version 21 the oldest are forgotten. */
+  /**
+   * The number of finished jobs that are kept in memory for their IDs. Beyond this, pages are evicted, or below metadata.version
+   * 21 the oldest IDs are forgotten.
+   */
   readonly rememberedMax: number;
-  /** Below metadata.version 21: kept results. Beyond this, the oldest are dropped early. */
+  /** Below metadata.version 21: the number of results. Beyond this, the oldest are dropped early. */
   readonly resultsMax: number;
-  /** Cancelled jobs that have not been read, and likewise cancelled IDs that the backlog may repeat. */
+  /** The number of cancelled jobs that are still unread. The same limit applies to cancelled IDs that the backlog may repeat. */
   readonly tombstonesMax: number;
-  /** The estimated heap of all jobs (memory.ts). Default: no limit. */
+  /** The estimated memory of all jobs (memory.ts). By default, there is no limit. */
   readonly memoryBytes?: number;
-  /** Beyond this estimated heap, pages are evicted. Default: a quarter of `memoryBytes`. */
+  /** Pages are evicted while the jobs in memory take more than this. The default is a quarter of `memoryBytes`. */
   readonly loadedBytes?: number;
 }
 

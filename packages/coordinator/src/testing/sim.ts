@@ -10,5 +10,5 @@ export { Paging } from '../queues/paging.ts';
 export { RateWindow } from '../queues/rate-window.ts';
 export { attachmentKind } from '../queues/record-codec.ts';
 export { Results } from '../queues/results.ts';
-export { Schedule } from '../queues/schedule.ts';
+export { Scheduler } from '../queues/schedule.ts';
 export { Timetable } from '../queues/timetable.ts';

@@ -241,7 +241,7 @@ export class JobReader {
     return (await this.#read(this.#cursor, 0)).lastStableOffset;
   }
 
-  /** Starts to load the record of a job that is next in line, unless a load is in flight. */
+  /** Starts to load the record of a job that starts next, unless a load is in flight. */
   prefetch(job: Job): void {
     if (this.#isPrefetching) return;
     this.#isPrefetching = true;

@@ -1,5 +1,5 @@
 /**
- * Loads what a queue has evicted to the state log: before each step that needs it, and for the jobs that are due or next in line. It
+ * Loads what a queue has evicted to the state log: before each step that needs it, and for the jobs that are due or start next. It
  * is also the queue's member of the broker's memory pool, and never evicts what a waiting step has just had loaded.
  */
 import type { Job } from '@fleetmq/coordinator';
