@@ -30,7 +30,7 @@ export const extendedTests: readonly string[] = [
   // Long fault and load tests.
   'packages/log/src/{crash,crash-cut,damage,repair,compaction/compaction{,-crash},journal/journal,keys/cost}',
   'packages/simulator',
-  'packages/coordinator/src/queues/memory',
+  'packages/coordinator/src/queues/memory/memory',
   'services/broker/src/{compaction,full-disk,groups,reset,silence}',
   'test/backup/takeover',
   'test/controllers/membership',

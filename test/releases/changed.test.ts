@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { partNameOf } from '../../packages/coordinator/src/queues/change-codec.ts';
 import { QueueCoordinator } from '../../packages/coordinator/src/queues/coordinator.ts';
+import { partNameOf } from '../../packages/coordinator/src/queues/storage/change-codec.ts';
 import { restore, storeDirectory } from '../backup/cluster.ts';
 import { age } from './testing/age.ts';
 import { backlogValues, changedIds, dayMs, parkedSettings, resultIds, resultOf } from './testing/contents.ts';

@@ -16,9 +16,9 @@ import {
   encodeQueueRecord,
   encodeTransactionRecord,
 } from '../../packages/coordinator/src/index.ts';
-import { decodeIdBlock, encodeIdBlock } from '../../packages/coordinator/src/queues/id-block.ts';
-import { decodeSegmentHead, encodeSegmentHead } from '../../packages/coordinator/src/queues/id-segment.ts';
-import * as queueCodec from '../../packages/coordinator/src/queues/record-codec.ts';
+import { decodeIdBlock, encodeIdBlock } from '../../packages/coordinator/src/queues/ids/id-block.ts';
+import { decodeSegmentHead, encodeSegmentHead } from '../../packages/coordinator/src/queues/ids/id-segment.ts';
+import * as queueCodec from '../../packages/coordinator/src/queues/storage/record-codec.ts';
 import { FrameCursor, openBatch, readBatchHeader, viewRecords } from '../../packages/record/src/index.ts';
 import { releases } from './testing/release.ts';
 

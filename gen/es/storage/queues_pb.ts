@@ -3,7 +3,7 @@
 /* eslint-disable */
 
 // The records of the topic __queues, from metadata.version 11. No RPC carries these messages. Times are in milliseconds.
-// packages/coordinator/src/queues/record-codec.ts specifies the parts that are not protobuf.
+// packages/coordinator/src/queues/storage/record-codec.ts specifies the parts that are not protobuf.
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
@@ -267,7 +267,7 @@ export type QueueIdBlock = Message<"fleetmq.storage.v1.QueueIdBlock"> & {
   idCount: number;
 
   /**
-   * The IDs. packages/coordinator/src/queues/id-block.ts specifies them and their hash.
+   * The IDs. packages/coordinator/src/queues/ids/id-block.ts specifies them and their hash.
    *
    * @generated from field: bytes entries = 5;
    */

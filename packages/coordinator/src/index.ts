@@ -26,10 +26,9 @@ export type {
 export { assertId } from './groups/requests.ts';
 export type { TransactionEnd } from './groups/staged.ts';
 export type { Group, GroupRecord, Member, TopicsView, TopicView } from './groups/values.ts';
-export { type JobEvent, type JobReport, jobEvents } from './queues/attempts.ts';
 export { QueueCoordinator } from './queues/coordinator.ts';
-export { jobResponseBytes } from './queues/leasing.ts';
-export { jobOfRecord } from './queues/new-job.ts';
+export { type JobEvent, type JobReport, jobEvents } from './queues/jobs/attempts.ts';
+export { jobOfRecord } from './queues/jobs/new-job.ts';
 export {
   type Fate,
   fateOf,
@@ -39,10 +38,11 @@ export {
   overviewOf,
   type QueueOverview,
   statusOf,
-} from './queues/overview.ts';
+} from './queues/jobs/overview.ts';
 export { Queue, queueLeaderLeaseMs } from './queues/queue.ts';
-export { decodeQueueRecord, encodeQueueRecord } from './queues/record-codec.ts';
-export type { JobSchedule, NewSchedule } from './queues/timetable.ts';
+export type { JobSchedule, NewSchedule } from './queues/recurring/timetable.ts';
+export { jobResponseBytes } from './queues/scheduling/leasing.ts';
+export { decodeQueueRecord, encodeQueueRecord } from './queues/storage/record-codec.ts';
 export {
   attemptsOf,
   createJob,

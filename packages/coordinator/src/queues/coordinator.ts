@@ -4,10 +4,10 @@
  */
 import { assert } from '@fleetmq/shared';
 import type { Decision } from '../groups/requests.ts';
-import { JobTable } from './job-table.ts';
-import { snapshotOf } from './snapshot.ts';
-import type { PendingRead } from './stored-pages.ts';
-import { type ReplayOptions, StoredSlots } from './stored-slots.ts';
+import { JobTable } from './storage/job-table.ts';
+import { snapshotOf } from './storage/snapshot.ts';
+import type { PendingRead } from './storage/stored-pages.ts';
+import { type ReplayOptions, StoredSlots } from './storage/stored-slots.ts';
 import type { QueueRecord } from './values.ts';
 
 export class QueueCoordinator {

@@ -4,11 +4,11 @@ import { jobDelayMaxMs } from '@fleetmq/shared';
 import fc from 'fast-check';
 import { bytes, defaults, Harness, offsetsOf } from '../testing/queue-harness.ts';
 import { QueueCoordinator } from './coordinator.ts';
-import { jobOfRecord } from './new-job.ts';
-import { firstUnfinishedOffset, jobsFrom, statusOf } from './overview.ts';
+import { jobOfRecord } from './jobs/new-job.ts';
+import { firstUnfinishedOffset, jobsFrom, statusOf } from './jobs/overview.ts';
+import { UnfinishedRuns, unfinishedRunsOf } from './jobs/unfinished-runs.ts';
 import { queueLeaderLeaseMs } from './queue.ts';
-import { decodePage, decodeQueueRecord } from './record-codec.ts';
-import { UnfinishedRuns, unfinishedRunsOf } from './unfinished-runs.ts';
+import { decodePage, decodeQueueRecord } from './storage/record-codec.ts';
 
 describe('attempts', () => {
   test('the backoff doubles up to its limit, and the last failure makes the job dead', () => {

@@ -1,5 +1,5 @@
 /** The values that the queue coordinator keeps and stores, and its limits. */
-import type { HeapItem } from './heap.ts';
+import type { HeapItem } from './scheduling/heap.ts';
 
 export interface JobPosition {
   readonly partition: number;

@@ -1,10 +1,10 @@
 import { jobDelayHeader, jobIdHeader } from '@fleetmq/shared';
 import { QueueCoordinator } from '../queues/coordinator.ts';
-import { replayedBytesMax } from '../queues/memory.ts';
-import { jobOfRecord } from '../queues/new-job.ts';
-import { overviewOf } from '../queues/overview.ts';
+import { jobOfRecord } from '../queues/jobs/new-job.ts';
+import { overviewOf } from '../queues/jobs/overview.ts';
+import { replayedBytesMax } from '../queues/memory/memory.ts';
 import { Queue } from '../queues/queue.ts';
-import { decodeQueueRecord, encodeQueueRecord } from '../queues/record-codec.ts';
+import { decodeQueueRecord, encodeQueueRecord } from '../queues/storage/record-codec.ts';
 import { defaultQueueLimits } from '../queues/values.ts';
 
 export const bytes = (text) => new TextEncoder().encode(text);
