@@ -64,6 +64,8 @@ export const numberedMessages: readonly string[] = [
   'rustmq.client.ListOffsetsResponse',
   'rustmq.client.OpenFeedsResponse',
   'rustmq.client.PollJobsResponse',
+  'rustmq.client.PollQueuesRequest',
+  'rustmq.client.PollQueuesResponse',
   'rustmq.client.ProduceBatchRequest',
   'rustmq.client.ProduceBatchResponse',
   'rustmq.client.ProducePartitionData',

@@ -643,6 +643,24 @@ export const PollJobsResponseField = {
   run: 15 as Field<15, 'varint'>,
   streamTopic: 16 as Field<16, 'bytes'>,
   readyJobs: 17 as Field<17, 'varint'>,
+  hasSuspects: 18 as Field<18, 'varint'>,
+  hasPollQueues: 19 as Field<19, 'varint'>,
+} as const;
+
+/** rustmq.client.PollQueuesRequest */
+export const PollQueuesRequestField = {
+  version: 1 as Field<1, 'bytes'>,
+  clientId: 2 as Field<2, 'bytes'>,
+  coordinatorId: 3 as Field<3, 'varint'>,
+  polls: 4 as Field<4, 'bytes'>,
+  overQuota: 5 as Field<5, 'varint'>,
+} as const;
+
+/** rustmq.client.PollQueuesResponse */
+export const PollQueuesResponseField = {
+  errorCode: 1 as Field<1, 'varint'>,
+  errorMessage: 2 as Field<2, 'bytes'>,
+  responses: 3 as Field<3, 'bytes'>,
 } as const;
 
 /** rustmq.client.ProduceBatchRequest */

@@ -123,8 +123,8 @@ export const StreamCallsResponseSchema: GenMessage<StreamCallsResponse> = /*@__P
 export const CallService: GenService<{
   /**
    * Carries calls of ProducerService.ProduceBatch and Append, ConsumerService.CommitOffsets, and QueueService.PollJobs
-   * without max_wait. With takes_long_polls, it also carries any PollJobs, AwaitJobs and ShareWaits call. Each is
-   * authenticated, authorized and metered as if it had been made on its own, so the stream itself needs no credentials.
+   * without max_wait. With takes_long_polls, it also carries any PollJobs, PollQueues, AwaitJobs and ShareWaits call.
+   * Each is authenticated, authorized and metered as if it had been made on its own, so the stream itself needs no credentials.
    * The first response has ID 0 and says that the server is ready. The others come in any order. At most 64 calls run
    * at a time. If the stream ends with OK, the calls that have no response were not started.
    * The server ends it that way when it shuts down, and after `limits.request-ms`.

@@ -18,7 +18,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file client/queue.proto.
  */
 export const file_client_queue: GenFile = /*@__PURE__*/
-  fileDesc("ChJjbGllbnQvcXVldWUucHJvdG8SDXJ1c3RtcS5jbGllbnQiMAoLSm9iUG9zaXRpb24SEQoJcGFydGl0aW9uGAEgASgNEg4KBm9mZnNldBgCIAEoBCKkAwoDSm9iEhEKCXBhcnRpdGlvbhgBIAEoDRIOCgZvZmZzZXQYAiABKAQSJQoGcmVjb3JkGAMgASgLMhUucnVzdG1xLmNvbW1vbi5SZWNvcmQSJgoFc3RhdGUYBCABKA4yFy5ydXN0bXEuY2xpZW50LkpvYlN0YXRlEg8KB2F0dGVtcHQYBSABKA0SFgoOZXhwaXJlZF9sZWFzZXMYBiABKA0SLAoIYWRkX3RpbWUYByABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCGR1ZV90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBINCgVlcnJvchgJIAEoCRIRCgl3b3JrZXJfaWQYCiABKAkSDQoFc3RhY2sYCyABKAkSEwoGcmVzdWx0GAwgASgMSACIAQESCgoCaWQYDSABKAkSEAoIcHJvZ3Jlc3MYDiABKAkSEAoIcHJpb3JpdHkYDyABKA0SEAoIcmVwbGFjZWQYECABKAgSEwoLaG9sZHNfcXVldWUYESABKAhCCQoHX3Jlc3VsdCLdAgoJSm9iUmVwb3J0EhEKCXBhcnRpdGlvbhgBIAEoDRIOCgZvZmZzZXQYAiABKAQSGAoQbGVhc2VfcmVxdWVzdF9pZBgDIAEoDRIqCgdvdXRjb21lGAQgASgOMhkucnVzdG1xLmNsaWVudC5Kb2JPdXRjb21lEg0KBWVycm9yGAUgASgJEi4KC3JldHJ5X2FmdGVyGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXBvc3Rwb25lZBgHIAEoCBIOCgZqaXR0ZXIYCCABKAISDQoFc3RhY2sYCSABKAkSEwoGcmVzdWx0GAogASgMSACIAQESEAoIcHJvZ3Jlc3MYCyABKAkSEgoFdmFsdWUYDCABKAxIAYgBARISCgpob2xkX3F1ZXVlGA0gASgIEhIKCnJhbl90b19lbmQYDiABKAhCCQoHX3Jlc3VsdEIICgZfdmFsdWUiwgIKD1BvbGxKb2JzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRIRCgl3b3JrZXJfaWQYBCABKAkSEgoKcmVxdWVzdF9pZBgFIAEoDRIpCgdyZXBvcnRzGAYgAygLMhgucnVzdG1xLmNsaWVudC5Kb2JSZXBvcnQSEAoIbWF4X2pvYnMYByABKA0SKwoIbWF4X3dhaXQYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFAoMc3RvcF93YWl0aW5nGAkgASgIEhgKEHNlbmRzX2hlYXJ0YmVhdHMYCiABKAgSEQoJbGluZ2VyX21zGAsgASgNEg0KBXdhdGNoGAwgASgIIq0EChBQb2xsSm9ic1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEiAKBGpvYnMYAyADKAsyEi5ydXN0bXEuY2xpZW50LkpvYhIoCgVsZWFzZRgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIXCg9yZWZ1c2VkX3JlcG9ydHMYBSADKA0SNQoSaGVhcnRiZWF0X2ludGVydmFsGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhUKDWtlZXBzX3Jlc3VsdHMYByABKAgSMgoOY2FuY2VsbGVkX2pvYnMYCCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEhQKDGRlYWRfcmVwb3J0cxgJIAMoDRIXCg9oYXNfbG9uZ19kZWxheXMYCiABKAgSFwoPYWxsb3dzX3ByZWZldGNoGAsgASgIEhcKD2hhc19qb2JfdXBkYXRlcxgMIAEoCBIWCg5jb29yZGluYXRvcl9pZBgNIAEoDRIpCgZ3YWl0ZWQYDiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SCwoDcnVuGA8gASgEEhQKDHN0cmVhbV90b3BpYxgQIAEoCRIXCgpyZWFkeV9qb2JzGBEgASgNSACIAQFCDQoLX3JlYWR5X2pvYnMiUgoRTGlzdFF1ZXVlc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkiaQoSTGlzdFF1ZXVlc1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEg4KBnF1ZXVlcxgDIAMoCSJkChREZXNjcmliZVF1ZXVlUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCSKDCQoVRGVzY3JpYmVRdWV1ZVJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhQKDHdhaXRpbmdfam9icxgDIAEoBBIUCgxkZWxheWVkX2pvYnMYBCABKAQSFAoMcnVubmluZ19qb2JzGAUgASgEEhEKCWRlYWRfam9icxgGIAEoBBITCgt1bnJlYWRfam9icxgHIAEoBBIvCgxsb25nZXN0X3dhaXQYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLQoKb2xkZXN0X2FnZRgJIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgd3b3JrZXJzGAogASgNEg8KB3Byb2JsZW0YCyABKAkSFgoOY29vcmRpbmF0b3JfaWQYDCABKA0SFwoPcGFydGl0aW9uX2NvdW50GA0gASgNEg4KBnBhdXNlZBgOIAEoCBIQCghhdHRlbXB0cxgPIAEoDRIqCgdiYWNrb2ZmGBAgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi4KC21heF9iYWNrb2ZmGBEgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEigKBWxlYXNlGBIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEjAKDWRlZHVwbGljYXRpb24YEyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SEAoIcmF0ZV9tYXgYFCABKA0SLgoLcmF0ZV93aW5kb3cYFSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLwoMa2VlcF9yZXN1bHRzGBYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXNjaGVkdWxlcxgXIAEoDRIUCgxyYXRlX2xpbWl0ZWQYGCABKAgSLAoJa2VlcF9kZWFkGBkgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhcKD3ByaW9yaXR5X2xldmVscxgaIAEoDRITCgtydW5uaW5nX21heBgbIAEoDRIWCg5jb21wbGV0ZWRfam9icxgcIAEoBBIcChRjb21wbGV0ZWRfcGVyX3NlY29uZBgdIAEoARIZChFmYWlsZWRfcGVyX3NlY29uZBgeIAEoARIVCghkZWFkX21heBgfIAEoDUgAiAEBEi4KCmhlbGRfdW50aWwYICABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEh0KFXN0YXJ0c19pbl9vcmRlcl9hZGRlZBghIAEoCBIUCgxzdHJlYW1fdG9waWMYIiABKAkSKwoIa2VwdF9pZHMYIyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLwoMa2VwdF9yZXN1bHRzGCQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uQgsKCV9kZWFkX21heCKHAgoPTGlzdEpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEiYKBXN0YXRlGAQgASgOMhcucnVzdG1xLmNsaWVudC5Kb2JTdGF0ZRIpCgVzdGFydBgFIAEoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24SDQoFbGltaXQYBiABKA0SFAoMb21pdF9yZWNvcmRzGAcgASgIEi4KCnN0YXJ0X3RpbWUYCCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wItIBChBMaXN0Sm9ic1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEiAKBGpvYnMYAyADKAsyEi5ydXN0bXEuY2xpZW50LkpvYhIoCgRuZXh0GAQgASgLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbhItCgluZXh0X3RpbWUYBSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIpwBChBSZXRyeUpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEigKBGpvYnMYBCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEhAKCGFsbF9kZWFkGAUgASgIIpQBChFSZXRyeUpvYnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRINCgVjb3VudBgDIAEoDRIrCgdza2lwcGVkGAQgAygLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbiLXAQoSRGlzY2FyZEpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEigKBGpvYnMYBCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEhAKCGFsbF9kZWFkGAUgASgIEjcKE2pvYnNfdW5sZXNzX3J1bm5pbmcYBiADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uIpYBChNEaXNjYXJkSm9ic1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEg0KBWNvdW50GAMgASgNEisKB3NraXBwZWQYBCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uIoABChFEcmFpblF1ZXVlUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRIPCgdkZWxheWVkGAQgASgIEgwKBGVuZHMYBSADKAQihAEKEkRyYWluUXVldWVSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRINCgVjb3VudBgDIAEoDRIMCgRkb25lGAQgASgIEgwKBGVuZHMYBSADKAQicQoTRm9yZ2V0Sm9iSWRzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRIMCgRlbmRzGAQgAygEIlsKFEZvcmdldEpvYklkc1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJIrkBChBFcmFzZUpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEjAKCHNlbGVjdG9yGAQgASgLMh4ucnVzdG1xLmNvbW1vbi5FcmFzdXJlU2VsZWN0b3ISFQoNdmFsaWRhdGVfb25seRgFIAEoCBIOCgZjdXJzb3IYBiADKAQisgEKEUVyYXNlSm9ic1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEg0KBWNvdW50GAMgASgNEg4KBmN1cnNvchgEIAMoBBIQCghmcmFjdGlvbhgFIAEoARISCgpub3RfZXJhc2VkGAYgAygJEhMKC2NodW5rX2NvdW50GAcgASgNIuEBCg1HZXRKb2JSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEicKA2pvYhgEIAEoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24SDgoGam9iX2lkGAUgASgJEjAKC3N1YmplY3Rfam9iGAYgASgLMhsucnVzdG1xLmNsaWVudC5TdWJqZWN0Sm9iSWQSFwoPY2hlY2tfZHVwbGljYXRlGAcgASgIIisKDFN1YmplY3RKb2JJZBIPCgdzdWJqZWN0GAEgASgJEgoKAmlkGAIgASgJIpwBCg5HZXRKb2JSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIfCgNqb2IYAyABKAsyEi5ydXN0bXEuY2xpZW50LkpvYhIWCglkdXBsaWNhdGUYBCABKAhIAIgBAUIMCgpfZHVwbGljYXRlIsoBChBBd2FpdEpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEigKBGpvYnMYBCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEisKCG1heF93YWl0GAUgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXdhaXRlcl9pZBgGIAEoCSKSAQoRQXdhaXRKb2JzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSIAoEam9icxgDIAMoCzISLnJ1c3RtcS5jbGllbnQuSm9iEhYKDmNvb3JkaW5hdG9yX2lkGAQgASgNIuQBCgtKb2JTY2hlZHVsZRIKCgJpZBgBIAEoCRIMCgRjcm9uGAIgASgJEhEKCXRpbWVfem9uZRgDIAEoCRIoCgVldmVyeRgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIlCgZyZWNvcmQYBSABKAsyFS5ydXN0bXEuY29tbW9uLlJlY29yZBItCgluZXh0X3RpbWUYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg8KB3Byb2JsZW0YByABKAkSFwoPc2tpcF9pZl9wZW5kaW5nGAggASgIIpABChJTZXRTY2hlZHVsZVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSLAoIc2NoZWR1bGUYBCABKAsyGi5ydXN0bXEuY2xpZW50LkpvYlNjaGVkdWxlIogBChNTZXRTY2hlZHVsZVJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEiwKCHNjaGVkdWxlGAMgASgLMhoucnVzdG1xLmNsaWVudC5Kb2JTY2hlZHVsZSJkChRMaXN0U2NoZWR1bGVzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCSKLAQoVTGlzdFNjaGVkdWxlc1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEi0KCXNjaGVkdWxlcxgDIAMoCzIaLnJ1c3RtcS5jbGllbnQuSm9iU2NoZWR1bGUicQoVRGVsZXRlU2NoZWR1bGVSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEgoKAmlkGAQgASgJIm4KFkRlbGV0ZVNjaGVkdWxlUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDwoHZGVsZXRlZBgDIAEoCCJdCgRXYWl0EgoKAmlkGAEgASgNEhMKCXBvbGxfam9icxgCIAEoDEgAEhQKCmF3YWl0X2pvYnMYAyABKAxIABITCglyZWFkX2pvYnMYBCABKAxIAEIJCgdyZXF1ZXN0ImsKCFdhaXRDYWxsEhIKCnNlc3Npb25faWQYASABKAkSEAoIc2VxdWVuY2UYAiABKA0SIgoFd2FpdHMYAyADKAsyEy5ydXN0bXEuY2xpZW50LldhaXQSFQoNY2FuY2VsbGVkX2lkcxgEIAMoDSJNCglFbmRlZFdhaXQSCgoCaWQYASABKA0SFQoIcmVzcG9uc2UYAiABKAxIAIgBARIQCghkZWxheV9tcxgDIAEoAUILCglfcmVzcG9uc2Ui0gEKEVNoYXJlV2FpdHNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhYKDmNvb3JkaW5hdG9yX2lkGAMgASgNEiUKBGNhbGwYBCABKAsyFy5ydXN0bXEuY2xpZW50LldhaXRDYWxsEisKCG1heF93YWl0GAUgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhIKCm92ZXJfcXVvdGEYBiABKAgiggEKElNoYXJlV2FpdHNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRInCgVlbmRlZBgDIAMoCzIYLnJ1c3RtcS5jbGllbnQuRW5kZWRXYWl0KrABCghKb2JTdGF0ZRIZChVKT0JfU1RBVEVfVU5TUEVDSUZJRUQQABIVChFKT0JfU1RBVEVfV0FJVElORxABEhUKEUpPQl9TVEFURV9ERUxBWUVEEAISFQoRSk9CX1NUQVRFX1JVTk5JTkcQAxISCg5KT0JfU1RBVEVfREVBRBAEEhcKE0pPQl9TVEFURV9DT01QTEVURUQQBRIXChNKT0JfU1RBVEVfQ0FOQ0VMTEVEEAYqqQEKCkpvYk91dGNvbWUSGwoXSk9CX09VVENPTUVfVU5TUEVDSUZJRUQQABIXChNKT0JfT1VUQ09NRV9SVU5OSU5HEAESGQoVSk9CX09VVENPTUVfQ09NUExFVEVEEAISFgoSSk9CX09VVENPTUVfRkFJTEVEEAMSGAoUSk9CX09VVENPTUVfUkVKRUNURUQQBBIYChRKT0JfT1VUQ09NRV9SRUxFQVNFRBAFMo0KCgxRdWV1ZVNlcnZpY2USSwoIUG9sbEpvYnMSHi5ydXN0bXEuY2xpZW50LlBvbGxKb2JzUmVxdWVzdBofLnJ1c3RtcS5jbGllbnQuUG9sbEpvYnNSZXNwb25zZRJWCgpMaXN0UXVldWVzEiAucnVzdG1xLmNsaWVudC5MaXN0UXVldWVzUmVxdWVzdBohLnJ1c3RtcS5jbGllbnQuTGlzdFF1ZXVlc1Jlc3BvbnNlIgOQAgESXwoNRGVzY3JpYmVRdWV1ZRIjLnJ1c3RtcS5jbGllbnQuRGVzY3JpYmVRdWV1ZVJlcXVlc3QaJC5ydXN0bXEuY2xpZW50LkRlc2NyaWJlUXVldWVSZXNwb25zZSIDkAIBElAKCExpc3RKb2JzEh4ucnVzdG1xLmNsaWVudC5MaXN0Sm9ic1JlcXVlc3QaHy5ydXN0bXEuY2xpZW50Lkxpc3RKb2JzUmVzcG9uc2UiA5ACARJOCglSZXRyeUpvYnMSHy5ydXN0bXEuY2xpZW50LlJldHJ5Sm9ic1JlcXVlc3QaIC5ydXN0bXEuY2xpZW50LlJldHJ5Sm9ic1Jlc3BvbnNlElQKC0Rpc2NhcmRKb2JzEiEucnVzdG1xLmNsaWVudC5EaXNjYXJkSm9ic1JlcXVlc3QaIi5ydXN0bXEuY2xpZW50LkRpc2NhcmRKb2JzUmVzcG9uc2USUQoKRHJhaW5RdWV1ZRIgLnJ1c3RtcS5jbGllbnQuRHJhaW5RdWV1ZVJlcXVlc3QaIS5ydXN0bXEuY2xpZW50LkRyYWluUXVldWVSZXNwb25zZRJXCgxGb3JnZXRKb2JJZHMSIi5ydXN0bXEuY2xpZW50LkZvcmdldEpvYklkc1JlcXVlc3QaIy5ydXN0bXEuY2xpZW50LkZvcmdldEpvYklkc1Jlc3BvbnNlEk4KCUVyYXNlSm9icxIfLnJ1c3RtcS5jbGllbnQuRXJhc2VKb2JzUmVxdWVzdBogLnJ1c3RtcS5jbGllbnQuRXJhc2VKb2JzUmVzcG9uc2USSgoGR2V0Sm9iEhwucnVzdG1xLmNsaWVudC5HZXRKb2JSZXF1ZXN0Gh0ucnVzdG1xLmNsaWVudC5HZXRKb2JSZXNwb25zZSIDkAIBEk4KCUF3YWl0Sm9icxIfLnJ1c3RtcS5jbGllbnQuQXdhaXRKb2JzUmVxdWVzdBogLnJ1c3RtcS5jbGllbnQuQXdhaXRKb2JzUmVzcG9uc2USVAoLU2V0U2NoZWR1bGUSIS5ydXN0bXEuY2xpZW50LlNldFNjaGVkdWxlUmVxdWVzdBoiLnJ1c3RtcS5jbGllbnQuU2V0U2NoZWR1bGVSZXNwb25zZRJfCg1MaXN0U2NoZWR1bGVzEiMucnVzdG1xLmNsaWVudC5MaXN0U2NoZWR1bGVzUmVxdWVzdBokLnJ1c3RtcS5jbGllbnQuTGlzdFNjaGVkdWxlc1Jlc3BvbnNlIgOQAgESXQoORGVsZXRlU2NoZWR1bGUSJC5ydXN0bXEuY2xpZW50LkRlbGV0ZVNjaGVkdWxlUmVxdWVzdBolLnJ1c3RtcS5jbGllbnQuRGVsZXRlU2NoZWR1bGVSZXNwb25zZRJRCgpTaGFyZVdhaXRzEiAucnVzdG1xLmNsaWVudC5TaGFyZVdhaXRzUmVxdWVzdBohLnJ1c3RtcS5jbGllbnQuU2hhcmVXYWl0c1Jlc3BvbnNlYgZwcm90bzM", [file_common_errors, file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("ChJjbGllbnQvcXVldWUucHJvdG8SDXJ1c3RtcS5jbGllbnQiMAoLSm9iUG9zaXRpb24SEQoJcGFydGl0aW9uGAEgASgNEg4KBm9mZnNldBgCIAEoBCKkAwoDSm9iEhEKCXBhcnRpdGlvbhgBIAEoDRIOCgZvZmZzZXQYAiABKAQSJQoGcmVjb3JkGAMgASgLMhUucnVzdG1xLmNvbW1vbi5SZWNvcmQSJgoFc3RhdGUYBCABKA4yFy5ydXN0bXEuY2xpZW50LkpvYlN0YXRlEg8KB2F0dGVtcHQYBSABKA0SFgoOZXhwaXJlZF9sZWFzZXMYBiABKA0SLAoIYWRkX3RpbWUYByABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCGR1ZV90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBINCgVlcnJvchgJIAEoCRIRCgl3b3JrZXJfaWQYCiABKAkSDQoFc3RhY2sYCyABKAkSEwoGcmVzdWx0GAwgASgMSACIAQESCgoCaWQYDSABKAkSEAoIcHJvZ3Jlc3MYDiABKAkSEAoIcHJpb3JpdHkYDyABKA0SEAoIcmVwbGFjZWQYECABKAgSEwoLaG9sZHNfcXVldWUYESABKAhCCQoHX3Jlc3VsdCLdAgoJSm9iUmVwb3J0EhEKCXBhcnRpdGlvbhgBIAEoDRIOCgZvZmZzZXQYAiABKAQSGAoQbGVhc2VfcmVxdWVzdF9pZBgDIAEoDRIqCgdvdXRjb21lGAQgASgOMhkucnVzdG1xLmNsaWVudC5Kb2JPdXRjb21lEg0KBWVycm9yGAUgASgJEi4KC3JldHJ5X2FmdGVyGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXBvc3Rwb25lZBgHIAEoCBIOCgZqaXR0ZXIYCCABKAISDQoFc3RhY2sYCSABKAkSEwoGcmVzdWx0GAogASgMSACIAQESEAoIcHJvZ3Jlc3MYCyABKAkSEgoFdmFsdWUYDCABKAxIAYgBARISCgpob2xkX3F1ZXVlGA0gASgIEhIKCnJhbl90b19lbmQYDiABKAhCCQoHX3Jlc3VsdEIICgZfdmFsdWUi2QIKD1BvbGxKb2JzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRIRCgl3b3JrZXJfaWQYBCABKAkSEgoKcmVxdWVzdF9pZBgFIAEoDRIpCgdyZXBvcnRzGAYgAygLMhgucnVzdG1xLmNsaWVudC5Kb2JSZXBvcnQSEAoIbWF4X2pvYnMYByABKA0SKwoIbWF4X3dhaXQYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFAoMc3RvcF93YWl0aW5nGAkgASgIEhgKEHNlbmRzX2hlYXJ0YmVhdHMYCiABKAgSEQoJbGluZ2VyX21zGAsgASgNEg0KBXdhdGNoGAwgASgIEhUKDXNraXBfc3VzcGVjdHMYDSABKAgi3AQKEFBvbGxKb2JzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSIAoEam9icxgDIAMoCzISLnJ1c3RtcS5jbGllbnQuSm9iEigKBWxlYXNlGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhcKD3JlZnVzZWRfcmVwb3J0cxgFIAMoDRI1ChJoZWFydGJlYXRfaW50ZXJ2YWwYBiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFQoNa2VlcHNfcmVzdWx0cxgHIAEoCBIyCg5jYW5jZWxsZWRfam9icxgIIAMoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24SFAoMZGVhZF9yZXBvcnRzGAkgAygNEhcKD2hhc19sb25nX2RlbGF5cxgKIAEoCBIXCg9hbGxvd3NfcHJlZmV0Y2gYCyABKAgSFwoPaGFzX2pvYl91cGRhdGVzGAwgASgIEhYKDmNvb3JkaW5hdG9yX2lkGA0gASgNEikKBndhaXRlZBgOIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhILCgNydW4YDyABKAQSFAoMc3RyZWFtX3RvcGljGBAgASgJEhcKCnJlYWR5X2pvYnMYESABKA1IAIgBARIUCgxoYXNfc3VzcGVjdHMYEiABKAgSFwoPaGFzX3BvbGxfcXVldWVzGBMgASgIQg0KC19yZWFkeV9qb2JzIq0BChFQb2xsUXVldWVzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIWCg5jb29yZGluYXRvcl9pZBgDIAEoDRItCgVwb2xscxgEIAMoCzIeLnJ1c3RtcS5jbGllbnQuUG9sbEpvYnNSZXF1ZXN0EhIKCm92ZXJfcXVvdGEYBSABKAgijQEKElBvbGxRdWV1ZXNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIyCglyZXNwb25zZXMYAyADKAsyHy5ydXN0bXEuY2xpZW50LlBvbGxKb2JzUmVzcG9uc2UiUgoRTGlzdFF1ZXVlc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkiaQoSTGlzdFF1ZXVlc1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEg4KBnF1ZXVlcxgDIAMoCSJkChREZXNjcmliZVF1ZXVlUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCSKDCQoVRGVzY3JpYmVRdWV1ZVJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhQKDHdhaXRpbmdfam9icxgDIAEoBBIUCgxkZWxheWVkX2pvYnMYBCABKAQSFAoMcnVubmluZ19qb2JzGAUgASgEEhEKCWRlYWRfam9icxgGIAEoBBITCgt1bnJlYWRfam9icxgHIAEoBBIvCgxsb25nZXN0X3dhaXQYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLQoKb2xkZXN0X2FnZRgJIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgd3b3JrZXJzGAogASgNEg8KB3Byb2JsZW0YCyABKAkSFgoOY29vcmRpbmF0b3JfaWQYDCABKA0SFwoPcGFydGl0aW9uX2NvdW50GA0gASgNEg4KBnBhdXNlZBgOIAEoCBIQCghhdHRlbXB0cxgPIAEoDRIqCgdiYWNrb2ZmGBAgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi4KC21heF9iYWNrb2ZmGBEgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEigKBWxlYXNlGBIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEjAKDWRlZHVwbGljYXRpb24YEyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SEAoIcmF0ZV9tYXgYFCABKA0SLgoLcmF0ZV93aW5kb3cYFSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLwoMa2VlcF9yZXN1bHRzGBYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXNjaGVkdWxlcxgXIAEoDRIUCgxyYXRlX2xpbWl0ZWQYGCABKAgSLAoJa2VlcF9kZWFkGBkgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhcKD3ByaW9yaXR5X2xldmVscxgaIAEoDRITCgtydW5uaW5nX21heBgbIAEoDRIWCg5jb21wbGV0ZWRfam9icxgcIAEoBBIcChRjb21wbGV0ZWRfcGVyX3NlY29uZBgdIAEoARIZChFmYWlsZWRfcGVyX3NlY29uZBgeIAEoARIVCghkZWFkX21heBgfIAEoDUgAiAEBEi4KCmhlbGRfdW50aWwYICABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEh0KFXN0YXJ0c19pbl9vcmRlcl9hZGRlZBghIAEoCBIUCgxzdHJlYW1fdG9waWMYIiABKAkSKwoIa2VwdF9pZHMYIyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLwoMa2VwdF9yZXN1bHRzGCQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uQgsKCV9kZWFkX21heCKHAgoPTGlzdEpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEiYKBXN0YXRlGAQgASgOMhcucnVzdG1xLmNsaWVudC5Kb2JTdGF0ZRIpCgVzdGFydBgFIAEoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24SDQoFbGltaXQYBiABKA0SFAoMb21pdF9yZWNvcmRzGAcgASgIEi4KCnN0YXJ0X3RpbWUYCCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wItIBChBMaXN0Sm9ic1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEiAKBGpvYnMYAyADKAsyEi5ydXN0bXEuY2xpZW50LkpvYhIoCgRuZXh0GAQgASgLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbhItCgluZXh0X3RpbWUYBSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIpwBChBSZXRyeUpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEigKBGpvYnMYBCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEhAKCGFsbF9kZWFkGAUgASgIIpQBChFSZXRyeUpvYnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRINCgVjb3VudBgDIAEoDRIrCgdza2lwcGVkGAQgAygLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbiLXAQoSRGlzY2FyZEpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEigKBGpvYnMYBCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEhAKCGFsbF9kZWFkGAUgASgIEjcKE2pvYnNfdW5sZXNzX3J1bm5pbmcYBiADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uIpYBChNEaXNjYXJkSm9ic1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEg0KBWNvdW50GAMgASgNEisKB3NraXBwZWQYBCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uIoABChFEcmFpblF1ZXVlUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRIPCgdkZWxheWVkGAQgASgIEgwKBGVuZHMYBSADKAQihAEKEkRyYWluUXVldWVSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRINCgVjb3VudBgDIAEoDRIMCgRkb25lGAQgASgIEgwKBGVuZHMYBSADKAQicQoTRm9yZ2V0Sm9iSWRzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRIMCgRlbmRzGAQgAygEIlsKFEZvcmdldEpvYklkc1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJIrkBChBFcmFzZUpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEjAKCHNlbGVjdG9yGAQgASgLMh4ucnVzdG1xLmNvbW1vbi5FcmFzdXJlU2VsZWN0b3ISFQoNdmFsaWRhdGVfb25seRgFIAEoCBIOCgZjdXJzb3IYBiADKAQisgEKEUVyYXNlSm9ic1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEg0KBWNvdW50GAMgASgNEg4KBmN1cnNvchgEIAMoBBIQCghmcmFjdGlvbhgFIAEoARISCgpub3RfZXJhc2VkGAYgAygJEhMKC2NodW5rX2NvdW50GAcgASgNIuEBCg1HZXRKb2JSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEicKA2pvYhgEIAEoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24SDgoGam9iX2lkGAUgASgJEjAKC3N1YmplY3Rfam9iGAYgASgLMhsucnVzdG1xLmNsaWVudC5TdWJqZWN0Sm9iSWQSFwoPY2hlY2tfZHVwbGljYXRlGAcgASgIIisKDFN1YmplY3RKb2JJZBIPCgdzdWJqZWN0GAEgASgJEgoKAmlkGAIgASgJIpwBCg5HZXRKb2JSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIfCgNqb2IYAyABKAsyEi5ydXN0bXEuY2xpZW50LkpvYhIWCglkdXBsaWNhdGUYBCABKAhIAIgBAUIMCgpfZHVwbGljYXRlIsoBChBBd2FpdEpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEigKBGpvYnMYBCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEisKCG1heF93YWl0GAUgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXdhaXRlcl9pZBgGIAEoCSKSAQoRQXdhaXRKb2JzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSIAoEam9icxgDIAMoCzISLnJ1c3RtcS5jbGllbnQuSm9iEhYKDmNvb3JkaW5hdG9yX2lkGAQgASgNIuQBCgtKb2JTY2hlZHVsZRIKCgJpZBgBIAEoCRIMCgRjcm9uGAIgASgJEhEKCXRpbWVfem9uZRgDIAEoCRIoCgVldmVyeRgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIlCgZyZWNvcmQYBSABKAsyFS5ydXN0bXEuY29tbW9uLlJlY29yZBItCgluZXh0X3RpbWUYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg8KB3Byb2JsZW0YByABKAkSFwoPc2tpcF9pZl9wZW5kaW5nGAggASgIIpABChJTZXRTY2hlZHVsZVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSLAoIc2NoZWR1bGUYBCABKAsyGi5ydXN0bXEuY2xpZW50LkpvYlNjaGVkdWxlIogBChNTZXRTY2hlZHVsZVJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEiwKCHNjaGVkdWxlGAMgASgLMhoucnVzdG1xLmNsaWVudC5Kb2JTY2hlZHVsZSJkChRMaXN0U2NoZWR1bGVzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCSKLAQoVTGlzdFNjaGVkdWxlc1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEi0KCXNjaGVkdWxlcxgDIAMoCzIaLnJ1c3RtcS5jbGllbnQuSm9iU2NoZWR1bGUicQoVRGVsZXRlU2NoZWR1bGVSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEgoKAmlkGAQgASgJIm4KFkRlbGV0ZVNjaGVkdWxlUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDwoHZGVsZXRlZBgDIAEoCCJdCgRXYWl0EgoKAmlkGAEgASgNEhMKCXBvbGxfam9icxgCIAEoDEgAEhQKCmF3YWl0X2pvYnMYAyABKAxIABITCglyZWFkX2pvYnMYBCABKAxIAEIJCgdyZXF1ZXN0ImsKCFdhaXRDYWxsEhIKCnNlc3Npb25faWQYASABKAkSEAoIc2VxdWVuY2UYAiABKA0SIgoFd2FpdHMYAyADKAsyEy5ydXN0bXEuY2xpZW50LldhaXQSFQoNY2FuY2VsbGVkX2lkcxgEIAMoDSJNCglFbmRlZFdhaXQSCgoCaWQYASABKA0SFQoIcmVzcG9uc2UYAiABKAxIAIgBARIQCghkZWxheV9tcxgDIAEoAUILCglfcmVzcG9uc2Ui0gEKEVNoYXJlV2FpdHNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhYKDmNvb3JkaW5hdG9yX2lkGAMgASgNEiUKBGNhbGwYBCABKAsyFy5ydXN0bXEuY2xpZW50LldhaXRDYWxsEisKCG1heF93YWl0GAUgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhIKCm92ZXJfcXVvdGEYBiABKAgiggEKElNoYXJlV2FpdHNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRInCgVlbmRlZBgDIAMoCzIYLnJ1c3RtcS5jbGllbnQuRW5kZWRXYWl0KrABCghKb2JTdGF0ZRIZChVKT0JfU1RBVEVfVU5TUEVDSUZJRUQQABIVChFKT0JfU1RBVEVfV0FJVElORxABEhUKEUpPQl9TVEFURV9ERUxBWUVEEAISFQoRSk9CX1NUQVRFX1JVTk5JTkcQAxISCg5KT0JfU1RBVEVfREVBRBAEEhcKE0pPQl9TVEFURV9DT01QTEVURUQQBRIXChNKT0JfU1RBVEVfQ0FOQ0VMTEVEEAYqqQEKCkpvYk91dGNvbWUSGwoXSk9CX09VVENPTUVfVU5TUEVDSUZJRUQQABIXChNKT0JfT1VUQ09NRV9SVU5OSU5HEAESGQoVSk9CX09VVENPTUVfQ09NUExFVEVEEAISFgoSSk9CX09VVENPTUVfRkFJTEVEEAMSGAoUSk9CX09VVENPTUVfUkVKRUNURUQQBBIYChRKT0JfT1VUQ09NRV9SRUxFQVNFRBAFMuAKCgxRdWV1ZVNlcnZpY2USSwoIUG9sbEpvYnMSHi5ydXN0bXEuY2xpZW50LlBvbGxKb2JzUmVxdWVzdBofLnJ1c3RtcS5jbGllbnQuUG9sbEpvYnNSZXNwb25zZRJRCgpQb2xsUXVldWVzEiAucnVzdG1xLmNsaWVudC5Qb2xsUXVldWVzUmVxdWVzdBohLnJ1c3RtcS5jbGllbnQuUG9sbFF1ZXVlc1Jlc3BvbnNlElYKCkxpc3RRdWV1ZXMSIC5ydXN0bXEuY2xpZW50Lkxpc3RRdWV1ZXNSZXF1ZXN0GiEucnVzdG1xLmNsaWVudC5MaXN0UXVldWVzUmVzcG9uc2UiA5ACARJfCg1EZXNjcmliZVF1ZXVlEiMucnVzdG1xLmNsaWVudC5EZXNjcmliZVF1ZXVlUmVxdWVzdBokLnJ1c3RtcS5jbGllbnQuRGVzY3JpYmVRdWV1ZVJlc3BvbnNlIgOQAgESUAoITGlzdEpvYnMSHi5ydXN0bXEuY2xpZW50Lkxpc3RKb2JzUmVxdWVzdBofLnJ1c3RtcS5jbGllbnQuTGlzdEpvYnNSZXNwb25zZSIDkAIBEk4KCVJldHJ5Sm9icxIfLnJ1c3RtcS5jbGllbnQuUmV0cnlKb2JzUmVxdWVzdBogLnJ1c3RtcS5jbGllbnQuUmV0cnlKb2JzUmVzcG9uc2USVAoLRGlzY2FyZEpvYnMSIS5ydXN0bXEuY2xpZW50LkRpc2NhcmRKb2JzUmVxdWVzdBoiLnJ1c3RtcS5jbGllbnQuRGlzY2FyZEpvYnNSZXNwb25zZRJRCgpEcmFpblF1ZXVlEiAucnVzdG1xLmNsaWVudC5EcmFpblF1ZXVlUmVxdWVzdBohLnJ1c3RtcS5jbGllbnQuRHJhaW5RdWV1ZVJlc3BvbnNlElcKDEZvcmdldEpvYklkcxIiLnJ1c3RtcS5jbGllbnQuRm9yZ2V0Sm9iSWRzUmVxdWVzdBojLnJ1c3RtcS5jbGllbnQuRm9yZ2V0Sm9iSWRzUmVzcG9uc2USTgoJRXJhc2VKb2JzEh8ucnVzdG1xLmNsaWVudC5FcmFzZUpvYnNSZXF1ZXN0GiAucnVzdG1xLmNsaWVudC5FcmFzZUpvYnNSZXNwb25zZRJKCgZHZXRKb2ISHC5ydXN0bXEuY2xpZW50LkdldEpvYlJlcXVlc3QaHS5ydXN0bXEuY2xpZW50LkdldEpvYlJlc3BvbnNlIgOQAgESTgoJQXdhaXRKb2JzEh8ucnVzdG1xLmNsaWVudC5Bd2FpdEpvYnNSZXF1ZXN0GiAucnVzdG1xLmNsaWVudC5Bd2FpdEpvYnNSZXNwb25zZRJUCgtTZXRTY2hlZHVsZRIhLnJ1c3RtcS5jbGllbnQuU2V0U2NoZWR1bGVSZXF1ZXN0GiIucnVzdG1xLmNsaWVudC5TZXRTY2hlZHVsZVJlc3BvbnNlEl8KDUxpc3RTY2hlZHVsZXMSIy5ydXN0bXEuY2xpZW50Lkxpc3RTY2hlZHVsZXNSZXF1ZXN0GiQucnVzdG1xLmNsaWVudC5MaXN0U2NoZWR1bGVzUmVzcG9uc2UiA5ACARJdCg5EZWxldGVTY2hlZHVsZRIkLnJ1c3RtcS5jbGllbnQuRGVsZXRlU2NoZWR1bGVSZXF1ZXN0GiUucnVzdG1xLmNsaWVudC5EZWxldGVTY2hlZHVsZVJlc3BvbnNlElEKClNoYXJlV2FpdHMSIC5ydXN0bXEuY2xpZW50LlNoYXJlV2FpdHNSZXF1ZXN0GiEucnVzdG1xLmNsaWVudC5TaGFyZVdhaXRzUmVzcG9uc2ViBnByb3RvMw", [file_common_errors, file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * Identifies a job in a queue by the position of its record.
@@ -392,6 +392,15 @@ export type PollJobsRequest = Message<"rustmq.client.PollJobsRequest"> & {
    * @generated from field: bool watch = 12;
    */
   watch: boolean;
+
+  /**
+   * Leases no suspect, which is a job whose lease has expired twice. A process that serves several queues sets this, except in one
+   * request at a time, so that a job that crashes it cannot kill the suspects of other queues. The request does not wait while a
+   * suspect is ready. Releases before 0.9.0 ignore this field.
+   *
+   * @generated from field: bool skip_suspects = 13;
+   */
+  skipSuspects: boolean;
 };
 
 /**
@@ -531,6 +540,20 @@ export type PollJobsResponse = Message<"rustmq.client.PollJobsResponse"> & {
    * @generated from field: optional uint32 ready_jobs = 17;
    */
   readyJobs?: number | undefined;
+
+  /**
+   * With skip_suspects: whether a suspect could start now. ready_jobs then leaves the suspects out.
+   *
+   * @generated from field: bool has_suspects = 18;
+   */
+  hasSuspects: boolean;
+
+  /**
+   * Whether the coordinator serves PollQueues.
+   *
+   * @generated from field: bool has_poll_queues = 19;
+   */
+  hasPollQueues: boolean;
 };
 
 /**
@@ -539,6 +562,91 @@ export type PollJobsResponse = Message<"rustmq.client.PollJobsResponse"> & {
  */
 export const PollJobsResponseSchema: GenMessage<PollJobsResponse> = /*@__PURE__*/
   messageDesc(file_client_queue, 4);
+
+/**
+ * The request of PollQueues.
+ *
+ * @generated from message rustmq.client.PollQueuesRequest
+ */
+export type PollQueuesRequest = Message<"rustmq.client.PollQueuesRequest"> & {
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * Identifies the calling application.
+   *
+   * @generated from field: string client_id = 2;
+   */
+  clientId: string;
+
+  /**
+   * The broker to which a gateway forwards the call, from an earlier response for each of the queues.
+   *
+   * @generated from field: uint32 coordinator_id = 3;
+   */
+  coordinatorId: number;
+
+  /**
+   * Up to 250 polls, which are applied in order. Their max_wait and linger_ms are ignored.
+   *
+   * @generated from field: repeated rustmq.client.PollJobsRequest polls = 4;
+   */
+  polls: PollJobsRequest[];
+
+  /**
+   * Makes the polls lease nothing, and those without reports fail. A server sets it while the caller is over its consume quota.
+   *
+   * @generated from field: bool over_quota = 5;
+   */
+  overQuota: boolean;
+};
+
+/**
+ * Describes the message rustmq.client.PollQueuesRequest.
+ * Use `create(PollQueuesRequestSchema)` to create a new message.
+ */
+export const PollQueuesRequestSchema: GenMessage<PollQueuesRequest> = /*@__PURE__*/
+  messageDesc(file_client_queue, 5);
+
+/**
+ * The response of PollQueues.
+ *
+ * @generated from message rustmq.client.PollQueuesResponse
+ */
+export type PollQueuesResponse = Message<"rustmq.client.PollQueuesResponse"> & {
+  /**
+   * OK, or the cause of the failure.
+   *
+   * @generated from field: rustmq.common.ErrorCode error_code = 1;
+   */
+  errorCode: ErrorCode;
+
+  /**
+   * Describes the failure. Empty if and only if error_code is OK.
+   *
+   * @generated from field: string error_message = 2;
+   */
+  errorMessage: string;
+
+  /**
+   * The response to each poll, with its own error_code. A poll also fails if it would delay the others or make this message too
+   * large. It may have been applied all the same.
+   *
+   * @generated from field: repeated rustmq.client.PollJobsResponse responses = 3;
+   */
+  responses: PollJobsResponse[];
+};
+
+/**
+ * Describes the message rustmq.client.PollQueuesResponse.
+ * Use `create(PollQueuesResponseSchema)` to create a new message.
+ */
+export const PollQueuesResponseSchema: GenMessage<PollQueuesResponse> = /*@__PURE__*/
+  messageDesc(file_client_queue, 6);
 
 /**
  * The request of ListQueues.
@@ -566,7 +674,7 @@ export type ListQueuesRequest = Message<"rustmq.client.ListQueuesRequest"> & {
  * Use `create(ListQueuesRequestSchema)` to create a new message.
  */
 export const ListQueuesRequestSchema: GenMessage<ListQueuesRequest> = /*@__PURE__*/
-  messageDesc(file_client_queue, 5);
+  messageDesc(file_client_queue, 7);
 
 /**
  * The response of ListQueues.
@@ -601,7 +709,7 @@ export type ListQueuesResponse = Message<"rustmq.client.ListQueuesResponse"> & {
  * Use `create(ListQueuesResponseSchema)` to create a new message.
  */
 export const ListQueuesResponseSchema: GenMessage<ListQueuesResponse> = /*@__PURE__*/
-  messageDesc(file_client_queue, 6);
+  messageDesc(file_client_queue, 8);
 
 /**
  * The request of DescribeQueue.
@@ -636,7 +744,7 @@ export type DescribeQueueRequest = Message<"rustmq.client.DescribeQueueRequest">
  * Use `create(DescribeQueueRequestSchema)` to create a new message.
  */
 export const DescribeQueueRequestSchema: GenMessage<DescribeQueueRequest> = /*@__PURE__*/
-  messageDesc(file_client_queue, 7);
+  messageDesc(file_client_queue, 9);
 
 /**
  * The response of DescribeQueue.
@@ -903,7 +1011,7 @@ export type DescribeQueueResponse = Message<"rustmq.client.DescribeQueueResponse
  * Use `create(DescribeQueueResponseSchema)` to create a new message.
  */
 export const DescribeQueueResponseSchema: GenMessage<DescribeQueueResponse> = /*@__PURE__*/
-  messageDesc(file_client_queue, 8);
+  messageDesc(file_client_queue, 10);
 
 /**
  * The request of ListJobs.
@@ -974,7 +1082,7 @@ export type ListJobsRequest = Message<"rustmq.client.ListJobsRequest"> & {
  * Use `create(ListJobsRequestSchema)` to create a new message.
  */
 export const ListJobsRequestSchema: GenMessage<ListJobsRequest> = /*@__PURE__*/
-  messageDesc(file_client_queue, 9);
+  messageDesc(file_client_queue, 11);
 
 /**
  * The response of ListJobs.
@@ -1023,7 +1131,7 @@ export type ListJobsResponse = Message<"rustmq.client.ListJobsResponse"> & {
  * Use `create(ListJobsResponseSchema)` to create a new message.
  */
 export const ListJobsResponseSchema: GenMessage<ListJobsResponse> = /*@__PURE__*/
-  messageDesc(file_client_queue, 10);
+  messageDesc(file_client_queue, 12);
 
 /**
  * The request of RetryJobs.
@@ -1072,7 +1180,7 @@ export type RetryJobsRequest = Message<"rustmq.client.RetryJobsRequest"> & {
  * Use `create(RetryJobsRequestSchema)` to create a new message.
  */
 export const RetryJobsRequestSchema: GenMessage<RetryJobsRequest> = /*@__PURE__*/
-  messageDesc(file_client_queue, 11);
+  messageDesc(file_client_queue, 13);
 
 /**
  * The response of RetryJobs.
@@ -1114,7 +1222,7 @@ export type RetryJobsResponse = Message<"rustmq.client.RetryJobsResponse"> & {
  * Use `create(RetryJobsResponseSchema)` to create a new message.
  */
 export const RetryJobsResponseSchema: GenMessage<RetryJobsResponse> = /*@__PURE__*/
-  messageDesc(file_client_queue, 12);
+  messageDesc(file_client_queue, 14);
 
 /**
  * The request of DiscardJobs.
@@ -1171,7 +1279,7 @@ export type DiscardJobsRequest = Message<"rustmq.client.DiscardJobsRequest"> & {
  * Use `create(DiscardJobsRequestSchema)` to create a new message.
  */
 export const DiscardJobsRequestSchema: GenMessage<DiscardJobsRequest> = /*@__PURE__*/
-  messageDesc(file_client_queue, 13);
+  messageDesc(file_client_queue, 15);
 
 /**
  * The response of DiscardJobs.
@@ -1213,7 +1321,7 @@ export type DiscardJobsResponse = Message<"rustmq.client.DiscardJobsResponse"> &
  * Use `create(DiscardJobsResponseSchema)` to create a new message.
  */
 export const DiscardJobsResponseSchema: GenMessage<DiscardJobsResponse> = /*@__PURE__*/
-  messageDesc(file_client_queue, 14);
+  messageDesc(file_client_queue, 16);
 
 /**
  * The request of DrainQueue.
@@ -1262,7 +1370,7 @@ export type DrainQueueRequest = Message<"rustmq.client.DrainQueueRequest"> & {
  * Use `create(DrainQueueRequestSchema)` to create a new message.
  */
 export const DrainQueueRequestSchema: GenMessage<DrainQueueRequest> = /*@__PURE__*/
-  messageDesc(file_client_queue, 15);
+  messageDesc(file_client_queue, 17);
 
 /**
  * The response of DrainQueue.
@@ -1311,7 +1419,7 @@ export type DrainQueueResponse = Message<"rustmq.client.DrainQueueResponse"> & {
  * Use `create(DrainQueueResponseSchema)` to create a new message.
  */
 export const DrainQueueResponseSchema: GenMessage<DrainQueueResponse> = /*@__PURE__*/
-  messageDesc(file_client_queue, 16);
+  messageDesc(file_client_queue, 18);
 
 /**
  * The request of ForgetJobIds.
@@ -1353,7 +1461,7 @@ export type ForgetJobIdsRequest = Message<"rustmq.client.ForgetJobIdsRequest"> &
  * Use `create(ForgetJobIdsRequestSchema)` to create a new message.
  */
 export const ForgetJobIdsRequestSchema: GenMessage<ForgetJobIdsRequest> = /*@__PURE__*/
-  messageDesc(file_client_queue, 17);
+  messageDesc(file_client_queue, 19);
 
 /**
  * The response of ForgetJobIds.
@@ -1381,7 +1489,7 @@ export type ForgetJobIdsResponse = Message<"rustmq.client.ForgetJobIdsResponse">
  * Use `create(ForgetJobIdsResponseSchema)` to create a new message.
  */
 export const ForgetJobIdsResponseSchema: GenMessage<ForgetJobIdsResponse> = /*@__PURE__*/
-  messageDesc(file_client_queue, 18);
+  messageDesc(file_client_queue, 20);
 
 /**
  * The request of EraseJobs.
@@ -1437,7 +1545,7 @@ export type EraseJobsRequest = Message<"rustmq.client.EraseJobsRequest"> & {
  * Use `create(EraseJobsRequestSchema)` to create a new message.
  */
 export const EraseJobsRequestSchema: GenMessage<EraseJobsRequest> = /*@__PURE__*/
-  messageDesc(file_client_queue, 19);
+  messageDesc(file_client_queue, 21);
 
 /**
  * The response of EraseJobs.
@@ -1500,7 +1608,7 @@ export type EraseJobsResponse = Message<"rustmq.client.EraseJobsResponse"> & {
  * Use `create(EraseJobsResponseSchema)` to create a new message.
  */
 export const EraseJobsResponseSchema: GenMessage<EraseJobsResponse> = /*@__PURE__*/
-  messageDesc(file_client_queue, 20);
+  messageDesc(file_client_queue, 22);
 
 /**
  * The request of GetJob.
@@ -1563,7 +1671,7 @@ export type GetJobRequest = Message<"rustmq.client.GetJobRequest"> & {
  * Use `create(GetJobRequestSchema)` to create a new message.
  */
 export const GetJobRequestSchema: GenMessage<GetJobRequest> = /*@__PURE__*/
-  messageDesc(file_client_queue, 21);
+  messageDesc(file_client_queue, 23);
 
 /**
  * Identifies an end user's job to the user that created its token.
@@ -1591,7 +1699,7 @@ export type SubjectJobId = Message<"rustmq.client.SubjectJobId"> & {
  * Use `create(SubjectJobIdSchema)` to create a new message.
  */
 export const SubjectJobIdSchema: GenMessage<SubjectJobId> = /*@__PURE__*/
-  messageDesc(file_client_queue, 22);
+  messageDesc(file_client_queue, 24);
 
 /**
  * The response of GetJob.
@@ -1633,7 +1741,7 @@ export type GetJobResponse = Message<"rustmq.client.GetJobResponse"> & {
  * Use `create(GetJobResponseSchema)` to create a new message.
  */
 export const GetJobResponseSchema: GenMessage<GetJobResponse> = /*@__PURE__*/
-  messageDesc(file_client_queue, 23);
+  messageDesc(file_client_queue, 25);
 
 /**
  * The request of AwaitJobs.
@@ -1689,7 +1797,7 @@ export type AwaitJobsRequest = Message<"rustmq.client.AwaitJobsRequest"> & {
  * Use `create(AwaitJobsRequestSchema)` to create a new message.
  */
 export const AwaitJobsRequestSchema: GenMessage<AwaitJobsRequest> = /*@__PURE__*/
-  messageDesc(file_client_queue, 24);
+  messageDesc(file_client_queue, 26);
 
 /**
  * The response of AwaitJobs.
@@ -1732,7 +1840,7 @@ export type AwaitJobsResponse = Message<"rustmq.client.AwaitJobsResponse"> & {
  * Use `create(AwaitJobsResponseSchema)` to create a new message.
  */
 export const AwaitJobsResponseSchema: GenMessage<AwaitJobsResponse> = /*@__PURE__*/
-  messageDesc(file_client_queue, 25);
+  messageDesc(file_client_queue, 27);
 
 /**
  * Adds a job at each occurrence, and one for all that an outage missed. The job's ID is
@@ -1803,7 +1911,7 @@ export type JobSchedule = Message<"rustmq.client.JobSchedule"> & {
  * Use `create(JobScheduleSchema)` to create a new message.
  */
 export const JobScheduleSchema: GenMessage<JobSchedule> = /*@__PURE__*/
-  messageDesc(file_client_queue, 26);
+  messageDesc(file_client_queue, 28);
 
 /**
  * The request of SetSchedule.
@@ -1845,7 +1953,7 @@ export type SetScheduleRequest = Message<"rustmq.client.SetScheduleRequest"> & {
  * Use `create(SetScheduleRequestSchema)` to create a new message.
  */
 export const SetScheduleRequestSchema: GenMessage<SetScheduleRequest> = /*@__PURE__*/
-  messageDesc(file_client_queue, 27);
+  messageDesc(file_client_queue, 29);
 
 /**
  * The response of SetSchedule.
@@ -1880,7 +1988,7 @@ export type SetScheduleResponse = Message<"rustmq.client.SetScheduleResponse"> &
  * Use `create(SetScheduleResponseSchema)` to create a new message.
  */
 export const SetScheduleResponseSchema: GenMessage<SetScheduleResponse> = /*@__PURE__*/
-  messageDesc(file_client_queue, 28);
+  messageDesc(file_client_queue, 30);
 
 /**
  * The request of ListSchedules.
@@ -1915,7 +2023,7 @@ export type ListSchedulesRequest = Message<"rustmq.client.ListSchedulesRequest">
  * Use `create(ListSchedulesRequestSchema)` to create a new message.
  */
 export const ListSchedulesRequestSchema: GenMessage<ListSchedulesRequest> = /*@__PURE__*/
-  messageDesc(file_client_queue, 29);
+  messageDesc(file_client_queue, 31);
 
 /**
  * The response of ListSchedules.
@@ -1950,7 +2058,7 @@ export type ListSchedulesResponse = Message<"rustmq.client.ListSchedulesResponse
  * Use `create(ListSchedulesResponseSchema)` to create a new message.
  */
 export const ListSchedulesResponseSchema: GenMessage<ListSchedulesResponse> = /*@__PURE__*/
-  messageDesc(file_client_queue, 30);
+  messageDesc(file_client_queue, 32);
 
 /**
  * The request of DeleteSchedule.
@@ -1992,7 +2100,7 @@ export type DeleteScheduleRequest = Message<"rustmq.client.DeleteScheduleRequest
  * Use `create(DeleteScheduleRequestSchema)` to create a new message.
  */
 export const DeleteScheduleRequestSchema: GenMessage<DeleteScheduleRequest> = /*@__PURE__*/
-  messageDesc(file_client_queue, 31);
+  messageDesc(file_client_queue, 33);
 
 /**
  * The response of DeleteSchedule.
@@ -2027,7 +2135,7 @@ export type DeleteScheduleResponse = Message<"rustmq.client.DeleteScheduleRespon
  * Use `create(DeleteScheduleResponseSchema)` to create a new message.
  */
 export const DeleteScheduleResponseSchema: GenMessage<DeleteScheduleResponse> = /*@__PURE__*/
-  messageDesc(file_client_queue, 32);
+  messageDesc(file_client_queue, 34);
 
 /**
  * A request that waits in a session, until it has something to return. Its own max_wait is ignored.
@@ -2079,7 +2187,7 @@ export type Wait = Message<"rustmq.client.Wait"> & {
  * Use `create(WaitSchema)` to create a new message.
  */
 export const WaitSchema: GenMessage<Wait> = /*@__PURE__*/
-  messageDesc(file_client_queue, 33);
+  messageDesc(file_client_queue, 35);
 
 /**
  * One call of a session. The broker keeps the session's waits between calls. A call responds when a wait has ended, or when the
@@ -2125,7 +2233,7 @@ export type WaitCall = Message<"rustmq.client.WaitCall"> & {
  * Use `create(WaitCallSchema)` to create a new message.
  */
 export const WaitCallSchema: GenMessage<WaitCall> = /*@__PURE__*/
-  messageDesc(file_client_queue, 34);
+  messageDesc(file_client_queue, 36);
 
 /**
  * A wait that has ended.
@@ -2160,7 +2268,7 @@ export type EndedWait = Message<"rustmq.client.EndedWait"> & {
  * Use `create(EndedWaitSchema)` to create a new message.
  */
 export const EndedWaitSchema: GenMessage<EndedWait> = /*@__PURE__*/
-  messageDesc(file_client_queue, 35);
+  messageDesc(file_client_queue, 37);
 
 /**
  * The request of ShareWaits.
@@ -2216,7 +2324,7 @@ export type ShareWaitsRequest = Message<"rustmq.client.ShareWaitsRequest"> & {
  * Use `create(ShareWaitsRequestSchema)` to create a new message.
  */
 export const ShareWaitsRequestSchema: GenMessage<ShareWaitsRequest> = /*@__PURE__*/
-  messageDesc(file_client_queue, 36);
+  messageDesc(file_client_queue, 38);
 
 /**
  * The response of ShareWaits.
@@ -2251,7 +2359,7 @@ export type ShareWaitsResponse = Message<"rustmq.client.ShareWaitsResponse"> & {
  * Use `create(ShareWaitsResponseSchema)` to create a new message.
  */
 export const ShareWaitsResponseSchema: GenMessage<ShareWaitsResponse> = /*@__PURE__*/
-  messageDesc(file_client_queue, 37);
+  messageDesc(file_client_queue, 39);
 
 /**
  * The state of a job. In the terms of Kafka's KIP-932, waiting and delayed jobs are available, running
@@ -2425,6 +2533,17 @@ export const QueueService: GenService<{
     methodKind: "unary";
     input: typeof PollJobsRequestSchema;
     output: typeof PollJobsResponseSchema;
+  },
+  /**
+   * Makes the PollJobs requests of many queues in one call to the broker that coordinates them, with one disk sync. None of them
+   * waits for a job. Each needs READ on its queue. Repeat any that fails with PollJobs. Servers before release 0.9.0 lack this call.
+   *
+   * @generated from rpc rustmq.client.QueueService.PollQueues
+   */
+  pollQueues: {
+    methodKind: "unary";
+    input: typeof PollQueuesRequestSchema;
+    output: typeof PollQueuesResponseSchema;
   },
   /**
    * Lists the queues that the caller may describe.

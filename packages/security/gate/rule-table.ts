@@ -199,6 +199,7 @@ const clientRules = [
     setSchedule: { ...onQueue('WRITE'), endUsers: 'refuse' },
     listSchedules: { ...onQueue('READ'), traffic: 'consume' },
     deleteSchedule: onQueue('WRITE'),
+    pollQueues: { ...authenticated, each: readTopics, endUsers: 'refuse', traffic: 'consume' },
     shareWaits: { ...authenticated, each: readTopics, endUsers: 'refuse', traffic: 'consume' },
   }),
   ...rulesOf(KafkaGroupService, {

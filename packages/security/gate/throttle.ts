@@ -118,14 +118,15 @@ class Meter {
   /**
    * If a worker is over its consume quota and reports on jobs or stops waiting, returns its request without the demand for more
    * jobs. Delaying that request instead would make leases expire, and finished jobs would run again. The same holds for a
-   * ShareWaits call, which collects jobs that are already leased.
+   * PollQueues call, and for a ShareWaits call, which collects jobs that are already leased.
    */
   #reportsOnly(request: unknown): Uint8Array | undefined {
-    const { pollJobs, shareWaits } = QueueService.method;
-    const isOfWorker = this.#method === pollJobs || this.#method === shareWaits;
+    const { pollJobs, pollQueues, shareWaits } = QueueService.method;
+    const shared = [pollQueues, shareWaits].find((method) => method === this.#method);
+    const isOfWorker = this.#method === pollJobs || shared !== undefined;
     if (!isOfWorker || this.#charge(byteLimits.consume, 0) === 0) return undefined;
-    if (this.#method === shareWaits)
-      return concatBytes([request as Uint8Array, Uint8Array.of(shareWaits.input.field.overQuota.number << 3, 1)]);
+    if (shared !== undefined)
+      return concatBytes([request as Uint8Array, Uint8Array.of(shared.input.field.overQuota.number << 3, 1)]);
     const { reports, stopWaiting, maxJobs } = pollJobs.input.field;
     let isUrgent = false;
     visitFields(new WireReader(request as Uint8Array), (field) => {

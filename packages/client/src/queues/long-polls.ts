@@ -26,7 +26,7 @@ export interface LongPoll<Response> {
   readonly isEmpty: (response: Response) => boolean;
 }
 
-interface Route {
+export interface Route {
   /** 0 if the coordinator cannot share waits. */
   readonly brokerId: number;
   readonly channel: Channel;

@@ -25,7 +25,7 @@ for (const [code, options] of [
     const metadata = new Metadata({ entrance, pool, ports: time, clientId: 'test', timeoutMs: 1000 });
     const { signal } = new AbortController();
     const onOutage = (error) => outages.push(error.code);
-    const calls = new PollCalls({ metadata, clientId: 'test', queue: 'jobs', signal, onOutage });
+    const calls = new PollCalls({ metadata, clientId: 'test', queue: 'jobs', workerId: 'w', signal, onOutage });
     let polled: unknown;
     void calls.poll({ requestId: 1, reports: [], maxJobs: 1, maxWaitMs: 0, stopsWaiting: false }).then((result) => {
       polled = result;
@@ -54,7 +54,14 @@ for (const [name, coordinatorId, limitSeconds, expected] of [
     const entrance = { kind: 'gateway', urls: ['fake'] };
     const metadata = new Metadata({ entrance, pool, ports: time, clientId: 'test', timeoutMs: 1000 });
     const { signal } = new AbortController();
-    const calls = new PollCalls({ metadata, clientId: 'test', queue: 'jobs', signal, onOutage: assert.fail });
+    const calls = new PollCalls({
+      metadata,
+      clientId: 'test',
+      queue: 'jobs',
+      workerId: 'w',
+      signal,
+      onOutage: assert.fail,
+    });
     for (const requestId of [1, 2, 3]) {
       const polled = calls.poll({ requestId, reports: [], maxJobs: 1, maxWaitMs: 10_000, stopsWaiting: false });
       await time.pass(5_000);

@@ -3,15 +3,23 @@
  * are retriable, because only a retry can learn which jobs an earlier attempt has leased.
  */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
-import { JobOutcome, PollJobsRequestSchema, PollJobsResponseSchema, QueueService } from '@fleetmq/gen/client/queue';
+import {
+  JobOutcome,
+  PollJobsRequestSchema,
+  type PollJobsResponse,
+  PollJobsResponseSchema,
+  QueueService,
+} from '@fleetmq/gen/client/queue';
+import { ErrorCode } from '@fleetmq/gen/common/errors';
 import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, randomId, toOffset } from '@fleetmq/shared';
-import { toWellFormed } from '@fleetmq/shared/internal';
+import { suspectExpirations, toWellFormed } from '@fleetmq/shared/internal';
 import type { Channel } from '../rpc/channel.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
 import { checkBody, durationMs, toClientError, toDuration } from '../rpc/errors.ts';
 import { retryDelayMs, sleep } from '../rpc/retry.ts';
-import { type LongPollDeps, longPollsOf } from './long-polls.ts';
+import { type LongPollDeps, longPollsOf, type Route } from './long-polls.ts';
+import type { JointPolls } from './prefix/joint-polls.ts';
 import type { JobPlace, Poll, Polled } from './worker-loop.ts';
 
 /** A job whose key and value are not decoded yet. */
@@ -21,6 +29,8 @@ export interface LeasedJob extends JobPlace {
   readonly value: Uint8Array | undefined;
   readonly headers: readonly RecordHeader[];
   readonly attempt: number;
+  /** Whether its lease has expired twice. */
+  readonly isSuspect: boolean;
   readonly run: number | undefined;
   /** Present if the queue has a stream topic. */
   readonly streamTopic: string | undefined;
@@ -35,6 +45,10 @@ export interface LeasedJob extends JobPlace {
 
 export interface PollCallsOptions extends LongPollDeps {
   readonly queue: string;
+  /** From `newWorkerId`. */
+  readonly workerId: string;
+  /** Present if the worker serves many queues. */
+  readonly jointPolls?: JointPolls;
   /** Cancels all calls. */
   readonly signal: AbortSignal;
   /** Called when a request has been failing for a while, and is still retried. */
@@ -44,6 +58,7 @@ export interface PollCallsOptions extends LongPollDeps {
 interface Decoded extends Omit<Polled<LeasedJob>, 'sentAtMs' | 'isRetry'> {
   readonly coordinatorId: number;
   readonly waitedMs: number;
+  readonly hasPollQueues: boolean;
 }
 
 const outcomes = {
@@ -72,27 +87,33 @@ const lingerMs = 100;
 const idleWaitMs = 25_000;
 const idleWaitPauseMs = 600_000;
 
+export function newWorkerId({ clientId, metadata }: LongPollDeps): string {
+  return `${toWellFormed(clientId.slice(0, 50))}-${randomId(metadata.ports.random, 12)}`;
+}
+
 export class PollCalls {
   readonly #options: PollCallsOptions;
   readonly #coordinator: CoordinatorCalls;
-  readonly #workerId: string;
+  /** The coordinator, while it is known and serves PollQueues. */
+  #jointRoute: Route | undefined;
   #sendsHeartbeats = false;
   #isIdle = false;
   #waitsLongFromMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: PollCallsOptions) {
-    const { metadata, clientId } = options;
     this.#options = options;
-    this.#coordinator = new CoordinatorCalls(metadata);
-    this.#workerId = `${toWellFormed(clientId.slice(0, 50))}-${randomId(metadata.ports.random, 12)}`;
+    this.#coordinator = new CoordinatorCalls(options.metadata);
   }
 
   /** Rejects with an error that is not retriable, or with CANCELLED. */
   async poll(poll: Poll): Promise<Polled<LeasedJob>> {
     if (poll.mayLinger)
       return await longPollsOf(this.#options).linger((mayLinger) => this.#send({ ...poll, mayLinger }));
-    if (poll.maxWaitMs === 0) return await this.#send(poll);
-    const { queue, signal } = this.#options;
+    const { queue, signal, jointPolls } = this.#options;
+    if (poll.maxWaitMs === 0) {
+      const route = this.#jointRoute;
+      return await (route && jointPolls?.isAvailable ? this.#sendJointly(poll, jointPolls, route) : this.#send(poll));
+    }
     return await longPollsOf(this.#options).run({
       queue,
       signal,
@@ -111,11 +132,26 @@ export class PollCalls {
     return { ...polled, heartbeatMs, sentAtMs, isRetry };
   }
 
-  async #send(poll: Poll): Promise<Polled<LeasedJob>> {
+  async #sendJointly(poll: Poll, jointPolls: JointPolls, route: Route): Promise<Polled<LeasedJob>> {
+    const { queue, signal, metadata } = this.#options;
+    let sentAtMs: number | undefined;
+    const response = await jointPolls.send(route, queue, () => {
+      sentAtMs = metadata.ports.clock.monotonicMs();
+      const mayLease = !signal.aborted && (poll.mayLease?.() ?? true);
+      return this.#encode(mayLease ? poll : { ...poll, maxJobs: 0 }, '');
+    });
+    const message = response && fromBinary(PollJobsResponseSchema, response);
+    if (sentAtMs !== undefined && message?.errorCode === ErrorCode.OK)
+      return this.#accept(polledOf(message, queue), sentAtMs, false);
+    this.#jointRoute = undefined;
+    return await this.#send(poll, sentAtMs === undefined ? 0 : 1);
+  }
+
+  async #send(poll: Poll, earlierTries = 0): Promise<Polled<LeasedJob>> {
     const { queue, signal, metadata, onOutage } = this.#options;
     const { clock, timers, random } = metadata.ports;
     const request = this.#encode(poll);
-    let tries = 0;
+    let tries = earlierTries;
     for (let round = 1; ; round++) {
       const timeoutMs = triesPerRound * (poll.maxWaitMs + Math.min(tryMs * round, tryMsMax));
       try {
@@ -132,7 +168,9 @@ export class PollCalls {
           // A gateway notices a frozen coordinator, and one that names itself also reports how long a request has waited.
           this.#isIdle =
             poll.maxWaitMs > 0 && polled.jobs.length === 0 && metadata.viaGateway && polled.coordinatorId > 0;
-          longPollsOf(this.#options).noteCoordinator(queue, { brokerId: polled.coordinatorId, channel });
+          const route = { brokerId: polled.coordinatorId, channel };
+          longPollsOf(this.#options).noteCoordinator(queue, route);
+          this.#jointRoute = polled.hasPollQueues ? route : undefined;
           return this.#accept(polled, Math.min(sentAtMs + polled.waitedMs, clock.monotonicMs()), isRetry);
         });
       } catch (thrown) {
@@ -156,12 +194,13 @@ export class PollCalls {
     }
   }
 
-  #encode({ requestId, reports, maxJobs, maxWaitMs, stopsWaiting, mayLinger, watches }: Poll): Uint8Array {
-    const { clientId, queue } = this.#options;
+  #encode(poll: Poll, clientId: string = this.#options.clientId): Uint8Array {
+    const { requestId, reports, maxJobs, maxWaitMs, stopsWaiting, mayLinger, watches, skipsSuspects } = poll;
+    const { queue, workerId } = this.#options;
     const request = create(PollJobsRequestSchema, {
       clientId,
       queue,
-      workerId: this.#workerId,
+      workerId,
       requestId,
       reports: reports.map(
         ({
@@ -197,6 +236,7 @@ export class PollCalls {
       lingerMs: mayLinger ? lingerMs : 0,
       stopWaiting: stopsWaiting,
       watch: watches === true,
+      skipSuspects: skipsSuspects === true,
       sendsHeartbeats: this.#sendsHeartbeats,
     });
     return toBinary(PollJobsRequestSchema, request);
@@ -204,11 +244,14 @@ export class PollCalls {
 }
 
 function decode(bytes: Uint8Array, queue: string): Decoded {
-  const response = checkBody(fromBinary(PollJobsResponseSchema, bytes), `queue ${queue}`);
+  return polledOf(checkBody(fromBinary(PollJobsResponseSchema, bytes), `queue ${queue}`), queue);
+}
+
+function polledOf(response: PollJobsResponse, queue: string): Decoded {
   const { jobs, lease, refusedReports, deadReports, cancelledJobs, keepsResults, hasLongDelays, heartbeatInterval } =
     response;
   return {
-    jobs: jobs.map(({ partition, offset, record, attempt, addTime, error }) => ({
+    jobs: jobs.map(({ partition, offset, record, attempt, expiredLeases, addTime, error }) => ({
       queue,
       partition,
       offset: toOffset(offset),
@@ -216,6 +259,7 @@ function decode(bytes: Uint8Array, queue: string): Decoded {
       value: record?.value,
       headers: record?.headers.map(({ key, value }) => ({ key, value })) ?? [],
       attempt,
+      isSuspect: expiredLeases >= suspectExpirations,
       run: Number(response.run) || undefined,
       streamTopic: response.streamTopic || undefined,
       addedAtMs: addTime === undefined ? 0 : durationMs(addTime),
@@ -228,6 +272,8 @@ function decode(bytes: Uint8Array, queue: string): Decoded {
     heartbeatMs: heartbeatInterval && durationMs(heartbeatInterval),
     allowsPrefetch: response.allowsPrefetch,
     readyCount: response.readyJobs,
+    hasSuspects: response.hasSuspects,
+    hasPollQueues: response.hasPollQueues,
     coordinatorId: response.coordinatorId,
     waitedMs: response.waited === undefined ? 0 : durationMs(response.waited),
     refusedReports,

@@ -4,8 +4,9 @@ import type { ProducerDeps } from '../producer/deps.ts';
 import type { Producer } from '../producer/producer.ts';
 import { LeaseLostError } from './job.ts';
 import { JobWriter } from './job-writes.ts';
-import { type LeasedJob, PollCalls } from './poll-calls.ts';
+import { type LeasedJob, newWorkerId, PollCalls, type PollCallsOptions } from './poll-calls.ts';
 import { jobRunner, type Task } from './run-job.ts';
+import { SuspectGuard } from './suspects.ts';
 import { WorkerLoop, type WorkerPorts } from './worker-loop.ts';
 
 export type WorkerSettings = Parameters<typeof jobRunner>[2] & {
@@ -26,18 +27,25 @@ export function startWorker(task: Task, settings: WorkerSettings, deps: Producer
   const { queue } = task;
   const { concurrency, prefetch, signal, onError, onEnd } = settings;
   const { ports, later } = deps;
-  const calls = new PollCalls({ ...deps, queue, signal, onOutage: onError });
   const writer = new JobWriter({ ...settings, queue, serde: task.serdes.chunk }, deps);
   const workerPorts: WorkerPorts<LeasedJob> = {
     clock: ports.clock,
     timers: ports.timers,
     later,
-    poll: (request) => calls.poll(request),
+    poll: pollerOf({ ...deps, queue, workerId: newWorkerId(deps), signal, onOutage: onError }),
     run: jobRunner(task, ports, settings, writer),
     onLost: lossReporter(onError),
     onEnd,
   };
   return new WorkerLoop(concurrency, workerPorts, prefetch);
+}
+
+/** Returns the function that sends one queue's requests. */
+export function pollerOf(options: PollCallsOptions): WorkerPorts<LeasedJob>['poll'] {
+  const { clock, timers } = options.metadata.ports;
+  const calls = new PollCalls(options);
+  const guard = new SuspectGuard((poll) => calls.poll(poll), { clock, timers, signal: options.signal });
+  return (poll) => guard.poll(poll);
 }
 
 export function lossReporter(onError: WorkerSettings['onError']): WorkerPorts<LeasedJob>['onLost'] {

@@ -58,6 +58,8 @@ export interface Poll {
   readonly mayLease?: () => boolean;
   /** Requests `readyCount`. Without `maxJobs`, the request waits until that is above 0. */
   readonly watches?: boolean;
+  /** See suspects.ts. */
+  readonly skipsSuspects?: boolean;
 }
 
 export interface Polled<Job> {
@@ -68,6 +70,8 @@ export interface Polled<Job> {
   readonly allowsPrefetch?: boolean;
   /** With `watches`: about how many more jobs could start. A coordinator before release 0.8.0 omits it. */
   readonly readyCount?: number | undefined;
+  /** With `skipsSuspects`: whether one could start. */
+  readonly hasSuspects?: boolean;
   /** Indexes into the request's reports. */
   readonly refusedReports: readonly number[];
   readonly deadReports?: readonly number[];
@@ -165,7 +169,7 @@ export class WorkerLoop<Job extends JobPlace> {
   #freeHandlers: number;
   /** The reports that hold the queue, and are not confirmed yet. */
   #holds = 0;
-  #lastRequestId = 0;
+  #lastRequestId: number;
   /** For each request with reports that is in flight, the time at which it is late. */
   readonly #reportCalls: number[] = [];
   #graceEndMs = Number.NEGATIVE_INFINITY;
@@ -181,13 +185,19 @@ export class WorkerLoop<Job extends JobPlace> {
   #alarm: Timer | undefined;
   #alarmAtMs = Number.POSITIVE_INFINITY;
 
-  constructor(concurrency: number, ports: WorkerPorts<Job>, prefetch = 0) {
+  /** Request IDs begin after `lastRequestId`. */
+  constructor(concurrency: number, ports: WorkerPorts<Job>, prefetch = 0, lastRequestId = 0) {
+    this.#lastRequestId = lastRequestId;
     this.#ports = ports;
     this.#prefetch = prefetch;
     this.#freeSlots = concurrency;
     this.#freeHandlers = concurrency;
     this.#concurrency = concurrency;
     this.#schedule();
+  }
+
+  get lastRequestId(): number {
+    return this.#lastRequestId;
   }
 
   /** Whether every job that it has leased is finished and reported. */

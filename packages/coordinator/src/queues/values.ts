@@ -1,4 +1,5 @@
 /** The values that the queue coordinator keeps and stores, and its limits. */
+import { suspectExpirations } from '@fleetmq/shared/internal';
 import type { HeapItem } from './scheduling/heap.ts';
 
 export interface JobPosition {
@@ -10,6 +11,8 @@ export interface JobPosition {
 export interface Lessee {
   readonly workerId: string;
   readonly requestId: number;
+  /** Whether the request leases no suspect (`isSuspect`). It is not kept with a lease. */
+  readonly skipsSuspects?: boolean;
 }
 
 export interface Lease extends Lessee {
@@ -213,7 +216,7 @@ export function isTombstone({ state, id }: Job): boolean {
  * machine, so it takes two.
  */
 export function isSuspect(job: Entry): boolean {
-  return job.expirations >= 2;
+  return job.expirations >= suspectExpirations;
 }
 
 /** Whether the job has `ifPending`, and is waiting, delayed or running. */

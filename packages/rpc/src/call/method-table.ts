@@ -136,6 +136,7 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     setSchedule: queue,
     listSchedules: { ...queue, ...retried },
     deleteSchedule: queue,
+    pollQueues: { ...safe, sharesStream: true },
     shareWaits: { ...unsafe, ...longPoll },
   } satisfies ServiceTraits<typeof QueueService>,
   'rustmq.client.BackupService': {

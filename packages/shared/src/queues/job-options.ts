@@ -54,3 +54,7 @@ export function hashOfId(id: string): number {
   for (let at = 0; at < id.length; at++) hash = Math.imul(hash ^ id.charCodeAt(at), 0x0100_0193);
   return hash >>> 0;
 }
+/** The limit on the polls in one PollQueues call. */
+export const pollsPerCallMax = 250;
+/** After this many expired leases, a job is suspected of crashing its workers. */
+export const suspectExpirations = 2;

@@ -19,6 +19,7 @@ import {
   ListJobsRequestSchema,
   type PollJobsRequest,
   PollJobsRequestSchema,
+  PollQueuesRequestSchema,
   QueueService,
   type RetryJobsRequest,
   ShareWaitsRequestSchema,
@@ -26,18 +27,17 @@ import {
   type Wait,
 } from '@fleetmq/gen/client/queue';
 import { applicationsLevel, hasLevel, isQueue, requireLevel } from '@fleetmq/metadata';
-import { jobOptionsLevel, jobUpdatesLevel, removalLevel } from '@fleetmq/metadata/internal';
+import { jobOptionsLevel, removalLevel } from '@fleetmq/metadata/internal';
 import { durationFromProto } from '@fleetmq/metadata/wire';
-import { holdUntilLeft, type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
+import { type DropWatch, holdUntilLeft, type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
 import { rightsOf } from '@fleetmq/security/gate';
 import type { CallValues } from '@fleetmq/security/gate/internal';
 import { endUserOf, requireJobKeys } from '@fleetmq/security/gate/internal';
 import { scopedId } from '@fleetmq/security/login/internal';
 import { assertMajor, DomainError, toOffset } from '@fleetmq/shared';
-import type { KeySelection, WaitResult } from '@fleetmq/shared/internal';
+import { type KeySelection, pollsPerCallMax } from '@fleetmq/shared/internal';
 import { erasureSelectorOf } from '../domain/erasure-selector.ts';
-import { gracePeriods, workerHeartbeatMs } from '../shell/configured-limits.ts';
 import { responseBufferFull } from '../shell/fetch/fetcher.ts';
 import { drainQueue, forgetJobIds } from '../shell/queues/emptying.ts';
 import { ErasureStep } from '../shell/queues/erasing.ts';
@@ -53,9 +53,7 @@ import {
   descriptionToProto,
   duplicateResponse,
   listResponse,
-  pollResponse,
   positionFromProto,
-  reportsFromProto,
   selectionFromProto,
   statusFromProto,
 } from '../wire/queue.ts';
@@ -63,12 +61,12 @@ import { erasureCursorFromProto, erasureCursorToProto, erasurePhase } from '../w
 import { extentFromProto, readFromProto, resultToProto } from '../wire/queue-reads.ts';
 import type { RpcContext } from './context.ts';
 import { streamCalls } from './erasure.ts';
+import { pollMany, pollOne, type Waiting } from './queue-polls.ts';
 import { scheduleCalls } from './queue-schedules.ts';
 import { serveWaits } from './queue-waits.ts';
 import { watchDrops } from './suspicion.ts';
 
 const waitMaxMs = 30_000;
-const lingerMaxMs = 1_000;
 const sharedPollMs = 3_600_000;
 /** A wait ends this long before the call's deadline, so that the response is empty and not a timeout. */
 const deadlineMarginMs = 250;
@@ -76,15 +74,9 @@ const listedDefault = 100;
 
 type RawCall = (bytes: Uint8Array, call: RawContext) => Promise<Uint8Array>;
 
-/** How a request waits, in its own call or in a session. */
-interface Waiting {
-  readonly rights: Rights;
-  readonly maxWaitMs: () => number;
-  readonly signals: () => readonly AbortSignal[];
-}
-
 export function queueRoutes(context: RpcContext): ServiceRoutes {
   const { queues, listener, image, latest, localId, budgets, assertServing } = context;
+  const drops = watchDrops(context, 'worker');
   /** Counts a response until it has been read. A poll that finds no memory gets the same jobs when it is retried. */
   const held = (serve: RawCall): RawCall => {
     // A gateway reads its responses promptly, and limits its own clients.
@@ -115,7 +107,8 @@ export function queueRoutes(context: RpcContext): ServiceRoutes {
   return serviceRoutes(
     QueueService,
     {
-      pollJobs: held(pollCall(context)),
+      pollJobs: held(pollCall(context, drops)),
+      pollQueues: held(pollQueuesCall(context, drops)),
       listJobs: held(listCall(context)),
       getJob: held(getCall(context)),
       awaitJobs: held(awaitCall(context)),
@@ -190,46 +183,24 @@ async function eraseJobs(
   return { ...progress, cursor: erasureCursorToProto(progress.cursor) };
 }
 
-function pollCall(context: RpcContext): RawCall {
-  const drops = watchDrops(context, 'worker');
+function pollCall(context: RpcContext, drops: DropWatch | undefined): RawCall {
   return async (bytes, call) => {
     const request = decode(PollJobsRequestSchema, bytes);
     drops?.note(call, request.queue, request.workerId, request.sendsHeartbeats);
-    return (await poll(context, request, waitingOf(request, call))).response;
+    return (await pollOne(context, request, waitingOf(request, call))).response;
   };
 }
 
-async function poll(context: RpcContext, request: PollJobsRequest, waiting: Waiting): Promise<WaitResult> {
-  const { queues, listener, image, metrics, clock, localId, config } = context;
-  const { queue, workerId, requestId, maxJobs, stopWaiting: stopsWaiting, watch: watches } = request;
-  const { features } = image.cluster;
-  const reports = reportsFromProto(
-    request,
-    hasLevel(features, applicationsLevel),
-    hasLevel(features, jobOptionsLevel),
-    hasLevel(features, jobUpdatesLevel),
-  );
-  const lingerMs = Math.min(request.lingerMs, lingerMaxMs);
-  const runner = await queues.runnerOf(queue, listener);
-  const arrivedAtMs = clock.monotonicMs();
-  let leasedAtMs = arrivedAtMs;
-  const polled = await runner.poll(
-    { workerId, requestId, reports, maxJobs, maxWaitMs: waiting.maxWaitMs(), lingerMs, stopsWaiting, watches },
-    {
-      signals: waiting.signals,
-      isAllowed: () => waiting.rights.allows('READ', 'topic', queue),
-      onLeased(nowMs) {
-        leasedAtMs = nowMs;
-      },
-    },
-  );
-  const response = pollResponse(polled, {
-    heartbeatMs: runner.expiresEarly && gracePeriods(config).workerMs !== undefined ? workerHeartbeatMs : 0,
-    coordinatorId: localId,
-    waitedMs: Math.floor(leasedAtMs - arrivedAtMs),
-  });
-  if (polled.jobs.length > 0) metrics.traffic.onConsumed(queue, polled.jobs.length, response.length);
-  return { response, atMs: leasedAtMs };
+function pollQueuesCall(context: RpcContext, drops: DropWatch | undefined): RawCall {
+  return async (bytes, call) => {
+    const request = decode(PollQueuesRequestSchema, bytes);
+    const rights = rightsOf(call);
+    for (const { queue, workerId, sendsHeartbeats } of request.polls.slice(0, pollsPerCallMax)) {
+      if (drops !== undefined && rights.allows('READ', 'topic', queue))
+        drops.note(call, queue, workerId, sendsHeartbeats);
+    }
+    return await pollMany(context, request, rights);
+  };
 }
 
 function shareCall(context: RpcContext): RawCall {
@@ -257,7 +228,7 @@ function sharedWait(context: RpcContext, wait: Wait['request'], rights: Rights, 
       if (isOverQuota) throw new DomainError('LIMIT_EXCEEDED', 'the caller is over its consume quota');
       rights.require('READ', 'topic', request.queue);
       const waiting = { rights, signals: () => [signal] };
-      if ('reports' in request) return await poll(context, request, { ...waiting, maxWaitMs: () => sharedPollMs });
+      if ('reports' in request) return await pollOne(context, request, { ...waiting, maxWaitMs: () => sharedPollMs });
       const runner = await runnerWithResults(context, request);
       const response = await awaitResults(context, runner, request, { ...waiting, maxWaitMs: () => waitMaxMs });
       return { response, atMs: context.clock.monotonicMs() };

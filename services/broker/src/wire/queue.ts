@@ -22,6 +22,7 @@ import {
   JobPositionField,
   ListJobsResponseField,
   PollJobsResponseField,
+  PollQueuesResponseField,
 } from '@fleetmq/gen/internal';
 import type { QueueConfig } from '@fleetmq/metadata';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
@@ -71,6 +72,7 @@ export interface Polled {
   readonly allowsPrefetch?: boolean;
   readonly hasJobUpdates?: boolean;
   readonly readyCount?: number | undefined;
+  readonly hasSuspects?: boolean;
 }
 
 export interface QueueDescription extends QueueOverview, Throughput {
@@ -264,9 +266,18 @@ export function pollResponse(polled: Polled, { heartbeatMs = 0, coordinatorId = 
   if (waitedMs > 0) writeTime(writer, PollJobsResponseField.waited, waitedMs);
   if (polled.readyCount !== undefined)
     writer.varint(fieldTag(PollJobsResponseField.readyJobs, wireVarint)).varint(polled.readyCount);
+  writer.varintField(PollJobsResponseField.hasSuspects, Number(polled.hasSuspects === true));
+  writer.varintField(PollJobsResponseField.hasPollQueues, 1);
   if (jobs.length === 0) return writer.finish();
   writer.varintField(PollJobsResponseField.run, polled.run ?? 0);
   writeText(writer, PollJobsResponseField.streamTopic, polled.streamTopic ?? '');
+  return writer.finish();
+}
+
+/** Encodes a PollQueuesResponse from its encoded parts. */
+export function pollQueuesResponse(responses: readonly Uint8Array[]): Uint8Array {
+  const writer = WireWriter.transient(responses.reduce((sum, { length }) => sum + length + 8, 0));
+  for (const response of responses) writer.bytesField(PollQueuesResponseField.responses, response);
   return writer.finish();
 }
 

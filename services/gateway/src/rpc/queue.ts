@@ -5,6 +5,7 @@ import { QueueService } from '@fleetmq/gen/client/queue';
 import { applicationsLevel, queuesLevel, readVersion, requireLevel } from '@fleetmq/metadata';
 import { removalLevel } from '@fleetmq/metadata/internal';
 import { type RawContext, readRequestField, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
+import { rightsOf } from '@fleetmq/security/gate';
 import { endUserOf } from '@fleetmq/security/gate/internal';
 import { type BrokerId, DomainError, readUint53, type WireReader } from '@fleetmq/shared';
 import { leaderOf } from '../domain/locate.ts';
@@ -15,7 +16,7 @@ import { callCoordinator } from '../shell/routing/coordinator-calls.ts';
 import { budgetMs, untilLeft } from '../shell/routing/leader-calls.ts';
 import { watchWorkers } from '../shell/routing/suspicions.ts';
 import { forwardedHeaders, type Upstreams } from '../shell/routing/upstreams.ts';
-import { readQueueRequest } from '../wire/queue.ts';
+import { readPolls, readQueueRequest } from '../wire/queue.ts';
 import type { ConsumerDeps } from './consumer.ts';
 
 const shareDeadlineMs = 35_000;
@@ -50,6 +51,15 @@ export function queueRoutes({
     QueueService,
     {
       pollJobs: forward(method.pollJobs),
+      pollQueues(request, context) {
+        const rights = rightsOf(context);
+        for (const { queue, workerId, sendsHeartbeats } of readPolls(request)) {
+          if (rights.allows('READ', 'topic', queue)) drops.note(context, queue, workerId, sendsHeartbeats);
+        }
+        return heldAnswer(answers, context, bounds, () =>
+          callNamedBroker(upstreams, method.pollQueues, request, context),
+        );
+      },
       listQueues: forward(method.listQueues),
       describeQueue: forward(method.describeQueue),
       listJobs: forward(method.listJobs),
@@ -65,16 +75,20 @@ export function queueRoutes({
       deleteSchedule: forward(method.deleteSchedule, schedules),
       shareWaits: (request, context) =>
         heldAnswer(answers, context, bounds, () =>
-          untilDraining(context, (inner) => shareWaits(upstreams, request, inner)),
+          untilDraining(context, (inner) => callNamedBroker(upstreams, method.shareWaits, request, inner)),
         ),
     },
     {},
   );
 }
 
-/** A session exists on one broker only, so the call is not retried. Its client finds the queues' new coordinators. */
-async function shareWaits(upstreams: Upstreams, request: Uint8Array, context: MessageContext): Promise<Uint8Array> {
-  const method = QueueService.method.shareWaits;
+/** Forwards a call for many queues to the broker that it names. It is not retried, because its client finds each queue's new coordinator. */
+async function callNamedBroker(
+  upstreams: Upstreams,
+  method: (typeof QueueService.method)['shareWaits' | 'pollQueues'],
+  request: Uint8Array,
+  context: MessageContext,
+): Promise<Uint8Array> {
   readRequestField(method, request, 'version', readVersion);
   const read = (reader: WireReader): number => readUint53(reader, 'coordinator_id');
   const brokerId = readRequestField(method, request, 'coordinatorId', read) ?? 0;

@@ -1,6 +1,9 @@
 /** Reads, in one pass, what a gateway needs to forward a request of QueueService. */
 import type { DescMessage } from '@bufbuild/protobuf';
-import { readBool, readText, visitFields, WireReader } from '@fleetmq/shared';
+import { PollJobsRequestSchema } from '@fleetmq/gen/client/queue';
+import { PollQueuesRequestField } from '@fleetmq/gen/internal';
+import { readBool, readBytes, readText, visitFields, WireReader } from '@fleetmq/shared';
+import { pollsPerCallMax } from '@fleetmq/shared/internal';
 
 /** The gateway rejects only IDs longer than this. It leaves the actual limit to the coordinator, which has its own error message. */
 export const idBytesMax = 65_536;
@@ -24,4 +27,14 @@ export function readQueueRequest(schema: DescMessage, request: Uint8Array): Queu
     else if (field === maxWait?.number) found.mayWait = true;
   });
   return found;
+}
+
+/** Reads the polls of a PollQueuesRequest. The broker refuses one that has too many. Throws INVALID_REQUEST. */
+export function readPolls(request: Uint8Array): QueueRequest[] {
+  const polls: QueueRequest[] = [];
+  visitFields(new WireReader(request), (field, reader) => {
+    if (field === PollQueuesRequestField.polls && polls.length < pollsPerCallMax)
+      polls.push(readQueueRequest(PollJobsRequestSchema, readBytes(reader, 'polls')));
+  });
+  return polls;
 }

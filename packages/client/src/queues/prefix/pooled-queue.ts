@@ -58,23 +58,28 @@ export class PooledQueue<Job extends JobPlace> {
   /** What the latest response has said about the queue. */
   #latest: Pick<Polled<Job>, 'heartbeatMs' | 'readyCount' | 'sentAtMs'> | undefined;
 
-  constructor(concurrency: number, ports: PooledQueuePorts<Job>) {
+  constructor(concurrency: number, ports: PooledQueuePorts<Job>, lastRequestId: number) {
     this.#ports = ports;
     this.#send = ports.connect(this.#ending.signal);
-    this.loop = new WorkerLoop(concurrency, {
-      clock: ports.clock,
-      timers: ports.timers,
-      later: ports.later,
-      onLost: ports.onLost,
-      poll: (poll) => this.#poll(poll),
-      run: (job, ...rest) => {
-        if (!this.#jobs.has(job)) return Promise.resolve({ outcome: 'released' });
-        this.#jobs.set(job, true);
-        return ports.run(job, ...rest);
+    this.loop = new WorkerLoop(
+      concurrency,
+      {
+        clock: ports.clock,
+        timers: ports.timers,
+        later: ports.later,
+        onLost: ports.onLost,
+        poll: (poll) => this.#poll(poll),
+        run: (job, ...rest) => {
+          if (!this.#jobs.has(job)) return Promise.resolve({ outcome: 'released' });
+          this.#jobs.set(job, true);
+          return ports.run(job, ...rest);
+        },
+        onFinished: (job) => this.#release(job),
+        onEnd: (error) => this.#onEnd(error),
       },
-      onFinished: (job) => this.#release(job),
-      onEnd: (error) => this.#onEnd(error),
-    });
+      0,
+      lastRequestId,
+    );
   }
 
   /** A handler may still be running after the loop has ended. */

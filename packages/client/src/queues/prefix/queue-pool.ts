@@ -35,6 +35,8 @@ export class QueuePool<Job extends JobPlace> {
   /** The listed queues whose failure has been reported. */
   #failed = new Set<string>();
   #concurrency: number;
+  /** The highest request ID of any queue that has left. If it returned and used an ID again, it would get that request's jobs. */
+  #lastRequestId = 0;
   #isOverLimit = false;
   #isScheduled = false;
   #isStopped = false;
@@ -100,20 +102,25 @@ export class QueuePool<Job extends JobPlace> {
   }
 
   #add(name: string): void {
-    const queue: PooledQueue<Job> = new PooledQueue(this.#concurrency, {
-      ...this.#ports,
-      turns: this.#turns,
-      connect: (signal) => this.#ports.connect(name, signal),
-      assign: this.#assign,
-      onChange: this.#schedule,
-      pollIntervalMs: () => Math.max(pollIntervalMsMin, (1_000 * this.#queues.size) / pollsPerSecondMax),
-      onEnd: (error) => this.#remove(name, queue, error),
-    });
+    const queue: PooledQueue<Job> = new PooledQueue(
+      this.#concurrency,
+      {
+        ...this.#ports,
+        turns: this.#turns,
+        connect: (signal) => this.#ports.connect(name, signal),
+        assign: this.#assign,
+        onChange: this.#schedule,
+        pollIntervalMs: () => Math.max(pollIntervalMsMin, (1_000 * this.#queues.size) / pollsPerSecondMax),
+        onEnd: (error) => this.#remove(name, queue, error),
+      },
+      this.#lastRequestId,
+    );
     this.#queues.set(name, queue);
   }
 
   #remove(name: string, queue: PooledQueue<Job>, cause: DomainError | undefined): void {
     this.#queues.delete(name);
+    this.#lastRequestId = Math.max(this.#lastRequestId, queue.loop.lastRequestId);
     if (queue.hasJobs) this.#leaving.add(queue);
     this.#schedule();
     if (cause === undefined || this.#isEnded) return;

@@ -7,9 +7,10 @@ import { toClientError } from '../../rpc/errors.ts';
 import { sleep } from '../../rpc/retry.ts';
 import { codec, defaultResultSerde, plainSerde } from '../../values/serde.ts';
 import { JobWriter } from '../job-writes.ts';
-import { type LeasedJob, PollCalls } from '../poll-calls.ts';
+import { type LeasedJob, newWorkerId } from '../poll-calls.ts';
 import { jobRunner, type Task } from '../run-job.ts';
-import { lossReporter, type WorkerSettings } from '../start-worker.ts';
+import { lossReporter, pollerOf, type WorkerSettings } from '../start-worker.ts';
+import { JointPolls } from './joint-polls.ts';
 import { QueueFinder } from './queue-finder.ts';
 import { QueuePool } from './queue-pool.ts';
 
@@ -47,6 +48,8 @@ export function startPrefixWorker(
   const { ports, later } = deps;
   const { clock, timers } = ports;
   const name = `the worker of queue ${task.queue}`;
+  const workerId = newWorkerId(deps);
+  const jointPolls = new JointPolls(deps, signal);
   const finder = new QueueFinder(prefix, deps);
   const writer = new JobWriter({ ...settings, queue: task.queue, serde: task.serdes.chunk }, deps);
   let quietUntilMs = Number.NEGATIVE_INFINITY;
@@ -59,10 +62,7 @@ export function startPrefixWorker(
     clock,
     timers,
     later,
-    connect(queue, ending) {
-      const calls = new PollCalls({ ...deps, queue, signal: ending, onOutage });
-      return (request) => calls.poll(request);
-    },
+    connect: (queue, ending) => pollerOf({ ...deps, queue, workerId, jointPolls, signal: ending, onOutage }),
     run: jobRunner(task, ports, settings, writer),
     onLost: lossReporter(onError),
     onDeleted: () => finder.invalidate(),

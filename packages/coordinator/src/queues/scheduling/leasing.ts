@@ -52,7 +52,8 @@ export class Leasing {
       jobs.push(job);
       return true;
     };
-    let takesSuspect = suspects.size > 0 && ![...(workers.get(lessee.workerId) ?? [])].some(isSuspect);
+    const wantsSuspect = suspects.size > 0 && !lessee.skipsSuspects;
+    let takesSuspect = wantsSuspect && ![...(workers.get(lessee.workerId) ?? [])].some(isSuspect);
     const isAwaited = (job: Entry): boolean =>
       (takesSuspect || job.heap !== suspects) && (isStandIn(job) || isLoading(job));
     for (let rank = moment.settings.priorityLevels ? 1 : jobPriorityLevelsMax; ; rank++) {

@@ -33,6 +33,7 @@ import type { KeptKeys } from '../../domain/job-keys.ts';
 import type { JobView, Polled } from '../../wire/queue.ts';
 import { Alarm } from '../alarm.ts';
 import type { CoordinatorHost } from '../coordinators/coordinator-host.ts';
+import { Attendance } from './attendance.ts';
 import { BacklogIds } from './backlog-ids.ts';
 import { JobReader, type JobReaderOptions } from './job-reader.ts';
 import { JobWatches } from './job-watches.ts';
@@ -40,7 +41,7 @@ import { changedPagesMax, Pager } from './pager.ts';
 import { QueueMaintenance } from './queue-maintenance.ts';
 import { Scheduler } from './scheduler.ts';
 import { withUpdatedValue } from './updated-record.ts';
-import { type Poll, type Poller, WaitingPolls } from './waiting-polls.ts';
+import { isWatcher, type Poll, type Poller, WaitingPolls, wantsJobs } from './waiting-polls.ts';
 import { WorkerSilence } from './worker-silence.ts';
 
 export type QueueHost = CoordinatorHost<QueueCoordinator, QueueRecord>;
@@ -62,9 +63,14 @@ export interface QueueRunnerOptions
   readonly removalLagMs: (topic: TopicImage) => number | undefined;
 }
 
+/** What a poll has done to the queue in memory. */
+export interface AppliedPoll extends Pick<Polled, 'jobs' | 'refusedReports' | 'deadReports' | 'readyCount'> {
+  readonly cancelled: readonly Job[];
+  readonly hasSuspects: boolean;
+}
+
 /** A job that can start within this time gets a timer. A tick comes before anything that is further away. */
 const soonMs = 3_000;
-const attendedMs = 10_000;
 const catchUpMs = 1_000;
 
 export class QueueRunner implements Disposable {
@@ -84,12 +90,12 @@ export class QueueRunner implements Disposable {
   readonly #waiters: WaitingPolls;
   readonly #alarm: Alarm;
   readonly #silence: WorkerSilence;
+  readonly #attendance = new Attendance();
   /** The cancelled jobs that a response has named to their workers. */
   readonly #announced = new WeakSet<Job>();
   #topic: TopicImage;
   #settings: QueueConfig;
   #levels: Levels;
-  #polledAtMs = Number.NEGATIVE_INFINITY;
 
   /** Throws INVALID_REQUEST if the stored state cannot be decoded. */
   constructor(host: QueueHost, topic: TopicImage, options: QueueRunnerOptions) {
@@ -143,8 +149,9 @@ export class QueueRunner implements Disposable {
   }
 
   get workerCount(): number {
-    return new Set([...this.queue.index.workers.keys(), ...Array.from(this.#waiters, ({ poll }) => poll.workerId)])
-      .size;
+    const waiting = Array.from(this.#waiters, ({ poll }) => poll.workerId);
+    const withoutSlot = this.#attendance.withoutSlot(this.#options.clock.monotonicMs());
+    return new Set([...this.queue.index.workers.keys(), ...waiting, ...withoutSlot]).size;
   }
 
   get hasWaitingPolls(): boolean {
@@ -153,7 +160,7 @@ export class QueueRunner implements Disposable {
 
   /** Whether no worker has a job, waits for one or has polled lately. */
   get isUnattended(): boolean {
-    return this.workerCount === 0 && this.#options.clock.monotonicMs() - this.#polledAtMs > attendedMs;
+    return !this.#attendance.wasPolled(this.#options.clock.monotonicMs()) && this.workerCount === 0;
   }
 
   /** Why jobs cannot be read, or changes cannot be stored. */
@@ -290,61 +297,87 @@ export class QueueRunner implements Disposable {
 
   /** Resolves when the queue's state, as it is now, is committed. Rejects like `CoordinatorHost.call`. */
   async commit(): Promise<void> {
-    if (this.#stopping.signal.aborted) throw this.#stopped();
-    if (this.queue.table.hasChanges) this.maintenance.onChanged();
-    this.#silence.onCommitStarted();
-    try {
-      await this.host.call(() => ({ answer: undefined, records: this.queue.table.changes() }));
-    } finally {
-      this.#silence.onCommitEnded(this.moment());
+    await QueueRunner.commitAll([this]);
+  }
+
+  /**
+   * Like `commit` for some queues of one host, in one append. Resolves with the number of their new leases' run, which is where the
+   * state log ends once it has them. Any coordinator that leases one of those jobs again appends after that. The end must be read at
+   * once, because what is appended later may be lost, or may be such a lease.
+   */
+  static async commitAll(runners: readonly QueueRunner[]): Promise<number> {
+    const first = runners[0] as QueueRunner;
+    for (const runner of runners) if (runner.#stopping.signal.aborted) throw runner.#stopped();
+    for (const runner of runners) {
+      if (runner.queue.table.hasChanges) runner.maintenance.onChanged();
+      runner.#silence.onCommitStarted();
     }
-    this.pager.evict();
+    const changes = (): QueueRecord[] => runners.flatMap(({ queue }) => queue.table.changes());
+    const committed = first.host.call(() => ({ answer: undefined, records: changes() }));
+    const run = first.#options.firstRun() + first.host.endOffset;
+    try {
+      await committed;
+    } finally {
+      for (const runner of runners) runner.#silence.onCommitEnded(runner.moment());
+    }
+    for (const { pager } of runners) pager.evict();
+    return run;
   }
 
   async poll(poll: Poll, poller: Poller): Promise<Polled> {
-    const { workerId, reports, maxJobs, maxWaitMs, lingerMs = 0 } = poll;
-    const moment = this.moment();
-    this.#polledAtMs = moment.nowMs;
-    this.#silence.onPoll(workerId, moment.nowMs);
-    let cancelled = this.#cancelledOf(workerId);
-    const refusedReports = reports.flatMap((report, index) =>
-      this.queue.report(workerId, report, moment) ? [] : index,
-    );
-    const deadReports = reports.flatMap((report, index) =>
-      report.outcome !== 'completed' && this.queue.table.stateOf(report) === jobState.dead ? index : [],
-    );
-    this.#waiters.endReplacedBy(poll);
-    this.queue.advance(moment);
-    let jobs: readonly JobView[] = this.queue.leasedTo(poll, moment).map((job) => this.view(job));
-    if (jobs.length === 0) jobs = this.#lease(poll, moment);
-    const isWatcher = poll.watches === true && maxJobs === 0 && reports.length === 0;
-    const wantsJobs = maxJobs > 0 || isWatcher;
-    this.#alarm.at(this.#dispatch(wantsJobs, jobs.length === 0 ? moment : undefined));
-    let readyCount = poll.watches ? this.#leasableCount(moment) : undefined;
-    const hasJobs = jobs.length > 0 || (isWatcher && readyCount !== 0);
+    const { reports, maxWaitMs, lingerMs = 0 } = poll;
+    let applied = this.apply(poll);
+    const { jobs, refusedReports, deadReports, cancelled, readyCount, hasSuspects } = applied;
+    const hasJobs = jobs.length > 0 || hasSuspects || (isWatcher(poll) && readyCount !== 0);
     const hasNews = hasJobs || cancelled.some((job) => !this.#announced.has(job));
     const mayLinger = refusedReports.length + deadReports.length === 0 && !this.#waiters.isFull;
     const waitMs = reports.length === 0 ? maxWaitMs : mayLinger ? lingerMs : 0;
-    const waits = !hasNews && wantsJobs && waitMs > 0;
+    const waits = !hasNews && wantsJobs(poll) && waitMs > 0;
     if (waits) {
       const waiting = this.#waiters.wait(poll, poller, waitMs);
       // If this fails, so does the call, whose signal ends the wait.
       if (reports.length > 0) await this.commit();
-      jobs = await waiting;
-      cancelled = this.#cancelledOf(workerId);
-      this.#polledAtMs = this.#options.clock.monotonicMs();
-      if (poll.watches) readyCount = this.#leasableCount(this.#readMoment());
+      const leased = await waiting;
+      applied = { jobs: leased, refusedReports, deadReports, ...this.#newsFor(poll, this.#readMoment()) };
     }
     let run = 0;
-    if (jobs.length > 0) run = await this.#commitLeases();
     // A fruitless wait reveals nothing, so an idle worker causes no write.
-    else if (!waits || cancelled.length > 0) await this.commit();
+    if (!waits || applied.jobs.length + applied.cancelled.length > 0) run = await QueueRunner.commitAll([this]);
     else if (reports.length === 0) this.#stopping.signal.throwIfAborted();
-    for (const job of cancelled) this.#announced.add(job);
-    if (jobs.length > 0 && this.#settings.rateLimit) this.queue.rate.onDelivered(this.#options.wall.latestMs());
-    if (jobs.some(({ job, record }) => record === undefined || this.queue.values.get(job)))
-      jobs = await this.withRecords(jobs);
+    const polled = this.responseTo(applied, run);
+    return this.lacksRecords(polled.jobs) ? { ...polled, jobs: await this.withRecords(polled.jobs) } : polled;
+  }
+
+  /** Applies a poll's reports, and leases the jobs that are ready. The result must not be revealed before the next commit. */
+  apply(poll: Poll): AppliedPoll {
+    const { workerId, reports } = poll;
+    const moment = this.moment();
+    this.#silence.onPoll(workerId, moment.nowMs);
+    // A last report ends a cancelled job, and the response must still name it.
+    const cancelled = this.#cancelledOf(workerId);
+    const refusedReports: number[] = [];
+    const deadReports: number[] = [];
+    for (const [index, report] of reports.entries()) {
+      if (!this.queue.report(workerId, report, moment)) refusedReports.push(index);
+    }
+    for (const [index, report] of reports.entries()) {
+      if (report.outcome !== 'completed' && this.queue.table.stateOf(report) === jobState.dead) deadReports.push(index);
+    }
+    this.#waiters.endReplacedBy(poll);
+    this.queue.advance(moment);
+    let jobs: readonly JobView[] = this.queue.leasedTo(poll, moment).map((job) => this.view(job));
+    if (jobs.length === 0 && poll.maxJobs > 0) jobs = this.#lease(poll, moment);
+    this.#alarm.at(this.#dispatch(wantsJobs(poll), jobs.length === 0 ? moment : undefined));
+    const { readyCount, hasSuspects } = this.#newsFor(poll, moment);
+    return { jobs, refusedReports, deadReports, cancelled, readyCount, hasSuspects };
+  }
+
+  /** Call this after the commit. The jobs may still lack their records. */
+  responseTo(applied: AppliedPoll, run: number): Polled {
+    const { jobs, refusedReports, deadReports, cancelled, readyCount, hasSuspects } = applied;
     const { leaseMs, keepResultsMs, isPaused, rateLimit, runningLimit, streamTopic } = this.#settings;
+    for (const job of cancelled) this.#announced.add(job);
+    if (jobs.length > 0 && rateLimit) this.queue.rate.onDelivered(this.#options.wall.latestMs());
     return {
       jobs,
       run,
@@ -354,6 +387,7 @@ export class QueueRunner implements Disposable {
       deadReports,
       cancelled,
       readyCount,
+      hasSuspects,
       keepsResults: keepResultsMs > 0,
       hasLongDelays: this.#levels.hasJobOptions,
       hasJobUpdates: this.#levels.hasJobUpdates,
@@ -361,15 +395,21 @@ export class QueueRunner implements Disposable {
     };
   }
 
-  /**
-   * Returns the number of the leases' run, which is where the state log ends once it has them. Any coordinator that leases one of those
-   * jobs again appends after that. The end must be read at once, because what is appended later may be lost, or may be such a lease.
-   */
-  async #commitLeases(): Promise<number> {
-    const committed = this.commit();
-    const run = this.#options.firstRun() + this.host.endOffset;
-    await committed;
-    return run;
+  /** Whether these jobs must go through `withRecords` before they are sent. */
+  lacksRecords(jobs: readonly JobView[]): boolean {
+    return jobs.some(({ job, record }) => record === undefined || this.queue.values.get(job));
+  }
+
+  /** Returns what a response says about the queue, and notes that its worker attends it. */
+  #newsFor(poll: Poll, moment: QueueMoment): Pick<AppliedPoll, 'cancelled' | 'readyCount' | 'hasSuspects'> {
+    const readyCount = poll.watches ? this.#leasableCount(moment, poll.skipsSuspects) : undefined;
+    const hasSuspects = poll.skipsSuspects === true && this.#hasSuspects(moment);
+    this.#attendance.onPoll(poll.workerId, moment.nowMs, (readyCount ?? 0) > 0);
+    return { cancelled: this.#cancelledOf(poll.workerId), readyCount, hasSuspects };
+  }
+
+  #hasSuspects(moment: QueueMoment): boolean {
+    return this.queue.schedule.suspects.size > 0 && this.queue.readyCount(moment) > 0;
   }
 
   /** Copies an unfinished job, which may change before the response is sent. */
@@ -416,7 +456,8 @@ export class QueueRunner implements Disposable {
   }
 
   #cancelledOf(workerId: string): Job[] {
-    return [...this.queue.index.stopping].filter(({ lease }) => lease?.workerId === workerId);
+    const { stopping } = this.queue.index;
+    return stopping.size === 0 ? [] : [...stopping].filter(({ lease }) => lease?.workerId === workerId);
   }
 
   #expirePresumedDead(): void {
@@ -444,8 +485,9 @@ export class QueueRunner implements Disposable {
   }
 
   /** Returns how many jobs could start now, or 0 if a poll would get none because their records first have to be read. */
-  #leasableCount(moment: QueueMoment): number {
-    const count = this.queue.readyCount(moment);
+  #leasableCount(moment: QueueMoment, skipsSuspects = false): number {
+    const { runnableCount, suspects } = this.queue.schedule;
+    const count = Math.min(this.queue.readyCount(moment), runnableCount - (skipsSuspects ? suspects.size : 0));
     return count > 0 && this.queue.schedule.next().some(this.#isCached) ? count : 0;
   }
 
@@ -474,6 +516,7 @@ export class QueueRunner implements Disposable {
       end(jobs);
       next = queue.schedule.next();
     }
+    if (this.#hasSuspects(moment)) this.#waiters.endSkipping();
     // Records that no worker wants yet could keep evicting each other.
     const missing = isWanted || this.#waiters.size > 0 ? next.filter((job) => !isCached(job)) : [];
     for (const job of missing) if (!isStandIn(job)) this.readers[job.partition]?.prefetch(job);

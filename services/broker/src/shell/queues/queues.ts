@@ -152,6 +152,13 @@ export class Queues implements Disposable {
     return known?.host === host ? known : await this.#open(host, topic);
   }
 
+  /** Returns undefined unless this broker is already running the queue. */
+  running(name: string): QueueRunner | undefined {
+    const topic = this.#options.watch.image.topicByName(name);
+    const runner = topic && this.#runners.get(topic.topicId);
+    return runner?.host.isCurrent && topic?.restoreId === undefined ? runner : undefined;
+  }
+
   /** Stores a part of a restored queue's state. A late retry changes nothing once the restore has finished. */
   async restore(topicId: string, firstSlot: number, values: readonly Uint8Array[]): Promise<void> {
     const find = (): TopicImage | undefined => this.#options.watch.image.topicById(topicId as TopicId);

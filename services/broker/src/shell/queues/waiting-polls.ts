@@ -20,6 +20,14 @@ export interface Poll extends Lessee {
   readonly watches?: boolean;
 }
 
+export function isWatcher({ watches, maxJobs, reports }: Poll): boolean {
+  return watches === true && maxJobs === 0 && reports.length === 0;
+}
+
+export function wantsJobs(poll: Poll): boolean {
+  return poll.maxJobs > 0 || isWatcher(poll);
+}
+
 export interface Poller {
   /** Either ends the wait. It is called only if the request has to wait. */
   readonly signals: () => readonly AbortSignal[];
@@ -80,6 +88,11 @@ export class WaitingPolls implements Iterable<Waiter> {
 
   endOf(workerId: string | undefined): void {
     for (const { poll, end } of this.#waiters) if (poll.workerId === workerId) end([]);
+  }
+
+  /** Ends the waits that skip suspects. Call this while one is ready, so that their workers learn of it. */
+  endSkipping(): void {
+    for (const { poll, end } of this.#waiters) if (poll.skipsSuspects) end([]);
   }
 
   /** Wakes watchers for the jobs that could start now. Returns the monotonic time at which to call this again. */
