@@ -82,12 +82,27 @@ test('the queue guide works as written', needsBash, async () => {
   const exported = [];
   await guide.js('queuePrefix', { client, codec, runExport: (queue, value) => exported.push(`${queue} ${value}`) });
   await using _exporter = guide.value('worker');
+  await guide.js('queueNameOf');
+  const queueNameOf = guide.value('queueNameOf');
+  const tenantOf = guide.value('tenantOf');
+  assert.equal(queueNameOf('ann@example.com'), 'exports.ann_40example.com');
+  const ascii = Array.from({ length: 128 }, (_, code) => String.fromCharCode(code));
+  for (const tenant of [...ascii, '', 'a@b', 'a_40b', 'a%40b', 'org:7', 'é😀', '@'.repeat(80)]) {
+    const { name } = client.queue(queueNameOf(tenant));
+    assert.match(name, /^exports\.[\w.-]{0,241}$/);
+    assert.equal(tenantOf(name), tenant);
+  }
+  assert.throws(() => client.queue(queueNameOf('@'.repeat(81))), { code: 'INVALID_REQUEST' });
   await guide.js('addExport');
   const addExport = guide.value('addExport');
   await Promise.all([addExport('acme', 1), addExport('acme', 2), addExport('zeta', 3)]);
   await addExport('acme', 4);
   await waitFor('the exports', () => exported.length === 4);
   assert.deepEqual(exported.sort(), ['exports.acme 1', 'exports.acme 2', 'exports.acme 4', 'exports.zeta 3']);
+  await using checkout = client.transactionalProducer({ transactionalId: 'exports' });
+  await checkout.transaction((transaction) => addExport('org:ann@example.com', 5, { transaction }));
+  await waitFor("the transaction's export", () => exported.length === 5);
+  assert.equal(exported[4], 'exports.org_3Aann_40example.com 5');
 
   await guide.js('emails.schedule(');
   assert.match(guide.logged.at(-1), /digest.*probe/s);

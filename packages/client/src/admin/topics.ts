@@ -72,7 +72,7 @@ export class Topics {
     checkArgument('name', name, is.string);
     const options = checkReadBounds(this.#calls, 'describeTopic()', given);
     const response = await this.#calls.idempotent(options, this.#describeTopic(name));
-    this.#metadata.noteVersion(response.metadataVersion);
+    this.#metadata.noteTopic(name, response.metadataVersion);
     const { topic, config, failedReplicas } = response;
     return { topic: topic as TopicMetadata, config, failedReplicas };
   }
@@ -233,7 +233,7 @@ export class Topics {
 
   /** Waits until the servers that this client uses have seen the change. */
   async #settleTopic(name: string, version: bigint, options: CallBounds): Promise<void> {
-    this.#metadata.noteVersion(version);
+    this.#metadata.noteTopic(name, version);
     try {
       await this.#metadata.refresh(name, this.#calls.bounds(options));
     } catch (error) {

@@ -8,6 +8,7 @@ import type { Parts } from '../rpc/parts.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 import type { Later } from './budget.ts';
 import type { Identities } from './identity.ts';
+import type { MissedRecords } from './missed-records.ts';
 import type { TracingHooks } from './tracing-hooks.ts';
 
 export interface ProducerPorts extends ClientPorts {
@@ -23,7 +24,9 @@ export interface ProducerDeps extends CheckMode {
   readonly ports: ProducerPorts;
   readonly parts: Parts;
   /** Present if the producer belongs to a single transaction. */
-  readonly transaction?: (Identities & { readonly transactionalId: string }) | undefined;
+  readonly transaction?:
+    | (Identities & { readonly transactionalId: string; readonly missed: MissedRecords })
+    | undefined;
   /**
    * Aborts before the client closes its connections. It ends the producers that transactions and consumers still use.
    */

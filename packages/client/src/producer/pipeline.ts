@@ -53,6 +53,7 @@ export function createPipeline({ options, hooks, deps, budget, reports }: Pipeli
     reports,
     // The gateway refuses an end user's transaction, whose records must not be published instead.
     publisher: transaction ? undefined : new Publisher({ options, hooks, deps, reports }),
+    missed: transaction?.missed,
     packer: new Packer({ build, checksum: deps.checksum }),
     random: hooks.random ?? ports.random,
     partitioner: hooks.partitioner,

@@ -20,6 +20,7 @@ import type { ProducerBatch } from './batch.ts';
 import type { Budget, Share, Space } from './budget.ts';
 import type { DeliveryReports } from './delivery-reports.ts';
 import { warnOfKeylessRecord } from './keyless-warning.ts';
+import type { MissedRecords } from './missed-records.ts';
 import type { CheckedOptions } from './options.ts';
 import type { Packer } from './packer.ts';
 import { PartitionQueue } from './partition-queue.ts';
@@ -42,6 +43,8 @@ export interface TopicQueuesDeps {
   /** Takes the records of an end user. Only a call reveals the kind of token, so they too wait for their topic here. */
   readonly publisher: Publisher | undefined;
   readonly reports: DeliveryReports;
+  /** Present if the producer belongs to a transaction. */
+  readonly missed: MissedRecords | undefined;
 }
 
 interface TopicState {
@@ -104,6 +107,7 @@ export class TopicQueues {
 
   /** Queues a record whose buffer space is reserved, or holds it until its topic's metadata arrives. */
   enter(record: Accepted, onPlaced: TellPlaced | undefined): void {
+    this.#deps.missed?.onSent(record);
     const view = this.#deps.metadata.cachedTopic(record.topic);
     const waiting = this.#waiting.size === 0 ? undefined : this.#waiting.get(record.topic);
     if (this.#ended !== undefined) {
@@ -271,7 +275,7 @@ export class TopicQueues {
 
   #awaitTopic(topic: string, first: Waiting, isExpired = false): void {
     const records = [first];
-    const { metadata, ports, reports } = this.#deps;
+    const { metadata, ports, reports, missed } = this.#deps;
     const bounds = { timeoutMs: this.#options.deliveryTimeoutMs, signal: this.#ending.signal };
     // A single metadata lookup may time out before the record's own deadline, so it is retried.
     const looking = isExpired
@@ -286,7 +290,10 @@ export class TopicQueues {
       (thrown) => {
         this.#waiting.delete(topic);
         const error = unsent(topic, toClientError(thrown));
-        for (const { record, onPlaced } of records) reports.refuse(record, error, onPlaced);
+        for (const { record, onPlaced } of records) {
+          const refusal = missed?.onRefused(record, error) ?? error;
+          reports.refuse(record, refusal, onPlaced);
+        }
       },
     );
     this.#waiting.set(topic, { records, done });

@@ -2,20 +2,29 @@
 import { DomainError } from '@fleetmq/shared';
 import { toClientError } from '../rpc/errors.ts';
 import type { Identities } from './identity.ts';
+import { MissedRecords } from './missed-records.ts';
 import type { ProducerIdentity } from './window.ts';
 
 /** Tracks the calls that a transaction's work starts. A failed call fails the transaction even if it is not awaited. */
 export class CallsOfWork {
-  /** The first failure. */
-  failure: DomainError | undefined;
+  readonly missed: MissedRecords = new MissedRecords();
   readonly #open = new Set<Promise<void>>();
+  /** The first failure that the work cannot make up for. */
+  #failure: DomainError | undefined;
+
+  /** Why the transaction must not commit, if it must not. */
+  get failure(): DomainError | undefined {
+    return this.#failure ?? this.missed.failure;
+  }
+
+  noteError(error: DomainError | undefined): void {
+    if (error !== undefined && !this.missed.isCurable(error)) this.#failure ??= error;
+  }
 
   note(call: Promise<unknown>): Promise<void> {
     return call.then(
       () => undefined,
-      (error: unknown) => {
-        this.failure ??= toClientError(error);
-      },
+      (error: unknown) => this.noteError(toClientError(error)),
     );
   }
 
@@ -35,11 +44,13 @@ export class CallsOfWork {
 /** A transaction's only identity. A partition whose sequence breaks cannot recover, so the transaction fails. */
 export class TransactionIdentity implements Identities {
   readonly transactionalId: string;
+  readonly missed: MissedRecords;
   readonly #identity: ProducerIdentity;
   lastError: DomainError | undefined;
 
-  constructor(transactionalId: string, identity: ProducerIdentity) {
+  constructor(transactionalId: string, identity: ProducerIdentity, missed: MissedRecords) {
     this.transactionalId = transactionalId;
+    this.missed = missed;
     this.#identity = identity;
   }
 

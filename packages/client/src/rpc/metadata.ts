@@ -79,6 +79,8 @@ export class Metadata {
   readonly #brokers = new Map<number, string>();
   readonly #refreshes = new Map<string, Promise<TopicView>>();
   readonly #refreshedAt = new Map<string, number>();
+  /** The topics that the client has seen elsewhere since their refresh sent its request. */
+  readonly #seenSinceRequest = new Set<string>();
   #version = 0n;
   /** The cluster that `#version` belongs to, or empty if it is unknown. */
   #clusterId = '';
@@ -132,6 +134,12 @@ export class Metadata {
   /** Records a metadata version that the client saw elsewhere. Later responses must not be older. */
   noteVersion(version: bigint): void {
     if (version > this.#version) this.#version = version;
+  }
+
+  /** Records that a topic exists in this version, so that an earlier request that is still in flight cannot report it as missing. */
+  noteTopic(name: string, version: bigint): void {
+    this.noteVersion(version);
+    if (this.#refreshes.has(name)) this.#seenSinceRequest.add(name);
   }
 
   /** Records the responding cluster's ID. A cluster recreated at the same address restarts its metadata versions. */
@@ -282,19 +290,23 @@ export class Metadata {
       return await this[this.viaGateway ? 'call' : 'hedgedCall']({}, async (channel, call) => {
         const sentAtMs = ports.clock.wallMs();
         const seen = { clusterId: this.#clusterId, minMetadataVersion: this.#version };
+        this.#seenSinceRequest.delete(name);
         const response = await channel.unary(
           MetadataService.method.getTopicMetadata,
           { clientId, topics: [name], ...seen },
           call,
         );
         checkBody(response, `metadata of topic ${name}`);
-        if (response.clusterId === seen.clusterId && response.metadataVersion < seen.minMetadataVersion) {
+        const isOlder = response.clusterId === seen.clusterId && response.metadataVersion < seen.minMetadataVersion;
+        const missesTopic = this.#seenSinceRequest.has(name) && response.topics[0]?.topic === undefined;
+        if (isOlder || missesTopic) {
           throw new DomainError('NOT_AVAILABLE', `${channel.address} has not caught up with the metadata`);
         }
         ports.gatewayClock?.compare(Number(response.gatewayTimeMs), sentAtMs);
         return this.#learn(name, response);
       });
     } finally {
+      this.#seenSinceRequest.delete(name);
       this.#noteRefresh(name);
     }
   }

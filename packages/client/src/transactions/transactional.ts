@@ -39,7 +39,10 @@ import {
  */
 const restMaxMs = 3_600_000;
 
-/** The calls that a transaction's work can make. They need not be awaited: any failure aborts the transaction. */
+/**
+ * The calls that a transaction's work can make. They need not be awaited: any failure aborts the transaction. The exception is a
+ * record that is refused with TOPIC_NOT_FOUND, if the work creates the topic and sends the same record again.
+ */
 export interface Transaction<Key = Plain, Value = Plain> {
   /** Like a producer's `send`. Consumers see the records once the transaction commits. */
   readonly send: Producer<Key, Value>['send'];
@@ -218,12 +221,13 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
     const calls = new CallsOfWork();
     const lists: Promise<void>[] = [];
     const onDelivery: ProducerOptions<Key, Value>['onDelivery'] = (report) => {
-      calls.failure ??= report.error;
+      calls.noteError(report.error);
       this.#options.onDelivery?.(report);
     };
+    const writer = new TransactionIdentity(transactionalId, identity, calls.missed);
     const producer = new Producer<Key, Value>(
       { ...this.#options, acks: 'all', idempotent: true, onDelivery },
-      { ...this.#deps, onClosed: () => undefined, transaction: new TransactionIdentity(transactionalId, identity) },
+      { ...this.#deps, onClosed: () => undefined, transaction: writer },
     );
     const send = (...record: Parameters<typeof producer.send>): ReturnType<typeof producer.send> => {
       const receipt = producer.send(...record);
