@@ -31,6 +31,8 @@ interface RunPorts {
   send(index: number, value: Uint8Array | null): Promise<void>;
   /** Throws if the chunk must not be written. */
   encode(chunk: unknown): Uint8Array;
+  /** Called once, as soon as a write fails, even if earlier ones are still in flight. */
+  onFailed(error: DomainError): void;
 }
 
 const bufferBytes = 16 * 1024 * 1024;
@@ -54,7 +56,7 @@ export class JobWriter {
   }
 
   /** Writes a run's start marker. `assertHeld` throws once the lease is revoked. */
-  start(job: LeasedJob, assertHeld: () => void): RunWrites {
+  start(job: LeasedJob, assertHeld: () => void, onFailed: RunPorts['onFailed']): RunWrites {
     const { serde, onError, signal } = this.#options;
     const encode = (chunk: unknown): Uint8Array => {
       assertHeld();
@@ -69,7 +71,7 @@ export class JobWriter {
       await this.#gatherer.add(() => this.#send(job, index, copy), isAwaited);
       writtenAtMs = clock.monotonicMs();
     };
-    const writes = new RunWrites({ send, encode });
+    const writes = new RunWrites({ send, encode, onFailed });
     // A marker fails because of how the queue is set up, which the worker's operator has to learn of.
     writes.written.catch((error: DomainError) => signal.aborted || onError(error));
     return writes;
@@ -170,17 +172,21 @@ export class RunWrites {
     try {
       this.#follow(this.#ports.send(this.#nextIndex++, this.#ports.encode(chunk)));
     } catch (error) {
-      this.#hasFailed = true;
       this.#follow(Promise.reject(error));
+      this.#fail(error);
     }
     return this.#written;
   }
 
+  #fail(error: unknown): void {
+    if (this.#hasFailed) return;
+    this.#hasFailed = true;
+    this.#ports.onFailed(toClientError(error));
+  }
+
   #follow(sent: Promise<void>): void {
     const earlier = this.#written;
-    sent.catch(() => {
-      this.#hasFailed = true;
-    });
+    sent.catch((error: unknown) => this.#fail(error));
     this.#written = Promise.allSettled([earlier, sent])
       .then(() => earlier)
       .then(() => sent);

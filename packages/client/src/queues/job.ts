@@ -38,7 +38,7 @@ export interface Job<Key = string, Value = Uint8Array> {
   /**
    * Aborts when the handler should stop: the worker has lost the job's lease, `close` has timed out, or the worker has
    * been aborted or has failed. If the handler throws or may have noticed that, the job runs again, and that is not a
-   * failure. It also aborts when the job is cancelled or exceeds the worker's `timeoutMs`.
+   * failure. It also aborts when the job is cancelled or exceeds the worker's `timeoutMs`, and when a `write` fails.
    */
   readonly signal: AbortSignal;
 }
@@ -63,7 +63,7 @@ export interface RunningJob<Key = string, Value = Uint8Array, Chunk = string | U
   /**
    * Appends a chunk to this run's output in the queue's `streamTopic`, and resolves once the cluster has stored it. You need not
    * await it: chunks stay in order, and the job's outcome is reported only after all are stored. If a write fails, so do the later
-   * ones and the attempt.
+   * ones and the attempt, and `signal` aborts with the write's error.
    *
    * @throws INVALID_CONFIG if the queue has no `streamTopic`, and otherwise what `producer.send` throws.
    * @throws STALE_EPOCH or CANCELLED if the run has ended, or the cluster has revoked its lease.

@@ -94,9 +94,18 @@ export function jobRunner(
       }
     };
     let writes: RunWrites | undefined;
+    let hasReturned = false;
+    /** The error of the write that has aborted the signal. */
+    let writeError: DomainError | undefined;
+    // The attempt can no longer succeed, so a handler that does not await its writes should stop too.
+    const onWriteFailed = (error: DomainError): void => {
+      if (hasReturned || abort.isAborted) return;
+      writeError = error;
+      abort.abort(error);
+    };
     const write = (chunk: unknown): Promise<void> => {
       // Without a stream topic, this start fails with advice.
-      writes ??= writer.start(leased, assertHeld);
+      writes ??= writer.start(leased, assertHeld, onWriteFailed);
       return writes.write(chunk);
     };
     let job: Job<unknown, unknown>;
@@ -107,7 +116,7 @@ export function jobRunner(
       warn(leased, `is dead: ${message}`, cause);
       return { outcome: 'rejected', error: boundText(message) };
     }
-    if (leased.streamTopic !== undefined) writes = writer.start(leased, assertHeld);
+    if (leased.streamTopic !== undefined) writes = writer.start(leased, assertHeld, onWriteFailed);
     if (events.hasListeners('active')) events.emit('active', job).catch(onError);
     const timeout = timeoutMs === undefined ? undefined : startTimeout(timeoutMs, timers, abort);
     const fail = (thrown: unknown): Outcome => {
@@ -127,7 +136,7 @@ export function jobRunner(
         ...failure,
         ...(isHoldRefused && { holdsQueue: false }),
         jitter: jitter && jitter * random.next(),
-        isTimeout: timeout?.hasExpired,
+        countsIfAborted: timeout?.hasExpired === true || writeError !== undefined,
         onConfirmed,
       };
     };
@@ -141,8 +150,10 @@ export function jobRunner(
       if (events.hasListeners('completed'))
         outcome = { ...outcome, onConfirmed: () => void events.emit('completed', job, value).catch(onError) };
     } catch (thrown) {
-      outcome = fail(thrown);
+      outcome =
+        writeError !== undefined && abort.isSeenAborted ? failAfterWrite(thrown, writeError, fail) : fail(thrown);
     }
+    hasReturned = true;
     timeout?.timer.cancel();
     if (writes === undefined) return outcome;
     writes.end();
@@ -152,6 +163,13 @@ export function jobRunner(
     );
     return { ...outcome, afterWrites };
   };
+}
+
+/** What a handler throws when its signal aborts rarely says why, so the job's error must name the failed write. */
+function failAfterWrite(thrown: unknown, writeError: DomainError, fail: (thrown: unknown) => Outcome): Outcome {
+  if (thrown === writeError || propertyOf(thrown, 'name') === 'AbortError') return fail(writeError);
+  const outcome = fail(thrown);
+  return { ...outcome, error: `${outcome.error} (job.signal had aborted: ${writeError.message})` };
 }
 
 /** The attempt ends at its timeout even if the handler does not, since that may hang. */

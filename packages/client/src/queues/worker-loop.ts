@@ -35,8 +35,8 @@ export interface Outcome {
   readonly progress?: string | undefined;
   readonly value?: Uint8Array | undefined;
   readonly holdsQueue?: boolean;
-  /** The attempt counts although its signal has aborted. */
-  readonly isTimeout?: boolean | undefined;
+  /** The attempt counts although its signal has aborted, because its own timeout or failed write caused that. */
+  readonly countsIfAborted?: boolean | undefined;
   readonly onConfirmed?: (isDead: boolean) => void;
   /** If the run has written chunks: the outcome to report instead, once they are stored or have failed. It never rejects. */
   readonly afterWrites?: Promise<Outcome>;
@@ -463,7 +463,7 @@ export class WorkerLoop<Job extends JobPlace> {
       // A handler that has noticed the abort may have returned early, without doing the job.
       const { isAborted, isSeenAborted } = lease.abort;
       const outcome = returned.afterWrites === undefined ? returned : await returned.afterWrites;
-      const isCutShort = outcome.outcome === 'completed' ? isSeenAborted : isAborted && !outcome.isTimeout;
+      const isCutShort = outcome.outcome === 'completed' ? isSeenAborted : isAborted && !outcome.countsIfAborted;
       const finish = (): void => {
         if (lease.state === 'running') this.#finish(lease, isCutShort ? released : outcome);
       };
