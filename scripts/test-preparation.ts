@@ -48,6 +48,11 @@ export const preparations: readonly Preparation[] = [
     program: 'test/install/testing/prepare-tools.ts',
   },
   {
+    name: 'newest Node 26',
+    neededBy: /^test\/queues\/newest-node\./,
+    program: 'test/queues/testing/prepare-node.ts',
+  },
+  {
     name: 'NestJS projects',
     neededBy: /^test\/install\/nestjs/,
     program: 'test/install/testing/prepare-nest.ts',

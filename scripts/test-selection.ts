@@ -11,9 +11,10 @@ const unitPath = /^(packages\/(coordinator|log|metadata|raft|record|shared)\/src
  * that must keep an end-to-end test that is not listed here.
  */
 export const extendedTests: readonly string[] = [
-  // Installs and other languages, which download packages.
+  // Installs, other languages and another Node, which download packages.
   'test/foreign',
   'test/install',
+  'test/queues/newest-node',
   // The operator's guides, and upgrades.
   'test/docs/guides/{containers,install,monitoring,proxy,tiered-storage,tracing}',
   'test/releases',
@@ -76,7 +77,7 @@ export const extendedTests: readonly string[] = [
   'test/messages/{access,idle,work-access}',
   'test/metrics/{label-limits,usage}',
   'test/query/{events,query-access}',
-  'test/queues/{admin,control,copies,costs,idle,ids,linger,order,outages,pause,progress,security,writes}',
+  'test/queues/{admin,control,copies,costs,idle,ids,linger,order,outages,pause,progress,refused-writes,security,writes}',
   'test/records/{bad-records,codecs}',
   'test/security/{call-stream,login,oidc,partitions,password-rotation,rotation,trusted-proxies}',
   'test/storage/{journal,maintenance}',
