@@ -97,6 +97,7 @@ export const GroupMemberField = {
   consumer: 12 as Field<12, 'bytes'>,
   sessionTimeoutMs: 13 as Field<13, 'varint'>,
   clientHost: 14 as Field<14, 'bytes'>,
+  hasStream: 15 as Field<15, 'varint'>,
 } as const;
 
 /** fleetmq.storage.v1.GroupOffset */

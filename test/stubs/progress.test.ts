@@ -106,6 +106,15 @@ test('a second copy is refused within one transaction, and after a further strea
   assert.equal(await slow.transact(1), 'STALE_EPOCH');
 });
 
+test('a second copy is refused in a group that had no offset, because its streams commit no start', async () => {
+  using member = await join('no-start', 5);
+  await member.subscribe(5, { commitStart: false });
+  const firstCopy = member.ends.splice(0);
+  await member.subscribe(5, { commitStart: false });
+  assert.equal(await member.transact(...firstCopy), 'OK');
+  assert.equal(await member.transact(member.ends[0]), 'STALE_EPOCH');
+});
+
 test('a member that repeats nothing may restate an offset, retry a commit, and commit late outside a transaction', async () => {
   using member = await join('restated', 10);
   await member.subscribe(10);
@@ -156,6 +165,16 @@ test('a member that has stopped is named, and is removed only if it has asked fo
     await waitFor('the member to leave', async () => !(await member.isMember()));
   };
   await Promise.all(cases.map(check));
+});
+
+test('a member whose handler hangs is removed although its reader keeps subscribing', async () => {
+  using member = await join('resubscribing', 5);
+  const fields = { processingTimeout: { seconds: 3 }, maxAge: { seconds: 1 } };
+  let streams = 0;
+  let code = status.OK;
+  for (; code === status.OK && streams < 60; streams++)
+    ({ code } = await (await member.subscribe(undefined, fields)).ended);
+  assert.match((await stallOf(member.ids)).message, /was removed/);
 });
 
 test("a member's stream ends with OK before its deadline, and the member stays", async () => {

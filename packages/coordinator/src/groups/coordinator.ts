@@ -28,7 +28,15 @@ import {
   withoutOffsets,
 } from './offsets.ts';
 import { type GroupDescription, type GroupPage, type GroupSummary, membersOf, pageOf, summaryOf } from './overview.ts';
-import { findRepeats, mayRepeat, noStreamStarts, type StreamStarts, streamStartsAfter } from './repeated-input.ts';
+import {
+  findRepeats,
+  mayRepeat,
+  noStreamStarts,
+  type StreamStarts,
+  streamStartsAfter,
+  unknownStarts,
+  withStreamFlag,
+} from './repeated-input.ts';
 import {
   assertId,
   assertProtocol,
@@ -50,7 +58,6 @@ import { Sessions } from './sessions.ts';
 import { decideEnd, type TransactionEnd } from './staged.ts';
 import { GroupState, newGroup } from './state.ts';
 import { hasLostTopic, haveTopicsChanged, subscribedBy } from './subscriptions.ts';
-import { UnknownStreams } from './unknown-streams.ts';
 import {
   type Group,
   type GroupRecord,
@@ -64,6 +71,8 @@ import {
 
 /** The interval between scans for expired offsets. */
 const sweepMs = 60_000;
+/** Within this time after a failover, every open stream has sent the new coordinator a heartbeat. */
+const streamsKnownMs = 10_000;
 
 /** Called when a suspect is about to be removed. */
 type OnPresumedDead = (groupId: string, member: Member) => void;
@@ -77,8 +86,8 @@ export class GroupCoordinator {
   readonly #state = new GroupState();
   readonly #sessions: Sessions;
   readonly #onPresumedDead: OnPresumedDead | undefined;
-  readonly #unknownStreams = new UnknownStreams();
   #nextSweepMs = 0;
+  #startedAtMs: number | undefined;
 
   /** The memory that counts against `offsetBytesMax`. */
   get offsetBytes(): number {
@@ -159,7 +168,7 @@ export class GroupCoordinator {
     if (group.members.has(memberId)) this.#sessions.touch(groupId, memberId, moment.nowMs, request.sessionTimeoutMs);
     const member = change.member(memberId) as Member;
     this.#sessions.noteStream(groupId, memberId, noStreamStarts, member.epoch);
-    this.#unknownStreams.noteJoin(groupId, memberId, moment.nowMs);
+    this.#sessions.noteProgress(groupId, memberId, moment.nowMs);
     const answer = { memberId, ...this.#memberStatus(member, moment), assignment: readableBy(member) };
     return { answer, records: change.records() };
   }
@@ -178,7 +187,8 @@ export class GroupCoordinator {
     if (isNews || isTargetOutdated(group, member, moment)) change.assign(moment);
 
     const owned = new Set(request.owned.map(({ topic, partition }) => formatTopicPartition(topic, partition)));
-    const current = change.member(memberId) as Member;
+    const current = withStreamFlag(change.member(memberId) as Member, request);
+    if (current !== change.member(memberId)) change.put(current);
     // The member cannot have released a partition that was assigned in an epoch that it has not seen yet.
     change.reconcile(
       current,
@@ -193,7 +203,9 @@ export class GroupCoordinator {
     const after = change.member(memberId) as Member;
     const readable = readableBy(after);
     const isKnown = after.epoch === memberEpoch && isSameSet(readable, owned);
-    const answer = { ...this.#memberStatus(after, moment), assignment: isKnown ? undefined : readable };
+    const stalledMs = this.#sessions.noteStall(groupId, memberId, request.stalledMs, moment.nowMs);
+    const status = { ...this.#memberStatus(after, moment), ...(stalledMs > 0 && { stalledMs }) };
+    const answer = { ...status, assignment: isKnown ? undefined : readable };
     return { answer, records: change.records() };
   }
 
@@ -250,17 +262,20 @@ export class GroupCoordinator {
     if (member !== undefined) {
       if (memberEpoch > member.epoch) throw staleEpoch(member, memberEpoch);
       this.#sessions.touch(groupId, memberId, moment.nowMs, member.sessionTimeoutMs);
+      this.#sessions.noteProgress(groupId, memberId, moment.nowMs);
     }
-    const repeats = member && findRepeats(group, member, request, this.#streamStartsFor(group, request, moment));
+    const repeats =
+      member && findRepeats(group, member, request, this.#streamStartsFor(group, member, request, moment));
     return decideCommit(group, member, request, moment, this.#roomOf(group), repeats);
   }
 
   /** Throws NOT_AVAILABLE if the commit depends on a stream that this coordinator may not know of yet. */
-  #streamStartsFor(group: Group, request: CommitRequest, { nowMs }: CallMoment): StreamStarts {
-    const starts = this.#sessions.streamStartsOf(group.groupId, request.memberId);
+  #streamStartsFor(group: Group, member: Member, request: CommitRequest, moment: CallMoment): StreamStarts {
+    const starts = this.#sessions.streamStartsOf(group.groupId, member.memberId);
     if (starts !== undefined) return starts;
-    const mayHaveStream = this.#unknownStreams.mayHaveOne(group.groupId, request.memberId, nowMs);
-    if (!mayHaveStream || !mayRepeat(group, request)) return noStreamStarts;
+    if (!member.hasStream || !mayRepeat(group, request)) return noStreamStarts;
+    this.#startedAtMs ??= moment.nowMs;
+    if (moment.nowMs >= this.#startedAtMs + streamsKnownMs) return unknownStarts(member, moment.topics);
     const text = `the coordinator of group ${group.groupId} has just started, and is waiting for the member's heartbeat`;
     throw new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 200 });
   }
@@ -372,7 +387,7 @@ export class GroupCoordinator {
    */
   *expire(moment: CallMoment): Generator<Decision<readonly string[]>, void> {
     const { nowMs } = moment;
-    this.#unknownStreams.tick(nowMs);
+    this.#startedAtMs ??= nowMs;
     const isSweep = nowMs >= this.#nextSweepMs;
     if (isSweep) this.#nextSweepMs = nowMs + sweepMs;
     for (const group of this.groups.values()) {

@@ -220,7 +220,8 @@ function encodeMember(member: Member): Uint8Array {
   if (member.consumer !== undefined)
     writer.bytesField(GroupMemberField.consumer, encodeConsumerState(member.consumer, member.held));
   writeText(writer, GroupMemberField.clientHost, member.clientHost ?? '');
-  return writer.varintField(GroupMemberField.sessionTimeoutMs, member.sessionTimeoutMs ?? 0).finish();
+  writer.varintField(GroupMemberField.sessionTimeoutMs, member.sessionTimeoutMs ?? 0);
+  return writer.varintField(GroupMemberField.hasStream, member.hasStream ? 1 : 0).finish();
 }
 
 function decodeMember(reader: WireReader, memberId: string): Member {
@@ -233,6 +234,7 @@ function decodeMember(reader: WireReader, memberId: string): Member {
   let consumer: ConsumerState | undefined;
   let session: Pick<Member, 'sessionTimeoutMs'> = {};
   let host: Pick<Member, 'clientHost'> = {};
+  let stream: Pick<Member, 'hasStream'> = {};
   visitFields(reader, (field, value) => {
     if (field === GroupMemberField.instanceId) texts.instanceId = readText(value, 'instance_id', textMax);
     else if (field === GroupMemberField.clientId) texts.clientId = readText(value, 'client_id', textMax);
@@ -245,6 +247,7 @@ function decodeMember(reader: WireReader, memberId: string): Member {
     else if (field === GroupMemberField.sessionTimeoutMs)
       session = { sessionTimeoutMs: readUint53(value, 'session_timeout') };
     else if (field === GroupMemberField.clientHost) host = { clientHost: readText(value, 'client_host', textMax) };
+    else if (field === GroupMemberField.hasStream) stream = readUint53(value, 'has_stream') ? { hasStream: true } : {};
     else if (field === GroupMemberField.rebalanceTimeoutMs)
       numbers.rebalanceTimeoutMs = readUint53(value, 'rebalance_timeout');
     else if (field === GroupMemberField.epoch) numbers.epoch = readUint53(value, 'epoch');
@@ -262,7 +265,7 @@ function decodeMember(reader: WireReader, memberId: string): Member {
     }
   });
   const member = { ...texts, ...numbers, memberId, assignor: assignorOf(texts.assignor), topics, target, held };
-  return { ...member, ...session, ...host, ...(classic && { classic }), ...(consumer && { consumer }) };
+  return { ...member, ...session, ...host, ...stream, ...(classic && { classic }), ...(consumer && { consumer }) };
 }
 
 function readTopic(value: WireReader) {

@@ -20,12 +20,12 @@ function streaming({ isOwn = true } = {}) {
   );
   const caller = { groupId: 'g', memberId: 'm', memberEpoch: joined.memberEpoch };
   if (isOwn) commit(caller, 50);
+  const beat = (fields) =>
+    held.carryOut(held.live.heartbeat({ ...caller, owned: [target], topics: [], ...fields }, held.moment));
   return {
     held,
-    report(offset) {
-      const streamStarts = [{ ...target, offset, mayRepeat: false }];
-      held.carryOut(held.live.heartbeat({ ...caller, owned: [target], topics: [], streamStarts }, held.moment));
-    },
+    beat,
+    report: (offset) => beat({ streamStarts: [{ ...target, offset, mayRepeat: false }] }),
     transact: (offset) => commit(caller, offset, { producerId: 1n, producerEpoch: 1 }),
   };
 }
@@ -48,14 +48,34 @@ test('a new coordinator holds a doubtful commit until the heartbeat, but not for
   assert.equal(member.transact(40), 'STALE_EPOCH');
 
   const silent = streaming();
+  silent.report(0);
   silent.held.moveOn();
   assert.throws(() => silent.transact(40), { code: 'NOT_AVAILABLE' });
   silent.held.nowMs += 10_000;
-  assert.equal(silent.transact(40), 'OK');
+  assert.equal(silent.transact(40), 'STALE_EPOCH');
   silent.held.moveOn();
   assert.equal(silent.transact(60), 'OK');
 });
 
-test('a member that has joined the new coordinator is not held', () => {
-  assert.equal(streaming().transact(40), 'OK');
+test('a member that does not subscribe is neither held nor refused by a new coordinator', () => {
+  const never = streaming();
+  never.held.moveOn();
+  assert.equal(never.transact(40), 'OK');
+
+  const noLonger = streaming();
+  noLonger.report(0);
+  noLonger.beat({});
+  noLonger.held.moveOn();
+  assert.equal(noLonger.transact(40), 'OK');
+});
+
+test('a stall is passed on to the next stream, but never reaches back past a commit', () => {
+  const member = streaming();
+  member.held.nowMs += 9_000;
+  member.beat({ stalledMs: 7_000 });
+  assert.equal(member.beat({}).stalledMs, 7_000);
+  member.transact(60);
+  assert.equal(member.beat({}).stalledMs, undefined);
+  member.held.nowMs += 500;
+  assert.equal(member.beat({ stalledMs: 7_500 }).stalledMs, 500);
 });

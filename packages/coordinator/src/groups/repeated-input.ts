@@ -7,7 +7,7 @@
  * gateway sends the first record alone wherever a stream may repeat one. Members that can seek report no starts, and are never refused.
  */
 import { DomainError, formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
-import type { CommitRequest, OffsetToCommit, StreamStart } from './requests.ts';
+import type { CommitRequest, HeartbeatRequest, OffsetToCommit, StreamStart } from './requests.ts';
 import { stagedBefore } from './staged.ts';
 import type { CommittedOffset, Group, Member, TopicsView } from './values.ts';
 
@@ -48,6 +48,25 @@ export function streamStartsAfter(
   return starts;
 }
 
+/**
+ * Returns the member, or a copy whose `hasStream` agrees with this heartbeat. That flag is stored, because the member may commit
+ * after a failover without having subscribed again. A heartbeat without partitions says nothing about it.
+ */
+export function withStreamFlag(member: Member, { owned, streamStarts = [] }: HeartbeatRequest): Member {
+  if (streamStarts.length > 0) return member.hasStream ? member : { ...member, hasStream: true };
+  if (!member.hasStream || owned.length === 0) return member;
+  const { hasStream: _, ...withoutStream } = member;
+  return withoutStream;
+}
+
+/** What a new coordinator assumes about a stream that has ended. With this, only an offset behind the member's own is refused. */
+export function unknownStarts({ held }: Member, topics: TopicsView): StreamStarts {
+  const starts = new Map<string, KnownStart>();
+  for (const [key, { topic }] of held)
+    starts.set(key, { topicId: topics(topic)?.topicId ?? '', offset: 0, repeatEnds: [] });
+  return starts;
+}
+
 /** Returns the errors of the offsets that cover records again, by `topic-partition`. */
 export function findRepeats(
   group: Group,
@@ -77,7 +96,7 @@ export function findRepeats(
   return errors;
 }
 
-/** Whether `findRepeats` could refuse an offset of this request, if the member turns out to have a stream. */
+/** Whether `findRepeats` could refuse an offset of this request, once the member's stream is known. */
 export function mayRepeat(group: Group, request: CommitRequest): boolean {
   if (request.transaction === undefined) return false;
   const isBehind = (wanted: OffsetToCommit): boolean => wanted.offset < (latestOf(group, request, wanted)?.offset ?? 0);

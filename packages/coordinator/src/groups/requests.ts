@@ -81,6 +81,8 @@ export interface HeartbeatRequest {
   readonly extend?: boolean;
   /** The partitions that the member reads through Subscribe. */
   readonly streamStarts?: readonly StreamStart[];
+  /** How long the member has had records of Subscribe and committed none, if its gateway knows that. */
+  readonly stalledMs?: number | undefined;
 }
 
 /** Where a member's Subscribe started in a partition. See `repeated-input.ts`. */
@@ -96,6 +98,8 @@ export interface HeartbeatAnswer {
   readonly assignment: readonly TopicPartitionName[] | undefined;
   readonly missingTopics: readonly string[];
   readonly heartbeatMs: number;
+  /** The last `stalledMs` that was reported. It is absent if that was 0, or the member has committed since. */
+  readonly stalledMs?: number;
 }
 
 export interface LeaveRequest {

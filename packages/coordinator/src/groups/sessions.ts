@@ -18,6 +18,9 @@ interface Session {
   member: Member | undefined;
   /** What the member's heartbeats have reported about its stream, and in which epoch. Undefined before the first. */
   stream?: { readonly starts: StreamStarts; readonly memberEpoch: number };
+  /** See `HeartbeatAnswer`. */
+  stalledMs?: number;
+  committedAtMs?: number;
 }
 
 export class Sessions {
@@ -58,6 +61,23 @@ export class Sessions {
   /** Returns undefined if the member has sent this coordinator no heartbeat yet. */
   streamStartsOf(groupId: string, memberId: string): StreamStarts | undefined {
     return this.#groups.get(groupId)?.get(memberId)?.stream?.starts;
+  }
+
+  /** Call this after `touch`, when the member commits or joins again. */
+  noteProgress(groupId: string, memberId: string, nowMs: number): void {
+    const session = this.#groups.get(groupId)?.get(memberId);
+    if (session === undefined) return;
+    session.stalledMs = 0;
+    session.committedAtMs = nowMs;
+  }
+
+  /** Call this after `touch`. Returns the time that is known now. A gateway may not have seen the member's last commit yet. */
+  noteStall(groupId: string, memberId: string, reportedMs: number | undefined, nowMs: number): number {
+    const session = this.#groups.get(groupId)?.get(memberId);
+    if (session === undefined) return 0;
+    const { committedAtMs = Number.NEGATIVE_INFINITY } = session;
+    if (reportedMs !== undefined) session.stalledMs = Math.min(reportedMs, nowMs - committedAtMs);
+    return session.stalledMs ?? 0;
   }
 
   hasCalled(groupId: string, memberId: string): boolean {

@@ -52,6 +52,8 @@ export interface Member {
   readonly classic?: ClassicState;
   /** Present if a native member chose its own session timeout, which is then also its rebalance timeout. */
   readonly sessionTimeoutMs?: number;
+  /** Present if a native member reads through Subscribe, and so cannot seek. See repeated-input.ts. */
+  readonly hasStream?: true;
   /** The address of a native member, from `metadata.version` 21. */
   readonly clientHost?: string;
   /** Present if the member is a Kafka client with `group.protocol=consumer`. */

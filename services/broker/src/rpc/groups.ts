@@ -103,6 +103,7 @@ export function groupCalls(context: RpcContext): GroupCalls {
         memberEpoch,
         heartbeatInterval: durationToProto(heartbeatMs),
         missingTopics: [...answer.missingTopics],
+        ...(answer.stalledMs !== undefined && { stalledFor: durationToProto(answer.stalledMs) }),
         ...(assignment !== undefined && {
           assignment: { partitions: [...assignment] },
           rebalanceTimeout: durationToProto(rebalanceTimeoutMs),

@@ -52,7 +52,8 @@ export function heartbeatFromProto(request: GroupHeartbeatRequest): HeartbeatReq
     mayRepeat,
   }));
   const owned = request.owned.map(targetOf);
-  return { groupId, memberId, memberEpoch, topics, ...(extend && { extend }), owned, streamStarts };
+  const stalledMs = durationFromProto(request.stalledFor, 'stalled_for');
+  return { groupId, memberId, memberEpoch, topics, ...(extend && { extend }), owned, streamStarts, stalledMs };
 }
 
 export function classicCallerFromProto({

@@ -94,6 +94,11 @@ export class MemberPartitions {
     return this.#held.map(({ start }) => start);
   }
 
+  /** Whether an earlier stream may have delivered these records too, and the member has committed nothing on this one. */
+  get isRepeating(): boolean {
+    return !this.#window.hasCommitted && this.#held.some(({ start }) => start.mayRepeat);
+  }
+
   get isRevoking(): boolean {
     return this.#revoked.size > 0;
   }

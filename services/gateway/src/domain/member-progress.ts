@@ -2,6 +2,8 @@
  * Decides whether a group member has stopped. The gateway sends its heartbeats, so an open stream shows nothing, and only commits
  * count as progress. A member may commit rarely or never, so it is removed only if it has asked for a timeout, and is otherwise
  * just reported. Time in which the coordinator was unreachable does not count, because the member could not commit.
+ *
+ * A member's reader may keep subscribing while its handler hangs. The coordinator therefore passes the time on from stream to stream.
  */
 
 export interface ProgressRules {
@@ -25,6 +27,8 @@ export interface ProgressSample {
   readonly isCommitting: boolean;
   /** Whether the stream can send no more until the member commits or reads. */
   readonly isHeldUp: boolean;
+  /** See `MemberPartitions.isRepeating`. Default false. */
+  readonly isRepeating?: boolean;
 }
 
 export interface Stall {
@@ -35,6 +39,8 @@ export interface Stall {
 
 export class MemberProgress {
   joined: JoinedTimeouts = { rebalanceTimeoutMs: undefined, sessionTimeoutMs: undefined };
+  /** How long the member had committed nothing on its earlier streams. It is undefined until the first heartbeat has returned. */
+  inheritedMs: number | undefined;
   readonly #rules: ProgressRules;
   #outageEndMs = Number.NEGATIVE_INFINITY;
   #heldUpSinceMs: number | undefined;
@@ -47,11 +53,18 @@ export class MemberProgress {
     this.#outageEndMs = nowMs;
   }
 
+  /** Returns how long the member has had records and committed none. */
+  silentMs({ waitingSinceMs, isRepeating }: ProgressSample, nowMs: number): number {
+    const inheritedMs = isRepeating ? (this.inheritedMs ?? 0) : 0;
+    return nowMs - Math.max((waitingSinceMs ?? nowMs) - inheritedMs, this.#outageEndMs);
+  }
+
   /** Call this regularly. Returns undefined while the member is within its time. */
-  judge({ waitingSinceMs, isCommitting, isHeldUp }: ProgressSample, nowMs: number): Stall | undefined {
+  judge(sample: ProgressSample, nowMs: number): Stall | undefined {
+    const { waitingSinceMs, isCommitting, isHeldUp } = sample;
     this.#heldUpSinceMs = isHeldUp ? (this.#heldUpSinceMs ?? nowMs) : undefined;
     if (waitingSinceMs === undefined) return undefined;
-    const silentMs = nowMs - Math.max(waitingSinceMs, this.#outageEndMs);
+    const silentMs = this.silentMs(sample, nowMs);
     const heldUpMs = Math.min(silentMs, nowMs - (this.#heldUpSinceMs ?? nowMs));
     const { processingTimeoutMs, uncommittedMax } = this.#rules;
     const { sessionTimeoutMs, rebalanceTimeoutMs } = this.joined;

@@ -6,7 +6,7 @@
  */
 
 import { ConsumerService, type SubscribeRequest } from '@fleetmq/gen/client/consumer';
-import { durationFromProto } from '@fleetmq/metadata/wire';
+import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import type { RawContext } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError, isDomainError, type Random, type TopicPartitionName } from '@fleetmq/shared';
@@ -169,10 +169,16 @@ export class Membership {
       offset: BigInt(offset),
       mayRepeat,
     }));
+    const { stalledMs } = this.#progress;
     const answer = await askCoordinator(
       this.#options,
       method.groupHeartbeat,
-      { ...this.#caller, owned, streamStarts },
+      {
+        ...this.#caller,
+        owned,
+        streamStarts,
+        ...(stalledMs !== undefined && { stalledFor: durationToProto(stalledMs) }),
+      },
       this.#callContext(signal),
     );
     this.#memberEpoch = answer.memberEpoch;
@@ -229,7 +235,8 @@ export class Membership {
     const starts = await startsAfter(calls, targets, committed, { start, isolationLevel, commitsStart });
     const questions = targets.flatMap(({ topic, partition }, index) => {
       const offset = starts[index];
-      const wasRead = committed[index]?.offset !== undefined;
+      // Without `commitsStart`, an earlier stream has left no trace.
+      const wasRead = committed[index]?.offset !== undefined || !commitsStart;
       return typeof offset === 'number' ? { topic, partition, start: atOffset(offset), wasRead } : [];
     });
     const latest = questions.map((question) => ({ ...question, start: atLatest }));

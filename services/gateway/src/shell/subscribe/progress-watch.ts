@@ -4,7 +4,7 @@ import { durationFromProto } from '@fleetmq/metadata/wire';
 import { type Clock, DomainError } from '@fleetmq/shared';
 import type { Conditions } from '@fleetmq/shared/internal';
 import type { MemberPartitions } from '../../domain/member-partitions.ts';
-import type { MemberProgress, Stall } from '../../domain/member-progress.ts';
+import type { MemberProgress, ProgressSample, Stall } from '../../domain/member-progress.ts';
 import type { CommitWatch } from './commit-watch.ts';
 import type { MemberDelivery } from './member-delivery.ts';
 import type { Subscription } from './subscription.ts';
@@ -37,6 +37,9 @@ export class ProgressWatch {
   noteHeartbeat(response: GroupHeartbeatResponse, sentAtMs: number): void {
     const { progress, clock } = this.#options;
     if (clock.monotonicMs() - sentAtMs >= slowHeartbeatMs) this.noteOutage();
+    // A later response only repeats this stream's own report, unless a commit has lowered it.
+    const stalledMs = durationFromProto(response.stalledFor, 'stalled_for') ?? 0;
+    progress.inheritedMs = Math.min(progress.inheritedMs ?? stalledMs, stalledMs);
     if (response.assignment === undefined) return;
     progress.joined = {
       rebalanceTimeoutMs: durationFromProto(response.rebalanceTimeout, 'rebalance_timeout'),
@@ -57,14 +60,25 @@ export class ProgressWatch {
     return stall && this.#report(stall);
   }
 
+  /** What the next heartbeat reports. It is undefined until the stream has a partition, so that the earlier streams' time stays. */
+  get stalledMs(): number | undefined {
+    const { partitions, progress, clock } = this.#options;
+    if (partitions.starts.length === 0) return undefined;
+    return Math.floor(progress.silentMs(this.#sample, clock.monotonicMs()));
+  }
+
   #judge(): Stall | undefined {
-    const { subscription, partitions, delivery, progress, clock } = this.#options;
-    const sample = {
+    return this.#options.progress.judge(this.#sample, this.#options.clock.monotonicMs());
+  }
+
+  get #sample(): ProgressSample {
+    const { subscription, partitions, delivery } = this.#options;
+    return {
       waitingSinceMs: partitions.hasUncommitted ? partitions.waitingSinceMs : undefined,
       isCommitting: partitions.isCommitting,
       isHeldUp: partitions.isAtLimit || delivery.isBlocked || subscription.isUnread,
+      isRepeating: partitions.isRepeating,
     };
-    return progress.judge(sample, clock.monotonicMs());
   }
 
   #report({ timeoutMs, isFatal }: Stall): DomainError | undefined {
