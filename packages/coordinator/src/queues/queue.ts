@@ -366,6 +366,7 @@ export class Queue implements QueueSteps {
     const jobsMax = Math.min(wanted, this.#allowance(moment));
     const jobs = this.#leasing.lease({ lessee, jobsMax, moment, sizeOf, isLoading });
     this.rate.record(jobs.length, moment);
+    this.capacity.onStarted(jobs.length, moment.nowMs);
     return jobs;
   }
 

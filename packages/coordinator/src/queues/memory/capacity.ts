@@ -7,6 +7,9 @@ import type { JobPosition, QueueLimits, QueueMoment } from '../values.ts';
 import { backlogBytesMax, typicalJobBytes } from './memory.ts';
 import type { QueueMemory } from './queue-memory.ts';
 
+/** A queue that shares its look-ahead adds this many times the jobs that it has started lately. Those count half after each `halfLifeMs`. */
+const demand = { multiple: 4, halfLifeMs: 250 };
+
 export class Capacity {
   readonly #table: JobTable;
   readonly #index: JobIndex;
@@ -16,6 +19,8 @@ export class Capacity {
   readonly #moment: () => QueueMoment;
   /** By partition: the offset up to which the queue reads even if its look-ahead is full. See `readThrough`. */
   readonly #wantedEnds: number[] = [];
+  #startedCount = 0;
+  #startedAtMs = 0;
 
   constructor(
     table: JobTable,
@@ -56,6 +61,23 @@ export class Capacity {
   /** Makes the queue read past its look-ahead, up to and including this job. */
   readThrough({ partition, offset }: JobPosition): void {
     this.#wantedEnds[partition] = Math.max(this.#wantedEnds[partition] ?? 0, offset + 1);
+  }
+
+  /** Call this when jobs have been leased. */
+  onStarted(count: number, nowMs: number): void {
+    this.#startedCount = this.#startedLately(nowMs) + count;
+    this.#startedAtMs = nowMs;
+  }
+
+  #startedLately(nowMs: number): number {
+    return this.#startedCount * 2 ** (Math.min(0, this.#startedAtMs - nowMs) / demand.halfLifeMs);
+  }
+
+  /** How many jobs the broker's pool lets the queue read ahead. It reads again once it is down to half of that. */
+  get lookAheadJobs(): number {
+    const { lookAheadJobs, sharedJobs = Number.POSITIVE_INFINITY } = this.#memory.grant;
+    if (sharedJobs >= lookAheadJobs) return lookAheadJobs;
+    return Math.min(lookAheadJobs, sharedJobs + demand.multiple * this.#startedLately(this.#moment().nowMs));
   }
 
   get backlogBytesMax(): number {
@@ -111,7 +133,7 @@ export class Capacity {
   #usedOfLookAhead(partition: number, partitionCount: number): number {
     const { schedule, evictedAheadBytes } = this.#index;
     const jobs = (schedule.runnable[partition]?.size ?? 0) + (evictedAheadBytes[partition] ?? 0) / typicalJobBytes;
-    return Math.max(jobs * partitionCount, schedule.blockedCount) / this.#memory.grant.lookAheadJobs;
+    return Math.max(jobs * partitionCount, schedule.blockedCount) / this.lookAheadJobs;
   }
 
   /**

@@ -16,6 +16,8 @@ import { typicalJobBytes } from './memory.ts';
 export interface PoolMember {
   readonly neededBytes: number;
   readonly cachedBytes: number;
+  /** How many due jobs it has read that have not started. Default 0. */
+  readonly readAheadCount?: number;
   /** Whether the queue has IDs or results that it could forget early to free memory. */
   readonly canGiveWay?: boolean;
   /** Asks the queue to renew its grant soon, and to free what exceeds it. */
@@ -40,6 +42,8 @@ export interface Grant {
   /** How much the queue may use for reading its whole backlog, as priorities require. */
   readonly backlogBytes: number;
   readonly lookAheadJobs: number;
+  /** The queue's part of the look-ahead that all queues share. It may add the jobs that it is about to start. Default: no limit. */
+  readonly sharedJobs?: number;
   /** Whether the queue need not forget anything yet, because it is within `bytes`, or a larger queue is freeing memory. */
   readonly isSpared?: boolean;
 }
@@ -63,12 +67,22 @@ const headroom = 1 / 8;
 /** Evicting a little more than necessary saves visiting the queues after every commit. */
 const shrunkShare = 15 / 16;
 
+/**
+ * The look-ahead of all queues together, in jobs. Under a memory limit, each of those jobs needs `bytesEach` of the budget. A queue is
+ * limited by it only once the others hold `unlimitedShare` of it, and always gets a few jobs.
+ */
+const sharedLookAhead = { jobsMax: 16_000, bytesEach: 16_384, unlimitedShare: 1 / 2, assuredMin: 4, assuredMax: 16 };
+
 export class MemoryPool {
   neededBytes = 0;
   cachedBytes = 0;
+  #readAheadCount = 0;
   readonly #budget: PoolBudget;
   /** What each member has last reported. */
-  readonly #members = new Map<PoolMember, { readonly neededBytes: number; readonly cachedBytes: number }>();
+  readonly #members = new Map<
+    PoolMember,
+    Required<Pick<PoolMember, 'neededBytes' | 'cachedBytes' | 'readAheadCount'>>
+  >();
   /**
    * The members that may have something to evict, least recently used first. What is in use can exceed the budget, and asking all
    * members again after each one's commit would then take all the time.
@@ -106,6 +120,7 @@ export class MemoryPool {
       assuredBytes,
       backlogBytes: Math.max(spareBytes, bytes / 8),
       lookAheadJobs: Math.max(spareBytes / 4, assuredBytes / 2) / typicalJobBytes,
+      sharedJobs: this.#sharedJobsOf(member),
     };
   }
 
@@ -137,6 +152,16 @@ export class MemoryPool {
     }
   }
 
+  /** A queue may take half of what the others have left, so the shares even out as the queues run their jobs. */
+  #sharedJobsOf({ readAheadCount = 0 }: PoolMember): number {
+    const { jobsMax, bytesEach, unlimitedShare, assuredMin, assuredMax } = sharedLookAhead;
+    const budget = Math.min(jobsMax, this.#bytesMax / bytesEach);
+    const othersCount = this.#readAheadCount - readAheadCount;
+    if (othersCount <= unlimitedShare * budget) return Number.POSITIVE_INFINITY;
+    const assuredCount = Math.min(assuredMax, Math.max(assuredMin, jobsMax / this.#members.size));
+    return Math.max(assuredCount, (budget - othersCount) / 2);
+  }
+
   /** Returns the largest member that can free memory, if it is larger than this one. */
   #largestAbove(member: PoolMember): PoolMember | undefined {
     let largest: PoolMember | undefined;
@@ -150,9 +175,10 @@ export class MemoryPool {
   }
 
   #count(member: PoolMember): void {
-    const { neededBytes } = member;
+    const { neededBytes, readAheadCount = 0 } = member;
     const cachedBytes = Math.ceil(member.cachedBytes);
-    this.#members.set(member, { neededBytes, cachedBytes });
+    this.#members.set(member, { neededBytes, cachedBytes, readAheadCount });
+    this.#readAheadCount += readAheadCount;
     this.neededBytes += neededBytes;
     this.cachedBytes += cachedBytes;
   }
@@ -161,5 +187,6 @@ export class MemoryPool {
     const counted = this.#members.get(member);
     this.neededBytes -= counted?.neededBytes ?? 0;
     this.cachedBytes -= counted?.cachedBytes ?? 0;
+    this.#readAheadCount -= counted?.readAheadCount ?? 0;
   }
 }

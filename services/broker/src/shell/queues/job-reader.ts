@@ -9,7 +9,6 @@ import type { RecordView } from '@fleetmq/record';
 import {
   type Checksum,
   type Clock,
-  chunksOf,
   DomainError,
   isDomainError,
   type Logger,
@@ -20,7 +19,7 @@ import {
 import { nextSlice, SupervisedTask } from '@fleetmq/shared/internal';
 import { type KeptKeys, keptOwnerOf } from '../../domain/job-keys.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
-import { eachRecord, followersOf, type RecordCache, runsSoon } from './job-records.ts';
+import { type AddedRecord, followersOf, type RecordCache, recordsOf, runsSoon } from './job-records.ts';
 import type { Pager } from './pager.ts';
 import type { JobsRead, LogExtent, QueuePeers, ReadResult } from './queue-peers.ts';
 
@@ -48,13 +47,9 @@ export interface JobReaderOptions {
   readonly onChange: () => void;
 }
 
-interface AddedRecord {
-  readonly record: RecordView;
-  readonly addedMs: number;
-}
-
 /** The partitions of a queue share the larger size. */
 const [readBytesMin, readBytesMax] = [16_384, 131_072];
+const typicalRecordBytes = 512;
 const jobsPerStep = 128;
 /** How much is read for a job whose neighbors are evicted. A read returns at least one batch. */
 const scatteredBytes = 4_096;
@@ -266,12 +261,13 @@ export class JobReader {
     let found = cache.get(job);
     if (found !== undefined) return found;
     const { batches } = await this.#read(job.offset, maxBytes);
-    eachRecord(batches, this.#options.checksum, (record) => {
+    for (const { record } of recordsOf(batches, this.#options.checksum)) {
+      if (record.offset > job.offset && record.offset >= queue.table.cursor(partition)) break;
       const other = queue.table.getLoaded({ partition, offset: record.offset });
       if (record.offset === job.offset) found = record.standaloneBytes.slice();
       else if (other !== undefined && isNearby(other) && cache.get(other) === undefined)
         cache.set(other, record.standaloneBytes.slice());
-    });
+    }
     // This one is cached last, so that its neighbors cannot evict it.
     if (found !== undefined) cache.set(job, found);
     else if (batches.length > 0 && (await this.#drop(job.offset, job.offset + 1)) > 0) {
@@ -299,19 +295,20 @@ export class JobReader {
       throw notReadable(partition, `offset ${offset} is not readable yet`);
     const jobs: ReadJob[] = [];
     const rules = this.#options.rules?.();
-    const isWanted = (at: number): boolean => at >= Math.max(offset, this.logStartOffset) && wanted?.has(at) !== false;
-    for (const step of this.#stepsOf(batches, isWanted)) {
-      if (jobs.length > 0) await nextSlice(timers);
-      for (const each of step) jobs.push(this.#jobOf(each, rules));
+    for (const each of recordsOf(batches, this.#options.checksum, Math.max(offset, this.logStartOffset))) {
+      if (wanted?.has(each.record.offset) === false) continue;
+      if (jobs.length > 0 && jobs.length % jobsPerStep === 0) await nextSlice(timers);
+      jobs.push(this.#jobOf(each, rules));
     }
     const isEnd = Math.max(offset, nextOffset) >= highWatermark;
     return { jobs, bytes: batches.length, nextOffset: isEnd ? Number.POSITIVE_INFINITY : nextOffset };
   }
 
   async #readAhead(waits: boolean): Promise<void> {
-    const { partitionCount, pager, timers, beforeAdding, onChange } = this.#options;
+    const { queue, partitionCount, pager, timers, beforeAdding, onChange } = this.#options;
     const truncations = this.#truncations;
-    const maxBytes = Math.max(readBytesMin, Math.floor(readBytesMax / partitionCount()));
+    const wantedBytes = Math.min(readBytesMax, queue.capacity.lookAheadJobs * typicalRecordBytes);
+    const maxBytes = Math.max(readBytesMin, Math.floor(wantedBytes / partitionCount()));
     const read = await this.#read(this.#cursor, maxBytes, { waits });
     pager.account();
     beforeAdding?.();
@@ -339,26 +336,29 @@ export class JobReader {
         })
         .unless(() => fields.offset < this.#cursor);
     const stops = (): boolean => isStale() || capacity.interruptsRead(partition, partitionCount());
-    for (const [index, step] of this.#stepsOf(batches, (offset) => offset >= this.#cursor).entries()) {
-      if (index > 0) await nextSlice(timers);
-      const jobs = step.map((each) => this.#jobOf(each, rules));
-      const adding = pager.runEach(jobs, add, stops);
+    const records = recordsOf(batches, this.#options.checksum, this.#cursor);
+    let next = records.next();
+    // One batch can have thousands of jobs, so they are added in steps, and only decoded if the queue still wants them.
+    const step = function* (jobOf: (each: AddedRecord) => ReadJob): Generator<ReadJob, void> {
+      for (let count = 0; count < jobsPerStep && !next.done; count++) {
+        yield jobOf(next.value);
+        next = records.next();
+      }
+    };
+    while (!next.done) {
+      const adding = pager.runEach(
+        step((each) => this.#jobOf(each, rules)),
+        add,
+        stops,
+      );
       // The next queue's reader must not be granted the same memory.
       pager.account();
       await adding;
-      const isAllAdded = this.#cursor > (jobs.at(-1)?.fields.offset ?? -1);
-      if (!isAllAdded) return;
+      if (next.done) break;
+      if (stops()) return;
+      await nextSlice(timers);
     }
     if (!isStale()) table.setCursor(partition, Math.max(this.#cursor, nextOffset));
-  }
-
-  /** Divides the wanted records into steps of bulk work, because one batch can have thousands of jobs. */
-  #stepsOf(batches: Uint8Array, isWanted: (offset: number) => boolean): AddedRecord[][] {
-    const records: AddedRecord[] = [];
-    eachRecord(batches, this.#options.checksum, (record, addedMs) => {
-      if (isWanted(record.offset)) records.push({ record, addedMs });
-    });
-    return chunksOf(records, jobsPerStep);
   }
 
   #jobOf({ record, addedMs }: AddedRecord, rules: JobRules | undefined): ReadJob {

@@ -28,11 +28,13 @@ const sampleCount = 256;
 /** The record of a job that is due later than this is not cached. */
 const soonMs = 10_000;
 
-export function eachRecord(
-  batches: Uint8Array,
-  checksum: Checksum,
-  visit: (record: RecordView, appendTimeMs: number) => void,
-): void {
+export interface AddedRecord {
+  readonly record: RecordView;
+  readonly addedMs: number;
+}
+
+/** Yields the records from this offset on. A batch is checked and opened only when the caller reaches it. */
+export function* recordsOf(batches: Uint8Array, checksum: Checksum, startOffset = 0): Generator<AddedRecord, void> {
   // A Buffer's `slice` would not copy.
   const bytes = new Uint8Array(batches.buffer, batches.byteOffset, batches.length);
   const cursor = new FrameCursor(bytes);
@@ -40,7 +42,8 @@ export function eachRecord(
     if (isGap(cursor)) continue;
     const batch = openBatch(bytes.subarray(cursor.batchStart, cursor.end));
     if ((batch.header.attributes & attribute.control) !== 0) continue;
-    for (const record of viewRecords(batch)) visit(record, cursor.trailer.appendTimeMs);
+    const addedMs = cursor.trailer.appendTimeMs;
+    for (const record of viewRecords(batch)) if (record.offset >= startOffset) yield { record, addedMs };
   }
 }
 

@@ -102,6 +102,11 @@ export class Pager implements PoolMember, Disposable {
     return this.#options.queue.memory.cachedBytes;
   }
 
+  get readAheadCount(): number {
+    const { schedule } = this.#options.queue;
+    return schedule.runnableCount + schedule.blockedCount;
+  }
+
   get canGiveWay(): boolean {
     return this.#options.queue.memory.canGiveWay;
   }

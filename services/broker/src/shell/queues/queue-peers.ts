@@ -18,6 +18,7 @@ import {
   DomainError,
   isDomainError,
   type Offset,
+  Semaphore,
   type TopicId,
   type TopicPartitionName,
   whenAborted,
@@ -56,6 +57,8 @@ export type JobList = Pick<RetainJobsRequest, 'leaderEpoch' | 'runs' | 'complete
 
 /** This many reads first wait in calls of their own, which is cheaper for a busy partition. */
 const ownWaitsMax = 16;
+/** How many reads of jobs are in flight to one leader. After a restart, every queue reads at once, which would fill the memory. */
+const readsMax = 8;
 const readWaitMs = 5_000;
 const callTimeoutMs = 5_000;
 const noCodecs: ReadonlySet<number> = new Set();
@@ -63,6 +66,7 @@ const noCodecs: ReadonlySet<number> = new Set();
 export class QueuePeers {
   readonly #options: QueuePeersOptions;
   readonly #remoteWaits = new Map<BrokerId, RemoteWaits>();
+  readonly #readTurns = new Map<BrokerId, Semaphore>();
   #ownWaits = 0;
 
   constructor(options: QueuePeersOptions) {
@@ -71,8 +75,15 @@ export class QueuePeers {
 
   /** Rejects with the leader's errors and those of `BrokerCalls`. */
   async read(read: JobsRead, signal: AbortSignal): Promise<ReadResult> {
+    const leaderId = this.#options.brokers.leaderOf(read.topicId as TopicId, read.partition);
+    if (read.maxBytes === 0 || read.maxWaitMs) return await this.#readAt(leaderId, read, signal);
+    const turns = this.#readTurns.get(leaderId) ?? new Semaphore(readsMax);
+    this.#readTurns.set(leaderId, turns);
+    return await turns.run(() => this.#readAt(leaderId, read, signal), signal, signal);
+  }
+
+  async #readAt(leaderId: BrokerId, read: JobsRead, signal: AbortSignal): Promise<ReadResult> {
     const { localId, brokers } = this.#options;
-    const leaderId = brokers.leaderOf(read.topicId as TopicId, read.partition);
     if (leaderId === localId) return await this.readLocal(read, [signal]);
     const timeoutMs = (read.maxWaitMs ?? 0) + callTimeoutMs;
     return resultFromProto(
