@@ -32,6 +32,8 @@ export interface LogExtent {
 export interface ReadResult extends LogExtent {
   readonly batches: Uint8Array;
   readonly nextOffset: number;
+  /** Frees `batches` at once. Hundreds of queues that each read a large batch for a few jobs would otherwise keep the collector busy. */
+  readonly free?: () => void;
 }
 
 type WireExtent = Pick<ReadJobsResponse, keyof LogExtent>;

@@ -158,7 +158,7 @@ export class MemoryPool {
     const budget = Math.min(jobsMax, this.#bytesMax / bytesEach);
     const othersCount = this.#readAheadCount - readAheadCount;
     if (othersCount <= unlimitedShare * budget) return Number.POSITIVE_INFINITY;
-    const assuredCount = Math.min(assuredMax, Math.max(assuredMin, jobsMax / this.#members.size));
+    const assuredCount = Math.min(assuredMax, Math.max(assuredMin, budget / this.#members.size));
     return Math.max(assuredCount, (budget - othersCount) / 2);
   }
 

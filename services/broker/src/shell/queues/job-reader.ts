@@ -19,7 +19,14 @@ import {
 import { nextSlice, SupervisedTask } from '@fleetmq/shared/internal';
 import { type KeptKeys, keptOwnerOf } from '../../domain/job-keys.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
-import { type AddedRecord, followersOf, type RecordCache, recordsOf, runsSoon } from './job-records.ts';
+import {
+  type AddedRecord,
+  followersOf,
+  mayHaveIfPending,
+  type RecordCache,
+  recordsOf,
+  runsSoon,
+} from './job-records.ts';
 import type { Pager } from './pager.ts';
 import type { JobsRead, LogExtent, QueuePeers, ReadResult } from './queue-peers.ts';
 
@@ -68,6 +75,13 @@ export interface Peeked {
   readonly bytes: number;
   /** Infinity at the end of the log. */
   readonly nextOffset: number;
+}
+
+interface PeekOptions {
+  readonly maxBytes?: number;
+  readonly wanted?: ReadonlySet<number> | undefined;
+  /** If this returns false for what was read, the result has no jobs. */
+  readonly isWorthDecoding?: (batches: Uint8Array) => boolean;
 }
 
 export class JobReader {
@@ -222,7 +236,9 @@ export class JobReader {
     const { queue, partition } = this.#options;
     const scan = async (): Promise<void> => {
       const endOffset = this.#endOffset;
-      const { jobs, nextOffset } = await this.peek(Math.max(this.#cursor, this.#scannedOffset));
+      const { jobs, nextOffset } = await this.#peek(Math.max(this.#cursor, this.#scannedOffset), {
+        isWorthDecoding: mayHaveIfPending,
+      });
       const last = jobs.findLast(({ fields }) => fields.ifPending !== undefined);
       if (last !== undefined) queue.capacity.readThrough({ partition, offset: last.fields.offset });
       this.#scannedOffset = Math.min(nextOffset, endOffset);
@@ -260,7 +276,8 @@ export class JobReader {
     const { queue, cache, partition, logger } = this.#options;
     let found = cache.get(job);
     if (found !== undefined) return found;
-    const { batches } = await this.#read(job.offset, maxBytes);
+    const { batches, free } = await this.#read(job.offset, maxBytes);
+    const isReadable = batches.length > 0;
     for (const { record } of recordsOf(batches, this.#options.checksum)) {
       if (record.offset > job.offset && record.offset >= queue.table.cursor(partition)) break;
       const other = queue.table.getLoaded({ partition, offset: record.offset });
@@ -268,9 +285,10 @@ export class JobReader {
       else if (other !== undefined && isNearby(other) && cache.get(other) === undefined)
         cache.set(other, record.standaloneBytes.slice());
     }
+    free?.();
     // This one is cached last, so that its neighbors cannot evict it.
     if (found !== undefined) cache.set(job, found);
-    else if (batches.length > 0 && (await this.#drop(job.offset, job.offset + 1)) > 0) {
+    else if (isReadable && (await this.#drop(job.offset, job.offset + 1)) > 0) {
       logger.warn({ partition, offset: job.offset }, 'dropped a job whose record is not in the log');
     } else if (queue.table.isUnfinished(job)) throw notReadable(partition, `offset ${job.offset} is not readable yet`);
     return found;
@@ -283,25 +301,32 @@ export class JobReader {
   }
 
   /** Reads jobs from this offset on, or only the `wanted` ones, without adding them. Past the start of an open transaction, some may yet abort. */
-  async peek(offset: number, maxBytes: number = readBytesMax, wanted?: ReadonlySet<number>): Promise<Peeked> {
+  peek(offset: number, maxBytes: number = readBytesMax, wanted?: ReadonlySet<number>): Promise<Peeked> {
+    return this.#peek(offset, { maxBytes, wanted });
+  }
+
+  async #peek(offset: number, { maxBytes = readBytesMax, wanted, isWorthDecoding }: PeekOptions): Promise<Peeked> {
     const { partition, timers } = this.#options;
     await nextSlice(timers);
     const stable = await this.#read(offset, maxBytes);
     const isHeldUp = stable.nextOffset <= offset && offset < stable.highWatermark;
-    const { batches, nextOffset, highWatermark } = isHeldUp
+    const { batches, nextOffset, highWatermark, free } = isHeldUp
       ? await this.#read(offset, maxBytes, { uncommitted: true })
       : stable;
     if (nextOffset <= offset && offset < highWatermark)
       throw notReadable(partition, `offset ${offset} is not readable yet`);
     const jobs: ReadJob[] = [];
     const rules = this.#options.rules?.();
-    for (const each of recordsOf(batches, this.#options.checksum, Math.max(offset, this.logStartOffset))) {
+    const decoded = isWorthDecoding?.(batches) === false ? new Uint8Array(0) : batches;
+    for (const each of recordsOf(decoded, this.#options.checksum, Math.max(offset, this.logStartOffset))) {
       if (wanted?.has(each.record.offset) === false) continue;
       if (jobs.length > 0 && jobs.length % jobsPerStep === 0) await nextSlice(timers);
       jobs.push(this.#jobOf(each, rules));
     }
     const isEnd = Math.max(offset, nextOffset) >= highWatermark;
-    return { jobs, bytes: batches.length, nextOffset: isEnd ? Number.POSITIVE_INFINITY : nextOffset };
+    const bytes = batches.length;
+    if (jobs.length === 0) free?.();
+    return { jobs, bytes, nextOffset: isEnd ? Number.POSITIVE_INFINITY : nextOffset };
   }
 
   async #readAhead(waits: boolean): Promise<void> {
@@ -314,6 +339,7 @@ export class JobReader {
     beforeAdding?.();
     // Another read may find the log truncated in the meantime.
     await this.#addJobs(read, () => this.#truncations !== truncations);
+    read.free?.();
     onChange();
     // A backlog can be read from memory, which would not let the event loop turn.
     if (this.#cursor < this.#endOffset) await nextSlice(timers);

@@ -11,6 +11,7 @@ import {
   viewRecords,
 } from '@fleetmq/record';
 import type { Checksum } from '@fleetmq/shared';
+import { jobIfPendingHeader } from '@fleetmq/shared/internal';
 import type { LRUCache } from 'lru-cache';
 
 /** The encoded records of jobs that are about to run. All of a broker's queues share it. */
@@ -45,6 +46,11 @@ export function* recordsOf(batches: Uint8Array, checksum: Checksum, startOffset 
     const addedMs = cursor.trailer.appendTimeMs;
     for (const record of viewRecords(batch)) if (record.offset >= startOffset) yield { record, addedMs };
   }
+}
+
+/** Looks for the header's name without decoding anything. A leader sends its batches to a coordinator uncompressed. */
+export function mayHaveIfPending(batches: Uint8Array): boolean {
+  return Buffer.from(batches.buffer, batches.byteOffset, batches.length).includes(jobIfPendingHeader);
 }
 
 export function runsSoon({ state, dueMs }: Job, wallMs: number): boolean {

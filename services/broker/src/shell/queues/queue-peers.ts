@@ -55,10 +55,12 @@ export interface QueuePeersOptions extends RemoteWaitsOptions {
 export type { JobsRead, LogExtent, ReadResult };
 export type JobList = Pick<RetainJobsRequest, 'leaderEpoch' | 'runs' | 'completeTimeMs' | 'onlyForSweep'>;
 
+type Turns = Readonly<Record<'reads' | 'trims', Semaphore>>;
+
 /** This many reads first wait in calls of their own, which is cheaper for a busy partition. */
 const ownWaitsMax = 16;
-/** How many reads of jobs are in flight to one leader. After a restart, every queue reads at once, which would fill the memory. */
-const readsMax = 8;
+/** How many reads of jobs, and how many trims, are in flight to one leader. Thousands of queues may want one at once, and each takes buffers. */
+const inFlightMax = 8;
 const readWaitMs = 5_000;
 const callTimeoutMs = 5_000;
 const noCodecs: ReadonlySet<number> = new Set();
@@ -66,7 +68,7 @@ const noCodecs: ReadonlySet<number> = new Set();
 export class QueuePeers {
   readonly #options: QueuePeersOptions;
   readonly #remoteWaits = new Map<BrokerId, RemoteWaits>();
-  readonly #readTurns = new Map<BrokerId, Semaphore>();
+  readonly #turns = new Map<BrokerId, Turns>();
   #ownWaits = 0;
 
   constructor(options: QueuePeersOptions) {
@@ -77,9 +79,13 @@ export class QueuePeers {
   async read(read: JobsRead, signal: AbortSignal): Promise<ReadResult> {
     const leaderId = this.#options.brokers.leaderOf(read.topicId as TopicId, read.partition);
     if (read.maxBytes === 0 || read.maxWaitMs) return await this.#readAt(leaderId, read, signal);
-    const turns = this.#readTurns.get(leaderId) ?? new Semaphore(readsMax);
-    this.#readTurns.set(leaderId, turns);
-    return await turns.run(() => this.#readAt(leaderId, read, signal), signal, signal);
+    return await this.#turnsAt(leaderId).reads.run(() => this.#readAt(leaderId, read, signal), signal, signal);
+  }
+
+  #turnsAt(leaderId: BrokerId): Turns {
+    const turns = this.#turns.get(leaderId) ?? { reads: new Semaphore(inFlightMax), trims: new Semaphore(inFlightMax) };
+    this.#turns.set(leaderId, turns);
+    return turns;
   }
 
   async #readAt(leaderId: BrokerId, read: JobsRead, signal: AbortSignal): Promise<ReadResult> {
@@ -135,9 +141,11 @@ export class QueuePeers {
   async trim(place: QueuePartition, beforeOffset: number): Promise<void> {
     const { localId, brokers } = this.#options;
     const leaderId = brokers.leaderOf(place.topicId as TopicId, place.partition);
-    if (leaderId === localId) return await this.trimLocal(place, beforeOffset);
     const request = { version: apiVersion, ...place, beforeOffset: BigInt(beforeOffset) };
-    await brokers.call(leaderId, QueuePeerService.method.trimJobs, request, callTimeoutMs);
+    await this.#turnsAt(leaderId).trims.run(async () => {
+      if (leaderId === localId) await this.trimLocal(place, beforeOffset);
+      else await brokers.call(leaderId, QueuePeerService.method.trimJobs, request, callTimeoutMs);
+    });
   }
 
   leaderEpochOf({ topicId, partition }: QueuePartition): number {
@@ -219,7 +227,7 @@ export class QueuePeers {
     pass?.held.release();
     releaseAnswers([found]);
     if (found.error !== undefined) throw found.error;
-    return { ...found, batches };
+    return { ...found, batches, free: () => void batches.buffer.transfer(0) };
   }
 
   /** Followers learn the new start in their own time. If the records reappear after a failover, they stay finished. */
