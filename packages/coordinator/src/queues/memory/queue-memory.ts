@@ -93,15 +93,19 @@ export class QueueMemory {
     return isOver && this.#moment().hasJobUpdates === true;
   }
 
-  /** Shrinks the cache to the queue's own limits, and to `bytesMax`. Returns the jobs that have left memory. */
-  evict(pinned: ReadonlySet<number | undefined>, bytesMax: number = Number.POSITIVE_INFINITY): Job[] {
+  /** Shrinks the cache to the queue's own limits, and to `bytesMax`. Returns the jobs that have left memory. See `Paging.evict`. */
+  evict(
+    pinned: ReadonlySet<number | undefined>,
+    bytesMax: number = Number.POSITIVE_INFINITY,
+    inUse?: ReadonlySet<number | undefined>,
+  ): Job[] {
     const { paging, results, spilledIds } = this.#queue;
     if (!this.#moment().hasJobUpdates) return [];
     spilledIds.evict(pinned);
     const resultsBytes = Math.max(resultsShare * bytesMax, bytesMax - paging.bytes);
     results.evict(pinned, Math.min(resultsBytes, resultsShare * paging.bytesMax));
     const pagesBytes = bytesMax - Math.min(resultsBytes, results.index.loadedBytes);
-    return paging.evict(pinned, Math.min(pagesBytes, paging.bytesMax));
+    return paging.evict(pinned, Math.min(pagesBytes, paging.bytesMax), inUse);
   }
 
   /** Whether the IDs in the pages should be spilled now. */

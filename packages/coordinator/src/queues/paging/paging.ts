@@ -26,9 +26,13 @@ const aheadPageBytes = 262_144;
 /** The fraction of the budget that partly evicted pages may take. */
 const partialShare = 3 / 4;
 
+/** A page that is in use has to be loaded again for its next new job, which is worthwhile only if this many jobs leave memory. */
+const finishedMin = 16;
+
 /** The state of one call of `evict`. */
 interface Eviction {
   readonly pinned: ReadonlySet<number | undefined>;
+  readonly inUse: ReadonlySet<number | undefined>;
   readonly gone: Job[];
   /** The memory of the pages that are being folded first, and will be evicted after the next commit. */
   foldingBytes: number;
@@ -74,12 +78,16 @@ export class Paging {
   }
 
   /**
-   * Evicts jobs until the rest is within `bytesMax`, and returns them. The pages in the `pinned` slots stay. If a page has to be
+   * Evicts jobs until the rest is within `bytesMax`, and returns them. The pages in the `pinned` slots stay, and those `inUse` lose only their finished jobs. If a page has to be
    * folded first, call this again after the next commit.
    */
-  evict(pinned: ReadonlySet<number | undefined>, bytesMax: number = this.bytesMax): Job[] {
+  evict(
+    pinned: ReadonlySet<number | undefined>,
+    bytesMax: number = this.bytesMax,
+    inUse: ReadonlySet<number | undefined> = new Set(),
+  ): Job[] {
     const { loaded, partial, storesChanges } = this.#table;
-    const eviction: Eviction = { pinned, gone: [], foldingBytes: 0 };
+    const eviction: Eviction = { pinned, inUse, gone: [], foldingBytes: 0 };
     const partialMax = partialShare * bytesMax;
     const keptBytes = storesChanges ? partialMax / (this.#index.pendingPageCount + loaded.size) : 0;
     this.keepsNextJobs = bytesMax >= aheadPageBytes || keptBytes >= 2 * typicalJobBytes;
@@ -110,22 +118,24 @@ export class Paging {
     for (const page of pages.pages()) {
       if (!isOver()) return;
       if (eviction.pinned.has(page.slot)) continue;
+      const isInUse = eviction.inUse.has(page.slot);
+      if (isInUse && !(table.storesChanges && page.jobs.filter(isOnlyId).length >= finishedMin)) continue;
       if (isSlowToLoad(page)) {
         table.fold(page);
         eviction.foldingBytes += bytesOfJobs(page.jobs);
       } else if (!table.isPending(page.slot)) {
-        eviction.gone.push(...this.#evictPage(page, keptBytes));
+        eviction.gone.push(...this.#evictPage(page, keptBytes, isInUse));
         // Jobs that had to stay are considered again when the page's next change is stored.
         pages.delete(page);
       }
     }
   }
 
-  #evictPage(page: TablePage, keptBytes: number): Job[] {
+  #evictPage(page: TablePage, keptBytes: number, isInUse: boolean): Job[] {
     const { schedule } = this.#index;
     const { wallMs } = schedule;
     const next = nextJobsOf(page, keptBytes, wallMs);
-    const stays = (job: Job): boolean => next.has(job) || isActive(job);
+    const stays = (job: Job): boolean => next.has(job) || isActive(job) || (isInUse && !isOnlyId(job));
     const kept = page.jobs.filter(stays);
     if (kept.length > 0 && !this.#table.storesChanges) return [];
     const gone = page.jobs.filter((job) => !stays(job));
@@ -152,6 +162,10 @@ export function evictedJobsOf(page: TablePage, value: Uint8Array, changes: reado
   const jobs = stored.jobs.filter(({ offset }) => offsets.has(offset));
   assert(stored.partition === page.partition && jobs.length === offsets.size, 'an evicted job has changed');
   return jobs;
+}
+
+function isOnlyId({ state, id }: Job): boolean {
+  return state === jobState.finished && id !== '';
 }
 
 /** Guesses which of the page's jobs will start first, and returns at most half of the page. A wrong guess only costs a load. */

@@ -194,8 +194,8 @@ export class Pager implements PoolMember, Disposable {
     const { queue, hasWorkers, cache, store } = this.#options;
     const { table } = queue;
     const next = hasWorkers() ? queue.schedule.next().map((job) => table.slotOf(job)) : [];
-    const pinned = new Set([...next, ...[...this.#pins].flat()]);
-    for (const job of queue.memory.evict(pinned, cachedBytesMax)) cache.delete(job);
+    const pinned = new Set([...this.#pins].flat());
+    for (const job of queue.memory.evict(pinned, cachedBytesMax, new Set(next))) cache.delete(job);
     // What is changed, or has to be folded or merged, can be evicted once it is stored.
     if (table.hasChanges && (queue.memory.isOverBudget || this.cachedBytes > cachedBytesMax)) store();
     if (table.unfolded.size > 0) this.#task.tick();
