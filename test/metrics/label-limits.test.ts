@@ -36,3 +36,14 @@ test('queues with workers or new jobs are reported instead of abandoned ones', a
   await waitFor('the worker', async () => (await sumOf('queue_workers', { queue: 'worked' })) === 1);
   assert.equal(await sumOf('queue_jobs', { queue: 'growing' }), 1);
 });
+
+test("a backlog is reported instead of the idle queues of its prefix's worker", async () => {
+  const names = ['tenant.a', 'tenant.b', 'tenant.c', 'tenant.d'];
+  for (const name of names) await client.admin.queues.create(name, { partitions: 1 });
+  const { promise: finished, resolve: finish } = Promise.withResolvers();
+  await using _worker = client.work({ queuePrefix: 'tenant.' }, () => finished);
+  await client.queue('tenant.d').addMany([{ value: 'a' }, { value: 'b' }, { value: 'c' }]);
+  for (const name of names) await waitFor(name, async () => (await client.admin.queues.describe(name)).workers === 1);
+  const waiting = () => sumOf('queue_jobs', { queue: 'tenant.d', state: 'waiting' });
+  await waitFor('the backlog', async () => (await waiting()) === 2).finally(finish);
+});

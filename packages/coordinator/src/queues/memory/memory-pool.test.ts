@@ -20,6 +20,10 @@ class Tenant extends Evicting {
     return this.queue.memory.cachedBytes;
   }
 
+  get readAheadCount() {
+    return this.queue.schedule.runnableCount + this.queue.schedule.blockedCount;
+  }
+
   shrink(bytesMax) {
     this.queue.memory.evict(new Set(), bytesMax);
   }
@@ -57,6 +61,33 @@ function poolOf(budget) {
 }
 
 const reminder = (n) => ({ id: `reminder-${n}`, delay: '99999999' });
+
+test('300 backlogs share one look-ahead, and a queue that starts jobs quickly reads further', () => {
+  const pool = poolOf({ bytes: Infinity });
+  const tenants = Array.from({ length: 300 }, () => new Tenant(pool));
+  const counts = tenants.map((tenant) => tenant.read(1_000, (n) => ({ key: `user-${n}` })));
+  assert.deepEqual([counts[0], counts.at(-1)], [1_000, 16]);
+  assert.ok(counts.reduce((sum, count) => sum + count) <= 16_000 + 300 * 16);
+
+  const busy = tenants.at(-1);
+  assert.equal(busy.lease(16).length, 16);
+  assert.ok(busy.read(1_000, () => ({})) > 64);
+});
+
+test('the page that a queue is running loses only its finished jobs', () => {
+  const tenant = new Tenant(poolOf({ bytes: Infinity }));
+  tenant.work(40);
+  tenant.read(4, () => ({}));
+  const [page] = tenant.queue.table.pages();
+  for (let pass = 0; pass < 2; pass++) {
+    tenant.store();
+    tenant.queue.memory.evict(new Set(), 0, new Set([page.slot]));
+  }
+  assert.deepEqual(
+    page.jobs.map(({ offset }) => offset),
+    [40, 41, 42, 43],
+  );
+});
 
 test('one queue can have the whole budget, and a small one beside it still runs its jobs', () => {
   const pool = poolOf({ bytes: 500_000 });
@@ -96,7 +127,7 @@ test('members that cannot evict are asked again only once they were used, or the
 
 test('the backlogs of many queues leave about half of the budget, although their keys cannot be evicted', () => {
   const pool = poolOf({ bytes: 4_000_000 });
-  for (let count = 0; count < 50; count++) assert.ok(new Tenant(pool).read(5_000, (n) => ({ key: `k${n}` })) >= 24);
+  for (let count = 0; count < 50; count++) assert.ok(new Tenant(pool).read(5_000, (n) => ({ key: `k${n}` })) >= 4);
   assert.ok(pool.neededBytes < 2_600_000, `${pool.neededBytes} bytes`);
 });
 

@@ -41,6 +41,16 @@ for (const [name, [settings, optionsOf]] of Object.entries(campaigns)) {
   });
 }
 
+test('jobs with keys that an earlier coordinator has read ahead take a few bytes each after a failover', () => {
+  const here = new Evicting({ hasChangeRecords: true });
+  for (let n = 0; n < 1_280; n++) here.add({ key: `user-${n}` });
+  here.store();
+  here.failOver();
+  const { neededBytes, cachedBytes } = here.queue.memory;
+  assert.ok(neededBytes + cachedBytes < 80 * 1_280, `${neededBytes} + ${cachedBytes} bytes`);
+  assert.deepEqual([here.counts.waiting, offsetsOf(here.lease(3))], [1_280, [0, 1, 2]]);
+});
+
 test('after a failover, a due campaign is counted as waiting, and an urgent job starts without a load', () => {
   const here = new Evicting({ hasChangeRecords: true, priorityLevels: 2 });
   for (let n = 0; n < 1_280; n++) here.add({ key: `user-${n}`, delay: String(1 + ((n * 7_919) % 1_000)) });
@@ -84,19 +94,20 @@ test('in any history with many keys, jobs start in the order in which they do wi
   });
   const variant = fc.record({
     keyCount: fc.constantFrom(40, 300, 5_000),
+    undelayedEvery: fc.constantFrom(1, 2, 11),
     loadedBytes: fc.constantFrom(0, 40_000),
     order: fc.constantFrom(undefined, 'added'),
     priorityLevels: fc.constantFrom(undefined, 3),
   });
   let unlistedCount = 0;
   const history = fc.array(step, { minLength: 40, maxLength: 40 });
-  const property = fc.property(history, variant, (steps, { keyCount, loadedBytes, ...own }) => {
+  const property = fc.property(history, variant, (steps, { keyCount, undelayedEvery, loadedBytes, ...own }) => {
     const settings = { hasChangeRecords: true, leaseMs: 3_600_000, ...own };
     const queues = [new Evicting(settings, { loadedBytes: Infinity }), new Tight(settings, { loadedBytes })];
     const held = new Map(queues.map((here) => [here, []]));
     const optionsOf = (n) => ({
       key: `k${n % keyCount}`,
-      ...(n % 11 !== 0 && { delay: String(300 * (1 + (n % 7))) }),
+      ...(n % undelayedEvery !== 0 && { delay: String(300 * (1 + (n % 7))) }),
       ...(n % 13 === 0 && { priority: 1 + (n % 2) }),
     });
     const apply = (here, { kind, numbers }) => {
@@ -131,6 +142,6 @@ test('in any history with many keys, jobs start in the order in which they do wi
       unlistedCount += Number(!queues[1].queue.table.evictedKeys.isEmpty);
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 20, endOnFailure: true });
+  fc.assert(property, { seed: 1, numRuns: 30, endOnFailure: true });
   assert.ok(unlistedCount > 200, `jobs were unlisted in only ${unlistedCount} steps`);
 });

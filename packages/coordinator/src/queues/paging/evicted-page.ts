@@ -130,13 +130,13 @@ export function summaryOf(
 }
 
 /**
- * Returns the jobs that should be unlisted when they are evicted. Only delayed jobs that have come due qualify, because the
- * look-ahead already limits the number of other jobs with keys.
+ * Returns the jobs that should be unlisted when they are evicted. Usually only delayed jobs that have come due qualify, because the
+ * look-ahead limits the number of others. A replay takes those too, since the last coordinator may have had a larger look-ahead.
  */
-export function jobsToUnlist(jobs: readonly Job[], wallMs: number): Job[] {
+export function jobsToUnlist(jobs: readonly Job[], wallMs: number, isReplay = false): Job[] {
   const isUnstarted = ({ key, state, attempt }: Job): boolean =>
     key !== 0 && state === jobState.pending && attempt === 0;
-  const due = jobs.filter((job) => isUnstarted(job) && job.dueMs > job.addedMs && job.dueMs <= wallMs);
+  const due = jobs.filter((job) => isUnstarted(job) && (isReplay || job.dueMs > job.addedMs) && job.dueMs <= wallMs);
   return new Set(due.map(({ key }) => key)).size > keysMax ? due : [];
 }
 

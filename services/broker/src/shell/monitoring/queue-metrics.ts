@@ -9,6 +9,9 @@ import type { Queues } from '../queues/queues.ts';
 
 type Measured = QueueDescription & { readonly runner: QueueRunner };
 
+/** This is above every monotonic time. */
+const attendedRank = 2 ** 52;
+
 export function observeQueues(registry: MetricsRegistry, queues: Queues, queuesMax: number): void {
   // The families of one collection share a measurement, which visits every page of jobs.
   let pending: Promise<Measured[]> | undefined;
@@ -64,12 +67,17 @@ export function observeQueues(registry: MetricsRegistry, queues: Queues, queuesM
   registry.sampledCounter(...family('outcomes', help, 'outcome', ({ runner }) => runner.events));
 }
 
-/** Prefers the queues that have workers, and then those that got a job most recently. */
+/**
+ * Prefers the queues that have workers and a backlog, the longest first. Otherwise the idle queues of a worker for a prefix could hide
+ * those that an autoscaler needs. Then come the other queues that have workers, and then those that got a job most recently.
+ */
 function mostActive(runners: readonly QueueRunner[], count: number): readonly QueueRunner[] {
   if (runners.length <= count) return runners;
   const ranked = runners.map((runner) => {
-    const grewAtMs = runner.readers.reduce((last, reader) => Math.max(last, reader.grewAtMs), 0);
-    return { runner, rank: runner.workerCount > 0 ? Number.MAX_SAFE_INTEGER : grewAtMs };
+    const { queue, readers, workerCount } = runner;
+    const grewAtMs = readers.reduce((last, reader) => Math.max(last, reader.grewAtMs), 0);
+    const backlog = readers.reduce((sum, { unreadCount }) => sum + unreadCount, queue.schedule.runnableCount);
+    return { runner, rank: workerCount > 0 ? attendedRank + backlog : grewAtMs };
   });
   return ranked
     .sort((left, right) => right.rank - left.rank)
