@@ -1,7 +1,9 @@
 /** Measures whether one tenant's backlog delays the others in a worker for a prefix, and what that worker costs a busy tenant. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, connect } from '@fleetmq/client/node';
+import { chunksOf } from '@fleetmq/shared';
 import type { AppCase, Comparison } from './apps/app-case.ts';
+import { totalCpuSeconds } from './processes.ts';
 import { quantile } from './statistics.ts';
 import type { SingleNode } from './targets/single-node.ts';
 
@@ -13,6 +15,9 @@ const runMs = 20;
 const sampleCount = 200;
 const sliceCount = 8;
 const sliceJobs = 8_000;
+const busyCount = 300;
+const busyJobs = 60_000;
+const busyConcurrency = 100;
 const busy = 'tenant.0';
 const plain = 'plain';
 
@@ -20,7 +25,8 @@ export const tenants: AppCase<SingleNode> = {
   name: 'tenants',
   method:
     `One worker with ${concurrency} slots serves 1,000 queues. Single jobs go to one tenant after another, first while the worker is idle, and then ` +
-    `while one tenant has 100,000 waiting jobs of ${runMs} ms. For the rate, that worker and an ordinary one on the same server take turns at draining no-op jobs from one queue.`,
+    `while one tenant has 100,000 waiting jobs of ${runMs} ms. For the rate, that worker and an ordinary one on the same server take turns at draining no-op jobs from one queue. ` +
+    `For the CPU time, workers with ${busyConcurrency} slots drain 60,000 such jobs from one queue, and from ${busyCount}.`,
   async prepare({ target, stack, scale }) {
     const client = stack.use(await connect({ url: target.url }));
     const { queues } = client.admin;
@@ -28,6 +34,11 @@ export const tenants: AppCase<SingleNode> = {
       await Promise.all(Array.from({ length: createdAtOnce }, (_, index) => queues.create(`tenant.${first + index}`)));
     await queues.create(plain);
     const backlog = new Backlog(client);
+    const spread = Array.from({ length: busyCount }, (_, index) => `spread.${index}`);
+    for (const names of chunksOf([...spread, 'single'], createdAtOnce))
+      await Promise.all(names.map((name) => queues.create(name)));
+    const cpuOf = (names: readonly string[], start: StartWorker) =>
+      cpuMicrosPerJob({ client, target, scale }, names, start);
     let started = Promise.withResolvers<number>();
     client.queue(plain).work(() => backlog.run(), { concurrency });
     client.work(
@@ -51,6 +62,10 @@ export const tenants: AppCase<SingleNode> = {
     };
     return async () => {
       const rates = await backlog.compareRates(Math.ceil(sliceJobs * scale));
+      const cpu = {
+        value: await cpuOf(spread, (...args) => client.work({ queuePrefix: 'spread.' }, ...args)),
+        baseline: await cpuOf(['single'], (...args) => client.queue('single').work(...args)),
+      };
       const idle = await delays();
       await backlog.start(busy, backlogCount);
       const loaded = await delays();
@@ -66,10 +81,39 @@ export const tenants: AppCase<SingleNode> = {
         delay('Median', 0.5),
         delay('99th percentile of the', 0.99),
         { title: 'One busy tenant against a plain worker', unit: 'jobs/s', ...rates, target: { atLeast: 0.8 } },
+        {
+          title: `The server's CPU time per job with ${busyCount} busy tenants against one queue`,
+          unit: 'µs',
+          ...cpu,
+          target: { atMost: 4 },
+        },
       ];
     };
   },
 };
+
+type StartWorker = (handler: () => void, options: { readonly concurrency: number }) => AsyncDisposable;
+
+/** Fills the queues and drains them. The first sixth of the jobs is not counted, because the worker is still starting. */
+async function cpuMicrosPerJob(
+  { client, target, scale }: { readonly client: Client; readonly target: SingleNode; readonly scale: number },
+  names: readonly string[],
+  start: StartWorker,
+): Promise<number> {
+  const jobs = Array.from({ length: Math.ceil((scale * busyJobs) / busyCount) }, () => ({ value: 'job' }));
+  for (let turn = 0; turn < busyCount; turn++) await client.queue(names[turn % names.length] as string).addMany(jobs);
+  const total = busyCount * jobs.length;
+  const uncounted = Math.ceil(total / 6);
+  const drained = Promise.withResolvers<number>();
+  let count = 0;
+  let startSeconds = 0;
+  const run = (): void => {
+    if (++count === uncounted) startSeconds = totalCpuSeconds(target.processes);
+    if (count === total) drained.resolve(totalCpuSeconds(target.processes) - startSeconds);
+  };
+  await using _worker = start(run, { concurrency: busyConcurrency });
+  return (1e6 * (await drained.promise)) / (total - uncounted);
+}
 
 /** The jobs of one queue at a time. They take `runMs` each, unless a rate is being measured. */
 class Backlog {

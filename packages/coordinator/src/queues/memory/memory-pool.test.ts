@@ -125,7 +125,7 @@ test('members that cannot evict are asked again only once they were used, or the
   assert.equal(calls, 450);
 });
 
-test('the backlogs of many queues leave about half of the budget, although their keys cannot be evicted', () => {
+test('the backlogs of many queues leave about half of the budget', () => {
   const pool = poolOf({ bytes: 4_000_000 });
   for (let count = 0; count < 50; count++) assert.ok(new Tenant(pool).read(5_000, (n) => ({ key: `k${n}` })) >= 4);
   assert.ok(pool.neededBytes < 2_600_000, `${pool.neededBytes} bytes`);

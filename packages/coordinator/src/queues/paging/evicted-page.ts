@@ -66,7 +66,7 @@ export interface PageSummary extends Totals {
 
 /** Totals over all evicted jobs of a page, including those that have left a stand-in. */
 interface Totals {
-  /** The pending jobs that have neither a delay nor a key. */
+  /** The pending jobs that were never delayed, which count toward the look-ahead. */
   readonly runnableCount: number;
   readonly deadCount: number;
   readonly rememberedCount: number;
@@ -129,14 +129,11 @@ export function summaryOf(
   };
 }
 
-/**
- * Returns the jobs that should be unlisted when they are evicted. Usually only delayed jobs that have come due qualify, because the
- * look-ahead limits the number of others. A replay takes those too, since the last coordinator may have had a larger look-ahead.
- */
-export function jobsToUnlist(jobs: readonly Job[], wallMs: number, isReplay = false): Job[] {
+/** Returns the jobs that should be unlisted when they are evicted. */
+export function jobsToUnlist(jobs: readonly Job[], wallMs: number): Job[] {
   const isUnstarted = ({ key, state, attempt }: Job): boolean =>
     key !== 0 && state === jobState.pending && attempt === 0;
-  const due = jobs.filter((job) => isUnstarted(job) && (isReplay || job.dueMs > job.addedMs) && job.dueMs <= wallMs);
+  const due = jobs.filter((job) => isUnstarted(job) && job.dueMs <= wallMs);
   return new Set(due.map(({ key }) => key)).size > keysMax ? due : [];
 }
 
@@ -165,7 +162,7 @@ export function standInBefore(job: Entry, { standIns, keyHashes, keyTurnsMs }: P
 export function totalsOf(jobs: readonly Job[], others: Totals = noTotals): Totals {
   let { runnableCount, deadCount, rememberedCount, debouncedCount, lastWaitStartMs, shortestWaitMs } = others;
   for (const job of jobs) {
-    if (job.state === jobState.pending && job.key === 0 && job.dueMs <= job.addedMs) runnableCount++;
+    if (job.state === jobState.pending && job.dueMs <= job.addedMs) runnableCount++;
     if (job.state === jobState.dead) deadCount++;
     if (job.state === jobState.finished) rememberedCount++;
     if (isDebounced(job)) debouncedCount++;

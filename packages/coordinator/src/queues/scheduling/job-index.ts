@@ -26,7 +26,7 @@ export class JobIndex {
   deadCount = 0;
   /** The number of pages whose evicted jobs include waiting or delayed ones. */
   pendingPageCount = 0;
-  /** By partition: the estimated memory of the summaries of evicted jobs that could start now. */
+  /** By partition: the estimated memory of the summaries of evicted jobs that count toward the look-ahead. */
   readonly evictedAheadBytes: number[] = [];
   /** The number of finished jobs that are kept for their IDs, in total and in memory. */
   rememberedCount = 0;

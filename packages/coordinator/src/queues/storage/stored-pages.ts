@@ -142,7 +142,7 @@ export class StoredPages {
     if (jobs.length > 0 && parts.at(-1)?.version === 0) return;
     const gone = all.filter((job) => !isActive(job));
     const wallMs = this.#wallMs();
-    const current = summaryOf(gone, wallMs, parts.length - 1, undefined, new Set(jobsToUnlist(gone, wallMs, true)));
+    const current = summaryOf(gone, wallMs, parts.length - 1, undefined, new Set(jobsToUnlist(gone, wallMs)));
     // If the due jobs would leave too many stand-ins, they are summarized as if they were still delayed. The open queue then
     // loads the page once it has memory for their keys.
     const isSmall = current !== undefined && current.standIns.length <= standInsMax;
