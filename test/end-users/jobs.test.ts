@@ -97,6 +97,7 @@ test('a page sees no stacks or worker IDs, and cannot work or manage the queue',
   await assertHiddenFromBob(queue, receipt);
   for (const name of [
     'pollJobs',
+    'pollQueues',
     'listJobs',
     'describeQueue',
     'retryJobs',

@@ -133,6 +133,7 @@ function variantsOf({ clusterId, queueId, controllerPort, login }: ClusterFacts)
       { reports: { ...report, outcome: 'JOB_OUTCOME_FAILED', jitter: 0.5, stack: 'here' } },
       { reports: { ...report, outcome: 'JOB_OUTCOME_RELEASED', postponed: true, retryAfter: '1s', holdQueue: true } },
     ].map((fields, index) => ({ ...fields, workerId: `worker-${index}`, requestId: 2 })),
+    PollQueues: { coordinatorId: 1, polls: { requestId: 1 } },
     ListJobs: { state: 1, start: undefined },
     GetJob: [{ job: {} }, { jobId: 'id' }, { job: {}, checkDuplicate: true }],
     DiscardJobs: [{}, { jobs: undefined, jobsUnlessRunning: { offset: 1e6 } }],

@@ -101,7 +101,8 @@ async function checkLoss(row: Row, upstream: string, single: Result, retried: Re
   async function lose(call: Call): Promise<Outcome> {
     const outcome = await lostResponses.during(upstream, call);
     isReported = isRetriable(outcome);
-    if (isRetriedByGateway) assert.equal(outcome.message, undefined, when);
+    if (row.isLossReported) assert.ok(isReported, when);
+    else if (isRetriedByGateway) assert.equal(outcome.message, undefined, when);
     return outcome;
   }
   if (!row.isUnsafe) {

@@ -323,6 +323,16 @@ export const rows = [
     },
   ),
   claim(
+    'PollQueuesRequest.polls',
+    'Up to 250 polls',
+    limits({ max: 250 }, (rpc, n) =>
+      rpc.PollQueues({
+        coordinatorId: 1,
+        polls: times(n, () => ({ queue: 'empty', workerId: unique(), requestId: 1 })),
+      }),
+    ),
+  ),
+  claim(
     'ListJobsRequest.state',
     'Default: all unfinished ones.',
     gives(['JOB_STATE_DELAYED', 'JOB_STATE_RUNNING', 'JOB_STATE_WAITING'], async (rpc) => {

@@ -39,6 +39,23 @@ export const rows: Row[] = [
     }),
   },
   {
+    method: 'QueueService.PollQueues',
+    variant: 'that fails one job and leases the next',
+    varying: ['refusedReports'],
+    isLossReported: true,
+    async prepare(cluster, queue) {
+      const { rpc } = cluster;
+      const { state } = await onQueue(() => ({ request: {} }))(cluster, queue);
+      const { coordinatorId } = await rpc.PollJobs({ queue, ...pollOf(1) });
+      await rpc.ListJobs({ queue });
+      return {
+        request: { coordinatorId, polls: [{ queue, ...pollOf(2, 'JOB_OUTCOME_FAILED') }] },
+        state,
+        resume: async () => (await rpc.PollJobs({ queue, ...pollOf(3, 'JOB_OUTCOME_COMPLETED', 1) })).refusedReports,
+      };
+    },
+  },
+  {
     method: 'MessageService.Work',
     variant: 'of a new worker',
     needs: 'cursor',

@@ -24,6 +24,8 @@ export interface Row {
   readonly needs?: string;
   /** No field makes a caller's retry safe. */
   readonly isUnsafe?: true;
+  /** A retry is safe, but the gateway leaves it to the caller, which may have to choose another broker. */
+  readonly isLossReported?: true;
   /** A caller's retry fails with this error, which means that the first attempt has succeeded. */
   readonly doneCode?: string;
   /** The fields of the response that are not compared, because they describe only the last attempt or vary between runs. */
