@@ -68,11 +68,13 @@ export class SuspectGuard<Job extends JobPlace & { readonly isSuspect: boolean }
   async poll(poll: Poll): Promise<Polled<Job>> {
     const permit = this.#permit;
     if (this.#hasSuspects && poll.maxWaitMs > 0 && !this.#isFree) await this.#untilReleased();
-    if (!this.#hasSuspects || poll.maxJobs === 0 || !this.#isFree)
-      return this.#note(poll, await this.#send({ ...poll, skipsSuspects: permit.queueCount > 1 }));
-    permit.holders.set(poll, this.#ports.clock.monotonicMs() + requestMs);
+    const wantsSuspect = this.#hasSuspects && poll.maxJobs > 0 && this.#isFree;
+    const skipsSuspects = !wantsSuspect && permit.queueCount > 1;
+    // The request of a process's only queue has the permit too, because another worker may start while it waits.
+    if (!skipsSuspects && poll.maxJobs > 0) permit.holders.set(poll, this.#ports.clock.monotonicMs() + requestMs);
     try {
-      return this.#note(poll, await this.#send({ ...poll, maxWaitMs: 0, mayLinger: false }));
+      const request = wantsSuspect ? { ...poll, maxWaitMs: 0, mayLinger: false } : { ...poll, skipsSuspects };
+      return this.#note(poll, await this.#send(request));
     } finally {
       permit.release(poll);
     }
