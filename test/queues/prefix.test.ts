@@ -45,7 +45,7 @@ test('a backlog gives the next slot to a new queue, and nothing is leased that c
   await queues.create('fair.new');
   await has('fair.new', { workers: 1 });
   await queueOf('fair.new').add('first');
-  await has('fair.new', { waiting: 1, running: 0, workers: 0 });
+  await has('fair.new', { waiting: 1, unread: 0, running: 0, workers: 1 });
   await has('fair.busy', { running: 4 });
   runs[0].finish();
   await started(5);
