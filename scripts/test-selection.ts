@@ -77,7 +77,7 @@ export const extendedTests: readonly string[] = [
   'test/messages/{access,idle,work-access}',
   'test/metrics/{label-limits,usage}',
   'test/query/{events,query-access}',
-  'test/queues/{admin,control,copies,costs,idle,ids,linger,order,outages,pause,progress,refused-writes,security,writes}',
+  'test/queues/{admin,control,copies,costs,idle,ids,joint-polls,linger,order,outages,pause,poll-queues,progress,refused-writes,security,suspects,writes}',
   'test/records/{bad-records,codecs}',
   'test/security/{call-stream,login,oidc,partitions,password-rotation,rotation,trusted-proxies}',
   'test/storage/{journal,maintenance}',
@@ -91,7 +91,7 @@ export const extendedTests: readonly string[] = [
 export const preReleaseTests: readonly string[] = [
   // Older releases, and the ways to install that the README does not show.
   'test/install/{archives,client,git,global,launcher,managers,nestjs,nestjs-versions,nextjs,outbox-recipes,release,vendored}',
-  'test/releases/{errors,expiry,idle-workers-0.6.0,pages,prefix-0.7.0,upgrade-0.{1,2,3,4,5,6,7}.0}',
+  'test/releases/{errors,expiry,idle-workers-0.6.0,pages,prefix-0.{7,8}.0,upgrade-0.{1,2,3,4,5,6,7}.0}',
   // The longest fault and load tests.
   'services/broker/src/{catch-up,faults,minimum,named-cases}',
   'services/controller/src/{controller,membership,replacement}',
@@ -142,7 +142,7 @@ export const preReleaseTests: readonly string[] = [
   'test/kafka/import-logins',
   'test/kafka/{gateways,import-cutover,import-space,monitoring,read-ahead}',
   'test/query/{browser,query-follow}',
-  'test/queues/{erasing,following,options,parked}',
+  'test/queues/{erasing,following,options,parked,prefix-worker}',
   'test/reassignment/migrate',
   'test/replication/slow-broker',
   'test/security/sha512-upgrade',

@@ -5,6 +5,7 @@ import { codec, NonRetriableError, PostponeError, type RunningJob } from '@fleet
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { numbered } from './testing/start-queue.ts';
+import { plainWorkerTest } from './testing/worker-kinds.ts';
 
 const hourMs = 3_600_000;
 const fleet = await startFleet({ controllers: 1, brokers: 1 });
@@ -58,7 +59,7 @@ test("a cancelled job's value cannot be updated", async () => {
   await assert.rejects(outcome.promise, { code: 'CANCELLED' });
 });
 
-test('a hold stops every job, also the prefetched ones, until its job is retried', async () => {
+plainWorkerTest('a hold stops every job, also the prefetched ones, until its job is retried', async () => {
   const queue = await create('held');
   const [first] = await queue.addMany(numbered(5));
   const runs = [];

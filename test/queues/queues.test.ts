@@ -6,6 +6,7 @@ import { codec, connect, headerText, NonRetriableError, RetryLaterError } from '
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
+import { plainWorkerTest } from './testing/worker-kinds.ts';
 
 const fleet = await startFleet({ controllers: 1, brokers: 1 });
 after(() => fleet[Symbol.asyncDispose]());
@@ -296,7 +297,7 @@ test('invalid jobs are refused before anything is sent', async () => {
   assert.equal((await queue.add('x')).offset, 0);
 });
 
-test('a missing queue or a plain topic fails add and ends a worker', async () => {
+plainWorkerTest('a missing queue or a plain topic fails add and ends a worker', async () => {
   await client.admin.createTopic('plain');
   for (const [name, code] of [
     ['missing', 'TOPIC_NOT_FOUND'],

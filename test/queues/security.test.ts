@@ -7,6 +7,7 @@ import { connect } from '@fleetmq/client/node';
 import { PollJobsRequestSchema, QueueService } from '@fleetmq/gen/client/queue';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startAccessCluster } from '../security/testing/access-cluster.ts';
+import { plainWorkerTest } from './testing/worker-kinds.ts';
 
 const cluster = await startAccessCluster();
 after(() => cluster[Symbol.asyncDispose]());
@@ -18,7 +19,7 @@ async function connectAs(name, ...grants) {
   return await connect({ url: fleet.url, tls: { ca: fleet.security.ca }, auth: { token } });
 }
 
-test('adding needs WRITE, and a worker stops when it loses READ', async () => {
+plainWorkerTest('adding needs WRITE, and a worker stops when it loses READ', async () => {
   await queues.create('guarded');
   await using writer = await connectAs('writer', 'WRITE topic guarded');
   await using reader = await connectAs('reader', 'READ topic guarded');
@@ -61,7 +62,7 @@ test('a worker over its consume quota gets no more jobs, but settles those that 
   assert.deepEqual(attempts, [1, 1]);
 });
 
-test('workers that share a call have their own ACLs, and are held to the consume quota', async () => {
+plainWorkerTest('workers that share a call have their own ACLs, and are held to the consume quota', async () => {
   for (const name of ['kept', 'revoked', 'filler']) await queues.create(name);
   await using client = await connectAs('tenant', 'READ topic kept', 'READ topic revoked', 'READ topic filler');
   const quiet = { onError: () => undefined };

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { NonRetriableError, PostponeError } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { numbered, startQueue } from './testing/start-queue.ts';
+import { plainWorkerTest } from './testing/worker-kinds.ts';
 
 test('a rate limit holds across workers and a restart, until it is removed', async (t) => {
   const rateLimit = { max: 3, perMs: 3_600_000 };
@@ -54,14 +55,20 @@ test('postponing uses no attempt, a timeout does, and events report both ends', 
   assert.match(warnings.join(), /"dead" listener failed.*its PostponeError is invalid/);
 });
 
-test('idle workers share a burst, and their jobs count as consumed', async (t) => {
-  const { client, queue, describe, idle } = await startQueue(t);
+// A prefix worker only watches for jobs, so the first one to be woken may lease them all.
+plainWorkerTest('idle workers share a burst', async (t) => {
+  const { queue, describe, idle } = await startQueue(t);
   const counts = [0, 0, 0];
   for (const index of counts.keys()) queue.work(() => counts[index]++, { concurrency: 32 });
   await waitFor('idle workers', async () => (await describe()).workers === 3);
   await queue.addMany(numbered(30));
   await idle();
   assert.deepEqual(counts, [10, 10, 10]);
+});
+
+test("a worker's jobs count as consumed", async (t) => {
+  const { client, queue } = await startQueue(t);
+  queue.work(() => undefined);
   const isCounted = async () => {
     await queue.add(0);
     const { samples } = await client.admin.metrics.throughput({ windowMs: 60_000 });
@@ -81,25 +88,28 @@ test("BullMQ's order of arguments is refused, and the application's own options 
   assert.deepEqual([(await describe()).waiting, warn.mock.callCount()], [4, 1]);
 });
 
-test('a worker leases its prefetched jobs, and returns them on closing without using an attempt', async (t) => {
-  const { queue, describe, idle } = await startQueue(t);
-  await queue.addMany(numbered(5));
-  const runs = [];
-  const blocked = Promise.withResolvers();
-  const record = ({ value, attempt }) => runs.push(`${value}/${attempt}`);
-  const worker = queue.work((job) => record(job) && blocked.promise, { prefetch: 2 });
-  await waitFor('three leases', async () => runs.length > 0 && (await describe()).running === 3);
-  const closed = worker.close();
-  await waitFor('the release', async () => (await describe()).running === 1);
-  blocked.resolve();
-  await closed;
-  assert.equal(runs.length, 1);
-  queue.work(record, { prefetch: 2 });
-  await idle();
-  assert.deepEqual(runs.toSorted(), ['0/1', '1/1', '2/1', '3/1', '4/1']);
-});
+plainWorkerTest(
+  'a worker leases its prefetched jobs, and returns them on closing without using an attempt',
+  async (t) => {
+    const { queue, describe, idle } = await startQueue(t);
+    await queue.addMany(numbered(5));
+    const runs = [];
+    const blocked = Promise.withResolvers();
+    const record = ({ value, attempt }) => runs.push(`${value}/${attempt}`);
+    const worker = queue.work((job) => record(job) && blocked.promise, { prefetch: 2 });
+    await waitFor('three leases', async () => runs.length > 0 && (await describe()).running === 3);
+    const closed = worker.close();
+    await waitFor('the release', async () => (await describe()).running === 1);
+    blocked.resolve();
+    await closed;
+    assert.equal(runs.length, 1);
+    queue.work(record, { prefetch: 2 });
+    await idle();
+    assert.deepEqual(runs.toSorted(), ['0/1', '1/1', '2/1', '3/1', '4/1']);
+  },
+);
 
-test('a worker gives up its prefetched jobs when the queue is paused or gets a limit', async (t) => {
+plainWorkerTest('a worker gives up its prefetched jobs when the queue is paused or gets a limit', async (t) => {
   const { client, queue, describe } = await startQueue(t);
   await queue.addMany(numbered(5));
   const blocked = Promise.withResolvers();
