@@ -168,6 +168,11 @@ export class Scheduler {
     );
   }
 
+  /** The name under which release 0.8.0 exported `canUnlist`. */
+  canLeaveLine(job: Entry): boolean {
+    return this.canUnlist(job);
+  }
+
   /** Call this when a job is about to start, before you remove it. */
   onStart({ partition, heap }: Entry): void {
     this.#hasReturned[partition] = heap === this.returning[partition];
