@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { after, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { createClient } from '@connectrpc/connect';
 import { codec, connect } from '@fleetmq/client/node';
 import { QueueService } from '@fleetmq/gen/client/queue';
@@ -109,7 +110,7 @@ test('a request that has waited since its worker was the only one does not lease
 test("a job that kills a prefix worker's process takes no other tenant's job with it", async (t) => {
   const names = await createSuspects('tenant.', (index) => (index === 1 ? 'poison' : 'slow'));
   function startWorker() {
-    const file = `${import.meta.dirname}/testing/prefix-worker.ts`;
+    const file = fileURLToPath(new URL('./testing/prefix-worker.ts', import.meta.url));
     const child = spawn(process.execPath, [file, fleet.url, 'tenant.'], { stdio: 'inherit' });
     t.after(() => child.kill('SIGKILL'));
     return child;
