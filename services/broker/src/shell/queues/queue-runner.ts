@@ -404,7 +404,7 @@ export class QueueRunner implements Disposable {
   #newsFor(poll: Poll, moment: QueueMoment): Pick<AppliedPoll, 'cancelled' | 'readyCount' | 'hasSuspects'> {
     const readyCount = poll.watches ? this.#leasableCount(moment, poll.skipsSuspects) : undefined;
     const hasSuspects = poll.skipsSuspects === true && this.#hasSuspects(moment);
-    this.#attendance.onPoll(poll.workerId, moment.nowMs, (readyCount ?? 0) > 0);
+    this.#attendance.onPoll(poll.workerId, moment.nowMs, hasSuspects || (readyCount ?? 0) > 0);
     return { cancelled: this.#cancelledOf(poll.workerId), readyCount, hasSuspects };
   }
 
