@@ -26,6 +26,7 @@ import type { MutantBase } from './mutants/mutant.ts';
 import { queueFeatureMutants } from './mutants/queue-features.ts';
 import { queueOptionMutants } from './mutants/queue-options.ts';
 import { queueParkingMutants } from './mutants/queue-parking.ts';
+import { queuePrefixMutants } from './mutants/queue-prefixes.ts';
 import { queueStorageMutants } from './mutants/queue-storage.ts';
 import { queueMutants } from './mutants/queues.ts';
 import { repairMutants } from './mutants/repair.ts';
@@ -61,6 +62,7 @@ const allQueueMutants = [
   ...queueFeatureMutants,
   ...queueOptionMutants,
   ...queueParkingMutants,
+  ...queuePrefixMutants,
   ...queueStorageMutants,
 ];
 const allHealthMutants = [...healthMutants, ...repairMutants];

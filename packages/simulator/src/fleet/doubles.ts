@@ -19,6 +19,7 @@ const repeatable: ReadonlySet<string> = new Set([
   'DeleteSchedule',
   'Append',
 ]);
+const polls: ReadonlySet<string> = new Set(['PollJobs', 'PollQueues']);
 /** Most duplicates arrive soon, but some only after the state has changed considerably. */
 const lateMaxMs = 10_000;
 
@@ -49,7 +50,7 @@ export function withDoubles(lane: LaneTransport, world: FleetWorld, process: Sim
   const realRaw = lane.rawUnary.bind(lane);
   const rawUnary: LaneTransport['rawUnary'] = (method, request, call) => {
     // A late poll can lease jobs that no worker receives, so each one may delay the queue by a whole lease.
-    if (method.name === 'PollJobs' && !world.isHealed)
+    if (polls.has(method.name) && !world.isHealed)
       replayLater(method.name, () => realRaw(method, request, { ...call, signal: undefined }));
     return realRaw(method, request, call);
   };

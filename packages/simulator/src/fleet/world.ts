@@ -116,6 +116,7 @@ const others = [
   'pages',
   'stub callers',
   'stub checker',
+  'sibling producer',
 ] as const;
 const firstOther = 60;
 

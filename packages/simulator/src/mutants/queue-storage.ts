@@ -1,8 +1,8 @@
-/** Mutants of change records, evicted results, and the other rules of metadata.version 22. */
+/** Mutants of change records, evicted results, spilled IDs, and the other rules of metadata.version 22 and 23. */
 import { QueuePeers, QueueRunner } from '@fleetmq/broker/sim';
 import { Queue, QueueCoordinator } from '@fleetmq/coordinator';
-import { Countdowns, cursorsSlot, ResultIndex } from '@fleetmq/coordinator/internal';
-import { JobTable, Scheduler } from '@fleetmq/coordinator/sim';
+import { Countdowns, cursorsSlot, isSpilled, ResultIndex } from '@fleetmq/coordinator/internal';
+import { JobTable, Scheduler, SpilledIds } from '@fleetmq/coordinator/sim';
 import { jobPriorityLevelsMax } from '@fleetmq/shared/internal';
 import type { QueueSeed, QueuesSeedPart } from '../fleet/queues/seed.ts';
 import { retryUnderWrongClock, wrongClockSeed } from '../fleet/queues/wrong-clock.ts';
@@ -23,6 +23,7 @@ function scripted(
 }
 
 const removed = scripted({ trials: ['removed'], lookAhead: 3 }, 10_000);
+const spilling = scripted({ siblings: 1, spilledIdsMin: 8, addEveryMs: 300 }, 5_000);
 const wrongClock = { fixed: wrongClockSeed, script: retryUnderWrongClock };
 
 export const queueStorageMutants: readonly FleetMutant[] = [
@@ -94,6 +95,36 @@ export const queueStorageMutants: readonly FleetMutant[] = [
       method(QueueCoordinator.prototype, 'open').withAnswer((table) => {
         table.evictedResults.length = 0;
         return table;
+      }),
+  },
+  {
+    name: 'segment-head-not-stored',
+    about: 'a spill deletes the IDs from their pages without completing their segment, so a failover loses them',
+    caughtBy: 'no duplicate job runs',
+    ...spilling,
+    apply: () => patch(SpilledIds.prototype, 'storeHead', () => () => undefined),
+  },
+  {
+    name: 'segment-ends-one-job-early',
+    about: "a segment's range of offsets leaves out its last job, whose ID is then free",
+    caughtBy: 'no duplicate job runs',
+    ...spilling,
+    apply: () =>
+      method(SpilledIds.prototype, 'addSegment').withArguments(([builder]) => {
+        for (const [partition, end] of builder.ends.entries()) builder.ends[partition] = Math.max(0, end - 1);
+        return [builder];
+      }),
+  },
+  {
+    name: 'pages-stored-before-their-segment',
+    about: 'a commit stores the pages before the segment, so a prefix of it loses the spilled IDs',
+    caughtBy: 'no duplicate job runs',
+    ...scripted({ siblings: 1, spilledIdsMin: 8, addEveryMs: 300, tearRate: 0.05 }, 8_000),
+    apply: () =>
+      method(JobTable.prototype, 'changes').withAnswer((records) => {
+        const isSegment = ({ slot, value }: (typeof records)[number]): boolean =>
+          slot !== cursorsSlot && value !== undefined && isSpilled(value);
+        return [...records.filter((record) => !isSegment(record)), ...records.filter(isSegment)];
       }),
   },
   {

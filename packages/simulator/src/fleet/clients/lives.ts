@@ -38,6 +38,7 @@ export class Lives {
   /** `waiting` means that the next incarnation is due, but `close` has suspended restarts. */
   #next: 'none' | 'due' | 'waiting' = 'none';
   #isClosed = false;
+  readonly #crashed = new WeakSet<Life>();
 
   constructor(world: FleetWorld, options: LivesOptions) {
     this.#world = world;
@@ -66,18 +67,14 @@ export class Lives {
     const { process } = life;
     this.#current = life;
     scheduler.time.after(exponential(random, lastsMs), () => {
-      if (this.#isCalm) return;
+      if (this.#isCalm || this.#crashed.has(life)) return;
       const fate = random.next();
       if (onlyLeaves || fate < 0.3) {
         counts.add(`${kind} that leave`);
         life.leave();
       } else if (fate < 0.6) {
         counts.add(`${kind} killed`);
-        life.end();
-        process.kill();
-        this.#current = undefined;
-        network.ended(process, random.next() < 0.5);
-        this.later();
+        this.#kill(life);
       } else {
         counts.add(`${kind} paused`);
         process.pause();
@@ -91,6 +88,15 @@ export class Lives {
         }
       }
     });
+  }
+
+  /** Kills this process now, unless it has already been killed or replaced. */
+  crash(process: SimProcess): void {
+    const life = this.#current;
+    if (life?.process !== process) return;
+    this.#world.counts.add(`${this.#options.kind} crashed`);
+    this.#crashed.add(life);
+    this.#kill(life);
   }
 
   /** Called when an incarnation exits on its own. Schedules the next one, unless that has already started. */
@@ -118,6 +124,14 @@ export class Lives {
   open(): void {
     this.#isClosed = false;
     if (this.#next === 'waiting') this.#begin();
+  }
+
+  #kill(life: Life): void {
+    life.end();
+    life.process.kill();
+    this.#current = undefined;
+    this.#world.network.ended(life.process, this.#options.random.next() < 0.5);
+    this.later();
   }
 
   #begin(): void {

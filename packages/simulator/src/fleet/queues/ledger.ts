@@ -18,6 +18,8 @@ export interface JobSpec {
   readonly isAborted: boolean;
   /** Its delay is longer than the run, so it waits for the operator. */
   readonly isParked?: boolean;
+  /** It crashes its workers until it is a suspect. */
+  readonly isPoison?: boolean;
   readonly own?: { readonly attempts: number; readonly backoff: number };
 }
 

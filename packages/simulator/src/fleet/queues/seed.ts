@@ -41,6 +41,12 @@ export interface QueueSeed {
   readonly isSteady?: boolean;
   /** The `max.compaction.lag.ms` of the queues and their state, so that replicas sweep during a run. */
   readonly removalLagMs?: number | undefined;
+  /** How many further queues share the main queue's prefix. If there are any, most workers are prefix workers. */
+  readonly siblings?: number;
+  /** Some jobs of the sibling queues crash their workers until they are suspects. */
+  readonly hasPoisonJobs?: boolean;
+  /** See `spillEarly`. */
+  readonly spilledIdsMin?: number | undefined;
   readonly trials?: readonly TrialName[];
 }
 
@@ -76,6 +82,15 @@ export interface QueuesSeedPart extends FleetSeedPart {
 /** The queue's `queue.backoff.ms`. */
 export const backoffMs = 400;
 
+function prefixesAndSpills(seed: number): Pick<QueueSeed, 'siblings' | 'hasPoisonJobs' | 'spilledIdsMin'> {
+  const random = seededRandom(seed ^ 0x51ba8);
+  return {
+    siblings: oneOf(random, [0, 0, 1, 2, 2]),
+    hasPoisonJobs: random.next() < 0.6,
+    spilledIdsMin: oneOf(random, [undefined, 8, 40]),
+  };
+}
+
 /** Jobs take the place of the groups and of most of the other load. */
 export function queues(seed: number): QueuesSeedPart {
   const random = seededRandom(seed ^ 0x9e0e5);
@@ -109,6 +124,7 @@ export function queues(seed: number): QueuesSeedPart {
       removalLagMs: trials.includes('erasure') || (isAtLevel20 && seed % 5 > 2) ? 8_000 : undefined,
       tearRate: pick(0, 0.01, 0.03),
       loadMaxMs: pick(0, 10, 60),
+      ...prefixesAndSpills(seed),
     },
     ...(isAtLevel20 && { upgrade: undefined }),
     ...(startsAtLevel21 && { upgrade: { fromLevel: 21, afterMs: pick(5_000, 10_000, 15_000) } }),

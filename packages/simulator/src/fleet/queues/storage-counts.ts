@@ -8,7 +8,7 @@ import {
   partNameOf,
   ResultIndex,
 } from '@fleetmq/coordinator/internal';
-import { JobTable, Paging, Results } from '@fleetmq/coordinator/sim';
+import { JobTable, Paging, Results, SpilledIds } from '@fleetmq/coordinator/sim';
 import { method, patch, together } from '../../mutants/mutant.ts';
 import type { FleetWorld } from '../world.ts';
 
@@ -16,7 +16,7 @@ type Count = (name: string, count?: number) => void;
 
 export function countStorage({ counts }: FleetWorld): Disposable {
   const count: Count = (name, number) => counts.add(`jobs: ${name}`, number);
-  const counters = [countRecords, countPaging, countResults, countPool, countLateCompletions];
+  const counters = [countRecords, countPaging, countResults, countSpills, countPool, countLateCompletions];
   return { [Symbol.dispose]: together(...counters.map((start) => start(count))) };
 }
 
@@ -87,6 +87,22 @@ function countResults(count: Count): () => void {
     method(ResultIndex.prototype, 'append').withArguments((args) => {
       if (removed.has(args[1])) count('results merged');
       return args;
+    }),
+  );
+}
+
+function countSpills(count: Count): () => void {
+  /** The coordinators that have spilled. Any other has all its segments from a replay. */
+  const spillers = new WeakSet<SpilledIds>();
+  return together(
+    method(SpilledIds.prototype, 'addSegment').withArguments((args, spilledIds) => {
+      spillers.add(spilledIds);
+      count('IDs spilled', args[0].idCount);
+      return args;
+    }),
+    method(SpilledIds.prototype, 'find').withAnswer((job, spilledIds) => {
+      if (job !== undefined) count(spillers.has(spilledIds) ? 'spilled IDs found' : 'spilled IDs found after a replay');
+      return job;
     }),
   );
 }

@@ -46,6 +46,16 @@ test('queues evict for each other, and keep their results through torn commits',
   ]);
 });
 
+test('prefix workers share polls and run suspects, and spilled IDs drop duplicates after a failover', async () => {
+  const fixed = light({ isSteady: true, siblings: 2, hasPoisonJobs: true, spilledIdsMin: 8 });
+  await assertCovers(fixed, failOver, [
+    'joint polls of several queues',
+    'suspects leased',
+    'spilled IDs found',
+    'spilled IDs found after a replay',
+  ]);
+});
+
 test('an unread duplicate stays one when its original is removed', async () => {
   const names = ['drained', 'discarded', 'expired'].map((removal) => `${removal} before a duplicate was read`);
   await assertCovers(light({ isSteady: true, trials: ['removed'], lookAhead: 3 }), failOver, names);

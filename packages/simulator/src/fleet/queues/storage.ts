@@ -2,13 +2,14 @@
 import type { Reference } from '../../controllers/reference.ts';
 import type { BrokerSeat } from '../broker-seat.ts';
 import type { FleetWorld } from '../world.ts';
+import { spillEarly } from './early-spills.ts';
 import { type LimitsSeed, limitQueues } from './limits.ts';
 import type { QueueSeed } from './seed.ts';
 import { checkStorage } from './storage-checks.ts';
 import { countStorage } from './storage-counts.ts';
 import { slowLoads, tearCommits } from './storage-faults.ts';
 
-export type StorageSeed = LimitsSeed & Pick<QueueSeed, 'tearRate' | 'loadMaxMs'>;
+export type StorageSeed = LimitsSeed & Pick<QueueSeed, 'tearRate' | 'loadMaxMs' | 'spilledIdsMin'>;
 
 export function instrumentQueues(
   world: FleetWorld,
@@ -23,5 +24,6 @@ export function instrumentQueues(
   patches.use(checkStorage(world, reference));
   if (seed.tearRate) patches.use(tearCommits(world, seed.tearRate));
   if (seed.loadMaxMs) patches.use(slowLoads(world, seats, seed.loadMaxMs));
+  if (seed.spilledIdsMin) patches.use(spillEarly(world, seed.spilledIdsMin));
   return patches;
 }

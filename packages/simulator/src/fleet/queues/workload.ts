@@ -23,6 +23,7 @@ import { JobProducer } from './producer.ts';
 import { judgeRateLimit } from './rate-limit.ts';
 import { Schedules } from './schedules.ts';
 import { backoffMs, type QueueSeed } from './seed.ts';
+import { siblingsOf } from './siblings.ts';
 import { ThinnedLogs } from './thinned-logs.ts';
 import { DebounceTrial } from './trials/debounce.ts';
 import { DrainTrial } from './trials/drain.ts';
@@ -50,6 +51,14 @@ export interface QueueParts {
   readonly operator: FleetOperator;
   readonly invariants: FleetInvariants;
   readonly deletions: Deletions;
+}
+
+/** The highest start offset that any replica of a partition has had. */
+interface LogStart {
+  readonly queue: string;
+  readonly partition: number;
+  readonly ledger: JobLedger;
+  offset: number;
 }
 
 const trials = {
@@ -90,8 +99,7 @@ export class QueueWorkload {
   readonly #sides: SideQueue[];
   readonly #thinned: ThinnedLogs;
   readonly #queueNames: readonly string[];
-  /** By partition, the highest start offset that any replica has had. */
-  readonly #starts: number[];
+  readonly #logStarts: LogStart[];
   #isCalm = false;
   /** Whether the operator leaves the parked jobs, and some dead ones, alone. */
   #isParking: boolean;
@@ -111,12 +119,22 @@ export class QueueWorkload {
       const client = openClient(world, clientNumberOf('queue trials'), viaGateway);
       this.#sides.push(...seed.trials.map((name) => new trials[name](name, this.#context, client)));
     }
+    const siblings = siblingsOf(this.#context, parts.invariants.lost);
+    this.#sides.push(...siblings);
     this.#queueNames = [queueName, ...this.#sides.map(({ name }) => name)];
     this.#thinned = new ThinnedLogs(this.#context, parts.brokers.seats);
     this.#isParking = seed.parksJobs === true;
-    this.#workers = new Workers(this.#context, this.#follower);
+    this.#workers = new Workers(this.#context, this.#follower, siblings);
     this.#producer = new JobProducer(this.#context, this.#follower);
-    this.#starts = Array.from({ length: seed.partitions }, () => 0);
+    this.#logStarts = [
+      ...Array.from({ length: seed.partitions }, (_, partition) => ({
+        queue: queueName,
+        partition,
+        ledger,
+        offset: 0,
+      })),
+      ...siblings.map((sibling) => ({ queue: sibling.name, partition: 0, ledger: sibling.ledger, offset: 0 })),
+    ];
   }
 
   /** Creates the queues, and gives the coordinators' topic segments that are small enough to be compacted in a run. */
@@ -150,7 +168,7 @@ export class QueueWorkload {
     liftInternalLimits(...Object.keys(set));
     await this.#admin.alterTopicConfig(queuesTopic, { set });
     // The ledger judges the queue's trimming instead.
-    for (const partition of this.#starts.keys()) {
+    for (let partition = 0; partition < partitions; partition++) {
       for (const topic of this.#queueNames) this.#parts.deletions.asked({ topic, partition }, Number.POSITIVE_INFINITY);
     }
   }
@@ -174,12 +192,12 @@ export class QueueWorkload {
   look(): void {
     this.#thinned.look();
     for (const { life } of this.#parts.brokers.seats) {
-      for (const [partition, known] of this.#starts.entries()) {
-        const start = life?.node?.partitions.byName(queueName, partition)?.log?.startOffset ?? 0;
-        if (start <= known) continue;
-        this.#starts[partition] = start;
+      for (const known of this.#logStarts) {
+        const start = life?.node?.partitions.byName(known.queue, known.partition)?.log?.startOffset ?? 0;
+        if (start <= known.offset) continue;
+        known.offset = start;
         this.#world.counts.add('jobs: logs trimmed');
-        this.#context.ledger.trimmed(partition, start);
+        known.ledger.trimmed(known.partition, start);
       }
     }
   }

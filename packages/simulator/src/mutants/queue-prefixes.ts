@@ -1,0 +1,48 @@
+/** Mutants of workers that serve several queues. */
+import { QueueRunner } from '@fleetmq/broker/sim';
+import { PollCalls } from '@fleetmq/client/sim';
+import type { FleetMutant } from './fleet-mutant.ts';
+import { method, patch } from './mutant.ts';
+import { light } from './queue-options.ts';
+import { killQueueCoordinatorAfter, strandQueueCoordinator } from './scripts/coordinators.ts';
+
+const poisoned: Pick<FleetMutant, 'fixed' | 'script'> = {
+  fixed: light({ siblings: 2, hasPoisonJobs: true, isSteady: true, failureRate: 0.05 }),
+  script: (stage) => killQueueCoordinatorAfter(stage, 12_000),
+};
+
+export const queuePrefixMutants: readonly FleetMutant[] = [
+  {
+    name: 'joint-polls-respond-before-commit',
+    about:
+      'PollQueues responds once the changes of several queues are appended, although a successor may not have them',
+    caughtBy: 'no job runs after its completion was confirmed',
+    fixed: light({ siblings: 2, isSteady: true, addEveryMs: 150, failureRate: 0.05, slowRate: 0 }),
+    script: strandQueueCoordinator,
+    apply: () =>
+      patch(QueueRunner, 'commitAll', (real) => async (runners) => {
+        const committed: Promise<number> = Reflect.apply(real, QueueRunner, [runners]);
+        // Only PollQueues commits several queues at once.
+        if (runners.length === 1) return await committed;
+        committed.catch(() => undefined);
+        return (runners[0] as QueueRunner).host.endOffset;
+      }),
+  },
+  {
+    name: 'suspects-not-skipped',
+    about: 'a worker of several queues accepts a suspect from each of them',
+    caughtBy: 'a process holds one suspect at a time',
+    ...poisoned,
+    apply: () => method(PollCalls.prototype, 'poll').withArguments(([poll]) => [{ ...poll, skipsSuspects: false }]),
+  },
+  {
+    name: 'running-suspect-frees-the-permit',
+    about: "a process's permit covers the request for a suspect, but not the time for which the suspect runs",
+    caughtBy: 'a process holds one suspect at a time',
+    ...poisoned,
+    apply: () =>
+      method(PollCalls.prototype, 'poll').withAwaited((polled) => {
+        return { ...polled, jobs: polled.jobs.map((job) => ({ ...job, isSuspect: false })) };
+      }),
+  },
+];
