@@ -5,7 +5,14 @@ import { queues } from './seed.ts';
 
 test('queues seeds retry, cancel, schedule, evict and trim jobs, and are deterministic', async (t) => {
   const features = { cancelRate: 0.1, rateLimit: { max: 5, perMs: 200 }, keepsResults: true, hasSchedules: true };
-  const queue = { ...queues(1).queue, ...features, failureRate: 0.25, parksJobs: false, hasJobOptions: false };
+  const queue = {
+    ...queues(1).queue,
+    ...features,
+    siblings: 0,
+    failureRate: 0.25,
+    parksJobs: false,
+    hasJobOptions: false,
+  };
   const fixed = { ...queues(1), queue, clockDrift: 0, faultsMs: 18_000 };
   const outcomes = ['failed', 'postponed', 'cancelled', 'listed as dead', 'aborted', 'duplicates dropped', 'evicted'];
   let missing = [...outcomes, 'scheduled', 'leased under a rate limit', 'results awaited', 'logs trimmed'];
