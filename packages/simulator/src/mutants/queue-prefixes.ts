@@ -1,9 +1,9 @@
 /** Mutants of workers that serve several queues. */
-import { QueueRunner } from '@fleetmq/broker/sim';
 import { PollCalls } from '@fleetmq/client/sim';
 import type { FleetMutant } from './fleet-mutant.ts';
-import { method, patch } from './mutant.ts';
+import { method } from './mutant.ts';
 import { light } from './queue-options.ts';
+import { unawaitedCommits } from './queues.ts';
 import { killQueueCoordinatorAfter, strandQueueCoordinator } from './scripts/coordinators.ts';
 
 const poisoned: Pick<FleetMutant, 'fixed' | 'script'> = {
@@ -19,14 +19,8 @@ export const queuePrefixMutants: readonly FleetMutant[] = [
     caughtBy: 'no job runs after its completion was confirmed',
     fixed: light({ siblings: 2, isSteady: true, addEveryMs: 150, failureRate: 0.05, slowRate: 0 }),
     script: strandQueueCoordinator,
-    apply: () =>
-      patch(QueueRunner, 'commitAll', (real) => async (runners) => {
-        const committed: Promise<number> = Reflect.apply(real, QueueRunner, [runners]);
-        // Only PollQueues commits several queues at once.
-        if (runners.length === 1) return await committed;
-        committed.catch(() => undefined);
-        return (runners[0] as QueueRunner).host.endOffset;
-      }),
+    // Only PollQueues commits several queues at once.
+    apply: () => unawaitedCommits(2),
   },
   {
     name: 'suspects-not-skipped',

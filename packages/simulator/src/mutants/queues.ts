@@ -47,6 +47,16 @@ function unstored(change: 'add' | 'delete'): () => void {
   });
 }
 
+/** A commit of at least this many queues resolves once it is appended. */
+export function unawaitedCommits(queuesMin: number): () => void {
+  return patch(QueueRunner, 'commitAll', (real) => async (runners) => {
+    const committed: Promise<number> = Reflect.apply(real, QueueRunner, [runners]);
+    if (runners.length < queuesMin) return await committed;
+    committed.catch(() => undefined);
+    return (runners[0] as QueueRunner).host.endOffset;
+  });
+}
+
 export const queueMutants: readonly FleetMutant[] = [
   {
     name: 'polls-leave-suspicion',
@@ -87,17 +97,11 @@ export const queueMutants: readonly FleetMutant[] = [
   },
   {
     name: 'polls-respond-before-commit',
-    seed: 6,
     about: 'the coordinator responds once a change is appended, although its successor may not have it',
     caughtBy: 'no job runs after its completion was confirmed',
     fixed,
     script: strandQueueCoordinator,
-    apply: () =>
-      patch(QueueRunner.prototype, 'commit', (real) => {
-        return async function (this: QueueRunner) {
-          (Reflect.apply(real, this, []) as Promise<void>).catch(() => undefined);
-        };
-      }),
+    apply: () => unawaitedCommits(1),
   },
   {
     name: 'trims-to-the-cursor',
