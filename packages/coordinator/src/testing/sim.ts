@@ -11,6 +11,6 @@ export { Paging } from '../queues/paging/paging.ts';
 export { Timetable } from '../queues/recurring/timetable.ts';
 export { Results } from '../queues/results/results.ts';
 export { RateWindow } from '../queues/scheduling/rate-window.ts';
-export { Scheduler, Scheduler as Schedule } from '../queues/scheduling/scheduler.ts';
+export { Scheduler as Schedule } from '../queues/scheduling/scheduler.ts';
 export { JobTable } from '../queues/storage/job-table.ts';
 export { attachmentKind } from '../queues/storage/record-codec.ts';

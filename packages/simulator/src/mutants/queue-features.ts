@@ -1,6 +1,6 @@
 /** Mutants of rate limits, schedules, cancellation, postponing and results. */
 import { Queue } from '@fleetmq/coordinator';
-import { attachmentKind, JobTable, RateWindow, Results, Scheduler, Timetable } from '@fleetmq/coordinator/sim';
+import { attachmentKind, JobTable, RateWindow, Results, Schedule, Timetable } from '@fleetmq/coordinator/sim';
 import { occurrenceOf } from '@fleetmq/shared';
 import type { FleetMutant } from './fleet-mutant.ts';
 import { method, patch } from './mutant.ts';
@@ -139,8 +139,8 @@ export const queueFeatureMutants: readonly FleetMutant[] = [
     caughtBy: 'the jobs of a key run in order',
     fixed: withQueue({ keys: 20 }),
     apply: () =>
-      patch(Scheduler.prototype, 'add', (real) => {
-        return function (this: Scheduler, job) {
+      patch(Schedule.prototype, 'add', (real) => {
+        return function (this: Schedule, job) {
           if (
             job.standsFor === undefined &&
             job.state === 'available' &&

@@ -3,7 +3,7 @@ import { QueuePeers, QueueRunner } from '@fleetmq/broker/sim';
 import { JobProgress } from '@fleetmq/client/sim';
 import { type Job, Queue, QueueCoordinator, type QueueMoment } from '@fleetmq/coordinator';
 import { UnfinishedRuns } from '@fleetmq/coordinator/internal';
-import { Results, Scheduler, Timetable } from '@fleetmq/coordinator/sim';
+import { Results, Schedule, Timetable } from '@fleetmq/coordinator/sim';
 import type { QueueSeed, QueuesSeedPart, TrialName } from '../fleet/queues/seed.ts';
 import type { FleetMutant } from './fleet-mutant.ts';
 import { method, patch, together } from './mutant.ts';
@@ -94,8 +94,8 @@ export const queueOptionMutants: readonly FleetMutant[] = [
     caughtBy: 'returning jobs take turns with new ones',
     fixed: trial('ranks'),
     apply: () =>
-      patch(Scheduler.prototype, 'add', (real) => {
-        return function (this: Scheduler, job) {
+      patch(Schedule.prototype, 'add', (real) => {
+        return function (this: Schedule, job) {
           Reflect.apply(real, this, [job]);
           if (job.heap !== this.returning[job.partition]) return;
           job.heap?.remove(job);

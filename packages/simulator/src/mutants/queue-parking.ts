@@ -1,7 +1,7 @@
 /** Mutants of evicted pages, the order of overdue jobs, erasing, and the other rules of release 0.6.0. */
 import { JobReader, QueueRunner } from '@fleetmq/broker/sim';
 import { Queue } from '@fleetmq/coordinator';
-import { attachmentKind, EvictedIds, JobTable, Scheduler } from '@fleetmq/coordinator/sim';
+import { attachmentKind, EvictedIds, JobTable, Schedule } from '@fleetmq/coordinator/sim';
 import type { QueuesSeedPart, TrialName } from '../fleet/queues/seed.ts';
 import type { FleetScript } from '../fleet/stage.ts';
 import type { FleetMutant } from './fleet-mutant.ts';
@@ -52,8 +52,8 @@ export const queueParkingMutants: readonly FleetMutant[] = [
     caughtBy: 'overdue jobs start by due time',
     ...scripted('overdue'),
     apply: () =>
-      patch(Scheduler.prototype, 'nextFreshOf', () => {
-        return function (this: Scheduler, partition) {
+      patch(Schedule.prototype, 'nextFreshOf', () => {
+        return function (this: Schedule, partition) {
           return this.runnable[partition]?.untimed.first ?? this.runnable[partition]?.first;
         };
       }),

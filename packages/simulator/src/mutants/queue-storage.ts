@@ -2,7 +2,7 @@
 import { QueuePeers, QueueRunner } from '@fleetmq/broker/sim';
 import { Queue, QueueCoordinator } from '@fleetmq/coordinator';
 import { Countdowns, cursorsSlot, isSpilled, ResultIndex } from '@fleetmq/coordinator/internal';
-import { JobTable, Scheduler, SpilledIds } from '@fleetmq/coordinator/sim';
+import { JobTable, Schedule, SpilledIds } from '@fleetmq/coordinator/sim';
 import { jobPriorityLevelsMax } from '@fleetmq/shared/internal';
 import type { QueueSeed, QueuesSeedPart } from '../fleet/queues/seed.ts';
 import { retryUnderWrongClock, wrongClockSeed } from '../fleet/queues/wrong-clock.ts';
@@ -61,7 +61,7 @@ export const queueStorageMutants: readonly FleetMutant[] = [
     about: 'a lower priority starts while the page of a due job is being loaded',
     caughtBy: 'no job passes a higher priority',
     ...scripted({ trials: ['urgent'], loadMaxMs: 60 }, 4_000),
-    apply: () => patchGetter(Scheduler.prototype, 'rankMax', () => jobPriorityLevelsMax),
+    apply: () => patchGetter(Schedule.prototype, 'rankMax', () => jobPriorityLevelsMax),
   },
   {
     name: 'removal-frees-the-id-at-once',

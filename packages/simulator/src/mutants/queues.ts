@@ -2,7 +2,7 @@
 import { Fetcher, QueuePeers, QueueRunner } from '@fleetmq/broker/sim';
 import { LazyAbortController } from '@fleetmq/client/sim';
 import { Queue, QueueCoordinator, Suspicions } from '@fleetmq/coordinator';
-import { JobTable, Scheduler } from '@fleetmq/coordinator/sim';
+import { JobTable, Schedule } from '@fleetmq/coordinator/sim';
 import type { QueueSeed, QueuesSeedPart } from '../fleet/queues/seed.ts';
 import { queueName } from '../fleet/world.ts';
 import type { FleetMutant } from './fleet-mutant.ts';
@@ -136,8 +136,8 @@ export const queueMutants: readonly FleetMutant[] = [
     // The order is judged last. A failover with two started jobs of one key would fail another check before that.
     fixed: { ...withQueue({ isSteady: true, slowRate: 0 }), fleetFaults: ['transfer'], faultsMs: 4_000 },
     apply: () =>
-      patch(Scheduler.prototype, 'add', (real) => {
-        return function (this: Scheduler, job) {
+      patch(Schedule.prototype, 'add', (real) => {
+        return function (this: Schedule, job) {
           if (job.state === 'available' && !this.isDue(job)) this.delayed.push(job);
           else Reflect.apply(real, this, [job]);
         };
