@@ -32,12 +32,12 @@ const noProtobuf = ban(
   '@bufbuild/** @connectrpc/**',
   'Pure code has its own types: convert messages in wire/ or rpc/.',
 );
-const server = 'shared shared/node rpc gen/**';
+const server = 'shared shared/node shared/wait-session/internal rpc gen/**';
 const metadata = 'metadata metadata/wire metadata/link';
 
 const client = 'packages/client/src';
 const portableClient = only(
-  'shared shared/connect-errors gen/** record record/rows record/codecs/web schema security/scram',
+  'shared shared/connect-errors shared/wait-session/internal gen/** record record/rows record/codecs/web schema security/scram',
 );
 const nodeClient = only('shared shared/runtime/checksum rpc/client gen/** record record/codecs/node');
 const noFormats = ban('**/formats/**', 'formats/ uses the client, and never the reverse.');

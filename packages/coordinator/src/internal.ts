@@ -3,6 +3,7 @@
 export { isIdleGroupRecord } from './groups/idle-records.ts';
 export { isValidId } from './groups/requests.ts';
 export type { SpillStep } from './queues/ids/id-spill.ts';
+export { SpilledIds } from './queues/ids/spilled-ids.ts';
 export { limitWait } from './queues/jobs/delays.ts';
 export { eraseJob, removableTombstones } from './queues/jobs/erasure.ts';
 export type { JobRules } from './queues/jobs/new-job.ts';
@@ -12,6 +13,7 @@ export { startsWithParked, UnfinishedRuns, unfinishedRunsOf } from './queues/job
 export { updatedValueOf } from './queues/jobs/updated-values.ts';
 export { replayedBytesMax } from './queues/memory/memory.ts';
 export { MemoryPool, type PoolMember } from './queues/memory/memory-pool.ts';
+export { QueueMemory } from './queues/memory/queue-memory.ts';
 export type { Operation } from './queues/paging/operation.ts';
 export type { CancellableJob, LoadedJob, LoadedResults, Lookup } from './queues/paging/operations.ts';
 export type { SafeQueue } from './queues/queue.ts';

@@ -40,7 +40,7 @@ export * from './protobuf/shared-response.ts';
 export { writeTopicPartition } from './protobuf/topic-partition-field.ts';
 export * from './queues/job-options.ts';
 export * from './queues/job-stream.ts';
-export * from './queues/wait-session.ts';
+export * from './queues/wait-calls.ts';
 export type { FileRole } from './storage-guard/guarded-disk.ts';
 export { GuardedFile } from './storage-guard/guarded-file.ts';
 export * from './storage-guard/storage-guard.ts';

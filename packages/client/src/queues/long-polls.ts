@@ -6,7 +6,8 @@
  */
 import { QueueService, type Wait } from '@fleetmq/gen/client/queue';
 import { randomId } from '@fleetmq/shared';
-import { type EndedWait, type WaitCall, type WaitResult, WaitSession } from '@fleetmq/shared/internal';
+import type { EndedWait, WaitCall, WaitResult } from '@fleetmq/shared/internal';
+import { WaitSession } from '@fleetmq/shared/wait-session/internal';
 import type { ProducerDeps } from '../producer/deps.ts';
 import type { Channel } from '../rpc/channel.ts';
 import { checkBody, toClientError, toDuration } from '../rpc/errors.ts';

@@ -77,7 +77,6 @@ export { RequestDispatcher, RequestDispatcher as Carrier } from '../producer/req
 export { Sender } from '../producer/sender.ts';
 export { InFlightWindow } from '../producer/window.ts';
 export { JobProgress } from '../queues/job-progress.ts';
-export { PollCalls } from '../queues/poll-calls.ts';
 export type { CoordinatorCalls } from '../rpc/coordinator.ts';
 export { checkBody } from '../rpc/errors.ts';
 export { Metadata } from '../rpc/metadata.ts';

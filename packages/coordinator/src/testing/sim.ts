@@ -4,8 +4,6 @@ export { ClassicGroups } from '../groups/classic/groups.ts';
 export { ConsumerGroups } from '../groups/consumer/groups.ts';
 export { GroupChange } from '../groups/group-change.ts';
 export { Sessions } from '../groups/sessions.ts';
-export { SpilledIds } from '../queues/ids/spilled-ids.ts';
-export { QueueMemory } from '../queues/memory/queue-memory.ts';
 export { EvictedIds } from '../queues/paging/evicted-ids.ts';
 export { Paging } from '../queues/paging/paging.ts';
 export { Timetable } from '../queues/recurring/timetable.ts';

@@ -3,32 +3,14 @@
  * calls, so a call names only those that begin or are cancelled. `WaitCall` in client/queue.proto defines the protocol.
  *
  * Nothing is retried here. After any failure the session ends, and each wait's owner repeats its request as an ordinary call.
+ *
+ * It has an entry point of its own, because a bundler would put it into a page's first download if `/internal` exported it.
  */
 
 import { whenAborted } from '../async/when-aborted.ts';
 import { deferred } from '../portable.ts';
 import type { Clock } from '../ports/ports.ts';
-
-export interface WaitCall<Request> {
-  readonly sessionId: string;
-  readonly sequence: number;
-  readonly waits: { readonly id: number; readonly request: Request }[];
-  readonly cancelledIds: number[];
-}
-
-export interface EndedWait {
-  readonly id: number;
-  /** Absent if the wait has failed. */
-  readonly response?: Uint8Array | undefined;
-  /** When the response was decided, relative to the arrival of the call that carries it. */
-  readonly delayMs: number;
-}
-
-export interface WaitResult {
-  readonly response: Uint8Array;
-  /** The response was decided no earlier than this monotonic time. */
-  readonly atMs: number;
-}
+import { type EndedWait, type WaitCall, type WaitResult, waitSessionLingerMs, waitsPerCallMax } from './wait-calls.ts';
 
 export interface WaitSessionOptions<Request> {
   readonly sessionId: string;
@@ -38,9 +20,6 @@ export interface WaitSessionOptions<Request> {
   readonly send: (call: WaitCall<Request>, signal: AbortSignal) => Promise<readonly EndedWait[]>;
 }
 
-/** A server ends a session that has had no call for this long. */
-export const waitSessionLingerMs = 5_000;
-export const waitsPerCallMax = 100;
 /** One call waits, and the next one replaces it. */
 const callsInFlightMax = 2;
 

@@ -1,5 +1,5 @@
 /** Mutants of workers that serve several queues. */
-import { PollCalls } from '@fleetmq/client/sim';
+import { Queue } from '@fleetmq/coordinator';
 import type { FleetMutant } from './fleet-mutant.ts';
 import { method } from './mutant.ts';
 import { light } from './queue-options.ts';
@@ -24,19 +24,13 @@ export const queuePrefixMutants: readonly FleetMutant[] = [
   },
   {
     name: 'suspects-not-skipped',
-    about: 'a worker of several queues accepts a suspect from each of them',
-    caughtBy: 'a process holds one suspect at a time',
-    ...poisoned,
-    apply: () => method(PollCalls.prototype, 'poll').withArguments(([poll]) => [{ ...poll, skipsSuspects: false }]),
-  },
-  {
-    name: 'running-suspect-frees-the-permit',
-    about: "a process's permit covers the request for a suspect, but not the time for which the suspect runs",
+    about: 'a coordinator leases a suspect to a request that skips them, so a worker gets one from each of its queues',
     caughtBy: 'a process holds one suspect at a time',
     ...poisoned,
     apply: () =>
-      method(PollCalls.prototype, 'poll').withAwaited((polled) => {
-        return { ...polled, jobs: polled.jobs.map((job) => ({ ...job, isSuspect: false })) };
-      }),
+      method(Queue.prototype, 'lease').withArguments(([lessee, ...rest]) => [
+        { ...lessee, skipsSuspects: false },
+        ...rest,
+      ]),
   },
 ];

@@ -1,8 +1,8 @@
 /** Mutants of change records, evicted results, spilled IDs, and the other rules of metadata.version 22 and 23. */
 import { QueuePeers, QueueRunner } from '@fleetmq/broker/sim';
 import { Queue, QueueCoordinator } from '@fleetmq/coordinator';
-import { Countdowns, cursorsSlot, isSpilled, ResultIndex } from '@fleetmq/coordinator/internal';
-import { JobTable, Schedule, SpilledIds } from '@fleetmq/coordinator/sim';
+import { Countdowns, cursorsSlot, isSpilled, ResultIndex, SpilledIds } from '@fleetmq/coordinator/internal';
+import { JobTable, Schedule } from '@fleetmq/coordinator/sim';
 import { jobPriorityLevelsMax } from '@fleetmq/shared/internal';
 import type { QueueSeed, QueuesSeedPart } from '../fleet/queues/seed.ts';
 import { retryUnderWrongClock, wrongClockSeed } from '../fleet/queues/wrong-clock.ts';

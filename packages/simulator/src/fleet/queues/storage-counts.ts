@@ -7,8 +7,9 @@ import {
   type PoolMember,
   partNameOf,
   ResultIndex,
+  SpilledIds,
 } from '@fleetmq/coordinator/internal';
-import { JobTable, Paging, Results, SpilledIds } from '@fleetmq/coordinator/sim';
+import { JobTable, Paging, Results } from '@fleetmq/coordinator/sim';
 import { method, patch, together } from '../../mutants/mutant.ts';
 import type { FleetWorld } from '../world.ts';
 

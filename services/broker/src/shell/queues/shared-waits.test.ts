@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { DomainError } from '@fleetmq/shared';
-import { WaitSession } from '@fleetmq/shared/internal';
 import { HandClock } from '@fleetmq/shared/testing';
+import { WaitSession } from '@fleetmq/shared/wait-session/internal';
 import { SharedWaits } from './shared-waits.ts';
 
 function start(limits = {}) {
