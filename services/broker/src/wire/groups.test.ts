@@ -34,8 +34,14 @@ test('join, heartbeat and commit requests are decoded from their messages', () =
   assert.deepEqual(joinFromProto(join, 'n'), joined);
 
   const caller = { groupId: 'g', memberId: 'm', memberEpoch: 4 };
-  const heartbeat = create(GroupHeartbeatRequestSchema, { ...caller, owned: [target], topics: ['orders'] });
-  assert.deepEqual(heartbeatFromProto(heartbeat), { ...caller, owned: [target], topics: ['orders'] });
+  const membership = { ...caller, owned: [target], topics: ['orders'] };
+  const heartbeat = create(GroupHeartbeatRequestSchema, {
+    ...membership,
+    streamStarts: [{ topicPartition: target, offset: 9n, mayRepeat: true }],
+    stalledFor: { seconds: 3n },
+  });
+  const progress = { streamStarts: [{ ...target, offset: 9, mayRepeat: true }], stalledMs: 3_000 };
+  assert.deepEqual(heartbeatFromProto(heartbeat), { ...membership, ...progress });
 
   const place = { leaderEpoch: 2, metadata: 'here', topicId: 'x' };
   const offsets = [{ topicPartition: target, offset: 7n, ...place }];
