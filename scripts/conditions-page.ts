@@ -11,19 +11,21 @@ const introduction = `# Conditions
 
 A condition is a problem that a cluster reports about itself. This page lists their codes, and
 [Monitoring](../operating/monitoring.md#conditions) shows how to read them and alert on them. Every error fails
-\`fleetmq cluster health\`, and so does a warning that is marked *unhealthy*.
+\`fleetmq cluster health\`, and so does a warning that is marked *unhealthy*. A condition may also *impair* its node or
+one replica there, which then [cannot be counted on](../operating/monitoring.md#impaired-nodes).
 
-| Code | Severity | Meaning | What to do |
-|---|---|---|---|
+| Code | Severity | Impairs | Meaning | What to do |
+|---|---|---|---|---|
 `;
 
 export function conditionsPage(): string {
   const rows = Object.entries(conditionCatalogue).map(([code, entry]) => {
-    const { severity, isUnhealthy, afterMs, meaning, remedy, runbook } = entry;
+    const { severity, isUnhealthy, impairs, afterMs, meaning, remedy, runbook } = entry;
     const sentence = `${remedy.charAt(0).toUpperCase()}${remedy.slice(1)}`.replaceAll('"', '`');
     const cells = [
       `\`${code}\``,
       isUnhealthy ? `${severity}, unhealthy` : severity,
+      impairs === 'nothing' ? '' : impairs,
       afterMs === undefined ? meaning : `${meaning} It is reported after ${afterMs / 1_000} s.`,
       `${sentence} ([runbook](../operating/runbooks.md#${runbook})).`,
     ];

@@ -108,7 +108,7 @@ export const preReleaseTests: readonly string[] = [
   'test/reassignment/moves',
   'test/replication/{all-brokers,controlled-shutdown,kill,rolling-restart}',
   'test/schemas/restarts',
-  'test/servers/{disks,events}',
+  'test/servers/{disks,events,impaired}',
   'test/shop/{cluster,erasing,growth,memory}',
   'test/storage/lost-files',
   'test/tables/table-counters',

@@ -64,3 +64,15 @@ test('the health check succeeds only while the service is ready', async () => {
   await stack.disposeAsync();
   await assert.rejects(check(), { code: 1, stderr: /Connection refused/ });
 });
+
+test('an impaired service fails the health check only if that asks for /readyz', async () => {
+  const reports = {
+    readiness: new Readiness([]),
+    impairment: () => 'the disk is full',
+    metrics: new MetricsRegistry(),
+  };
+  await using ops = await startOps({ host: '127.0.0.1', port: 0, ...reports });
+  const check = (...path) => promisify(execFile)(join(root, 'deploy/healthcheck.sh'), [String(ops.port), ...path]);
+  await check();
+  await assert.rejects(check('/readyz'), { code: 1, stderr: /^not ready: {.*"not impaired":"the disk is full"/ });
+});

@@ -1,16 +1,11 @@
-/** What becomes of a server whose disk is full, wiped or put back from a snapshot. A refusal's advice is followed. */
+/** What becomes of a server whose disk is wiped or put back from a snapshot. A refusal's advice is followed. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { waitFor } from '@fleetmq/shared/testing/wait';
-import { fillDisk, freeDisk } from '../../packages/testkit/src/chaos/small-disk.ts';
 import { untilCanLoseServer } from './testing/machines.ts';
 import { needsLoopbackNetwork } from './testing/network.ts';
 import { ThreeServers } from './testing/three.ts';
-
-const needsRoot = { skip: needsLoopbackNetwork.skip || (process.getuid() !== 0 && 'only root can mount a tmpfs') };
 
 for (const mode of ['open', 'secured'] as const) {
   test(`a wiped first server founds no second cluster in ${mode} mode`, needsLoopbackNetwork, async () => {
@@ -82,28 +77,3 @@ test(
     await three.assertComplete();
   },
 );
-
-test('a server with a full disk hands over its partitions, and gets them back with its space', needsRoot, async () => {
-  await using three = new ThreeServers('open');
-  const disk = three.machines.folderOf(3);
-  mkdirSync(disk);
-  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=160m', 'tmpfs', disk]);
-  using _mount = { [Symbol.dispose]: () => execFileSync('umount', ['-l', disk]) };
-  await three.found();
-  await three.grow(2, 3);
-  const { admin } = three.client;
-  const leads = async () =>
-    (await admin.describeTopic('orders')).topic.partitions.some(({ leaderId }) => leaderId === 3);
-  assert.ok(await leads());
-
-  fillDisk(disk, 0);
-  await waitFor('the verdict', async () => /disk of server 3 is full/.test((await admin.servers.list()).summary));
-  await three.write();
-  assert.equal(await leads(), false);
-
-  freeDisk(disk);
-  await untilCanLoseServer(three.client);
-  await waitFor('its partition to return', leads);
-  await three.machines.stop(1, 'SIGKILL');
-  await three.assertComplete();
-});

@@ -17,6 +17,7 @@ import {
   type OpenOptions,
   type Random,
 } from '@fleetmq/shared';
+import { type Finding, type Subject, shortageFinding, shortages } from '@fleetmq/shared/internal';
 import type { SimProcess } from './process.ts';
 
 /** A disk's fault settings. Each node has one such object, which survives crashes. */
@@ -38,6 +39,8 @@ export interface DiskState {
   hasStat: boolean;
   /** The free space that is reported and available to writes that extend a file. Infinity means no limit. */
   freeBytes: number;
+  /** `inodes` refuses new files and directories, and `readOnly` every change. */
+  shortage: 'inodes' | 'readOnly' | undefined;
   /** Returns where a misdirected write lands, as a fraction of the file's length, or undefined for a normal write. */
   misdirects: ((path: string) => number | undefined) | undefined;
   /** The next write to this path does not fail, and is durable at once. */
@@ -57,6 +60,7 @@ export function healthyDisk(): DiskState {
     hasDurableWrites: false,
     hasStat: false,
     freeBytes: Number.POSITIVE_INFINITY,
+    shortage: undefined,
     misdirects: undefined,
     mustKeep: undefined,
     liesAbout: undefined,
@@ -67,6 +71,11 @@ export function healthyDisk(): DiskState {
 export function repairDisk(disk: DiskState): void {
   const { liesAbout, hasDurableWrites, hasStat, refusedOpens } = disk;
   Object.assign(disk, healthyDisk(), { liesAbout, hasDurableWrites, hasStat, refusedOpens });
+}
+
+/** What a real process finds when it measures its file system. */
+export function shortageFindings(node: Subject, { shortage }: DiskState): Finding[] {
+  return shortage === undefined ? [] : [shortageFinding(node, shortages[shortage])];
 }
 
 const pieceBytes = 512;
@@ -103,6 +112,7 @@ export class SimDisk implements Disk {
   async open(path: string, mode: OpenMode, { durableWrites = false }: OpenOptions = {}): Promise<DiskFile> {
     const { memory, state } = this.#options;
     await (this.#refusal() ?? this.#enter());
+    if (mode !== 'read') this.#admitChange(mode === 'create' ? path : undefined);
     const file = await memory.open(path, mode);
     const writesAreDurable = durableWrites && state.hasDurableWrites;
     return {
@@ -112,6 +122,7 @@ export class SimDisk implements Disk {
         const isInPlace = state.freeBytes <= 0 && position + byteLengthOf(buffers) <= (await file.size());
         const kind = isInPlace ? 'write in place' : 'write';
         await this.#enter(state.mustKeep === path ? undefined : kind);
+        this.#admitChange();
         await this.#write(file, buffers, position);
         if (writesAreDurable) await this.#sync(path, () => file.sync());
       },
@@ -122,6 +133,7 @@ export class SimDisk implements Disk {
       sync: () => this.#sync(path, () => file.sync()),
       truncate: async (size) => {
         await this.#enter();
+        this.#admitChange();
         await file.truncate(size);
       },
       size: () => file.size(),
@@ -154,11 +166,13 @@ export class SimDisk implements Disk {
 
   async makeFolder(path: string): Promise<void> {
     await this.#enter();
+    this.#admitChange(path);
     await this.#options.memory.makeFolder(path);
   }
 
   async rename(source: string, target: string): Promise<void> {
     await this.#enter();
+    this.#admitChange();
     await this.#options.memory.rename(source, target);
   }
 
@@ -166,6 +180,7 @@ export class SimDisk implements Disk {
     const { memory } = this.#options;
     const isFolder = memory.paths().some((each) => each.startsWith(`${path}/`));
     await ((isFolder ? this.#refusal() : undefined) ?? this.#enter());
+    this.#admitChange();
     await memory.remove(path);
   }
 
@@ -209,6 +224,15 @@ export class SimDisk implements Disk {
       state.refusedOpens++;
       process.after(openWaitMs, refuse);
     });
+  }
+
+  /** Throws if a shortage prevents a change. `createdPath` is a file or directory that the change creates if it is missing. */
+  #admitChange(createdPath?: string): void {
+    const { memory, state } = this.#options;
+    if (state.shortage === 'readOnly') throw new DomainError('STORAGE_FAILED', 'the simulated disk is read-only');
+    if (state.shortage !== 'inodes' || createdPath === undefined) return;
+    const exists = memory.paths().some((each) => each === createdPath || each.startsWith(`${createdPath}/`));
+    if (!exists) throw new DomainError('DISK_FULL', 'the simulated disk has no inodes left');
   }
 
   /** Never resolves in a dead process. */

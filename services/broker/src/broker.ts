@@ -161,6 +161,7 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
   );
   const { conditions } = node;
   watching.service.watchStorage(node.guard.lost);
+  watching.service.watchConditions(conditions);
   conditions.watch(() => security.findings(conditions.node));
   const dataPath = ports.disk === undefined ? config.data.folder : undefined;
   opened.use(observeProcess(conditions, { metrics: watching.registry, logger, dataPath, run }));
@@ -217,8 +218,10 @@ async function openWatching(
   const readiness = new Readiness(Object.values(condition));
   const health = createHealthState();
   const hostGuard = security.hostGuard(config.listen.ops.host);
-  const { host, port } = opened.use(await startOps({ ...config.listen.ops, readiness, metrics: registry, hostGuard }));
-  return { registry, health, service: new ServiceState(readiness, health), ops: { host, port } };
+  const service = new ServiceState(readiness, health);
+  const reports = { readiness, impairment: () => service.impairment, metrics: registry };
+  const { host, port } = opened.use(await startOps({ ...config.listen.ops, ...reports, hostGuard }));
+  return { registry, health, service, ops: { host, port } };
 }
 
 async function openFolder(

@@ -146,7 +146,8 @@ export async function createController(
   // If this node's own peer entry has port 0, replace it with the address that the listener was given.
   if (peers.get(config.node.id)?.port === 0) peers.set(config.node.id, { controllerId: config.node.id, host, port });
   const hostGuard = security.hostGuard(config.listen.ops.host);
-  const ops = opened.use(await startOps({ ...config.listen.ops, readiness, metrics, hostGuard }));
+  const impairment = (): string | undefined => node.conditions.impairment()?.message;
+  const ops = opened.use(await startOps({ ...config.listen.ops, readiness, impairment, metrics, hostGuard }));
 
   const services = ['', ...routes.map((each) => each.service.typeName)];
   opened.defer(reportState(node, { readiness, health, services, stopping }));

@@ -27,7 +27,11 @@ export function dateFindings(node: Subject, name: string, chain: readonly Validi
   };
   const byExpiry = chain.toSorted((left, right) => left.toMs - right.toMs);
   const expired = byExpiry.find(({ toMs }) => toMs <= nowMs);
-  if (expired !== undefined) return report(expired, `expired at ${dateOf(expired.toMs)}`);
+  if (expired !== undefined) {
+    // Its connections stay open, but after a failover it could open no new ones.
+    const impairs = name === 'node' ? 'node' : 'nothing';
+    return report(expired, `expired at ${dateOf(expired.toMs)}`).map((finding) => ({ ...finding, impairs }));
+  }
   const early = byExpiry.filter(({ fromMs }) => fromMs > nowMs);
   // A CA's successor is distributed before its time, which is harmless while another CA in the file is valid.
   if (early[0] !== undefined && (name !== 'ca' || early.length === chain.length)) {

@@ -1,7 +1,7 @@
 /**
  * The ops listener serves health checks and metrics over HTTP/1.1 on a private address. It is separate from the data listeners
- * so that it still responds when they are full. `/livez` succeeds whenever the event loop runs. `/readyz` and its alias
- * `/healthz` return 200 or 503 with the conditions as JSON. `/metrics` and `/metrics/detail` return Prometheus text.
+ * so that it still responds when they are full. `/livez` succeeds whenever the event loop runs. `/healthz` succeeds while the node is in
+ * service, and `/readyz` only if it is not impaired either. Both list their checks as JSON. `/metrics` and `/metrics/detail` return Prometheus text.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -14,6 +14,8 @@ export interface OpsOptions {
   /** 0 selects a free port. */
   readonly port: number;
   readonly readiness: Readiness;
+  /** Returns why the node cannot be counted on to take over from another. By default, it always can. */
+  readonly impairment?: () => string | undefined;
   readonly metrics: MetricsRegistry;
   readonly hostGuard?: ((headers: IncomingMessage['headers']) => Error | undefined) | undefined;
   /** Default 64; more are closed at once. */
@@ -57,7 +59,8 @@ async function respond(request: IncomingMessage, response: ServerResponse, optio
   response.end(request.method === 'HEAD' ? undefined : answer.body);
 }
 
-async function answerTo(request: IncomingMessage, { readiness, metrics, hostGuard }: OpsOptions): Promise<Answer> {
+async function answerTo(request: IncomingMessage, options: OpsOptions): Promise<Answer> {
+  const { readiness, impairment, metrics, hostGuard } = options;
   const refusal = hostGuard?.(request.headers);
   if (refusal !== undefined) return json(403, { error: refusal.message });
   if (request.method !== 'GET' && request.method !== 'HEAD') return json(405, { error: 'only GET and HEAD' });
@@ -66,10 +69,9 @@ async function answerTo(request: IncomingMessage, { readiness, metrics, hostGuar
     case '/livez':
       return json(200, { status: 'alive' });
     case '/readyz':
-    case '/healthz': {
-      const { ready, conditions } = readiness.report();
-      return json(ready ? 200 : 503, { status: ready ? 'ready' : 'not ready', conditions });
-    }
+      return readinessAnswer(readiness, impairment?.());
+    case '/healthz':
+      return readinessAnswer(readiness, undefined);
     case '/metrics':
       return { status: 200, type: PROMETHEUS_TEXT, body: prometheusText(await metrics.collect('summary')) };
     case '/metrics/detail':
@@ -77,6 +79,13 @@ async function answerTo(request: IncomingMessage, { readiness, metrics, hostGuar
     default:
       return json(404, { error: `no ${path} here; there are /livez /readyz /healthz /metrics /metrics/detail` });
   }
+}
+
+function readinessAnswer(readiness: Readiness, impairment: string | undefined): Answer {
+  const report = readiness.report();
+  const isReady = report.ready && impairment === undefined;
+  const conditions = { ...report.conditions, 'not impaired': impairment };
+  return json(isReady ? 200 : 503, { status: isReady ? 'ready' : 'not ready', conditions });
 }
 
 function json(status: number, value: unknown): Answer {

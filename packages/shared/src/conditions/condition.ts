@@ -2,7 +2,7 @@
 
 import { boundText } from '../errors/errors.ts';
 import { countOf } from '../text/count-of.ts';
-import { type ConditionCode, conditionCatalogue, type Severity } from './catalogue.ts';
+import { type ConditionCode, conditionCatalogue, type Impairs, type Severity } from './catalogue.ts';
 import { nameSubject } from './remedy.ts';
 
 /** A type and a name. It decides who may see a condition. */
@@ -21,6 +21,8 @@ export interface Finding {
   readonly remedy?: string | undefined;
   /** Replaces the catalogue's heading. */
   readonly runbook?: string | undefined;
+  /** Replaces the catalogue's value, for a code that covers both mild and severe states. */
+  readonly impairs?: Impairs | undefined;
   /** Distinguishes findings with the same code, subject and setting. */
   readonly key?: string | undefined;
   /** How long the state has lasted, if that is known. Default: since the node first saw the finding. */
@@ -42,6 +44,8 @@ export interface Condition {
   readonly unhealthy: boolean;
 }
 
+export const shortageRunbook = 'the-host-runs-out-of-a-resource';
+
 export function conditionOf(finding: Finding, source: Subject, startTimeMs: number): Condition {
   const { code, message, subject = source, setting = '' } = finding;
   const { severity, isUnhealthy = false, remedy, runbook } = conditionCatalogue[code];
@@ -57,6 +61,24 @@ export function conditionOf(finding: Finding, source: Subject, startTimeMs: numb
     setting,
     unhealthy: isUnhealthy || severity === 'error',
   };
+}
+
+/** Why a node, or one of its replicas, cannot be counted on. */
+export interface Impairment {
+  readonly extent: Exclude<Impairs, 'nothing'>;
+  readonly message: string;
+}
+
+/** Returns the widest impairment that a node's findings show of that node itself. */
+export function impairmentOf(node: Subject, findings: readonly Finding[]): Impairment | undefined {
+  const own = findings.filter(
+    ({ subject = node }) => subject === node || !/^(controller|broker|gateway) /.test(subject),
+  );
+  for (const extent of ['node', 'replica'] as const) {
+    const cause = own.find(({ code, impairs = conditionCatalogue[code].impairs }) => impairs === extent);
+    if (cause !== undefined) return { extent, message: boundText(cause.message) };
+  }
+  return undefined;
 }
 
 /** Sorts errors first, and otherwise in the order of the catalogue. Codes of a later release come last. */
@@ -84,7 +106,9 @@ export function hiddenFinding<Code extends string>(
 }
 
 /** A code of a later release counts unless its subject shows that it concerns an application. */
-export function concernsNodes({ code, subject }: Pick<Condition, 'code' | 'subject'>): boolean {
+export function concernsNodes({ code, subject, runbook }: Pick<Condition, 'code' | 'subject' | 'runbook'>): boolean {
+  // A host's shortage shares its code with the limits that applications reach, and only its runbook differs.
+  if (runbook.endsWith(`#${shortageRunbook}`)) return true;
   if (!Object.hasOwn(conditionCatalogue, code)) return !/^(queue|group|transaction) /.test(subject);
   return conditionCatalogue[code as ConditionCode].concerns === 'nodes';
 }

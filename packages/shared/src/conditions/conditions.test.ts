@@ -3,9 +3,10 @@ import { test } from 'node:test';
 import { DomainError } from '../errors/errors.ts';
 import { silentLogger } from '../ports/ports.ts';
 import { HandClock } from '../testing/hand-clock.ts';
-import { conditionOf, nearCapacity } from './condition.ts';
+import { concernsNodes, conditionOf, nearCapacity } from './condition.ts';
 import { Conditions } from './conditions.ts';
 import { LimitExceeded } from './limit-exceeded.ts';
+import { shortageFinding, shortages } from './shortages.ts';
 
 function setUp() {
   const hand = new HandClock();
@@ -22,7 +23,7 @@ function setUp() {
     for (const run of periodic) run();
     return conditions.list();
   };
-  return { conditions, state, lines, at };
+  return { conditions, state, lines, at, hand };
 }
 
 const codes = (conditions) => conditions.map(({ code }) => code);
@@ -125,4 +126,41 @@ test("a remedy's command names the subject, as one word of a shell", () => {
     const condition = conditionOf({ code, subject, remedy, message: '' }, 'broker 1', 0);
     assert.equal(/"fleetmq (.*?)"/.exec(condition.remedy)[1], command);
   }
+});
+
+const corrupt = { code: 'BATCH_CORRUPT', subject: 'topic orders', message: 'corrupt' };
+const noInodes = shortageFinding('broker 1', shortages.inodes);
+
+for (const [name, findings, extent] of [
+  ['a full disk', [{ code: 'DISK_FULL', subject: 'broker 1', message: 'full' }], 'node'],
+  ['no inodes', [noInodes], 'node'],
+  ['a read-only disk', [shortageFinding('broker 1', shortages.readOnly)], 'node'],
+  ['a corrupt batch', [corrupt], 'replica'],
+  ['a corrupt batch and no inodes', [corrupt, noInodes], 'node'],
+  ['no free ports', [shortageFinding('broker 1', shortages.ports)], undefined],
+  ["a limit of the node's callers", [{ code: 'LIMIT_REACHED', message: 'too many' }], undefined],
+  ["another node's state", [{ code: 'BROKER_FENCED', subject: 'broker 2', message: 'fenced' }], undefined],
+]) {
+  test(`${name} impairs ${extent === undefined ? 'nothing' : `the ${extent}`}`, () => {
+    const { conditions, state, hand } = setUp();
+    state.findings = findings;
+    assert.equal(conditions.impairment()?.extent, extent);
+    assert.equal(conditions.nodeImpairment(), extent === 'node' ? findings.at(-1).message : undefined);
+    state.findings = [];
+    hand.moveTo(2_000);
+    assert.equal(conditions.impairment(), undefined);
+  });
+}
+
+test("a caller's refusal does not hide the shortage that caused it", () => {
+  const { conditions, state } = setUp();
+  state.findings = [shortageFinding('broker 1', shortages.openFiles)];
+  conditions.noteRefusal(new LimitExceeded('cannot open a file', { setting: 'LimitNOFILE', isFull: true }));
+  assert.equal(conditions.list().length, 1);
+  assert.match(conditions.nodeImpairment(), /too many open files/);
+});
+
+test("a host's shortage concerns the nodes, and a limit of their callers does not", () => {
+  assert.equal(concernsNodes(conditionOf(noInodes, 'broker 1', 0)), true);
+  assert.equal(concernsNodes(conditionOf({ code: 'LIMIT_REACHED', message: 'too many' }, 'broker 1', 0)), false);
 });

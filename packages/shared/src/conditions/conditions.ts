@@ -4,7 +4,15 @@
  */
 import type { Clock, Logger, Timers } from '../ports/ports.ts';
 import { conditionCatalogue } from './catalogue.ts';
-import { type Condition, conditionOf, type Finding, type Subject, sortConditions } from './condition.ts';
+import {
+  type Condition,
+  conditionOf,
+  type Finding,
+  type Impairment,
+  impairmentOf,
+  type Subject,
+  sortConditions,
+} from './condition.ts';
 import { LimitExceeded } from './limit-exceeded.ts';
 import { causedBy, shortageOf } from './shortages.ts';
 
@@ -17,6 +25,8 @@ interface Episode {
 }
 
 const sampleMs = 5_000;
+/** Every heartbeat needs the impairment, and some sources scan all queues or partitions. */
+const impairmentLastsMs = 2_000;
 /** A restart or a failover ends sooner, and has log lines of its own. */
 const logAfterMs = 10_000;
 const logLinesMax = 20;
@@ -33,6 +43,8 @@ export class Conditions {
   readonly #counted = new WeakSet<LimitExceeded>();
   readonly #suppressed = new Set<Finding['code']>();
   #episodes = new Map<string, Episode>();
+  #impairment: Impairment | undefined;
+  #listedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(node: Subject, { clock, logger }: { readonly clock: Clock; readonly logger: Logger }) {
     this.node = node;
@@ -77,12 +89,16 @@ export class Conditions {
   list(): Condition[] {
     const [nowMs, wallMs] = [this.#clock.monotonicMs(), this.#clock.wallMs()];
     const current = new Map<string, Episode>();
+    // Of the findings with one key, only the last is listed, but any of them may impair the node.
+    const lasting: Finding[] = [];
     for (const finding of this.#findings(nowMs)) {
       if (this.#suppressed.has(finding.code)) continue;
       const { ageMs = 0 } = finding;
       const key = keyOf(finding);
       const known = this.#episodes.get(key) ?? { sinceMs: nowMs - ageMs, startTimeMs: wallMs - ageMs, isLogged: false };
-      current.set(key, { ...known, finding });
+      const episode = { ...known, finding };
+      current.set(key, episode);
+      if (hasLasted(episode, nowMs)) lasting.push(finding);
     }
     for (const [key, { finding, isLogged }] of this.#episodes) {
       if (isLogged && !current.has(key))
@@ -90,8 +106,22 @@ export class Conditions {
     }
     this.#episodes = current;
     const due = [...current.values()].filter((each) => hasLasted(each, nowMs));
+    this.#impairment = impairmentOf(this.node, lasting);
+    this.#listedAtMs = nowMs;
     const conditions = due.map(({ finding, startTimeMs }) => conditionOf(finding, this.node, startTimeMs));
     return sortConditions(conditions, ({ severity }) => severity === 'error');
+  }
+
+  /** Returns why this node cannot be counted on, if it cannot. The result is never older than the last `list()`. */
+  impairment(): Impairment | undefined {
+    if (this.#clock.monotonicMs() - this.#listedAtMs >= impairmentLastsMs) this.list();
+    return this.#impairment;
+  }
+
+  /** Returns the reason if the whole node is impaired, and not only one of its replicas. */
+  nodeImpairment(): string | undefined {
+    const impairment = this.impairment();
+    return impairment?.extent === 'node' ? impairment.message : undefined;
   }
 
   /** Samples the sources until the result is disposed of, so that start times and logs do not depend on a reader. */

@@ -2,7 +2,7 @@
  * What a host can run out of, with the setting and the remedy for each. The Node layer attaches a shortage to the system's
  * error, so a condition about any failure that it causes gives this remedy instead of blaming the disk.
  */
-import { type Finding, type Subject, warningShare } from './condition.ts';
+import { type Finding, type Subject, shortageRunbook, warningShare } from './condition.ts';
 
 export interface Shortage {
   /** A plural noun for the units of the resource. */
@@ -92,7 +92,6 @@ export interface Usage {
   readonly max: number;
 }
 
-const runbook = 'the-host-runs-out-of-a-resource';
 const causesMax = 16;
 
 /** Returns the shortage that caused the error, directly or through its causes. */
@@ -107,7 +106,7 @@ export function shortageOf(error: unknown): Shortage | undefined {
 
 /** Gives a finding the remedy and the runbook of the shortage that caused it, if one did. */
 export function causedBy(shortage: Shortage | undefined, finding: Finding): Finding {
-  return shortage === undefined ? finding : { ...finding, remedy: shortage.remedy, runbook };
+  return shortage === undefined ? finding : { ...finding, remedy: shortage.remedy, runbook: shortageRunbook };
 }
 
 export function shortageFinding(node: Subject, shortage: Shortage): Finding {
@@ -117,7 +116,8 @@ export function shortageFinding(node: Subject, shortage: Shortage): Finding {
   const stopsWrites = shortage.isOfFileSystem || shortage === shortages.openFiles || shortage === shortages.systemFiles;
   if (!stopsWrites) return causedBy(shortage, { code: 'NEAR_CAPACITY', setting, key: what, message });
   // Without a key, this is the same condition as a caller's refusal at that setting.
-  return causedBy(shortage, { code: 'LIMIT_REACHED', setting, key: setting === undefined ? what : undefined, message });
+  const key = setting === undefined ? what : undefined;
+  return causedBy(shortage, { code: 'LIMIT_REACHED', impairs: 'node', setting, key, message });
 }
 
 /** Returns NEAR_CAPACITY from 80% on. A maximum of 0 means that the platform does not count the resource. */

@@ -14,7 +14,15 @@ import {
 } from '@fleetmq/controller/sim';
 import { AssertionFailure, DomainError, isDomainError, type Logger, type Random } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/node';
-import { type CrashKind, type DiskCounters, type DiskState, diskAfterCrash, emptyDisk, SimDisk } from '../disk.ts';
+import {
+  type CrashKind,
+  type DiskCounters,
+  type DiskState,
+  diskAfterCrash,
+  emptyDisk,
+  SimDisk,
+  shortageFindings,
+} from '../disk.ts';
 import { describeError } from '../failure.ts';
 import { openSimFolder } from '../folder.ts';
 import { SimProcess } from '../process.ts';
@@ -170,6 +178,7 @@ export class SimCluster {
     const node = await createNode(config, folder, endpoints, this.#ports(seat, life));
     if (seat.life !== life) return;
     life.node = node;
+    node.conditions.watch(() => shortageFindings(node.conditions.node, seat.disk));
     seat.isBroken = false;
     this.#invariants.started(node, process);
     this.#watchChanges(seat, node);

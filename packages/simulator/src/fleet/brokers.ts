@@ -16,7 +16,15 @@ import { AssertionFailure, DomainError, isDomainError, type Logger, type Random 
 import { MemoryBudget } from '@fleetmq/shared/internal';
 import { MetricsRegistry, nodeChecksum } from '@fleetmq/shared/node';
 import type { Reference } from '../controllers/reference.ts';
-import { type CrashKind, type DiskCounters, type DiskState, diskAfterCrash, emptyDisk, SimDisk } from '../disk.ts';
+import {
+  type CrashKind,
+  type DiskCounters,
+  type DiskState,
+  diskAfterCrash,
+  emptyDisk,
+  SimDisk,
+  shortageFindings,
+} from '../disk.ts';
 import { describeError } from '../failure.ts';
 import { openSimFolder } from '../folder.ts';
 import { SimProcess } from '../process.ts';
@@ -174,6 +182,7 @@ export class SimBrokers {
     const node = await createBrokerNode(this.#config(seat), folder, this.#ports(seat, life));
     if (seat.life !== life) return;
     life.node = node;
+    node.conditions.watch(() => shortageFindings(node.conditions.node, seat.disk));
     const endpoints = (
       [
         ['client', clientListener],

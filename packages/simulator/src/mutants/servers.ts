@@ -8,6 +8,7 @@ import {
   ServerPlanner,
   type Situation,
 } from '@fleetmq/controller/internal';
+import { Conditions } from '@fleetmq/shared/internal';
 import { runServers } from '../fleet/servers/run.ts';
 import type { Plot } from '../fleet/servers/story.ts';
 import { type CatchOptions, type CatchResult, searchSeeds } from './catch.ts';
@@ -73,6 +74,7 @@ export const serverMutants: readonly ServerMutant[] = [
           reachedIds: evidence.controllers.map(({ controllerId }) => controllerId),
           missedIds: [],
           isOutOfSpace: false,
+          impairment: '',
         }),
       })),
   },
@@ -81,7 +83,15 @@ export const serverMutants: readonly ServerMutant[] = [
     about: 'a replica counts although its disk is full',
     caughtBy: 'the cluster survives a loss when it says so',
     plot: { ailments: Array(4).fill('nearly full disk') },
-    apply: () => withEvidence(({ brokers }) => ({ brokers: { ...brokers, isFull: () => false } })),
+    apply: () =>
+      withEvidence(({ brokers }) => ({ brokers: { ...brokers, isFull: () => false, impairmentOf: () => undefined } })),
+  },
+  {
+    name: 'nodes-hide-impairments',
+    about: 'a node that cannot create files reports nothing, so it keeps its partitions and the verdict counts on it',
+    caughtBy: 'the cluster survives a loss when it says so',
+    plot: { ailments: Array(8).fill('no inodes') },
+    apply: () => method(Conditions.prototype, 'impairment').withAnswer(() => undefined),
   },
   {
     name: 'verdict-waits-for-removed-server',

@@ -227,7 +227,7 @@ function followMetadata(
 }
 
 function createLink(
-  { config, clock, timers, random, logger, watch, calls, link }: CoreOptions,
+  { config, clock, timers, random, logger, watch, calls, link, conditions }: CoreOptions,
   reports: Pick<
     ControllerLinkOptions,
     'failures' | 'logEnds' | 'moves' | 'unassigned' | 'freeBytesIfFull' | 'isDeletionPaused' | 'peers' | 'meter'
@@ -240,6 +240,7 @@ function createLink(
     incarnationId: Buffer.from(random.bytes(16)).toString('hex'),
     rackId: config.node.rack,
     partitionsMax: config.limits.partitions,
+    impairment: () => conditions.nodeImpairment(),
     calls,
     watch,
     clock,

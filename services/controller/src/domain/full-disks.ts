@@ -1,6 +1,6 @@
 /**
- * Tracks the full disks that brokers report, and decides which leaderships move because of them. Times are the controller
- * leader's monotonic ones.
+ * Tracks the full disks and the other impairments that brokers report, and decides which leaderships move because of them. Times
+ * are the controller leader's monotonic ones.
  *
  * A partition moves only if enough other in-sync replicas have space to commit, so nothing moves if all disks are full. Brokers
  * that share a disk notice it at different times, so one must have been full for longer than the others need to report it.
@@ -15,7 +15,9 @@ interface DiskState {
   readonly brokerEpoch: BrokerEpoch;
   /** Undefined once the disk has space again. */
   readonly freeBytes: number | undefined;
-  /** When it became full, or got space again. */
+  /** The broker's own description of what impairs it. */
+  readonly impairment: string | undefined;
+  /** When the broker became impaired, or recovered. */
   readonly sinceMs: number;
 }
 
@@ -38,11 +40,18 @@ export class FullDisks {
     this.#disks.clear();
   }
 
-  note({ brokerId, brokerEpoch, fullDiskFreeBytes: freeBytes }: Heartbeat, nowMs: number): void {
+  note({ brokerId, brokerEpoch, fullDiskFreeBytes: freeBytes, impairment }: Heartbeat, nowMs: number): void {
     const before = this.#disks.get(brokerId);
-    if (before === undefined && freeBytes === undefined) return;
-    const isUnchanged = before !== undefined && (before.freeBytes === undefined) === (freeBytes === undefined);
-    this.#disks.set(brokerId, { brokerEpoch, freeBytes, sinceMs: isUnchanged ? before.sinceMs : nowMs });
+    const reported = { brokerEpoch, freeBytes, impairment };
+    if (before === undefined && !isImpaired(reported)) return;
+    const isUnchanged = before !== undefined && isImpaired(before) === isImpaired(reported);
+    this.#disks.set(brokerId, { ...reported, sinceMs: isUnchanged ? before.sinceMs : nowMs });
+  }
+
+  /** The impairment that this incarnation last reported. */
+  impairmentOf({ brokerId, brokerEpoch }: BrokerLife): string | undefined {
+    const disk = this.#disks.get(brokerId);
+    return disk?.brokerEpoch === brokerEpoch ? disk.impairment : undefined;
   }
 
   /** The free bytes, if this incarnation last reported that its disk is full. */
@@ -51,16 +60,19 @@ export class FullDisks {
     return disk?.brokerEpoch === brokerEpoch ? disk.freeBytes : undefined;
   }
 
-  /** Returns the elections that take partitions from this broker, or give them back. `mayLead` must refuse a full broker. */
+  /** Returns the elections that take partitions from this broker, or give them back. `mayLead` must refuse an impaired broker. */
   elections(view: MetadataView, brokerId: BrokerId, mayLead: MayLead, nowMs: number): ElectLeader[] {
     const disk = this.#disks.get(brokerId);
     if (disk === undefined) return [];
-    const isFull = disk.freeBytes !== undefined;
-    if (nowMs - disk.sinceMs < (isFull ? handOverAfterMs : returnAfterMs)) return [];
-    if (isFull) return handOvers(view, brokerId, mayLead);
+    if (nowMs - disk.sinceMs < (isImpaired(disk) ? handOverAfterMs : returnAfterMs)) return [];
+    if (isImpaired(disk)) return handOvers(view, brokerId, mayLead);
     const partitions = view.partitionsOfBroker(brokerId);
     if (partitions.every(({ inSyncReplicas }) => inSyncReplicas.includes(brokerId))) this.#disks.delete(brokerId);
     if (!this.#returnsLeaders) return [];
     return preferredElections(view).filter((each) => each.targetId === brokerId && mayLead(each));
   }
+}
+
+function isImpaired({ freeBytes, impairment }: Pick<DiskState, 'freeBytes' | 'impairment'>): boolean {
+  return freeBytes !== undefined || impairment !== undefined;
 }

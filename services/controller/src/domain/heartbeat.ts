@@ -42,6 +42,8 @@ export interface Heartbeat extends BrokerLife {
   readonly moving: readonly MovingPartition[];
   /** Set only while the broker's disk is too full for producers. */
   readonly fullDiskFreeBytes?: number;
+  /** Set only while the whole broker cannot be counted on. Releases before 0.9.0 report only a full disk. */
+  readonly impairment?: string;
   /** Identifies the change that produced `metadataVersion`, if the broker knows it. */
   readonly metadataStamp?: number;
   /** Set only while the broker's retention and compaction are paused. */

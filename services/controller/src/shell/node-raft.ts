@@ -141,7 +141,7 @@ export async function createRaft(start: Start, storage: DiskRaftStorage, stateMa
 }
 
 function createPeerChecks(
-  { config }: Start,
+  { config, conditions }: Start,
   parts: { readonly driver: RaftDriver; readonly clusterName: ClusterName; readonly reserve: DiskReserve } & Pick<
     RaftPeersOptions,
     'transportTo'
@@ -154,6 +154,7 @@ function createPeerChecks(
     memberIds: () => memberIds(driver.confState),
     transportTo,
     isOutOfSpace: () => reserve.isExhausted,
+    impairment: () => conditions.nodeImpairment(),
   });
 }
 

@@ -78,6 +78,7 @@ export function heartbeatFromProto(request: BrokerHeartbeatRequest): Heartbeat {
       : { fullDiskFreeBytes: toSafeInteger<number>(fullDiskFreeBytes, 'free bytes') }),
     ...(metadataStamp > 0n && { metadataStamp: toSafeInteger<number>(metadataStamp, 'metadata stamp') }),
     ...(deletionPaused && { deletionPaused }),
+    ...(request.impairment !== '' && { impairment: request.impairment.slice(0, textMax) }),
     ...(request.partitionsMax > 0 && { partitionsMax: request.partitionsMax }),
     ...(speed && { speed: { disk: speed.diskMs, network: speed.networkMs, load: speed.load } }),
     ...(lostPeers.length > 0 && {

@@ -13,6 +13,8 @@ export const ailments = [
   'none',
   'full disk',
   'nearly full disk',
+  'no inodes',
+  'read-only disk',
   'controller port',
   'broker port',
   'blocked broker',
@@ -63,7 +65,7 @@ export class Bluff {
     }
     network.healAll();
     for (const id of machines.inUse) {
-      machines.setFreeBytes(id, Number.POSITIVE_INFINITY);
+      machines.repairDisk(id);
       machines.start(id);
     }
   }
@@ -86,6 +88,11 @@ export class Bluff {
         machines.setFreeBytes(id, ailment === 'full disk' ? 0 : nearlyFullBytes);
         await this.#world.scheduler.time.pass(evidenceAgeMs);
         return await this.#requireWrites('one full disk stops no writes', `server ${id} has a ${ailment}`);
+      case 'no inodes':
+      case 'read-only disk':
+        machines.setShortage(id, ailment === 'no inodes' ? 'inodes' : 'readOnly');
+        await this.#world.scheduler.time.pass(evidenceAgeMs);
+        return await this.#requireWrites('one impaired disk stops no writes', `server ${id} has ${ailment}`);
       case 'blocked broker':
         for (const from of others) machines.cutPort(from, id, 'broker');
         machines.cutGatewayFrom(id);

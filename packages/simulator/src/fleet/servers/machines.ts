@@ -8,7 +8,7 @@ import { type BrokerId, DomainError, silentLogger } from '@fleetmq/shared';
 import { SimCluster } from '../../controllers/cluster.ts';
 import { Invariants } from '../../controllers/invariants.ts';
 import { MemberHistory } from '../../controllers/member-history.ts';
-import type { CrashKind } from '../../disk.ts';
+import type { CrashKind, DiskState } from '../../disk.ts';
 import { twist } from '../../mutants/mutant.ts';
 import { SimBrokers } from '../brokers.ts';
 import { addressesOfBroker, clientListener, type FleetWorld, gatewayAddress, internalListener } from '../world.ts';
@@ -99,6 +99,21 @@ export class Machines {
   setFreeBytes(id: number, freeBytes: number): void {
     if (Number.isFinite(freeBytes)) this.#world.counts.add('fault: full disk');
     this.#brokers.seat(id).disk.freeBytes = freeBytes;
+  }
+
+  /** The controller and the broker share a file system. */
+  setShortage(id: number, shortage: DiskState['shortage']): void {
+    if (shortage !== undefined) this.#world.counts.add(`fault: ${shortage}`);
+    this.#cluster.seat(id).disk.shortage = shortage;
+    this.#brokers.seat(id).disk.shortage = shortage;
+  }
+
+  /** Repairs the file system, and restarts the server if the runbook says so. */
+  repairDisk(id: number): void {
+    const wasReadOnly = this.#brokers.seat(id).disk.shortage === 'readOnly';
+    this.setShortage(id, undefined);
+    this.setFreeBytes(id, Number.POSITIVE_INFINITY);
+    if (wasReadOnly) this.crash(id, 'kill');
   }
 
   /** Called after every event. A server exits when its controller has been removed, or its broker would be refused. */

@@ -60,6 +60,8 @@ export interface ControllerLinkOptions {
   readonly moves: () => readonly MoveProgress[];
   /** Returns a number only while the disk is too full for producers. */
   readonly freeBytesIfFull?: () => number | undefined;
+  /** Returns why the whole broker cannot be counted on, if it cannot. */
+  readonly impairment?: () => string | undefined;
   readonly isDeletionPaused?: () => boolean;
   readonly unassigned?: () => UnassignedLogs;
   readonly meter?: SpeedMeter;
@@ -250,6 +252,7 @@ export class ControllerLink implements AsyncDisposable {
           metadataVersion: BigInt(watch.version),
           metadataStamp: BigInt(watch.stamp),
           deletionPaused: this.#options.isDeletionPaused?.() ?? false,
+          impairment: this.#options.impairment?.() ?? '',
           clusterId: this.#clusterId,
           unassignedLogs,
           partitionsMax: this.#options.partitionsMax ?? 0,

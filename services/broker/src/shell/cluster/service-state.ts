@@ -4,6 +4,7 @@
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import type { HealthState } from '@fleetmq/rpc';
 import { type BrokerId, whenAborted } from '@fleetmq/shared';
+import type { Conditions } from '@fleetmq/shared/internal';
 import type { Readiness } from '@fleetmq/shared/node';
 import { isCatchingUp } from '../../domain/rejoin.ts';
 import type { NodeListener } from '../node.ts';
@@ -23,6 +24,7 @@ export class ServiceState implements NodeListener {
   #services: readonly string[] = [];
   /** Whether the broker has left service permanently. */
   #hasEnded = false;
+  #conditions: Conditions | undefined;
 
   constructor(readiness: Readiness, health: HealthState) {
     this.#readiness = readiness;
@@ -49,6 +51,15 @@ export class ServiceState implements NodeListener {
   /** `lost` aborts when the broker loses its data directory. */
   watchStorage(lost: AbortSignal): void {
     whenAborted(lost, () => this.#end(lost.reason.message));
+  }
+
+  watchConditions(conditions: Conditions): void {
+    this.#conditions = conditions;
+  }
+
+  /** An impaired broker stays in service, because it must still serve reads and deletions. */
+  get impairment(): string | undefined {
+    return this.#conditions?.impairment()?.message;
   }
 
   onStop(): void {

@@ -31,6 +31,7 @@ function evidenceOf(facts) {
     brokers: {
       isHeard: (id) => !silent.includes(id),
       isFull: (id) => full.includes(id),
+      impairmentOf: (id) => facts.impaired?.[id],
       isCut: (ends) => ends.every((id) => cut.includes(id)),
       hasFailed: (id) => failed.includes(id),
     },
@@ -66,6 +67,14 @@ for (const [name, facts, expected, mayBeBrief] of [
     true,
   ],
   ["a controller's full disk", { checks: { 2: { isOutOfSpace: true } } }, /controller's disk of server 2 is full/],
+  ['an impaired voter', { checks: { 2: { impairment: 'it has no inodes' } } }, /now: it has no inodes$/],
+  [
+    'an impaired learner',
+    { ids: [1, 2, 3, 4], learners: [4], checks: { 4: { reachedIds: [1, 2, 3], impairment: 'it has no inodes' } } },
+    /can lose any one server$/,
+  ],
+  ['an impaired broker', { impaired: { 3: 'it is read-only' } }, /topic t would stop .*it is read-only$/],
+  ['an impaired broker without replicas', { ids: five, impaired: { 5: 'it is read-only' } }, /can lose any/],
   ['an earlier release', { checks: { 2: 'unsupported' } }, /any one server, but the links of 1 server of an earlier/],
   ['a lagging replica', { inSyncReplicas: [1, 2] }, /topic t would stop \(0 of 1 partitions are safe\)$/],
   ['no leader', { leaderId: 0 }, /topic t would stop/],

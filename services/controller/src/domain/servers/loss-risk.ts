@@ -1,6 +1,7 @@
 /**
  * Answers "can I lose a machine now?" by working out what would remain: a majority of voters that reach each other, and in each
  * partition enough in-sync replicas that could take a write. A node counts only on recent evidence, so what is unknown is never a yes.
+ * The catalogue of conditions decides which states impair a node. Nodes before 0.9.0 report only one of them, which is a full disk.
  *
  * The worst node to lose is always one that counts. It is therefore enough that the quorum and each partition have one to spare.
  */
@@ -17,12 +18,15 @@ export interface PeerCheck {
   readonly missedIds: readonly number[];
   /** Its disk has no space even for a failover. */
   readonly isOutOfSpace: boolean;
+  /** Why it cannot be counted on, or empty. */
+  readonly impairment: string;
 }
 
 /** What the brokers' recent heartbeats say. */
 export interface BrokerEvidence {
   isHeard(brokerId: BrokerId): boolean;
   isFull(brokerId: BrokerId): boolean;
+  impairmentOf(brokerId: BrokerId): string | undefined;
   isCut(ends: readonly [BrokerId, BrokerId]): boolean;
   hasFailed(brokerId: BrokerId, partition: PartitionImage): boolean;
 }
@@ -64,7 +68,8 @@ export function withoutLapses(evidence: Evidence): Evidence {
   const reachedIds = evidence.controllers.map(({ controllerId }) => controllerId);
   const checkOf = (controllerId: number): PeerCheck => {
     const check = evidence.checkOf(controllerId);
-    return { reachedIds, missedIds: [], isOutOfSpace: typeof check === 'object' && check.isOutOfSpace };
+    const own = typeof check === 'object' ? check : { isOutOfSpace: false, impairment: '' };
+    return { ...own, reachedIds, missedIds: [] };
   };
   return { ...evidence, checkOf, brokers: { ...evidence.brokers, isHeard: () => true, isCut: () => false } };
 }
@@ -80,6 +85,7 @@ function quorumReasons({ controllers, isJoint, checkOf }: Evidence, noun: string
     const check = checkOf(id);
     if (check === 'unsupported') return [];
     if (isVoter && check?.isOutOfSpace) return `the controller's disk of ${noun} ${id} is full`;
+    if (isVoter && check?.impairment) return check.impairment;
     const unreached = voterIds.filter((voterId) => voterId !== id && !check?.reachedIds.includes(voterId));
     if (unreached.length === 0) return [];
     const missed = unreached.filter((voterId) => check?.missedIds.includes(voterId));
@@ -107,8 +113,10 @@ class ReplicaRisk {
     const { view, brokers } = this.#evidence;
     const running = view.brokers().filter(({ state }) => state !== 'fenced');
     for (const { brokerId: id, stopping } of running) {
+      const impairment = brokers.impairmentOf(id);
       if (stopping) this.#faults.set(id, `${noun} ${id} is stopping`);
       else if (brokers.isFull(id)) this.#faults.set(id, `the disk of ${noun} ${id} is full`);
+      else if (impairment !== undefined) this.#faults.set(id, impairment);
       else if (!brokers.isHeard(id)) this.#faults.set(id, `${noun} ${id} has sent no recent heartbeat`);
       for (const { brokerId: otherId } of running) {
         if (otherId <= id || !brokers.isCut([id, otherId])) continue;

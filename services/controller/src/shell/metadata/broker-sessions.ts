@@ -198,13 +198,15 @@ export class BrokerSessions implements Disposable {
   }
 
   #isSound(election: ElectLeader): boolean {
-    return !this.hasFailed(election.targetId, election) && !this.#isFull(election.targetId);
+    const { targetId } = election;
+    return !this.hasFailed(targetId, election) && !this.#isFull(targetId) && this.#impairmentOf(targetId) === undefined;
   }
 
   evidence(): BrokerEvidence {
     return {
       isHeard: (brokerId) => this.#isHeard(brokerId),
       isFull: (brokerId) => this.#isFull(brokerId),
+      impairmentOf: (brokerId) => this.#impairmentOf(brokerId),
       isCut: (ends) => this.#unfit.isCut(ends),
       hasFailed: (brokerId, partition) => this.hasFailed(brokerId, partition),
     };
@@ -220,6 +222,11 @@ export class BrokerSessions implements Disposable {
   #isFull(brokerId: BrokerId): boolean {
     const broker = this.#options.view().broker(brokerId);
     return broker !== undefined && this.freeBytesIfFull(broker) !== undefined;
+  }
+
+  #impairmentOf(brokerId: BrokerId): string | undefined {
+    const broker = this.#options.view().broker(brokerId);
+    return broker && this.#unfit.disks.impairmentOf(broker);
   }
 
   /** The brokers that last reported that retention and compaction are paused, sorted by ID. */

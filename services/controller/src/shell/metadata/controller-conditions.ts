@@ -28,17 +28,24 @@ export function watchController(conditions: Conditions, parts: ControllerParts):
   const watches = { max: config.limits.watches, what: 'metadata watches', setting: 'limits.watches' };
   conditions.watch(() => nearCapacity(conditions.node, { ...watches, used: feed.watchers }));
   conditions.watch(() => taskFailing(conditions.node, 'saving a snapshot', parts.driver.snapshotFailure));
+  conditions.watch(() => diskFindings(parts));
   conditions.watch(() => (leadership.isReady ? leaderFindings(parts) : []));
   const stalled = new StalledReassignments();
   const progressOf = (reassignmentId: string) => reassignments.copiedBytes(reassignmentId);
   conditions.watch(() => (leadership.isReady ? stalled.findings(image(), progressOf, clock.monotonicMs()) : []));
 }
 
+/** Only the leader rejects new topics, but any controller that has used up its reserve could not take over. */
+function diskFindings({ config, reserve, leadership }: ControllerParts): Finding[] {
+  const { freeBytesIfFull, isExhausted } = reserve;
+  if (freeBytesIfFull === undefined || !(leadership.isReady || isExhausted)) return [];
+  return [{ ...diskFull('controller', config.node.id, freeBytesIfFull), impairs: isExhausted ? 'node' : 'nothing' }];
+}
+
 function* leaderFindings(parts: ControllerParts): Generator<Finding> {
-  const { config, reserve, image } = parts;
+  const { config, image } = parts;
   const cluster = clusterDescription(parts);
   yield* clusterFindings(cluster);
-  if (reserve.freeBytesIfFull !== undefined) yield diskFull('controller', config.node.id, reserve.freeBytesIfFull);
   if (cluster.offlinePartitionCount + cluster.belowMinInsyncPartitionCount > 0) yield* unavailableTopics(image());
   yield* unreplicatedTopics(image());
   yield* serverLoss(parts);

@@ -80,8 +80,9 @@ export class UnfitLeaders {
       report(await this.#elect(blocked), 'warn', 'replaced a leader that no other broker can reach');
       const mayLead = (election: ElectLeader): boolean => canServe(election) && this.keepsIsr(election);
       const moved = await this.#elect(this.disks.elections(view(), brokerId, mayLead, nowMs));
-      if (beat.fullDiskFreeBytes === undefined) report(moved, 'info', 'a broker has space again, and leads again');
-      else report(moved, 'warn', 'replaced a leader whose disk is full');
+      if (beat.fullDiskFreeBytes !== undefined) report(moved, 'warn', 'replaced a leader whose disk is full');
+      else if (beat.impairment !== undefined) report(moved, 'warn', `replaced a leader because ${beat.impairment}`);
+      else report(moved, 'info', 'a broker has recovered, and leads again');
     } finally {
       this.#moving.delete(brokerId);
     }

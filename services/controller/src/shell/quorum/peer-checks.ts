@@ -10,6 +10,7 @@ export interface PeerChecksOptions {
   readonly memberIds: () => readonly number[];
   readonly transportTo: (controllerId: number) => Transport;
   readonly isOutOfSpace: () => boolean;
+  readonly impairment: () => string | undefined;
 }
 
 const callMs = 1_500;
@@ -23,13 +24,14 @@ export class PeerChecks {
 
   /** Calls these controllers. It leaves out those that it does not know as members yet. */
   async check(controllerIds: readonly number[], signal: AbortSignal): Promise<PeerCheck> {
-    const { controllerId: ownId, memberIds, isOutOfSpace } = this.#options;
+    const { controllerId: ownId, memberIds, isOutOfSpace, impairment } = this.#options;
     const ids = memberIds().filter((id) => id !== ownId && controllerIds.includes(id));
     const responses = await Promise.all(ids.map((id) => this.#call(id, [], callMs, signal)));
     return {
       reachedIds: ids.filter((_, index) => responses[index] !== undefined),
       missedIds: ids.filter((_, index) => responses[index] === undefined),
       isOutOfSpace: isOutOfSpace(),
+      impairment: impairment() ?? '',
     };
   }
 
