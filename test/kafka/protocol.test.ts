@@ -6,6 +6,7 @@ import { decodeResponse } from '@fleetmq/kafka';
 import {
   ApiVersions,
   DeleteRecords,
+  DescribeConfigs,
   Fetch,
   InitProducerId,
   ListOffsets,
@@ -35,6 +36,34 @@ after(async () => {
 const create = (name, config = {}) =>
   fleet.client.admin.createTopic(name, { partitions: 1, config: { 'retention.ms': '-1', ...config } });
 const valuesOf = (...values) => values.map((value) => ({ value }));
+
+test("the broker's min.insync.replicas agrees with the one listed broker, and a topic's with its replicas", async () => {
+  await create('agreeing');
+  const resources = [
+    { resourceType: 4, resourceName: '0', configurationKeys: ['min.insync.replicas'] },
+    { resourceType: 2, resourceName: 'agreeing', configurationKeys: ['min.insync.replicas'] },
+  ];
+  const { results } = await kafka.call(DescribeConfigs, { resources });
+  assert.deepEqual(
+    results.map(({ configs }) => configs[0].value),
+    ['1', '2'],
+  );
+});
+
+test("requests for Confluent's registry API are pointed to the manual", async () => {
+  for (const [method, path] of [
+    ['GET', '/subjects'],
+    ['POST', '/subjects/orders-value'],
+    ['POST', '/subjects/orders-value/versions'],
+    ['GET', '/schemas/ids/1'],
+    ['PUT', '/config'],
+  ]) {
+    const headers = { 'content-type': 'application/vnd.schemaregistry.v1+json' };
+    const response = await fetch(new URL(path, fleet.url), { method, headers, body: method === 'GET' ? null : '{}' });
+    assert.equal(response.status, 404);
+    assert.match((await response.json()).message, /coming-from-kafka\.html#schema-registries/);
+  }
+});
 
 test('the cluster is one broker at the address that the client reached, and missing topics are created on request', async () => {
   const ask = (name, allowAutoTopicCreation) => kafka.call(Metadata, { topics: [{ name }], allowAutoTopicCreation });

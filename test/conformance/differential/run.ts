@@ -17,6 +17,7 @@ export const kafkaSettings = [
   'super.users=User:ANONYMOUS',
   'log.cleaner.backoff.ms=200',
   'log.cleaner.dedupe.buffer.size=4000000',
+  'transaction.abort.timed.out.transaction.cleanup.interval.ms=200',
   'group.consumer.assignment.interval.ms=0',
   'group.consumer.assignor.offload.enable=false',
 ];

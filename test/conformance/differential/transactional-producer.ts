@@ -83,6 +83,12 @@ export async function transactionalProducer(s: Session, topic, keepsEpoch: boole
       if (keepsEpoch) await s.call(AddOffsetsToTxn, request);
       await s.call(TxnOffsetCommit, request, keepsEpoch ? s.int(0, 4) : 5);
     },
+    async untilAborted() {
+      const request = { transactionalIds: [identity.transactionalId] };
+      const stateOf = async () => (await s.send(DescribeTransactions, request)).transactionStates[0].transactionState;
+      await s.until('the abort', async () => (await stateOf()) === 'CompleteAbort');
+      written.clear();
+    },
     end: (committed: boolean, wrong = {}) =>
       finish(EndTxn, { ...identity, committed, ...wrong }, keepsEpoch ? s.int(0, 4) : 5),
   };

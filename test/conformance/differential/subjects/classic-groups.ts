@@ -1,4 +1,4 @@
-/** Groups of the classic protocol. Every rebalance is driven to its end, so that no result depends on a timer. */
+/** Groups of the classic protocol. Every rebalance is driven to its end, so that only `sessionTimeouts` depends on a timer. */
 import { encodeAssignment, encodeSubscription } from '@fleetmq/kafka';
 import {
   DeleteGroups,
@@ -207,4 +207,30 @@ export async function staticRestart(s) {
   await call(s, Heartbeat, old);
   await join(s, old);
   await describe(s, restarted);
+}
+
+/** One of two members falls silent, so the other must rebalance alone. 6 s is the shortest session that Kafka allows. */
+export async function sessionTimeouts(s) {
+  const topic = await createTopic(s, 2);
+  await s.each({ dynamic: null, static: 'static' }, async (groupInstanceId) => {
+    const groupId = s.name();
+    const survivor = newMember(s, groupId, topic);
+    const silent = newMember(s, groupId, topic, { groupInstanceId, sessionTimeoutMs: 6_000 });
+    const untilRebalance = () =>
+      s.until('a rebalance', async () => errorsIn(await s.send(Heartbeat, survivor)).includes('REBALANCE_IN_PROGRESS'));
+    await join(s, survivor);
+    await sync(s, [survivor], topic);
+    const joining = join(s, silent);
+    await untilRebalance();
+    await Promise.all([joining, join(s, survivor)]);
+    await sync(s, [survivor, silent], topic);
+
+    await untilRebalance();
+    await join(s, survivor);
+    await sync(s, [survivor], topic);
+    for (const api of [Heartbeat, SyncGroup, OffsetCommit, LeaveGroup]) {
+      await call(s, api, { ...silent, protocolName: 'range', topics: [offsetEntry(s, topic)] });
+    }
+    await describe(s, survivor);
+  });
 }

@@ -190,3 +190,14 @@ export async function reassignments(s) {
     await fetchOffsets(s, groupId);
   }
 }
+
+/** Both servers remove a silent member after 45 s, and give its partitions to the other. */
+export async function sessionTimeout(s) {
+  const [topic, groupId] = [await createTopic(s, 2), s.name()];
+  const [survivor, silent] = range(2).map(() => newMember(s, groupId, topic));
+  for (const member of [survivor, silent]) await heartbeat(s, member);
+  await reconcile(s, [survivor, silent], 2);
+  await reconcile(s, [survivor], 2);
+  await heartbeat(s, silent);
+  await commit(s, committer(silent), topic, {}, 9);
+}

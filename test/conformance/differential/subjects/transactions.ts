@@ -138,6 +138,31 @@ export function mistakes(s) {
   });
 }
 
+/** The first request after a transaction has timed out, and the abort with which a client then tries to continue. */
+export function timeouts(s) {
+  const requests = {
+    write: (producer, index) => producer.write(index),
+    offsets: (producer) => producer.commitOffsets(),
+    commit: (producer) => producer.end(true),
+    abort: (producer) => producer.end(false),
+    'own epoch bump': (producer) => producer.init(producer.identity),
+  };
+  return s.each({ old: true, new: false, streams: false }, async (keepsEpoch, kind) => {
+    s.clientId = kind === 2 ? 'app-StreamThread-1-producer' : undefined;
+    const topic = await createTopic(s, Object.keys(requests).length);
+    await s.each(requests, async (request, index) => {
+      const producer = await transactionalProducer(s, { ...topic, partitions: [index] }, keepsEpoch);
+      await producer.init({ transactionTimeoutMs: 1_500 });
+      await producer.write(index);
+      await producer.untilAborted();
+      await request(producer, index);
+      await producer.init();
+      await compareRecords(s, topic, index, { isolationLevel: 1 });
+    });
+    s.clientId = undefined;
+  });
+}
+
 export function listings(s) {
   return s.each({ old: true, new: false }, async (keepsEpoch) => {
     const topic = await createTopic(s, 2);

@@ -14,6 +14,7 @@ import { type FastifyInstance, fastify } from 'fastify';
 import { strictHeader } from '../../wire/strict.ts';
 import { addConsole, type ConsoleOptions } from './console.ts';
 import { addEventStream } from './event-stream.ts';
+import { addRegistryHint } from './registry-hint.ts';
 
 export interface WebOptions {
   /** They must be behind the gate already. */
@@ -59,6 +60,7 @@ export async function createWeb(parts: ConnectParts, options: WebOptions): Promi
   addRpcs(app, connectHandler(parts, options.logger));
   addEventStream(app, parts, options.services);
   addWrongPaths(app);
+  addRegistryHint(app);
   addHealth(app, options.isReady);
   if (options.console !== undefined) addConsole(app, options.console);
   app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {

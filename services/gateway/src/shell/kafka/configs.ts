@@ -104,13 +104,16 @@ function encodedBytesOf({ name, value, synonyms = [], documentation }: Setting):
   return (fixedBytes + name.length + value.length) * (1 + synonyms.length) + (documentation?.length ?? 0);
 }
 
-/** An empty name asks for the cluster-wide defaults that have been set. */
+/**
+ * An empty name asks for the cluster-wide defaults that have been set. `min.insync.replicas` never exceeds the number of listed
+ * brokers, because health checks such as Micronaut's compare the two. Topics report the value that applies to them.
+ */
 function describeBroker(session: KafkaSession, name: string): Setting[] {
   session.admit(AdminService.method.describeClusterConfig);
   const brokers = session.brokers();
   if (name !== '' && !(/^\d+$/.test(name) && brokers.has(Number(name))))
     throw new KafkaError('INVALID_REQUEST', brokers.description);
-  const defaults = describeSettings({ config: new Map() }, session.image.cluster, Number.POSITIVE_INFINITY)
+  const defaults = describeSettings({ config: new Map() }, session.image.cluster, brokers.all.length)
     .filter((setting) => setting.name in brokerNames && (name !== '' || setting.configSource === sources.cluster))
     .map((setting) => ({ ...setting, name: brokerNames[setting.name] as string, readOnly: true }));
   return name === '' ? defaults : [...describeGateway(session), ...defaults];

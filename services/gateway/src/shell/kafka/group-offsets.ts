@@ -21,6 +21,7 @@ import type { Rights } from '@fleetmq/security';
 import { chunksOf, DomainError, errorName, formatTopicPartition, isDomainError } from '@fleetmq/shared';
 import { authorizeGroup, callerOf, groupErrors, hasParityLevel } from './group-calls.ts';
 import type { Handler, KafkaSession } from './session.ts';
+import { timedOutErrors } from './timed-out.ts';
 import { assertMayWrite, resolveIdentity, transactionErrors } from './transactions.ts';
 
 const { commitClassicOffsets, deleteClassicOffsets, describeClassicGroup } = KafkaGroupService.method;
@@ -46,12 +47,13 @@ export const offsetCommit: Handler<OffsetCommitRequest, OffsetCommitResponse> = 
 
 export const txnOffsetCommit: Handler<TxnOffsetCommitRequest, TxnOffsetCommitResponse> = (
   request,
-  { session, version },
+  { session, version, clientId },
 ) => {
   const { transactionalId } = request;
   return commit(session, request, {
     errors: {
-      ...transactionErrors(version >= 5),
+      ...transactionErrors(),
+      ...timedOutErrors(version >= 5, clientId),
       ...groupErrors,
       PRODUCER_FENCED: 'INVALID_PRODUCER_EPOCH',
       STALE_MEMBER_EPOCH: 'ILLEGAL_GENERATION',

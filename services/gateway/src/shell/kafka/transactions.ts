@@ -30,6 +30,7 @@ import { durationToProto } from '@fleetmq/metadata/wire';
 import { isDomainError, randomId } from '@fleetmq/shared';
 import { isKnown, locate } from '../../domain/locate.ts';
 import type { Handler, KafkaSession } from './session.ts';
+import { timedOutErrors } from './timed-out.ts';
 
 const { initTransaction, commitTransaction, abortTransaction } = ProducerService.method;
 const { resolveTransaction, endResolvedTransaction } = KafkaTransactionService.method;
@@ -45,17 +46,14 @@ export interface ResolvedIdentity extends ProducerIdentity {
   readonly continuedEpochs: number;
 }
 
-/**
- * A client with an epoch per transaction recovers from a timeout by aborting. Any other is fenced by it, as in Kafka.
- * Versions before KIP-588 do not know PRODUCER_FENCED.
- */
-export function transactionErrors(hasOwnEpochs: boolean, knowsFenced = true): ErrorTable {
+/** Versions before KIP-588 do not know PRODUCER_FENCED. */
+export function transactionErrors(knowsFenced = true): ErrorTable {
   return {
     ...coordinatorErrors,
     UNAUTHORIZED: 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
     UNKNOWN_PRODUCER: 'INVALID_PRODUCER_ID_MAPPING',
     PRODUCER_FENCED: knowsFenced ? 'PRODUCER_FENCED' : 'INVALID_PRODUCER_EPOCH',
-    TRANSACTION_ABORTED: hasOwnEpochs ? 'TRANSACTION_ABORTABLE' : 'INVALID_PRODUCER_EPOCH',
+    TRANSACTION_ABORTED: 'INVALID_PRODUCER_EPOCH',
     TRANSACTION_COMMITTED: 'INVALID_TXN_STATE',
     TRANSACTION_NOT_OPEN: 'INVALID_TXN_STATE',
   };
@@ -93,7 +91,7 @@ export const initProducerId: Handler<InitProducerIdRequest, InitProducerIdRespon
   const { transactionalId, transactionTimeoutMs } = request;
   // The ID is checked here, so the timeout is all that the coordinator can find invalid.
   const errors: ErrorTable = {
-    ...transactionErrors(false, version >= 4),
+    ...transactionErrors(version >= 4),
     INVALID_REQUEST: 'INVALID_TRANSACTION_TIMEOUT',
     ...(transactionalId === null && { UNAUTHORIZED: 'CLUSTER_AUTHORIZATION_FAILED' }),
   };
@@ -147,7 +145,7 @@ export const addPartitionsToTxn: Handler<AddPartitionsToTxnRequest, AddPartition
       return error && failureOf(error, partitionErrors).errorCode;
     }),
   );
-  const { errorCode } = await attempt(transactionErrors(false, version >= 2), () => {
+  const { errorCode } = await attempt(transactionErrors(version >= 2), () => {
     assertMayWrite(session, transactionalId);
     if (refusals.flat().some(Boolean)) throw new KafkaError('OPERATION_NOT_ATTEMPTED', 'another partition was refused');
     const caller = {
@@ -171,16 +169,17 @@ export const addOffsetsToTxn: Handler<AddOffsetsToTxnRequest, AddOffsetsToTxnRes
   request,
   { session, version },
 ) =>
-  attempt({ ...transactionErrors(false, version >= 2), UNAUTHORIZED: 'GROUP_AUTHORIZATION_FAILED' }, () => {
+  attempt({ ...transactionErrors(version >= 2), UNAUTHORIZED: 'GROUP_AUTHORIZATION_FAILED' }, () => {
     assertMayWrite(session, request.transactionalId);
     session.rights(resolveTransaction).require('READ', 'group', request.groupId);
     return resolveIdentity(session, request, TransactionPurpose.OPEN);
   });
 
-export const endTxn: Handler<EndTxnRequest, EndTxnResponse> = (request, { session, version }) => {
+export const endTxn: Handler<EndTxnRequest, EndTxnResponse> = (request, { session, version, clientId }) => {
   const { transactionalId, committed } = request;
   const hasOwnEpochs = version >= 5;
-  return attempt(transactionErrors(hasOwnEpochs, version >= 2), async () => {
+  const errors = { ...transactionErrors(version >= 2), ...timedOutErrors(hasOwnEpochs, clientId) };
+  return attempt(errors, async () => {
     if (hasOwnEpochs) {
       const end = { transactionalId, ...session.producerOf(request) };
       return toKafkaIdentity(
