@@ -10,9 +10,12 @@ import {
   codecId,
   defaultBatchLimits,
   headerRoom,
+  type InflationLimits,
   requireCodec,
+  storedInflationLimits,
   timestampBytesMax,
 } from '@fleetmq/record';
+import { ordinaryBytesMax } from '@fleetmq/record/internal';
 import { type RecordError, viewOf } from '@fleetmq/shared';
 import { inSlices, StepMeter, type Steps } from '@fleetmq/shared/internal';
 import {
@@ -50,6 +53,10 @@ export interface FromKafkaOptions {
   readonly nowMs: number;
   /** Drops the records' timestamps unchecked, for a topic with LogAppendTime. */
   readonly usesAppendTime?: boolean | undefined;
+  /** The maximum number of headers in a record. Default 1,000. */
+  readonly headersMax?: number;
+  /** How far the batch may be decompressed. Default: as far as a stored batch. */
+  readonly inflationLimits?: InflationLimits;
   /** How far a timestamp may be from that time. By default there is no limit. */
   readonly timestampLimits?: Readonly<Record<'timestampBeforeMaxMs' | 'timestampAfterMaxMs', number | undefined>>;
 }
@@ -114,7 +121,7 @@ export function readKafkaBatch(bytes: Uint8Array, { crc32c }: TranscodingPorts):
   return batch;
 }
 
-/** Returns an encoded RecordBatch, compressed if the Kafka batch was. Rejects with a KafkaError or a DomainError. */
+/** Returns an encoded RecordBatch, compressed if the Kafka batch was, unless it is large. Rejects with a KafkaError or a DomainError. */
 export async function fromKafkaBatch(
   batch: KafkaBatch,
   options: FromKafkaOptions,
@@ -122,13 +129,15 @@ export async function fromKafkaBatch(
 ): Promise<Uint8Array> {
   const id = storedCodecOf(batch.compression);
   const isPlain = batch.compression === compression.none;
-  const source = isPlain ? batch.records : await decompress(batch.compression, batch.records, ports);
+  const { inflationLimits = storedInflationLimits } = options;
+  const source = isPlain ? batch.records : await decompress(batch.compression, batch.records, ports, inflationLimits);
   const converting = inSlices(ports.timers, convertRecords(source, batch, options, ports));
   const records = converting instanceof Promise ? await converting : converting;
-  const build = id === codecId.none ? options.producer : { ...options.producer, codec: requireCodec(ports.codecs, id) };
-  const isLarge = records.isWorthBackground(build);
-  return (isLarge ? await records.buildInBackground(build, ports.checksum) : records.build(build, ports.checksum))
-    .bytes;
+  const mayBeLarge = inflationLimits.inflatedBytesMax > storedInflationLimits.inflatedBytesMax;
+  const staysPlain = id === codecId.none || (mayBeLarge && records.byteLength > ordinaryBytesMax);
+  const build = staysPlain ? options.producer : { ...options.producer, codec: requireCodec(ports.codecs, id) };
+  const isSlow = records.isWorthBackground(build);
+  return (isSlow ? await records.buildInBackground(build, ports.checksum) : records.build(build, ports.checksum)).bytes;
 }
 
 function* convertRecords(
@@ -152,7 +161,7 @@ function* convertRecords(
     record.next(index);
     if (record.offsetDelta !== index) throw invalid(`record ${index} has the wrong offset delta`);
     const timestampMs = options.usesAppendTime ? noTimestamp : baseTimestampMs + record.timestampDelta;
-    const fault = contentFault(record, requiresKeys);
+    const fault = contentFault(record, requiresKeys, options.headersMax);
     const message = fault ?? timestampFault(timestampMs, options);
     if (message !== undefined) {
       faults.push({ index, message });
@@ -175,8 +184,11 @@ function* convertRecords(
   return new ClosedRecords(target, undefined, facts);
 }
 
-export function contentFault({ keyLength, headerCount }: RecordReader, requiresKeys: boolean): string | undefined {
-  const { headersMax } = defaultBatchLimits;
+export function contentFault(
+  { keyLength, headerCount }: RecordReader,
+  requiresKeys: boolean,
+  headersMax: number = defaultBatchLimits.headersMax,
+): string | undefined {
   if (requiresKeys && keyLength < 0) return 'has no key, but the topic is compacted';
   return headerCount > headersMax ? `has ${headerCount} headers; the limit is ${headersMax}` : undefined;
 }

@@ -12,6 +12,7 @@ export {
   jobStreamsLevel,
   jobUpdatesLevel,
   kafkaAclsLevel,
+  largeRecordsLevel,
   manyProducersLevel,
   membershipLevel,
   namedTransactionsLevel,
@@ -37,6 +38,6 @@ export {
   segmentSettingAt,
 } from './retention-granularity.ts';
 export * from './servers.ts';
-export { isBackedUp } from './settings.ts';
+export { isBackedUp, normalizeTopicConfigFor } from './settings.ts';
 export { isOfRevokedSubject } from './subject-revocations.ts';
 export { authorityOf, copyOrigin } from './values.ts';

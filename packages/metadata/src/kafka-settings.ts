@@ -127,9 +127,12 @@ export const kafkaSettings: ReadonlyMap<string, KafkaSetting> = new Map([
     'follower.replication.throttled.replicas': replicas,
     'leader.replication.throttled.replicas': replicas,
   }),
-  ...withoutEffect(`no batch may decompress to more than ${decompressedBytesMax} bytes`, {
-    'max.decompressed.message.bytes': integer(parseByteSize, String(intMax - 8), decompressedBytesMax, intMax - 8),
-  }),
+  ...withoutEffect(
+    `a batch may decompress to ${decompressedBytesMax} bytes, or to 15 MiB if max.message.bytes is above 3 MiB`,
+    {
+      'max.decompressed.message.bytes': integer(parseByteSize, String(intMax - 8), decompressedBytesMax, intMax - 8),
+    },
+  ),
   ...withoutEffect('it is always false', {
     'errors.deadletterqueue.group.enable': alwaysOff('share groups are not supported'),
     'unclean.leader.election.enable': alwaysOff('only an operator can start an unclean election'),

@@ -30,6 +30,7 @@ import {
   jobStreamsLevel,
   jobUpdatesLevel,
   kafkaParityLevel,
+  largeRecordsLevel,
   queuesLevel,
   schemasLevel,
 } from './features.ts';
@@ -73,6 +74,8 @@ export type TopicSetting = (IntegerSetting | ChoiceSetting) & {
 
 const kib = 1024;
 const mib = 1024 * kib;
+/** The highest `max.message.bytes` of a topic that cannot have large records. */
+const ordinaryMessageBytesMax = 3 * mib;
 const dayMs = 86_400_000;
 const safeMax = Number.MAX_SAFE_INTEGER;
 
@@ -167,11 +170,11 @@ export const topicSettings = {
   'max.message.bytes': {
     kind: 'size',
     min: kib,
-    max: 3 * mib,
+    max: 15 * mib,
     isCapped: true,
     defaultValue: String(mib),
     description:
-      'Largest accepted batch in bytes, after compression, from 1 KiB to 3 MiB. A larger value is lowered to 3 MiB.',
+      'Largest accepted batch in bytes, after compression, from 1 KiB to 15 MiB. A larger value is lowered to that, or to 3 MiB for a queue and below metadata.version 24.',
   },
   'min.insync.replicas': {
     kind: 'count',
@@ -380,6 +383,8 @@ export interface TopicConfig {
   readonly segmentBytes: number;
   readonly segmentMs: number;
   readonly maxMessageBytes: number;
+  /** Whether records may have over 1,000 headers, and `maxMessageBytes` may exceed 3 MiB. */
+  readonly mayHaveLargeRecords?: boolean;
   /** Between 1 and the replication factor. */
   readonly minInsyncReplicas: number;
   readonly flushPolicy: FlushPolicy;
@@ -401,7 +406,7 @@ export interface TopicConfig {
 /** Without a name, it counts as an ordinary topic. */
 type ConfiguredTopic = Pick<TopicImage, 'config'> & { readonly name?: string };
 
-/** Without features, it counts as being at the highest levels. */
+/** Without features, it counts as being at the highest levels, but without large records. */
 type ConfiguredCluster = Pick<ClusterImage, 'config'> & Partial<Pick<ClusterImage, 'features'>>;
 
 /** A setting's value and where it was set. */
@@ -441,6 +446,7 @@ function isOfQueue(name: string, value?: string): boolean {
 /** The `metadata.version` from which a setting may be stored. An unknown name has 1, and fails validation instead. */
 export function topicSettingLevel(name: string, value?: string): number {
   if (name === 'cleanup.policy' && value === 'queue') return queuesLevel.level;
+  if (name === 'max.message.bytes' && Number(value) > ordinaryMessageBytesMax) return largeRecordsLevel.level;
   if (kafkaSettings.has(name)) return kafkaParityLevel.level;
   const setting: TopicSetting | undefined = isTopicSettingName(name) ? topicSettings[name] : undefined;
   return setting?.level ?? 1;
@@ -448,10 +454,30 @@ export function topicSettingLevel(name: string, value?: string): number {
 
 /**
  * Converts settings as people write them (`7d`, `64 MiB`, `delete, compact`) to the form in which they are stored.
- * Throws INVALID_CONFIG for the first one that is unknown, malformed or out of range.
+ * Throws INVALID_CONFIG for the first one that is unknown, malformed or out of range. The result is valid for any topic at any
+ * `metadata.version`, so `max.message.bytes` is at most 3 MiB.
  */
 export function normalizeTopicConfig(config: ReadonlyMap<string, string>): Map<string, string> {
-  return new Map([...config].map(([name, value]) => [name, normalizeValue(name, value)]));
+  return normalizeTopicConfigFor(config, { config: new Map() }, {});
+}
+
+/** Like `normalizeTopicConfig`, but keeps a larger `max.message.bytes` if this topic, with these changes, may have it. */
+export function normalizeTopicConfigFor(
+  changes: ReadonlyMap<string, string>,
+  topic: ConfiguredTopic,
+  cluster: Pick<ConfiguredCluster, 'features'>,
+): Map<string, string> {
+  const normal = new Map([...changes].map(([name, value]) => [name, normalizeValue(name, value)]));
+  const changed = { ...topic, config: new Map([...topic.config, ...normal]) };
+  if (Number(normal.get('max.message.bytes')) > ordinaryMessageBytesMax && !mayHaveLargeRecords(changed, cluster))
+    normal.set('max.message.bytes', String(ordinaryMessageBytesMax));
+  return normal;
+}
+
+/** Coordinators keep the records of queues and internal topics in memory. */
+function mayHaveLargeRecords(topic: ConfiguredTopic, { features }: Pick<ConfiguredCluster, 'features'>): boolean {
+  if (features === undefined || !hasLevel(features, largeRecordsLevel)) return false;
+  return !isQueue(topic) && !isInternalTopic(topic.name ?? '');
 }
 
 /** Throws INVALID_CONFIG if a cluster-wide default for topics is invalid. */
@@ -519,6 +545,7 @@ export function effectiveTopicConfig(
     timestampAfterMaxMs: limitOf(text('message.timestamp.after.max.ms')),
     enforcesSchema: text('schema.enforce') === 'true',
     ...(text('cleanup.policy') === 'queue' && { isQueue: true }),
+    ...(mayHaveLargeRecords(topic, cluster) && { mayHaveLargeRecords: true }),
     ...(text('erasable') === 'true' && { isErasable: true }),
     ...(text('cleanup.policy') === 'compact,delete' &&
       text('retention.granularity') === 'record' && { expiresRecords: true }),
@@ -541,9 +568,10 @@ export function describeTopicConfig(
 ): TopicConfigEntry[] {
   const names = topicSettingNames.filter((name) => isQueue(topic) || !isOfQueue(name));
   return names.map((name) => {
-    const setting: TopicSetting = topicSettings[name];
-    const entry = { name, ...lookUp(name, topic, cluster, replicationFactor), description: setting.description };
-    const isAtCap = setting.kind !== 'choice' && setting.isCapped && Number(entry.value) === setting.max;
+    const { description } = topicSettings[name];
+    const entry = { name, ...lookUp(name, topic, cluster, replicationFactor), description };
+    const cap = mayHaveLargeRecords(topic, cluster) ? topicSettings['max.message.bytes'].max : ordinaryMessageBytesMax;
+    const isAtCap = name === 'max.message.bytes' && Number(entry.value) === cap;
     return isAtCap ? { note: 'the maximum, to which any larger value is lowered', ...entry } : entry;
   });
 }
@@ -581,6 +609,12 @@ function lookUp(
   const stored = lookUpStored(name, topic, cluster, replicationFactor);
   if (name === 'max.compaction.lag.ms' && stored.value === '-1' && topic.config.get('erasable') === 'true')
     return { ...stored, value: String(dayMs), note: 'instead of -1, because erased records must leave the disk' };
+  if (name === 'max.message.bytes' && isQueue(topic) && Number(stored.value) > ordinaryMessageBytesMax)
+    return {
+      ...stored,
+      value: String(ordinaryMessageBytesMax),
+      note: `instead of ${stored.value}, which is too large for a queue`,
+    };
   const value = isInternalTopic(topic.name ?? '') ? safeInternalValue(name, stored.value) : stored.value;
   if (value === stored.value) return stored;
   return { ...stored, value, note: `instead of ${stored.value}, which is not safe for an internal topic` };

@@ -39,7 +39,8 @@ export function checkVersion(version: Pick<ApiVersion, 'major'> | undefined): vo
 }
 
 export function topicToProto(image: MetadataImage, topic: TopicImage): TopicMetadata {
-  const { maxMessageBytes, compacts, deletes, deleteRetentionMs } = effectiveTopicConfig(topic, image.cluster, 1);
+  const config = effectiveTopicConfig(topic, image.cluster, 1);
+  const { maxMessageBytes, compacts, deletes, deleteRetentionMs } = config;
   return create(TopicMetadataSchema, {
     name: topic.name,
     topicId: topic.topicId,
@@ -52,6 +53,7 @@ export function topicToProto(image: MetadataImage, topic: TopicImage): TopicMeta
     maxMessageBytes,
     cleanupPolicy: [...(compacts ? ['compact'] : []), ...(deletes ? ['delete'] : [])].join(','),
     deleteRetentionMs: BigInt(deleteRetentionMs),
+    hasManyHeaders: config.mayHaveLargeRecords === true,
     hasJobOptions: isQueue(topic) && hasLevel(image.cluster.features, jobOptionsLevel),
     hasJobUpdates: isQueue(topic) && hasLevel(image.cluster.features, jobUpdatesLevel),
   });

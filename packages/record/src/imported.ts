@@ -16,6 +16,7 @@ import {
 import type { OpenBatch } from './decode.ts';
 import type { DigestBuilder } from './digest.ts';
 import { encodeHeader } from './encode.ts';
+import { headersMaxOf, largeBytesMax } from './large-records.ts';
 import { batchField, codecId } from './layout.ts';
 import { corruptBatch, defaultBatchLimits, storedInflationLimits } from './limits.ts';
 import { checkRecords } from './record-check.ts';
@@ -36,20 +37,28 @@ export interface CheckedImport extends SealableBatch {
   readonly plainBytes: number;
 }
 
+interface ImportCheckOptions {
+  readonly codecs: Codecs;
+  readonly checksum: Checksum;
+  readonly mayHaveLargeRecords?: boolean;
+}
+
 const rules = { ...defaultBatchLimits, offsetDeltaAllowed: true, otherFieldsAllowed: false };
 
 /** Adds the batch's records to `digest`. Rejects with CORRUPT_BATCH, RECORD_TOO_LARGE or UNSUPPORTED_CODEC. */
 export async function checkImportedBatch(
   batch: ImportedBatch,
   digest: DigestBuilder,
-  { codecs, checksum }: { readonly codecs: Codecs; readonly checksum: Checksum },
+  options: ImportCheckOptions,
   idempotencyKey = '',
 ): Promise<CheckedImport> {
+  const { codecs, checksum } = options;
+  const plainBytesMax = options.mayHaveLargeRecords ? largeBytesMax : storedInflationLimits.inflatedBytesMax;
   const { baseOffset, endOffset, compressionType, records, logAppendTimeMs } = batch;
   const plain = await plainRecords(batch, codecs);
-  const recordCount = checkRecords(plain, 0, plain.length, rules);
+  const recordCount = checkRecords(plain, 0, plain.length, { ...rules, headersMax: headersMaxOf(options) });
   if (recordCount === 0) throw corruptBatch('the batch is empty');
-  if (recordCount > rules.recordsMax || plain.length > storedInflationLimits.inflatedBytesMax)
+  if (recordCount > rules.recordsMax || plain.length > plainBytesMax)
     throw new DomainError(
       'RECORD_TOO_LARGE',
       `a batch of ${recordCount} records and ${plain.length} bytes is too large`,

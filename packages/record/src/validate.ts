@@ -95,7 +95,7 @@ export function validateProduced(
     compressed:
       codec === codecId.none
         ? undefined
-        : { codec, bytes: bytes.subarray(compressedStart, compressedEnd), recordCount },
+        : { codec, bytes: bytes.subarray(compressedStart, compressedEnd), recordCount, headersMax: limits.headersMax },
   };
 }
 

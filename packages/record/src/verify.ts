@@ -14,6 +14,8 @@ export interface CompressedRecords {
   readonly bytes: Uint8Array;
   /** The number of records that the batch declares. */
   readonly recordCount: number;
+  /** The maximum number of headers in a record. Default 1,000. */
+  readonly headersMax?: number;
 }
 
 const rules: RecordRules = { ...defaultBatchLimits, offsetDeltaAllowed: false, otherFieldsAllowed: false };
@@ -27,11 +29,12 @@ export function inspectCompressed({ codec, bytes }: CompressedRecords, codecs: C
 }
 
 /** Returns the decompressed size. Throws CORRUPT_BATCH, RECORD_TOO_LARGE or UNSUPPORTED_CODEC. */
-export function verifyCompressed({ codec, bytes, recordCount }: CompressedRecords, codecs: Codecs): number {
+export function verifyCompressed(compressed: CompressedRecords, codecs: Codecs): number {
+  const { codec, bytes, recordCount, headersMax = rules.headersMax } = compressed;
   const decoder = requireCodec(codecs, codec);
   const records = inflateRecords(decoder, bytes, storedInflationLimits);
   decoder.checkPortable?.(bytes);
-  const count = checkRecords(records, 0, records.length, rules);
+  const count = checkRecords(records, 0, records.length, { ...rules, headersMax });
   if (count !== recordCount) throw corruptBatch(`record_count is ${recordCount}, but the batch has ${count} records`);
   return records.length;
 }

@@ -49,6 +49,7 @@ export async function produce(terminal: Terminal, topic: string, options: Produc
       acks: options.acks ?? 'all',
       compression: options.compression ?? 'none',
       batchBytes: 512 * 1024,
+      recordBytes: 15 * 1024 * 1024,
       lingerMs: terminal.isInteractive ? 5 : 20,
       deliveryTimeoutMs: options.timeout,
       ...reportRetries(terminal, options),

@@ -133,8 +133,8 @@ const topicRows: readonly Row[] = [
     differs: above(
       3_145_728,
       different(
-        'becomes 3145728, so larger batches are refused, and a record above 3.9 MiB would stop the import',
-        "lower the producers' max.request.size to that; --skip-unstorable leaves such records out",
+        'is at most 15728640, or 3145728 below metadata.version 24, and a record above 3.9 MiB needs a higher limits.message-bytes',
+        "set the gateways' limits.message-bytes to 16 MiB; --skip-unstorable leaves out the records that are still too large",
       ),
     ),
   },
@@ -170,7 +170,10 @@ const topicRows: readonly Row[] = [
     names: ['max.decompressed.message.bytes'],
     differs: unless(
       /^2147483639$/,
-      different('has no effect, and the limit is always 4128768', "limit the producers' batch.size"),
+      different(
+        'has no effect: the limit is 4128768, or 15 MiB if max.message.bytes is above 3 MiB',
+        "limit the producers' batch.size",
+      ),
     ),
   },
   // These tune the source's storage and replication.

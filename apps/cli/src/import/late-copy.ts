@@ -12,7 +12,7 @@ import type { CopyContext } from './partition-copy.ts';
 import type { ImportTarget } from './target.ts';
 
 export interface LateOptions extends Pick<CopyContext, 'ports' | 'onUnstorable'> {
-  readonly target: Pick<ImportTarget, 'lateOffset' | 'appendLate'>;
+  readonly target: Pick<ImportTarget, 'lateOffset' | 'appendLate' | 'largeRecordBytes'>;
   readonly importId: string;
   readonly mode: 'count' | 'append';
   /** Whether FleetMQ lacks the partition, which can then only be counted. */
@@ -87,6 +87,7 @@ export class LateCopy implements Copy {
       fromOffset: this.position,
       toOffset: this.targetOffset,
       isDigestOnly: mode === 'count',
+      largeRecordBytes: this.#options.target.largeRecordBytes,
       onBatch: ({ maxTimestampMs }: { readonly maxTimestampMs: number }): void => {
         this.maxTimestampMs = Math.min(Math.max(this.maxTimestampMs, maxTimestampMs), Number.MAX_SAFE_INTEGER);
       },

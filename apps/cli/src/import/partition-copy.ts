@@ -26,7 +26,7 @@ import type { Extent, SourcePartition } from './kafka-source.ts';
 import type { ImportTarget, StoredExtent } from './target.ts';
 
 export interface CopyContext {
-  readonly target: Pick<ImportTarget, 'sync' | 'append'>;
+  readonly target: Pick<ImportTarget, 'sync' | 'append' | 'largeRecordBytes'>;
   readonly ports: CopyPorts;
   readonly nowMs: () => number;
   /** Throws unless the record may be skipped. */
@@ -175,6 +175,7 @@ export class PartitionCopy implements Copy {
       fromOffset: this.position,
       toOffset: isCompare ? this.#storedEnd : Number.POSITIVE_INFINITY,
       isDigestOnly: isCompare,
+      largeRecordBytes: this.#context.target.largeRecordBytes,
       onBatch: ({ maxTimestampMs }: { readonly maxTimestampMs: number }, isCompacted: boolean): void => {
         this.maxTimestampMs = Math.min(Math.max(this.maxTimestampMs, maxTimestampMs), Number.MAX_SAFE_INTEGER);
         hasHoles ||= isCompacted;

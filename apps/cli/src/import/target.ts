@@ -1,7 +1,12 @@
 /** An import's calls to FleetMQ. Each carries the newest metadata version seen, so no server acts on an older state. */
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import type { Admin } from '@fleetmq/client';
-import { ImportService, type ImportSpace, type ImportTopic } from '@fleetmq/gen/client/import';
+import {
+  ImportService,
+  type ImportSpace,
+  type ImportTopic,
+  type ListImportsResponse,
+} from '@fleetmq/gen/client/import';
 import type { CopiedRange } from '@fleetmq/kafka/internal';
 import type { Digest } from '@fleetmq/record/internal';
 import { chunksOf, type TopicPartitionName } from '@fleetmq/shared';
@@ -26,6 +31,8 @@ export class ImportTarget {
   readonly bounds: { readonly signal: AbortSignal };
   /** Empty until the import has been planned. */
   importId = '';
+  /** See `ListImportsResponse.large_record_bytes`. It is known once topics have been listed. */
+  largeRecordBytes = 0;
   #metadataVersion = 0n;
 
   constructor(admin: Admin, signal: AbortSignal) {
@@ -35,12 +42,18 @@ export class ImportTarget {
 
   /** Returns the topics of all unfinished imports. */
   async closedTopics(): Promise<ImportTopic[]> {
-    return this.#noteVersion(await this.#call(method.listImports, {})).topics;
+    return (await this.#list(false)).topics;
   }
 
   /** Returns the topics that an import has opened. */
   async finishedTopics(): Promise<ImportTopic[]> {
-    return this.#noteVersion(await this.#call(method.listImports, { includeFinished: true })).finishedTopics;
+    return (await this.#list(true)).finishedTopics;
+  }
+
+  async #list(includeFinished: boolean): Promise<ListImportsResponse> {
+    const response = this.#noteVersion(await this.#call(method.listImports, { includeFinished }));
+    this.largeRecordBytes = response.largeRecordBytes;
+    return response;
   }
 
   async space(): Promise<ImportSpace[]> {

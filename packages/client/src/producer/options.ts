@@ -65,6 +65,11 @@ export interface ProducerOptions<Key, Value> {
    */
   readonly requestBytes?: number;
   /**
+   * The size of the largest record. Default 3 MiB, and up to 15 MiB, for which the topic's `max.message.bytes` and the gateway's
+   * `limits.message-bytes` must be raised too. A record above 3 MiB is not compressed.
+   */
+  readonly recordBytes?: number;
+  /**
    * Memory for unacknowledged records. While it is full, `send` waits and `trySend` returns false. Default 64 MiB, at
    * least 64 KiB. If stalled partitions have filled it, the others may use a quarter more. Kafka: `buffer.memory`.
    */
@@ -105,6 +110,7 @@ export interface CheckedOptions {
   readonly maxInFlight: number;
   readonly requestsMax: number;
   readonly requestBytes: number;
+  readonly recordBytes: number;
   readonly bufferBytes: number;
   readonly bufferRecords: number;
   readonly deliveryTimeoutMs: number;
@@ -129,6 +135,7 @@ export const producerRules: Rules<ProducerOptions<never, never>> = {
   maxInFlight: is.integer(1, 5),
   requestsMax: is.integer(1, 1000),
   requestBytes: is.integer(kib, 3 * mib),
+  recordBytes: is.integer(3 * mib, 15 * mib),
   bufferBytes: is.integer(64 * kib, 2 ** 40),
   bufferRecords: is.integer(1, 1e9),
   deliveryTimeoutMs: is.number(1),
@@ -169,6 +176,7 @@ export function withDefaults<Key, Value>(options: ProducerOptions<Key, Value>, c
     maxInFlight: options.maxInFlight ?? 5,
     requestsMax: options.requestsMax ?? 16,
     requestBytes: options.requestBytes ?? mib,
+    recordBytes: options.recordBytes ?? 3 * mib,
     bufferBytes: options.bufferBytes ?? 64 * mib,
     bufferRecords: options.bufferRecords ?? 1_000_000,
     deliveryTimeoutMs,

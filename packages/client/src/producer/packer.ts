@@ -18,6 +18,7 @@ import {
   type RecordView,
   viewRecords,
 } from '@fleetmq/record';
+import { ordinaryBytesMax } from '@fleetmq/record/internal';
 import { type Checksum, DomainError, isDomainError, Ring } from '@fleetmq/shared';
 import { describeThrown } from '../values/thrown.ts';
 import type { Halves, PackedHalf, ProducerBatch } from './batch.ts';
@@ -47,8 +48,10 @@ export class Packer {
 
   /** Packs a closed batch, and never throws. `onPacked` is called only if packing finishes asynchronously. */
   pack(batch: ProducerBatch, onPacked: () => void): void {
-    const { build, checksum } = this.#options;
+    const { checksum } = this.#options;
     const records = batch.records as ClosedRecords;
+    const { codec: _, ...plain } = this.#options.build;
+    const build = records.byteLength > ordinaryBytesMax ? plain : this.#options.build;
     if (records.isWorthBackground(build)) {
       this.#waiting.push({ batch, onPacked });
       this.#startNext();

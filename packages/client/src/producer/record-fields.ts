@@ -2,14 +2,13 @@
  * Validates and converts the optional fields of a record. This runs for every record, so valid input takes the shortest
  * path and messages are built only for failures. Mistakes are INVALID_REQUEST.
  */
-import { defaultBatchLimits, type RecordHeader } from '@fleetmq/record';
+import type { RecordHeader } from '@fleetmq/record';
+import { manyHeadersMax } from '@fleetmq/record/internal';
 import { DomainError } from '@fleetmq/shared';
 import { isWellFormed } from '@fleetmq/shared/internal';
 import { show } from '../options/check-options.ts';
 import { encodeText, isBytes } from '../values/serde.ts';
 
-/** Brokers do not inspect compressed batches, and a reader rejects a whole batch if one record has more headers. */
-const { headersMax } = defaultBatchLimits;
 /** The years 1 to 9999. Any other time also makes a batch unreadable. */
 const timestampMsMin = -62_135_596_800_000;
 const timestampMsMax = 253_402_300_799_999;
@@ -36,8 +35,13 @@ function millisecondsOf(timestamp: unknown): number {
 
 export function toHeaders(input: unknown): RecordHeader[] {
   const entries = entriesOf(input);
-  if (entries.length > headersMax) throw invalid(`a record has ${entries.length} headers, the limit is ${headersMax}`);
+  assertHeaderCount(entries.length, manyHeadersMax);
   return Array.from(entries, toHeader);
+}
+
+/** A broker would refuse the record's whole batch. */
+export function assertHeaderCount(count: number, max: number): void {
+  if (count > max) throw invalid(`a record has ${count} headers, the limit is ${max}`);
 }
 
 function entriesOf(input: unknown): readonly unknown[] {

@@ -1,5 +1,5 @@
 /**
- * Validates and encodes a caller's record, once. No record is larger than `recordBytesMax`, whatever its topic allows.
+ * Validates and encodes a caller's record, once.
  */
 
 import type { RecordHeader } from '@fleetmq/record';
@@ -21,7 +21,7 @@ export type HeaderInput =
 export interface SendOptions<Key = Plain> {
   /** Records with equal keys go to the same partition, in order. Default: no key. */
   readonly key?: Key | null | undefined;
-  /** At most 1,000. A list keeps its order and may repeat a name. */
+  /** At most 100,000, or 1,000 for a job, an end user and below metadata.version 24. A list keeps its order and may repeat a name. */
   readonly headers?: HeaderInput | undefined;
   /** Overrides the key and the producer's `partitioner`. */
   readonly partition?: number | undefined;
@@ -71,7 +71,7 @@ export interface Accepted extends OutgoingRecord {
 
 /** Bookkeeping per record, on top of its bytes. */
 const recordOverhead = 64;
-/** No server accepts a larger request. */
+/** The default of `recordBytes`. */
 export const recordBytesMax: number = 3 * 1024 * 1024;
 
 /** `nowMs` is the default timestamp. Throws INVALID_REQUEST, RECORD_TOO_LARGE, or whatever a codec throws. */
@@ -81,6 +81,7 @@ export function acceptRecord<Key, Value>(
   options: SendOptions<Key>,
   producerSerdes: { readonly key: Serde<Key>; readonly value: Serde<Value> },
   nowMs: number,
+  bytesMax: number = recordBytesMax,
 ): Accepted {
   const { timestamp, context } = options;
   const serdes = (options as { [jobSerdes]?: typeof producerSerdes })[jobSerdes] ?? producerSerdes;
@@ -96,10 +97,10 @@ export function acceptRecord<Key, Value>(
   const headers = options.headers === undefined || options.headers === null ? undefined : toHeaders(options.headers);
   const headerBytes = headers === undefined ? 0 : sizeOfHeaders(headers);
   const size = (key?.length ?? 0) + (bytes?.length ?? 0) + headerBytes;
-  if (size > recordBytesMax - 1024) {
+  if (size > bytesMax - 1024) {
     throw new DomainError(
       'RECORD_TOO_LARGE',
-      `a record of ${size} bytes is over the limit of ${recordBytesMax - 1024} bytes`,
+      `a record of ${size} bytes is over the limit of ${bytesMax - 1024} bytes; see the producer's recordBytes`,
     );
   }
   const timestampMs = toTimestampMs(timestamp ?? nowMs);

@@ -28,7 +28,7 @@ import { fixedPartition, type Partitioner, StickyChoice } from './partitioner.ts
 import type { Publisher } from './publisher.ts';
 import type { TellPlaced } from './receipts.ts';
 import { type Accepted, keepRecord, recordBytesMax } from './record.ts';
-import { sizeOfHeaders } from './record-fields.ts';
+import { assertHeaderCount, sizeOfHeaders } from './record-fields.ts';
 import type { Sender } from './sender.ts';
 
 export interface TopicQueuesDeps {
@@ -321,7 +321,7 @@ export class TopicQueues {
 
   #publish(publisher: Publisher, view: TopicView, record: Accepted, onPlaced: TellPlaced | undefined): void {
     try {
-      assertJobFits(record, view);
+      assertFits(record, view);
       publisher.enter(view, record, onPlaced);
     } catch (thrown) {
       this.#deps.reports.refuse(record, isDomainError(thrown) ? thrown : unplaced(record, thrown), onPlaced);
@@ -333,7 +333,7 @@ export class TopicQueues {
     const { metadata, partitioner, budget, sender, reports } = this.#deps;
     try {
       if (this.#ended !== undefined) throw this.#ended;
-      assertJobFits(record, state.view);
+      assertFits(record, state.view);
       const outgoing = this.#deps.ports.gatewayClock?.corrected(record) ?? record;
       const number =
         fixedPartition(state.view, record, partitioner) ??
@@ -366,7 +366,7 @@ export class TopicQueues {
     return new PartitionQueue(view.name, partition, {
       ...this.#options,
       batchBytes: this.#batchBytesFor(view),
-      recordBytesMax,
+      recordBytesMax: this.#options.recordBytes,
       packer,
       onPacked: (queue) => sender.notify(queue),
       onHeldUp: () => sticky.leave(partition),
@@ -387,7 +387,13 @@ function jobRefusalOf({ isJob, checkJob }: Accepted, view: TopicView): DomainErr
   return new DomainError('INVALID_CONFIG', text);
 }
 
-function assertJobFits(record: Accepted, view: TopicView): void {
+function assertFits(record: Accepted, view: TopicView): void {
+  assertHeaderCount(record.headers?.length ?? 0, view.headersMax);
+  // A gateway would refuse the whole request, without naming the topic's limit.
+  if (record.cost > Math.max(recordBytesMax, view.batchBytesMax)) {
+    const text = `a record of about ${record.cost} bytes exceeds max.message.bytes (${view.batchBytesMax})`;
+    throw new DomainError('RECORD_TOO_LARGE', text);
+  }
   const refusal = jobRefusalOf(record, view);
   if (refusal !== undefined) throw refusal;
 }

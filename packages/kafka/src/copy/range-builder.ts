@@ -126,7 +126,7 @@ export class RangeBuilder {
   /** The records stay uncompressed if they do not shrink, or shrink so much that readers would refuse them. */
   #compress(plain: Uint8Array): Pick<ImportedBatch, 'compressionType' | 'records'> {
     const { compressionType } = this.#kind;
-    if (compressionType !== codecId.none) {
+    if (compressionType !== codecId.none && plain.length <= storedInflationLimits.inflatedBytesMax) {
       const compressed = requireCodec(this.#ports.codecs, compressionType).compress(plain);
       const isUsable =
         compressed.length < plain.length && plain.length <= inflationCap(compressed.length, storedInflationLimits);

@@ -5,6 +5,7 @@
  * record that FleetMQ cannot store is reported, and never left out silently.
  */
 import { corruptBatch, storedInflationLimits } from '@fleetmq/record';
+import { headersMaxOf } from '@fleetmq/record/internal';
 import { concatBytes, isDomainError } from '@fleetmq/shared';
 import { compression, type TranscodingPorts } from '../batch-layout.ts';
 import { decompress, storedCodecOf } from '../decompress.ts';
@@ -28,6 +29,8 @@ export interface RangeRequest {
   /** The ranges end here at the latest. */
   readonly toOffset: number;
   readonly isDigestOnly: boolean;
+  /** See `ListImportsResponse.large_record_bytes`. Default: 0. */
+  readonly largeRecordBytes?: number;
   /** Receives each batch before its records, and whether compaction has removed offsets in it or just before it. */
   readonly onBatch: (batch: FetchedBatch, isCompacted: boolean) => void;
   /** Throws to stop, or returns to leave a gap. */
@@ -44,6 +47,8 @@ export class UnstorableRecord extends Error {
 }
 
 const recordBytesMax = storedInflationLimits.inflatedBytesMax - recordOverheadBytes;
+/** The highest `max.message.bytes`. */
+const topicBytesMax = 15 * 1024 * 1024;
 const wholeBytesMax = 8 * 1024 * 1024;
 /** LZ4 and snappy cannot be read in pieces here, but they shrink data at most 255-fold. */
 const unstreamedBytesMax = 512 * 1024 * 1024;
@@ -126,7 +131,7 @@ class BatchCopy {
       this.#previousOffset = offset;
       if (offset < this.#fromOffset || offset >= this.#request.toOffset) continue;
       const timestampMs = usesAppendTime ? maxTimestampMs : baseTimestampMs + record.timestampDelta;
-      const fault = faultOf(record, timestampMs);
+      const fault = faultOf(record, timestampMs, this.#request);
       if (fault !== undefined) {
         this.#request.onUnstorable(new UnstorableRecord(offset, fault));
         continue;
@@ -147,9 +152,19 @@ class BatchCopy {
   }
 }
 
-function faultOf(record: RecordReader, timestampMs: number): string | undefined {
-  if (record.convertedBytes > recordBytesMax)
-    return `has ${record.convertedBytes} bytes; the limit is ${recordBytesMax}`;
+function faultOf(
+  record: RecordReader,
+  timestampMs: number,
+  { largeRecordBytes = 0 }: RangeRequest,
+): string | undefined {
+  const { convertedBytes } = record;
+  const bytesMax = Math.max(recordBytesMax, largeRecordBytes);
+  if (convertedBytes > bytesMax) {
+    const canRaise = largeRecordBytes > 0 && convertedBytes <= topicBytesMax;
+    const advice = canRaise ? ", until you raise the gateway's limits.message-bytes to 16 MiB" : '';
+    return `has ${convertedBytes} bytes; the limit is ${bytesMax}${advice}`;
+  }
   if (!record.hasUtf8HeaderNames()) return 'has a header whose name is not UTF-8';
-  return contentFault(record, false) ?? timestampFault(timestampMs, anyTime);
+  const headersMax = headersMaxOf({ mayHaveLargeRecords: largeRecordBytes > 0 });
+  return contentFault(record, false, headersMax) ?? timestampFault(timestampMs, anyTime);
 }

@@ -210,7 +210,7 @@ export class Call implements RawContext {
     const length = sizeOf(response);
     const { writeMaxBytes } = this.#environment.limits;
     if (length <= writeMaxBytes) return response;
-    const text = `the response of ${length} bytes is over the limit of ${writeMaxBytes} bytes`;
+    const text = `the response of ${length} bytes is over the limit of ${writeMaxBytes} bytes; see limits.message-bytes on a gateway`;
     throw new DomainError('REQUEST_TOO_LARGE', text);
   }
 

@@ -2,8 +2,8 @@
 import { type DescMessage, type DescMethodUnary, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import type { HandlerContext } from '@connectrpc/connect';
 import { type AppendImportRequest, ImportService } from '@fleetmq/gen/client/import';
-import { requireLevel } from '@fleetmq/metadata';
-import { importLevel } from '@fleetmq/metadata/internal';
+import { hasLevel, requireLevel, topicSettings } from '@fleetmq/metadata';
+import { importLevel, largeRecordsLevel } from '@fleetmq/metadata/internal';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import type { GatewayNode } from '../shell/node.ts';
 import { type CallContext, callPartitionLeader } from '../shell/routing/broker-calls.ts';
@@ -11,7 +11,10 @@ import { callCoordinator } from '../shell/routing/coordinator-calls.ts';
 
 type Routing = Partial<Pick<AppendImportRequest, 'ref' | 'topicPartition'>>;
 
-export function importRoutes({ upstreams, watch, ports }: GatewayNode): ServiceRoutes {
+/** Room for the rest of an AppendImport with one record. */
+const requestOverheadBytes = 128 * 1024;
+
+export function importRoutes({ upstreams, watch, ports, config }: GatewayNode): ServiceRoutes {
   const send = async (
     method: DescMethodUnary,
     request: Uint8Array,
@@ -35,9 +38,16 @@ export function importRoutes({ upstreams, watch, ports }: GatewayNode): ServiceR
         await send(method, toBinary(method.input, message), message as Routing, context),
       );
     };
+  const largeRecordBytes = Math.min(
+    topicSettings['max.message.bytes'].max,
+    config.limits['message-bytes'] - requestOverheadBytes,
+  );
   const { method } = ImportService;
   return typedRoutes(ImportService, {
-    listImports: forward(method.listImports),
+    listImports: async (request, call) => ({
+      ...(await forward(method.listImports)(request, call)),
+      largeRecordBytes: hasLevel(upstreams.image.cluster.features, largeRecordsLevel) ? largeRecordBytes : 0,
+    }),
     createImportTopic: forward(method.createImportTopic),
     syncImport: forward(method.syncImport),
     appendImport: forward(method.appendImport),

@@ -28,7 +28,13 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
   const { config, ports, watch, latest } = node;
   const { limits } = config;
   const partitionsMax = limits['partitions-per-call'];
-  const bounds = { ...fetchBounds, bytesMax: limits['fetch-bytes'], waitMaxMs: limits['fetch-wait-ms'], partitionsMax };
+  const bounds = {
+    ...fetchBounds,
+    bytesMax: limits['fetch-bytes'],
+    messageBytesMax: limits['message-bytes'],
+    waitMaxMs: limits['fetch-wait-ms'],
+    partitionsMax,
+  };
   const window = { requestsMax: limits['stream-requests'], bytesMax: limits['stream-bytes'] };
   const metadata = {
     ...ports,

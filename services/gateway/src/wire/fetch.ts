@@ -31,6 +31,8 @@ export interface FetchBounds {
   readonly bytesDefault: number;
   /** The maximum response size. */
   readonly bytesMax: number;
+  /** No response can be larger, even for a single batch. Default: no limit. */
+  readonly messageBytesMax?: number;
   /** The longest wait for `min_bytes`. */
   readonly waitMaxMs: number;
   /** The maximum number of partitions in one call. */

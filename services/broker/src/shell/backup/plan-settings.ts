@@ -3,14 +3,13 @@ import type { ArchiveMetadata, ArchiveTopic, RestorePlan } from '@fleetmq/gen/br
 import {
   isTiered,
   type MetadataImage,
-  normalizeTopicConfig,
   partitionAclsLevel,
   requireLevel,
   securityKey,
   type TopicImage,
   validateTopicConfig,
 } from '@fleetmq/metadata';
-import { segmentSettingAt } from '@fleetmq/metadata/internal';
+import { normalizeTopicConfigFor, segmentSettingAt } from '@fleetmq/metadata/internal';
 import { securityEntryFromProto, topicFromMessage } from '@fleetmq/metadata/wire';
 import { certificateNamedBy, hasKafkaRules, requireOperationLevel } from '@fleetmq/security/internal';
 import { DomainError } from '@fleetmq/shared';
@@ -49,7 +48,8 @@ export function settingsOf(
   }
   const bySegment = segmentSettingAt(image.cluster.features);
   if (bySegment !== undefined && predatesRecordExpiry(own, metadata)) config.set(...bySegment);
-  for (const [setting, value] of normalizeTopicConfig(request.config)) config.set(setting, value);
+  for (const [setting, value] of normalizeTopicConfigFor(request.config, { name, config }, image.cluster))
+    config.set(setting, value);
   const policy = config.get('cleanup.policy') ?? (isTiered(own) ? undefined : metadata.clusterConfig['cleanup.policy']);
   if (isTiered(config) && (policy ?? 'delete') !== 'delete') {
     config.delete('remote.storage.enable');

@@ -63,13 +63,18 @@ export class ImportLogs {
   }
 
   /** `keyOf` returns the idempotency key of the batch that ends at an offset. */
-  async check(range: ImportRange, keyOf?: (endOffset: number) => string): Promise<CheckedImport[]> {
+  async check(
+    { config }: Replica,
+    range: ImportRange,
+    keyOf?: (endOffset: number) => string,
+  ): Promise<CheckedImport[]> {
     const { checksum } = this.#options;
+    const options = { codecs, checksum, mayHaveLargeRecords: config.mayHaveLargeRecords === true };
     const digest = new DigestBuilder(checksum);
     const checked: CheckedImport[] = [];
     let plainBytes = 0;
     for (const batch of range.batches) {
-      const result = await checkImportedBatch(batch, digest, { codecs, checksum }, keyOf?.(batch.endOffset));
+      const result = await checkImportedBatch(batch, digest, options, keyOf?.(batch.endOffset));
       checked.push(result);
       plainBytes += result.plainBytes;
       if (plainBytes > requestPlainBytesMax)

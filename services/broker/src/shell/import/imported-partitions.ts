@@ -38,8 +38,9 @@ export class ImportedPartitions {
 
   async append(target: ImportTarget, range: ImportRange): Promise<Digest> {
     checkImportRange(range);
-    using _space = await this.#options.importSpace.reserve(this.#logs.lead(target).replica, range);
-    const checked = range.compareOnly ? [] : await this.#logs.check(range);
+    const before = this.#logs.lead(target);
+    using _space = await this.#options.importSpace.reserve(before.replica, range);
+    const checked = range.compareOnly ? [] : await this.#logs.check(before.replica, range);
 
     const led = this.#logs.lead(target);
     const { replica } = led;

@@ -57,7 +57,7 @@ export class LateAppends {
         'INVALID_REQUEST',
         `late records are not checked against a schema, so ${replica.topic} needs schema.enforce=false`,
       );
-    const checked = await this.#logs.check(range, (endOffset) => formatLateKey(target.importId, endOffset));
+    const checked = await this.#logs.check(replica, range, (endOffset) => formatLateKey(target.importId, endOffset));
     const offset = await this.#recover(target, led);
     if (range.fromOffset !== offset)
       throw new DomainError(

@@ -1,6 +1,7 @@
 /** Turns what a request carries into a valid batch, by the settings of its topic. Whatever is refused here has not been written. */
 import type { TopicConfig } from '@fleetmq/metadata';
-import { type BatchLimits, storedInflationLimits, type ValidatedBatch, validateProduced } from '@fleetmq/record';
+import { type BatchLimits, type ValidatedBatch, validateProduced } from '@fleetmq/record';
+import { manyHeadersMax, transcodingLimitsOf } from '@fleetmq/record/internal';
 import { type Checksum, DomainError } from '@fleetmq/shared';
 import type { WallReading } from '../../domain/bounded-wall.ts';
 import {
@@ -59,10 +60,15 @@ export class BatchChecks {
   }
 
   #limitsFor(config: TopicConfig, ask: AppendRequest): BatchLimits {
-    const batchBytesMax = ask.isTranscoded ? storedInflationLimits.inflatedBytesMax : config.maxMessageBytes;
+    const batchBytesMax = ask.isTranscoded ? transcodingLimitsOf(config).inflatedBytesMax : config.maxMessageBytes;
     const allowsTransactionalKey = Boolean(ask.transactionalId) && this.#options.namedTransactions.isEnabled;
-    if (this.#limits.batchBytesMax !== batchBytesMax || this.#limits.allowsTransactionalKey !== allowsTransactionalKey)
-      this.#limits = { ...this.#limits, batchBytesMax, allowsTransactionalKey };
+    const headersMax = config.mayHaveLargeRecords ? manyHeadersMax : this.#options.batchLimits.headersMax;
+    const last = this.#limits;
+    const isSame =
+      last.batchBytesMax === batchBytesMax &&
+      last.headersMax === headersMax &&
+      last.allowsTransactionalKey === allowsTransactionalKey;
+    if (!isSame) this.#limits = { ...last, batchBytesMax, headersMax, allowsTransactionalKey };
     return this.#limits;
   }
 }

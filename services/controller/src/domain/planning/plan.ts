@@ -26,7 +26,7 @@ import {
   validateClusterConfig,
   validateTopicConfig,
 } from '@fleetmq/metadata';
-import { serversLevel } from '@fleetmq/metadata/internal';
+import { normalizeTopicConfigFor, serversLevel } from '@fleetmq/metadata/internal';
 import { type BrokerId, DomainError, isTopicName, type TopicId } from '@fleetmq/shared';
 import { possibleLeaders } from '../apply/apply-proven.ts';
 import { alteredConfig } from '../apply/apply-topics.ts';
@@ -87,7 +87,7 @@ export function planCreateTopic(view: MetadataView, plan: CreateTopicPlan, limit
   const partitionCount = plan.partitionCount ?? (plan.assignments.length || 1);
   checkPartitionCount(partitionCount, Math.max(limits.partitionsPerTopicMax, internal ? internalPartitionsMax : 0));
   const assignments = chooseAssignments(view, plan, partitionCount, limits);
-  const config = normalizeTopicConfig(plan.config);
+  const config = normalizeTopicConfigFor(plan.config, { name, config: new Map() }, view.cluster);
   if (internal) assertSafeForInternal(name, config);
   validateTopicConfig(config, assignments[0]?.length ?? 0);
   // A restore must not fail because a cluster-wide default has changed since the topic was created.
@@ -143,7 +143,7 @@ export function planAlterConfig(
   change: Pick<AlterConfig, 'set' | 'remove' | 'expectedVersion'> & TopicNaming & { readonly name: string | undefined },
 ): AlterConfig {
   const { name, remove, expectedVersion } = change;
-  const set = normalizeTopicConfig(change.set);
+  const set = normalizeTopicConfigFor(change.set, view.topicByName(name ?? '') ?? { config: new Map() }, view.cluster);
   const both = remove.find((setting) => set.has(setting));
   if (both !== undefined) throw new DomainError('INVALID_REQUEST', `${both} is both set and removed`);
   if (expectedVersion !== undefined) {

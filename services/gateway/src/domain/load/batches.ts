@@ -3,11 +3,13 @@
  * timestamps are kept. Whatever a broker would refuse is refused here, before the load commits to writing it.
  */
 import type { TopicConfig } from '@fleetmq/metadata';
-import { type Codecs, corruptBatch, defaultBatchLimits, openBatch, viewRecords } from '@fleetmq/record';
+import { type Codecs, corruptBatch, openBatch, viewRecords } from '@fleetmq/record';
+import { headersMaxOf } from '@fleetmq/record/internal';
 import { type Checksum, WireReader } from '@fleetmq/shared';
 import { invalid, type LoadRecord, type RowReader } from './rows.ts';
 
-export interface BatchRules extends Pick<TopicConfig, 'timestampAfterMaxMs' | 'timestampBeforeMaxMs'> {
+export interface BatchRules
+  extends Pick<TopicConfig, 'timestampAfterMaxMs' | 'timestampBeforeMaxMs' | 'mayHaveLargeRecords'> {
   readonly codecs: Codecs;
   readonly checksum: Checksum;
   readonly wallMs: number;
@@ -39,7 +41,7 @@ export function batchReader(rules: BatchRules): RowReader {
 
 function recordsOf(bytes: Uint8Array, rules: BatchRules): LoadRecord[] {
   const { codecs, checksum, wallMs, timestampAfterMaxMs = Infinity, timestampBeforeMaxMs = Infinity } = rules;
-  const { headersMax } = defaultBatchLimits;
+  const headersMax = headersMaxOf(rules);
   return Array.from(viewRecords(openBatch(bytes, { codecs, checksum })), (record) => {
     const { key, value, headers, timestampMs } = record;
     if (headers.length > headersMax) throw corruptBatch(`a record has more than ${headersMax} headers`);

@@ -12,6 +12,12 @@ export interface MessageRun {
   readonly ends: readonly number[];
 }
 
+/** Returns the offset and size of the run's first message at or after `from`. The size is 0 if there is none. */
+export function nextMessageOf({ offsets, ends }: MessageRun, from: number): { offset: number; bytes: number } {
+  const index = offsets.findIndex((offset) => offset >= from);
+  return { offset: offsets[index] ?? from, bytes: (ends[index] ?? 0) - (ends[index - 1] ?? 0) };
+}
+
 export class Page {
   readonly pieces: Uint8Array[] = [];
   /** The partition of the first message. */

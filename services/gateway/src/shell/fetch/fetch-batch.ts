@@ -16,7 +16,7 @@ import { errorResult, fetchLayout, fieldHeader, joinAnswer } from '../../wire/en
 import { type FetchBounds, fetchParamsOf, summarize } from '../../wire/fetch.ts';
 import { findOffsets } from '../routing/offset-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
-import { type FetchContext, type FetchedResults, fetchPartitions, patienceMs } from './fetch-calls.ts';
+import { type FetchContext, type FetchedResults, fetchForCaller, patienceMs } from './fetch-calls.ts';
 
 /** The maximum number of topics in one call. */
 const topicsMax = 100;
@@ -136,7 +136,7 @@ async function fetchFrom(
   const maxWaitMs = durationFromProto(request.maxWait, 'max_wait') ?? 0;
   const partitions = places.map(({ topic, partition, nextOffset = 0 }) => ({ topic, partition, offset: nextOffset }));
   const wanted = { clientId, partitions, maxWaitMs, minBytes, maxBytes, isolationLevel, acceptedCodecs };
-  return fetchPartitions(upstreams, fetchParamsOf(wanted, bounds), context);
+  return fetchForCaller(upstreams, fetchParamsOf(wanted, bounds), context, bounds);
 }
 
 /**

@@ -36,6 +36,7 @@ import {
   shareOf,
   summarize,
 } from '../../wire/fetch.ts';
+import { fittingContent } from '../../wire/oversized-result.ts';
 import { outcomesOf } from '../produce/produce-calls.ts';
 import { budgetMs } from '../routing/leader-calls.ts';
 import { forwardedHeaders, leaderEntriesMax, type Upstreams } from '../routing/upstreams.ts';
@@ -87,8 +88,22 @@ export async function fetchRaw(
   bounds: FetchBounds,
 ): Promise<RawMessage> {
   const ask = readFetch(request, bounds);
-  const { results, release } = await fetchPartitions(upstreams, ask, context);
+  const { results, release } = await fetchForCaller(upstreams, ask, context, bounds);
   return { pieces: joinAnswer(results, fetchLayout), release };
+}
+
+/** Like `fetchPartitions`, for results that are forwarded as they are. */
+export async function fetchForCaller(
+  upstreams: Upstreams,
+  ask: FetchParams,
+  context: FetchContext,
+  { messageBytesMax = Number.POSITIVE_INFINITY }: FetchBounds,
+): Promise<FetchedResults> {
+  const { results, release } = await fetchPartitions(upstreams, ask, context);
+  return {
+    results: results.map((content, index) => fittingContent(ask.entries[index] as Entry, content, messageBytesMax)),
+    release,
+  };
 }
 
 /** The results are views into the leaders' responses, not copies. */

@@ -16,6 +16,7 @@ import {
 } from '@fleetmq/kafka';
 import type { ProduceRequest, ProduceResponse } from '@fleetmq/kafka/messages';
 import { effectiveTopicConfig, type TopicConfig, type TopicImage } from '@fleetmq/metadata';
+import { headersMaxOf, transcodingLimitsOf } from '@fleetmq/record/internal';
 import type { Caller, Rights } from '@fleetmq/security';
 import {
   DomainError,
@@ -229,6 +230,8 @@ export class KafkaProducer {
       producer: { baseSequence, transactional, ...identity },
       requiresKeys: compacts,
       usesAppendTime,
+      headersMax: headersMaxOf(config),
+      inflationLimits: transcodingLimitsOf(config),
       nowMs: node.ports.clock.wallMs(),
     };
     const batch = await fromKafkaBatch(source, options, transcoding);

@@ -15,9 +15,10 @@ import type { GatewayConfig } from '../../config.ts';
 import { runExpiryMs } from '../../domain/cache-age.ts';
 import { callsOf } from '../../domain/call-shares.ts';
 import { inTurn, type KnownPosition, type PullCursor } from '../../domain/messages/cursor.ts';
-import type { MessageRun, Page } from '../../domain/messages/page.ts';
+import { type MessageRun, nextMessageOf, type Page } from '../../domain/messages/page.ts';
 import { fetchBounds, fetchParamsOf, readFetchResult } from '../../wire/fetch.ts';
 import { encodeRun } from '../../wire/messages/message-run.ts';
+import { oversizedError } from '../../wire/oversized-result.ts';
 import { fetchPartitions } from '../fetch/fetch-calls.ts';
 import type { Arrival, Followers } from '../follow/followers.ts';
 import { type Log, nameOfLog } from '../follow/log-reads.ts';
@@ -55,6 +56,7 @@ const restMs = 3_000;
 const fetchMarginMs = 3_000;
 /** Limits how much one fetch decompresses. The remaining partitions are fetched again. */
 const openedBytesMax = 4 * 1024 * 1024;
+const binaryGrpc = /^application\/grpc(\+proto)?$/;
 const runBytesMin = 16 * 1024;
 
 export class MessageReader {
@@ -84,13 +86,13 @@ export class MessageReader {
       while (!page.isFull) {
         const run = this.#cache.find(key, position.offset);
         if (run === undefined || !isStillAllowed(read, position)) break;
-        page.take(run, position);
+        if (!this.#take(read, run, position)) break;
       }
       if (page.isFull) return;
       if (isInCrowd && !page.isEmpty && fetched === undefined) continue;
       fetched ??= await this.#fetchMissing(read, positions.slice(index), page.isEmpty ? waitMs : 0);
       const run = fetched.get(position);
-      if (run !== undefined && position.offset < run.to) page.take(run, position);
+      if (run !== undefined && position.offset < run.to) this.#take(read, run, position);
     }
     if (positions.length === 0) await idle(this.#upstreams, waitMs, read.context);
   }
@@ -122,6 +124,21 @@ export class MessageReader {
       if (signal.aborted) return false;
       throw error;
     }
+  }
+
+  /** Returns false, and records why, if no response could carry the next message. Only gRPC has a limit that a record can reach. */
+  #take({ cursor, page, failures, context }: Read, run: MessageRun, position: KnownPosition): boolean {
+    const bytesMax = this.#config.limits['message-bytes'];
+    if (run.bytes.length > bytesMax && binaryGrpc.test(context.header('content-type') ?? '')) {
+      const { offset, bytes } = nextMessageOf(run, position.offset);
+      if (bytes > bytesMax) {
+        const name = { topic: cursor.topic, partition: position.partition };
+        failures.set(position.partition, oversizedError(name, offset, offset + 1, bytes));
+        return false;
+      }
+    }
+    page.take(run, position);
+    return true;
   }
 
   #isAnyCached(read: Read, positions: readonly KnownPosition[]): boolean {

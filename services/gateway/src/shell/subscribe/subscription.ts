@@ -38,6 +38,7 @@ import type { Leader } from '../../domain/locate.ts';
 import { isPassing, type PartitionResult, type Reader, SubscriptionState } from '../../domain/subscription.ts';
 import { errorResult, fetchLayout, fieldHeader } from '../../wire/entries.ts';
 import { clampBytes, type FetchBounds } from '../../wire/fetch.ts';
+import { fittingResult } from '../../wire/oversized-result.ts';
 import { nextHeartbeatAtMs, type Pacer } from '../pacer.ts';
 import { forwardedHeaders, leaderEntriesMax, type Upstreams } from '../routing/upstreams.ts';
 import type { MemberDelivery, News } from './member-delivery.ts';
@@ -389,7 +390,9 @@ export class Subscription implements Disposable {
 
   #accept(source: SubscriptionSource, { results, cursor }: SourceMessage): readonly PartitionResult[] {
     try {
-      const { forwarded, lost } = this.#state.accept(results, source);
+      const { messageBytesMax = Number.POSITIVE_INFINITY } = this.#options.bounds;
+      const fitting = results.map((result) => fittingResult(result, messageBytesMax));
+      const { forwarded, lost } = this.#state.accept(fitting, source);
       for (const reader of lost) this.#state.release(reader, this.#retryAtMs(reader));
       if (this.#unconfirmed.delete(source)) {
         this.#state.noteRead(source);
