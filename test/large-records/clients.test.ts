@@ -4,6 +4,8 @@ import { after, test } from 'node:test';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { createClient } from '@connectrpc/connect';
 import { codec } from '@fleetmq/client/node';
+import { connect as connectPage } from '@fleetmq/client/page';
+import { connect as connectWeb } from '@fleetmq/client/web';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { createLaneTransport } from '@fleetmq/rpc';
 import { errorName } from '@fleetmq/shared';
@@ -21,7 +23,7 @@ const start = async (gateway) =>
   stack.use(await startFleet({ controllers: 1, brokers: 1, settings: { broker, gateway } }));
 const [plain, wide] = [await start({}), await start(raised)];
 const create = ({ client }, name, config = large) => client.admin.createTopic(name, { partitions: 1, config });
-const named = /offsets 1 to 1 .*raise the gateway's limits\.message-bytes to 16 MiB/;
+const named = /(offsets 1 to|offset) 1 of .*raise the gateway's limits\.message-bytes to 16 MiB/;
 
 /** Writes a large record between two small ones, through Kafka's protocol. */
 async function createFilled(fleet, topic) {
@@ -92,7 +94,7 @@ test('so do stubs that call Fetch, FetchBatch, Subscribe or Pull, while Pull in 
   }
 
   await using stub = stubOf(plain.url);
-  const reader = readerOf(stub, { topic: 'stubs', from: 'earliest' });
+  const reader = readerOf(stub, { topic: 'stubs' });
   await reader.until(1);
   await assert.rejects(reader.pull(), { message: named });
   const { messages } = await post(plain, 'Pull', { topic: 'stubs', cursor: reader.cursor, asText: true });
@@ -102,9 +104,9 @@ test('so do stubs that call Fetch, FetchBatch, Subscribe or Pull, while Pull in 
 test('a query counts them with the defaults, and names the limit if it cannot return one', async () => {
   await createFilled(plain, 'counted');
   const { succeed } = commandsFor(plain.url);
-  assert.match(await succeed(['query', 'counted', '--count', '-o', 'json']), /\b3\b/);
+  assert.match(await succeed(['query', 'counted', '--select', 'count()', '-o', 'json']), /\b3\b/);
   const query = plain.client.query({ topic: 'counted', value: codec.string });
-  await assert.rejects(query.toArray(), { message: /offset.* 1 .*limits\.message-bytes/ });
+  await assert.rejects(query.toArray(), { message: named });
 });
 
 test('a producer names each limit that refuses a record, and its other records are written', async () => {
@@ -130,8 +132,7 @@ test('with a higher limits.message-bytes, the client, Publish, Pull, queries and
   const writers = {
     producer: (value) => producer.send('all', value),
     grpc: (text) => stub.publish({ topic: 'all', messages: [{ text }] }),
-    json: (text) =>
-      post(wide, 'Publish', { topic: 'all', messages: [{ value: Buffer.from(text).toString('base64') }] }),
+    json: (text) => post(wide, 'Publish', { topic: 'all', messages: [{ data: Buffer.from(text).toString('base64') }] }),
     cli: (value) => succeed(['produce', 'all'], `${value}\n`),
   };
   for (const [name, write] of Object.entries(writers)) {
@@ -139,14 +140,14 @@ test('with a higher limits.message-bytes, the client, Publish, Pull, queries and
     await write(values.at(-1));
   }
   assertSame(await valuesOf(wide.client, 'all'), values);
-  assertSame(await readerOf(stub, { topic: 'all', from: 'earliest' }).until(values.length), values);
+  assertSame(await readerOf(stub, { topic: 'all' }).until(values.length), values);
   const rows = await wide.client.query({ topic: 'all', value: codec.string }).toArray();
   assertSame(
     rows.map(({ value }) => value),
     values,
   );
   assertSame(
-    (await succeed(['consume', 'all', '--from', 'earliest', '--until', 'end', '-o', 'value'])).trim().split('\n'),
+    (await succeed(['consume', 'all', '--from', 'earliest', '--until', 'end', '-o', 'text'])).trim().split('\n'),
     values,
   );
 });
@@ -162,6 +163,24 @@ test('a large row is found by its key', async () => {
     await using table = await wide.client.table('rows', { value: codec.string, ...options });
     assertSame([table.get('big'), table.get('small')], [value, 'small']);
   }
+});
+
+test('tables, views and pages get the error too, and Watch in JSON gets the record', async () => {
+  await create(plain, 'keyed', { ...large, 'cleanup.policy': 'compact' });
+  using wire = await connectWire(plain.url);
+  const value = textOf('row');
+  await wire.produce('keyed', [{ key: 'small', value: 'x' }]);
+  await wire.produce('keyed', [{ key: 'big', value }]);
+  const onlyKeys = ['big'];
+  for (const options of [{}, { onlyKeys }])
+    await assert.rejects(plain.client.table('keyed', options), { message: named });
+  await assert.rejects(plain.client.view({ topic: 'keyed', onlyKeys }).load(), { message: named });
+  await using web = connectWeb({ url: plain.url });
+  await assert.rejects(web.view({ topic: 'keyed', onlyKeys }).load(), { message: named });
+  await assert.rejects(Array.fromAsync(web.consumer({ topic: 'keyed', from: 'earliest' })), { message: named });
+  await using page = connectPage({ url: plain.url });
+  const { records } = await page.view({ topic: 'keyed', onlyKeys, value: codec.string }).load();
+  assertSame([records[0].value], [value]);
 });
 
 test('a record may have 100,000 headers, which every reader gets', async () => {
@@ -185,7 +204,7 @@ test('a record may have 100,000 headers, which every reader gets', async () => {
       Array(3).fill(100_000),
     );
   await using stub = stubOf(plain.url);
-  assert.deepEqual(await readerOf(stub, { topic: 'headers', from: 'earliest' }).until(3), ['x', 'x', 'x']);
+  assert.deepEqual(await readerOf(stub, { topic: 'headers' }).until(3), ['x', 'x', 'x']);
   assert.equal((await plain.client.query({ topic: 'headers' }).toArray()).length, 3);
 });
 
@@ -194,7 +213,8 @@ test('a queue keeps its limits, whatever the defaults for topics are', async () 
   await admin.clusterConfig.alter({ set: large });
   await admin.queues.create('jobs');
   await admin.createTopic('inherits');
-  const limitOf = async (name) => (await admin.describeTopic(name)).topic.maxMessageBytes;
+  const limitOf = async (name) =>
+    Number((await admin.describeTopic(name)).config.find((each) => each.name === 'max.message.bytes').value);
   assert.deepEqual([await limitOf('jobs'), await limitOf('inherits')], [3 * mib, 15 * mib]);
   const headers = Array(1_001).fill(['h', '']);
   await assert.rejects(wide.client.producer().send('jobs', 'x', { headers }), { message: /limit is 1000/ });

@@ -63,7 +63,7 @@ test('a backup restores them, with the setting', async () => {
   {
     await using lost = await startBackedUp(store.path, { topics: topics() });
     await write(lost);
-    await lost.client.admin.backup.now();
+    await lost.client.admin.backup.sync();
   }
   await using fleet = await startBackedUp(store.path);
   await restore(fleet.client);
@@ -87,20 +87,11 @@ test('an import copies them and many headers, or names the limit to raise', asyn
   await using source = await startFleet({ controllers: 1, brokers: 1, topics: topics() });
   await write(source);
   await write(source, [{ value: 'retried', headers: Array(5_000).fill(['attempt', '1']) }]);
-  const command = [
-    'import',
-    'kafka',
-    '--bootstrap-server',
-    new URL(source.url).host,
-    '--settle',
-    '1ms',
-    '--cutover',
-    '--yes',
-  ];
+  const command = ['import', 'kafka', '--bootstrap-server', new URL(source.url).host, '--settle', '1ms'];
   {
     await using narrow = await startFleet({ controllers: 1, brokers: 1 });
-    const { stderr } = await commandsFor(narrow.url).execute(command);
-    assert.match(stderr, /offset 0 has \d+ bytes.*raise the gateway's limits\.message-bytes to 16 MiB/);
+    const { err } = await commandsFor(narrow.url).execute(command);
+    assert.match(err, /offset 0 has \d+ bytes.*raise the gateway's limits\.message-bytes to 16 MiB/);
   }
   const gateway = { 'limits.message-bytes': '16 MiB' };
   await using target = await startFleet({ controllers: 1, brokers: 1, settings: { gateway } });

@@ -7,7 +7,7 @@ export { memorySettings, peekStatedLimit } from './config/memory-settings.ts';
 export { diskSpaceOf } from './disk/disk-space.ts';
 export { LinkedPath } from './disk/linked-path.ts';
 export { stateMemoryLimit } from './host/host-memory.ts';
-export { addBudgetMetric } from './host/process-budget.ts';
+export { addBudgetMetric, collectIfScarce } from './host/process-budget.ts';
 export { startupEnvironment, startupNodeFlags } from './host/service-options.ts';
 export { recentFileShortage } from './host/shortage-log.ts';
 export { startThread } from './host/start-thread.ts';

@@ -7,10 +7,17 @@ import { root } from '../../../scripts/tools.ts';
 import { startupCaches } from './startup-caches.ts';
 
 /** Disposing of the result kills the process. `ready` resolves with its first line of JSON, and rejects if it exits first. */
-export function fleetmq(args: readonly string[], variables: NodeJS.ProcessEnv = {}, cwd?: string, checkout = root) {
+export function fleetmq(
+  args: readonly string[],
+  variables: NodeJS.ProcessEnv = {},
+  cwd?: string,
+  checkout = root,
+  through: readonly string[] = [],
+) {
   const bin = join(checkout, 'apps/cli/bin/fleetmq.mjs');
   const env = { ...startupCaches, ...variables };
-  const child = spawn(process.execPath, [bin, ...args], { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] });
+  const [program, ...words] = [...through, process.execPath, bin, ...args];
+  const child = spawn(program, words, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] });
   const lines: string[] = [];
   const output = createInterface({ input: child.stdout }).on('line', (line) => lines.push(line));
   let stderr = '';

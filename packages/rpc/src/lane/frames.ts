@@ -134,7 +134,7 @@ export class FrameReader {
     if (length > this.#messageBytesMax) {
       throw new DomainError(
         'REQUEST_TOO_LARGE',
-        `a message of ${length} bytes is over the limit of ${this.#messageBytesMax} bytes`,
+        `a message of ${length} bytes is over the limit of ${this.#messageBytesMax} bytes; see limits.message-bytes on a gateway`,
       );
     }
     return length;

@@ -148,7 +148,7 @@ class LocalTransport implements LaneTransport {
     const { limits, buffers } = this.#lane.environment;
     const length = messageLength(message);
     if (length <= limits.readMaxBytes) return copy(message, buffers);
-    const text = `a message of ${length} bytes is over the limit of ${limits.readMaxBytes} bytes`;
+    const text = `a message of ${length} bytes is over the limit of ${limits.readMaxBytes} bytes; see limits.message-bytes on a gateway`;
     call.fail(new DomainError('REQUEST_TOO_LARGE', text));
     return new Uint8Array(0);
   }

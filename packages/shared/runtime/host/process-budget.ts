@@ -56,6 +56,11 @@ export function addBudgetMetric(metrics: MetricsRegistry, budget: MemoryBudget |
   );
 }
 
+/** Call this before work that allocates more at once than the governor's reserve. It does nothing with 1 GiB or more. */
+export function collectIfScarce(): void {
+  if ((memoryLimit()?.bytes ?? Number.POSITIVE_INFINITY) < 2 ** 30) collect(false);
+}
+
 function saveMemory(isSaving: boolean): void {
   setFlagsFromString(isSaving ? '--heap-growing-percent=15' : heapGrowthFlag());
   // This also compacts the pages that are partly empty.

@@ -27,8 +27,8 @@ export class Semaphore {
   }
 
   /** For a hot path that cannot afford `run`. Returns undefined if it has the permit at once. The caller must `release` it. */
-  acquire(owner: object = this): Promise<void> | undefined {
-    if (this.#free === 0) return this.#take(owner);
+  acquire(owner: object = this, signal?: AbortSignal): Promise<void> | undefined {
+    if (this.#free === 0) return this.#take(owner, signal);
     this.#free--;
     return undefined;
   }

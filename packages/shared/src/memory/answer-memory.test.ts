@@ -33,6 +33,26 @@ describe('response memory', () => {
     assert.deepEqual([ended, memory.bytes], [['stalled', 'slow'], 0]);
   });
 
+  test('one large response is held beside the small ones, and takes nothing from them', () => {
+    const { memory, wait } = start();
+    const large = 15 * bytesMax;
+    const ended = [];
+    const small = memory.hold(100 * kibibyte, {});
+    const room = memory.roomFor({});
+    const first = memory.hold(kibibyte, {});
+    assert.ok(first.resize(large));
+    first.watch(() => ended.push('first'));
+    assert.deepEqual([memory.roomFor({}), memory.bytes], [room, large + 100 * kibibyte]);
+    wait(19 * patienceMs);
+    assert.deepEqual([memory.hold(large, {}), ended], [undefined, []]);
+    wait(patienceMs);
+    const second = memory.hold(large, {});
+    assert.deepEqual(ended, ['first']);
+    second.release();
+    small.release();
+    assert.deepEqual([memory.bytes, memory.roomFor({})], [0, 0.75 * bytesMax]);
+  });
+
   test('a connection that never reads cannot use the reserve for those that do', () => {
     const { memory } = start();
     const [greedy, good] = [{}, {}];

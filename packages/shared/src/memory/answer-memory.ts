@@ -14,6 +14,8 @@
  * - While less than half of the memory is free, responses that have waited for `patienceMs` are dropped, oldest first.
  *   Their `giveUp` ends the call, which frees the memory. One that its client is still reading stays, because a client
  *   on a slow network would otherwise start it again and again.
+ * - One response with a large record may be held beyond the limit. It would otherwise never find space among the small
+ *   ones, or would leave them none. It is dropped only for another large response, and after 20 times `patienceMs`.
  *
  * Invariants: `bytes` is the sum of all held responses, and each is released exactly once, whoever releases it.
  */
@@ -69,6 +71,9 @@ interface Holder {
 const smallBytes = 128 * 1024;
 /** Reading a response raises the allowance to this multiple of its size. */
 const trustFactor = 4;
+/** Only a response with a record of over 3 MiB exceeds this. */
+const largeBytes = 4 * 1024 * 1024;
+const largePatienceFactor = 20;
 
 export class AnswerMemory {
   readonly bytesMax: number;
@@ -78,6 +83,8 @@ export class AnswerMemory {
   readonly #byHolder = new WeakMap<object, Holder>();
   #bytes = 0;
   #givenUp = 0;
+  /** The large response that does not count against the limit. */
+  #exempt: Held | undefined;
 
   constructor(options: AnswerMemoryOptions) {
     this.#options = options;
@@ -99,7 +106,7 @@ export class AnswerMemory {
    */
   roomFor(holder: object): number {
     const half = this.bytesMax / 2;
-    if (this.bytesMax - this.#bytes < half) this.#giveUpOld(half);
+    if (this.#freeBytes < half) this.#giveUpOld(half);
     return this.#isStuck(holder) ? 0 : this.#room(holder, 0);
   }
 
@@ -110,9 +117,9 @@ export class AnswerMemory {
 
   /** Reserves memory for an actual or expected response. Returns undefined if there is not enough. */
   hold(bytes: number, holder: object): HeldAnswer | undefined {
-    if (!this.#fits(bytes, holder, 0)) return undefined;
     const sinceMs = this.#options.clock.monotonicMs();
     const held: Held = { bytes, holder, sinceMs, giveUp: undefined, readAtMs: undefined, isReleased: false };
+    if (!this.#admit(held, bytes, 0)) return undefined;
     this.#held.add(held);
     this.#count(holder, bytes).heldAtMs = sinceMs;
     return {
@@ -122,7 +129,7 @@ export class AnswerMemory {
       },
       resize: (next) => {
         if (held.isReleased) return true;
-        if (next > held.bytes && !this.#fits(next, holder, held.bytes)) return false;
+        if (next > held.bytes && !this.#admit(held, next, held.bytes)) return false;
         this.#count(holder, next - held.bytes);
         held.bytes = next;
         return true;
@@ -132,13 +139,21 @@ export class AnswerMemory {
     };
   }
 
+  get #freeBytes(): number {
+    return this.bytesMax - this.#bytes + (this.#exempt?.bytes ?? 0);
+  }
+
   /** `own` is the memory already reserved for this response. A response always fits if it is the only one. */
-  #fits(bytes: number, holder: object, own: number): boolean {
-    return bytes <= this.#room(holder, own) || this.#bytes === own;
+  #admit(held: Held, bytes: number, own: number): boolean {
+    if (held === this.#exempt || bytes <= this.#room(held.holder, own)) return true;
+    if (bytes <= largeBytes) return this.#freeBytes + own === this.bytesMax;
+    if (this.#exempt !== undefined) this.#giveUpIfUnread(this.#exempt, largePatienceFactor * this.#options.patienceMs);
+    this.#exempt ??= held;
+    return this.#exempt === held;
   }
 
   #room(holder: object, own: number): number {
-    const free = Math.max(0, this.bytesMax - this.#bytes + own);
+    const free = Math.max(0, this.#freeBytes + own);
     const isLight = (this.#byHolder.get(holder)?.bytes ?? 0) - own <= smallBytes;
     return Math.max(free - this.bytesMax / 4, isLight ? Math.min(free, smallBytes) : 0);
   }
@@ -154,19 +169,24 @@ export class AnswerMemory {
   #giveUpOld(freeBytes: number): void {
     const before = this.#options.clock.monotonicMs() - this.#options.patienceMs;
     for (const held of this.#held) {
-      if (held.sinceMs > before || this.bytesMax - this.#bytes >= freeBytes) return;
-      if (held.giveUp === undefined) continue;
-      if (held.readAtMs !== undefined && held.readAtMs() > before) continue;
-      this.#givenUp++;
-      this.#release(held, true);
-      held.giveUp();
+      if (held.sinceMs > before || this.#freeBytes >= freeBytes) return;
+      if (held !== this.#exempt) this.#giveUpIfUnread(held, this.#options.patienceMs);
     }
+  }
+
+  #giveUpIfUnread(held: Held, patienceMs: number): void {
+    const before = this.#options.clock.monotonicMs() - patienceMs;
+    if (held.giveUp === undefined || Math.max(held.sinceMs, held.readAtMs?.() ?? before) > before) return;
+    this.#givenUp++;
+    this.#release(held, true);
+    held.giveUp();
   }
 
   #release(held: Held, isDropped: boolean): void {
     if (held.isReleased) return;
     held.isReleased = true;
     this.#held.delete(held);
+    if (held === this.#exempt) this.#exempt = undefined;
     const holding = this.#count(held.holder, -held.bytes);
     holding.hasDropped = isDropped;
     holding.trustBytes = isDropped ? smallBytes : Math.max(holding.trustBytes, trustFactor * held.bytes);

@@ -19,9 +19,11 @@ import {
   readHistoryRequest,
   readSubscribeKeys,
 } from '../wire/keys.ts';
+import { assertFrameFits } from '../wire/oversized-result.ts';
 
 export function keyRoutes(node: GatewayNode): ServiceRoutes {
   const { answers, upstreams, keys, config } = node;
+  const messageBytesMax = config.limits['message-bytes'];
   return serviceRoutes(
     KeyService,
     {
@@ -29,7 +31,7 @@ export function keyRoutes(node: GatewayNode): ServiceRoutes {
         heldAnswers(
           answers,
           context,
-          async () => responsesOf(keys, await admitKeyRead(node, readSubscribeKeys(request), context)),
+          async () => responsesOf(keys, await admitKeyRead(node, readSubscribeKeys(request), context), messageBytesMax),
           (ms, signal) => upstreams.pause(ms, signal),
         ),
       async findLast(request: Uint8Array, context: RawContext) {
@@ -39,20 +41,28 @@ export function keyRoutes(node: GatewayNode): ServiceRoutes {
       history: (request: Uint8Array, context: RawContext) =>
         heldAnswer(answers, context, fetchBounds, async ({ bytesMax }) => {
           const call = await admitKeyRead(node, readHistoryRequest(request), context);
-          return encodeHistory(await readHistory(keys, call, Math.min(bytesMax, fetchBounds.bytesDefault)));
+          const page = await readHistory(keys, call, Math.min(bytesMax, fetchBounds.bytesDefault));
+          for (const { partition, record } of page.records)
+            assertFrameFits({ topic: page.topic.name, partition }, record.encoded, messageBytesMax);
+          return encodeHistory(page);
         }),
     },
     {},
   );
 }
 
-function responsesOf(keys: KeyFeeds, call: KeyCall<KeySubscriptionRequest>): AnswerSource {
+function responsesOf(keys: KeyFeeds, call: KeyCall<KeySubscriptionRequest>, messageBytesMax: number): AnswerSource {
   const subscription = new KeySubscription(keys, call);
   return {
     async next() {
       if (isThrottled(call.context) && !subscription.isOver) return [];
       const update = await subscription.next();
-      return update && encodeKeyUpdate(update);
+      if (update === undefined) return undefined;
+      for (const each of update.partitions) {
+        if ('failure' in each) continue;
+        for (const frame of each.records) assertFrameFits(each.log, frame, messageBytesMax);
+      }
+      return encodeKeyUpdate(update);
     },
     [Symbol.dispose]: () => subscription[Symbol.dispose](),
   };

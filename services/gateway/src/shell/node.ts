@@ -132,7 +132,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
   const rooms = new Rooms({ ...ports, upstreams, keys, recentMessages, conditions });
   const loads = new Loads({ ...ports, upstreams, limitLog, memoryBudget, settings: config.load });
   const multiplexer = new ProduceMultiplexer(upstreams);
-  const queries = new Queries({ ...ports, settings: config.query, upstreams, watch, gate, limitLog, memoryBudget });
+  const queries = new Queries({ ...ports, config, upstreams, watch, gate, limitLog, memoryBudget });
   watchQueries(conditions, queries, config.query.concurrent);
   return {
     config,

@@ -10,6 +10,7 @@
 import type { EndedTransaction, ReadAnswer, ReadRequest } from '@fleetmq/log';
 import type { ListenerName } from '@fleetmq/metadata';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
+import { ordinaryBytesMax } from '@fleetmq/record/internal';
 import type { Rights } from '@fleetmq/security';
 import { isScoped } from '@fleetmq/security/internal';
 import {
@@ -27,6 +28,7 @@ import {
   whenAborted,
 } from '@fleetmq/shared';
 import { LimitExceeded, type LimitLog } from '@fleetmq/shared/internal';
+import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { hideAborted } from '../../domain/committed.ts';
 import {
   assertReaderEpoch,
@@ -124,6 +126,8 @@ const storeWaitMs = 2_000;
 export class Fetcher {
   readonly #options: FetcherOptions;
   readonly #passes: Semaphore;
+  /** The size of a batch is unknown until it has been read, so few reads at a time may find a large one. */
+  readonly #largeReads = new Semaphore(scaleToMemory(8, 1));
 
   constructor(options: FetcherOptions) {
     this.#options = options;
@@ -447,10 +451,10 @@ export class Fetcher {
     request: ReadRequest,
     context: ReadContext,
   ): Promise<PartitionAnswer> {
-    const { remoteReader, checksum, timers } = this.#options;
+    const { checksum, timers } = this.#options;
     // The first reader of a log may wait for a long search, which must not hold up other topics.
     const pending = await this.#passes.lend(() => pendingErasures(replica, request.from), context.holder);
-    const stored = await readWhole(remoteReader, replica, request, context);
+    const stored = await this.#readStored(replica, request, context);
     const read = pending && (await withoutErased(stored, pending.erased, { codecs: nodeCodecs, checksum, timers }));
     return this.#withBatches(answer, replica, request, context, read ?? stored);
   }
@@ -462,11 +466,17 @@ export class Fetcher {
     context: ReadContext,
     recent: LogRead | undefined,
   ): Promise<PartitionAnswer> {
-    const stored = recent ?? (await readWhole(this.#options.remoteReader, replica, request, context));
+    const stored = recent ?? (await this.#readStored(replica, request, context));
     const { aborted, loading, error } = stored;
     const read = aborted.length > 0 ? this.#withoutAborted(stored, aborted) : stored;
     const { bytes: batches, nextOffset, lease } = await this.#inflate(read, request.maxBytes, context);
     return { ...answer, error, logStartOffset: replica.startOffset, nextOffset, batches, aborted, lease, loading };
+  }
+
+  #readStored(replica: Replica, request: ReadRequest, context: ReadContext): Promise<LogRead> {
+    const read = (): Promise<LogRead> => readWhole(this.#options.remoteReader, replica, request, context);
+    if (replica.config.maxMessageBytes <= ordinaryBytesMax) return read();
+    return this.#passes.lend(() => this.#largeReads.run(read, context.holder), context.holder);
   }
 
   #withoutAborted(read: ReadAnswer, aborted: readonly EndedTransaction[]): ReadAnswer {

@@ -10,6 +10,7 @@
  */
 
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
+import { storedInflationLimits } from '@fleetmq/record';
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { chunksOf, DomainError, isDomainError, type Lease, whenAborted } from '@fleetmq/shared';
@@ -122,6 +123,34 @@ export async function fetchPartitions(
   ask: FetchParams,
   context: FetchContext,
   turn?: number,
+): Promise<FetchedResults> {
+  let fetched: FetchedResults | undefined = await fetchOnce(upstreams, ask, context, turn);
+  if (fetched.results.every(({ length }) => length <= storedInflationLimits.inflatedBytesMax)) return fetched;
+  // A call that has to wait holds no records meanwhile.
+  const endTurn = await upstreams.largeReads.take(context.signal, () => {
+    fetched?.release();
+    fetched = undefined;
+  });
+  try {
+    const { results, release } = fetched ?? (await fetchOnce(upstreams, { ...ask, maxWaitMs: 0 }, context, turn));
+    return {
+      results,
+      release() {
+        release();
+        endTurn();
+      },
+    };
+  } catch (error) {
+    endTurn();
+    throw error;
+  }
+}
+
+async function fetchOnce(
+  upstreams: Upstreams,
+  ask: FetchParams,
+  context: FetchContext,
+  turn: number | undefined,
 ): Promise<FetchedResults> {
   const fetch = new PartitionsFetch(upstreams, ask, context);
   const results = fitResults(await fetch.run(), ask.maxBytes, turn ?? upstreams.nextTurn());

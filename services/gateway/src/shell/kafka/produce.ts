@@ -36,6 +36,7 @@ import { SequenceStarts } from './sequence-starts.ts';
 import type { KafkaCall, KafkaSession } from './session.ts';
 import { noteLeaders, producerStateErrors } from './stale-refusals.ts';
 import { type ResolvedIdentity, resolveIdentity } from './transactions.ts';
+import { transcode } from './transcode.ts';
 
 const acknowledgmentLevels: Readonly<Record<number, AcknowledgmentLevel>> = {
   0: AcknowledgmentLevel.ACK_NONE,
@@ -231,10 +232,9 @@ export class KafkaProducer {
       requiresKeys: compacts,
       usesAppendTime,
       headersMax: headersMaxOf(config),
-      inflationLimits: transcodingLimitsOf(config),
       nowMs: node.ports.clock.wallMs(),
     };
-    const batch = await fromKafkaBatch(source, options, transcoding);
+    const { batch, endTurn } = await transcode(session, source, options, config);
 
     const { producerId } = identity;
     const timeoutMs = Math.max(0, request.timeoutMs);
@@ -243,6 +243,7 @@ export class KafkaProducer {
     const { topic, partition } = target;
     const write = { topic, partition, batch, producerId, resumesSequence, transactionalId, acks, timeoutMs };
     const { result } = await this.#openStream().write(write);
+    if (endTurn !== undefined) void Promise.resolve(result).then(endTurn, endTurn);
     const facts = {
       target,
       key,
@@ -256,7 +257,11 @@ export class KafkaProducer {
       if (!isDomainError(outcome)) return usesAppendTime ? outcome : { ...outcome, appendTimeMs: -1 };
       if (outcome.code !== 'INVALID_REQUEST') return outcome;
       // The leader's clock decides which timestamps are valid, but only the gateway can name the records.
-      return fromKafkaBatch(source, { ...options, timestampLimits: config }, transcoding).then(
+      return fromKafkaBatch(
+        source,
+        { ...options, timestampLimits: config, inflationLimits: transcodingLimitsOf(config) },
+        transcoding,
+      ).then(
         () => outcome,
         (error: KafkaError) => error,
       );

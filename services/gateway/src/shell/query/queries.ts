@@ -23,7 +23,7 @@ import type { QueryControl } from './query-control.ts';
 import type { ScannerCall, ScannerDeps } from './scanner.ts';
 
 export interface QueriesDeps extends ScannerDeps {
-  readonly settings: GatewayConfig['query'];
+  readonly config: Pick<GatewayConfig, 'query' | 'limits'>;
   readonly watch: Pick<MetadataWatch, 'image' | 'onChange'>;
   readonly gate: AccessGate;
   readonly random: Random;
@@ -63,11 +63,11 @@ export class Queries {
     this.deps = deps;
     this.metadataChanges = new MetadataChanges(deps.watch);
     this.#callMemory = deps.memoryBudget.join('queries', {
-      bytesMax: deps.settings.concurrent * callBytes,
+      bytesMax: deps.config.query.concurrent * callBytes,
       neededBytes: () => this.count * callBytes,
     });
     this.#resultMemory = deps.memoryBudget.join('query-results', {
-      bytesMax: deps.settings['buffer-bytes'],
+      bytesMax: deps.config.query['buffer-bytes'],
       neededBytes: () => this.#bufferedBytes,
     });
   }
@@ -83,7 +83,7 @@ export class Queries {
   /** A query overlaps its fetches with evaluation, unless there are enough others to keep the evaluator busy. */
   get parallelism(): number {
     // Each fetch holds up to 1 MiB, and together they should take an eighth as much as the results may.
-    const fetches = Math.min(32, this.deps.settings['buffer-bytes'] / 2 ** 23);
+    const fetches = Math.min(32, this.deps.config.query['buffer-bytes'] / 2 ** 23);
     return Math.min(4, Math.ceil(fetches / this.count));
   }
 
@@ -123,7 +123,7 @@ export class Queries {
   }
 
   #admit(entry: Entry): void {
-    const { settings } = this.deps;
+    const settings = this.deps.config.query;
     const { owner, isEndUser } = entry;
     const concurrent = Math.ceil(settings.concurrent * (isEndUser ? endUserShare.together : 1));
     const perUser = Math.ceil(settings['per-user'] * (isEndUser ? endUserShare.each : 1));
@@ -145,7 +145,7 @@ export class Queries {
   #hold(entry: Entry, bytes: number): void {
     if (!this.#entries.has(entry)) return;
     const growth = bytes - entry.bytes;
-    const bytesMax = this.deps.settings['buffer-bytes'];
+    const bytesMax = this.deps.config.query['buffer-bytes'];
     if (growth > 0 && this.#bufferedBytes + growth > bytesMax) {
       throw busy(`the results of the open queries need more than ${bytesMax} bytes (see query.buffer-bytes)`, {
         setting: 'query.buffer-bytes',

@@ -122,7 +122,7 @@ async function* run(queries: Queries, { spec, clientId, control }: Query, contex
   const queryId = control.id;
   using call = queries.open(context, clientId, control);
   const text = queryTextOf(spec);
-  const budgets = budgetsOf(spec, deps.settings['scan-bytes']);
+  const budgets = budgetsOf(spec, deps.config.query['scan-bytes']);
   const plan = await planQuery(deps, text, spec.topics);
   const params = selectionOf(spec, plan);
   const columns = plan.columns.map(({ name, isKey }) => ({ name, isKey }));

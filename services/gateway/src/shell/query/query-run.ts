@@ -3,6 +3,7 @@
 import { type AggregateRow, GroupTable, type QueryPlan } from '@fleetmq/query';
 import type { RawContext } from '@fleetmq/rpc';
 import { LimitExceeded } from '@fleetmq/shared/internal';
+import { assertRecordFits } from '../../wire/oversized-result.ts';
 import { encodeQueryResponse, encodeResult, type QueryResponseInit } from '../../wire/query.ts';
 import { drained, type OpenCall, type Queries } from './queries.ts';
 import type { QueryControl } from './query-control.ts';
@@ -79,7 +80,14 @@ export class QueryRun {
         this.#sent++;
         // The token that follows a live burst lets the caller resume without duplicates.
         if (scanner.isLive) this.#progressDueMs = 0;
-        yield encodeResult(control.id, next.source, next.match);
+        const result = encodeResult(control.id, next.source, next.match);
+        assertRecordFits(
+          next.source,
+          next.match.offset,
+          result.length,
+          this.#options.queries.deps.config.limits['message-bytes'],
+        );
+        yield result;
       } else if (scanner.isAtEnd) {
         if (!follows) return 'end';
         scanner.goLive();

@@ -27,6 +27,7 @@ import {
 import type { OnWrite } from '@fleetmq/shared/node';
 import { spanOf } from '@fleetmq/telemetry';
 import { brokersInService, isKnown, type Leader, type Location, locate } from '../../domain/locate.ts';
+import { LargeTurns } from '../large-turns.ts';
 
 /** The maximum number of partitions that a broker accepts in one call or subscription. */
 export const leaderEntriesMax = 1_000;
@@ -56,11 +57,15 @@ export interface UpstreamsOptions {
 }
 
 export class Upstreams {
+  readonly largeReads: LargeTurns;
+  readonly largeWrites: LargeTurns;
   readonly #options: UpstreamsOptions;
   readonly #stopping = new AbortController();
   #turn = 0;
 
   constructor(options: UpstreamsOptions) {
+    this.largeReads = new LargeTurns(options.timers);
+    this.largeWrites = new LargeTurns(options.timers);
     this.#options = options;
   }
 

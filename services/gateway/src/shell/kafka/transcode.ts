@@ -1,0 +1,40 @@
+/** Transcodes a produced batch within the limits of its topic. A large one waits for a turn before it is decompressed in full. */
+import { type FromKafkaOptions, fromKafkaBatch, type KafkaBatch } from '@fleetmq/kafka';
+import type { TopicConfig } from '@fleetmq/metadata';
+import { storedInflationLimits } from '@fleetmq/record';
+import { ordinaryBytesMax, transcodingLimitsOf } from '@fleetmq/record/internal';
+import { isDomainError } from '@fleetmq/shared';
+import type { EndTurn } from '../large-turns.ts';
+import type { KafkaSession } from './session.ts';
+
+export interface Transcoded {
+  readonly batch: Uint8Array;
+  /** Present for a large batch. Call it when the write has ended. */
+  readonly endTurn?: EndTurn;
+}
+
+const ordinaryLimits = { ...storedInflationLimits, inflatedBytesMax: ordinaryBytesMax };
+
+export async function transcode(
+  { node, socket, transcoding }: KafkaSession,
+  source: KafkaBatch,
+  options: FromKafkaOptions,
+  config: TopicConfig,
+): Promise<Transcoded> {
+  if (config.maxMessageBytes <= ordinaryBytesMax) return { batch: await fromKafkaBatch(source, options, transcoding) };
+  if (source.records.length <= ordinaryBytesMax) {
+    try {
+      return { batch: await fromKafkaBatch(source, { ...options, inflationLimits: ordinaryLimits }, transcoding) };
+    } catch (error) {
+      if (!isDomainError(error) || error.code !== 'RECORD_TOO_LARGE') throw error;
+    }
+  }
+  const endTurn = await node.upstreams.largeWrites.take(socket.closed);
+  try {
+    const inflationLimits = transcodingLimitsOf(config);
+    return { batch: await fromKafkaBatch(source, { ...options, inflationLimits }, transcoding), endTurn };
+  } catch (error) {
+    endTurn();
+    throw error;
+  }
+}

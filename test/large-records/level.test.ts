@@ -1,0 +1,38 @@
+/** Until a cluster is at metadata.version 24, it stores only what release 0.8.0 can. */
+import assert from 'node:assert/strict';
+import { mkdtempDisposableSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { startFleet } from '@fleetmq/testkit';
+import { connectWire } from '../kafka/testing/wire-client.ts';
+import { settings as releaseSettings } from '../releases/testing/contents.ts';
+import { releases, unpack } from '../releases/testing/release.ts';
+import { large, mib, textOf } from './testing/records.ts';
+
+test('large records and many headers need the level', async () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-level-'));
+  const release = releases().find(({ version }) => version === '0.2.0');
+  unpack(release, directory.path);
+  const storage = { folder: directory.path };
+  await using fleet = await startFleet({ controllers: 1, brokers: 1, storage, settings: releaseSettings });
+  const { admin } = fleet.client;
+  await admin.features.update({ levels: { 'metadata.version': 23 } });
+  await admin.createTopic('rows', { partitions: 1, config: large });
+  const limit = async () => (await admin.describeTopic('rows')).config.find(({ name }) => name === 'max.message.bytes');
+  using wire = await connectWire(fleet.url);
+  const headers = Array(1_001).fill(['h', '']);
+  const writeLarge = () => wire.produce('rows', [{ value: textOf('row', 5 * mib) }]);
+  const writeHeaders = () => wire.produce('rows', [{ value: 'x', headers }]);
+  assert.equal((await limit()).value, String(3 * mib));
+  assert.deepEqual([await writeLarge(), await writeHeaders()], ['MESSAGE_TOO_LARGE', 'INVALID_RECORD']);
+  await assert.rejects(fleet.client.producer().send('rows', 'x', { headers }), { message: /limit is 1000$/ });
+
+  await admin.features.update({ levels: { 'metadata.version': 24 } });
+  await waitFor('many headers', async () => (await writeHeaders()) === 0);
+  assert.equal(await writeLarge(), 'MESSAGE_TOO_LARGE');
+  await admin.alterTopicConfig('rows', { set: large });
+  assert.equal((await limit()).value, String(15 * mib));
+  await waitFor('a large record', async () => (await writeLarge()) === 1);
+});
