@@ -146,7 +146,7 @@ test('a refused batch names all records that are at fault', async () => {
     return `${errorOf(result)} ${result.recordErrors.map(({ batchIndex }) => batchIndex)}`;
   };
   assert.equal(await refusalOf({ key: null }), 'INVALID_RECORD 1,3');
-  assert.equal(await refusalOf({ headers: new Array(1_001).fill(['h', null]) }), 'INVALID_RECORD 1,3');
+  assert.equal(await refusalOf({ headers: new Array(100_001).fill(['h', null]) }), 'INVALID_RECORD 1,3');
   assert.equal(await refusalOf({ timestampMs: Date.now() + 86_400_000 }), 'INVALID_TIMESTAMP 1,3');
   assert.equal(await refusalOf({ timestampMs: 2 ** 50 }), 'INVALID_TIMESTAMP 1,3');
 });

@@ -93,7 +93,7 @@ test('an internal topic refuses an unsafe change, and a replacement that leaves 
 test('a value that Kafka accepts is reported as the nearest one that can apply', async () => {
   const longMax = '9223372036854775807';
   for (const [name, value, expected] of [
-    ['max.message.bytes', '50000000', '3145728'],
+    ['max.message.bytes', '50000000', '15728640'],
     ['segment.bytes', '2147483647', '1073741824'],
     ['segment.bytes', '100', '4096'],
     ['segment.ms', '100', '1000'],

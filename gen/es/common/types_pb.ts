@@ -129,7 +129,7 @@ export type Record = Message<"rustmq.common.Record"> & {
   value?: Uint8Array | undefined;
 
   /**
-   * Application-defined headers, at most 1,000. Their order and any duplicates are preserved.
+   * Application-defined headers, at most 100,000, or 1,000 in a queue and below metadata.version 24. Their order and any duplicates are preserved.
    *
    * @generated from field: repeated rustmq.common.Header headers = 3;
    */

@@ -63,7 +63,7 @@ export const accepted: Readonly<Record<string, readonly Rule[]>> = {
     [/\/(bytes after the batch|header name that is not UTF-8|negative epoch)$/, 'Produce', 'NONE', 'INVALID_RECORD'],
   ],
   'Batch limits': [
-    ['boundaries/over 1,000 headers', 'Produce', 'NONE', 'INVALID_RECORD'],
+    ['boundaries/over 100,000 headers', 'Produce', 'NONE', 'INVALID_RECORD'],
     ['boundaries/over 4 MiB decompressed', 'Produce', 'NONE', 'MESSAGE_TOO_LARGE'],
   ],
   Durability: [],
@@ -98,7 +98,7 @@ export const accepted: Readonly<Record<string, readonly Rule[]>> = {
     [/^values\/flush/, /\[flush.policy\]$/, 'absent', 'NONE'],
     [any, /\[cleanup.policy\].value$/, /^delete, ?compact$/, 'compact,delete'],
     [any, /\.(ms|bytes)\].value$/, longMax, /^(-1|9007199254740991)$/],
-    [any, /\[max.message.bytes\].value$/, /^(50000000|2147483647)$/, '3145728'],
+    [any, /\[max.message.bytes\].value$/, /^(50000000|2147483647)$/, '15728640'],
     [any, /\[max.message.bytes\].value$/, '0', '1024'],
     [any, /\[segment.bytes\].value$/, '2147483647', '1073741824'],
     [any, /\[(segment|message.timestamp.\w+.max).ms\].value$/, /^(0|100)$/, '1000'],

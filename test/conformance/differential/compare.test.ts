@@ -35,7 +35,7 @@ test('a planted error, missing entry or changed record is found', () => {
 
 test('a rule accepts only its own case, API and codes', () => {
   const count = (errorCode, name, api) => unlisted({ errorCode: 0 }, { errorCode }, name, api).length;
-  const name = 'boundaries/over 1,000 headers';
+  const name = 'boundaries/over 100,000 headers';
   assert.equal(count(87, name, 'Produce'), 0);
   assert.deepEqual([count(2, name, 'Produce'), count(87, name, 'Fetch'), count(87, 'history', 'Produce')], [1, 1, 1]);
 });

@@ -122,7 +122,7 @@ export const suite: Suite = {
     );
     await check('the settings are copied', async () => {
       const { config } = (await fleet.client.admin.describeTopic(topic)).topic;
-      assert.partialDeepStrictEqual(config, { ...settings, 'max.message.bytes': '3145728' });
+      assert.partialDeepStrictEqual(config, settings);
     });
     await check("a large record is copied and compressed, and the page's check shows that", async () => {
       const value = Buffer.alloc(1_500_000, 'x');

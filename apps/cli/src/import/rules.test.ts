@@ -90,7 +90,7 @@ test("a topic gets Kafka's effective settings, or the nearest that FleetMQ has",
       { 'message.timestamp.type': 'LogAppendTime' },
       /becomes a topic setting/,
     ],
-    ['max.message.bytes', '9000000', 'broker', { 'max.message.bytes': '3145728' }, /becomes 3145728/],
+    ['max.message.bytes', '9000000', 'broker', { 'max.message.bytes': '9000000' }, /is at most 15728640/],
     ['min.insync.replicas', '3', 'broker', { 'min.insync.replicas': '1' }, /becomes 1/],
     ['min.insync.replicas', '1', 'default', {}],
     [

@@ -8,10 +8,11 @@ import assert from 'node:assert/strict';
 import {
   isTopicSettingName,
   kafkaSettings,
-  normalizeTopicConfig,
+  supportedFeatures,
   type TopicSetting,
   topicSettings,
 } from '@fleetmq/metadata';
+import { normalizeTopicConfigFor } from '@fleetmq/metadata/internal';
 import { isDomainError } from '@fleetmq/shared';
 import { alterTopic, type Effect, forever, isOff } from './difference-table.ts';
 import { type Difference, rowOf, unknown } from './differences.ts';
@@ -187,7 +188,12 @@ function normalValue(name: string, value: string): string | undefined {
   // Kafka allows a policy to be listed twice.
   const distinct = name === 'cleanup.policy' ? [...new Set(value.split(/\s*,\s*/))].join() : value;
   try {
-    return normalizeTopicConfig(new Map([[name, distinct]])).get(name);
+    // The controllers lower max.message.bytes if their level requires it.
+    return normalizeTopicConfigFor(
+      new Map([[name, distinct]]),
+      { config: new Map() },
+      { features: supportedFeatures },
+    ).get(name);
   } catch (error) {
     if (isDomainError(error)) return undefined;
     throw error;

@@ -79,12 +79,12 @@ for (const compression of ['none', 'lz4'] as const) {
     const bad: SendOptions[] = [first - 1, last + 1, Number.NaN, new Date(Number.NaN)].map((timestamp) => ({
       timestamp,
     }));
-    bad.push({ headers: headers(1001) });
+    bad.push({ headers: headers(100_001) });
     const good: SendOptions[] = [{ timestamp: first }, { timestamp: last }, { headers: headers(1000) }];
     const refused = bad.map((options) =>
       assert.rejects(producer.send('t', 'bad', options), {
         code: 'INVALID_REQUEST',
-        message: /years 1 to 9999|1001 headers/,
+        message: /years 1 to 9999|100001 headers/,
       }),
     );
     await Promise.all([...refused, ...good.map((options) => producer.send('t', 'good', options))]);

@@ -59,8 +59,8 @@ export async function boundaries(s) {
   const zeros = (length, options = {}) => batchOf(s, [{ value: Buffer.alloc(length) }], options);
   const ofSize = (size) => zeros(2 * size - 80 - zeros(size - 80).length);
   await writeEach(s, {
-    '1,000 headers': headers(1_000),
-    'over 1,000 headers': headers(s.pick(1_001, 5_000)),
+    'many headers': headers(s.pick(1_001, 100_000)),
+    'over 100,000 headers': headers(100_001),
     'long header name': batchOf(s, [{ headers: [['h'.repeat(s.pick(256, 40_000)), null]] }]),
     'long key': batchOf(s, [{ key: Buffer.alloc(200_000) }]),
     'many records': batchOf(s, range(s.int(1_001, 3_000)), { compression: gzip }),

@@ -225,8 +225,8 @@ export const rows = [
   ),
   claim(
     'Record.headers',
-    'at most 1,000',
-    limits({ max: 1_000, refusal: 'CORRUPT_BATCH' }, (rpc, n) => produce(rpc, { records: [{ headers: empty(n) }] })),
+    'at most 100,000',
+    limits({ max: 100_000, refusal: 'CORRUPT_BATCH' }, (rpc, n) => produce(rpc, { records: [{ headers: empty(n) }] })),
   ),
   claim(
     'RecordBatch.magic',

@@ -1,5 +1,6 @@
 /** Transcodes a produced batch within the limits of its topic. A large one waits for a turn before it is decompressed in full. */
-import { type FromKafkaOptions, fromKafkaBatch, type KafkaBatch } from '@fleetmq/kafka';
+import { fromKafkaBatch, type KafkaBatch } from '@fleetmq/kafka';
+import type { FromKafkaOptions } from '@fleetmq/kafka/internal';
 import type { TopicConfig } from '@fleetmq/metadata';
 import { storedInflationLimits } from '@fleetmq/record';
 import { ordinaryBytesMax, transcodingLimitsOf } from '@fleetmq/record/internal';
