@@ -4,13 +4,14 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, test } from 'node:test';
+import { after, describe, test } from 'node:test';
 import { codec, connect } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import kafkajs from 'kafkajs';
 import { parse, parseAllDocuments } from 'yaml';
 import { root } from '../../scripts/tools.ts';
-import { find, podsOf, startPods } from './testing/pods.ts';
+import { fleetmq } from './testing/command.ts';
+import { dnsOf, find, podOf, podsOf, runPod, startPods } from './testing/pods.ts';
 
 const chart = join(root, 'deploy/helm/fleetmq');
 // The chart's ports are fixed, so each run has its own addresses. Only Linux has all of 127.0.0.0/8.
@@ -23,7 +24,21 @@ function render(...values) {
   return parseAllDocuments(helm('template', 'mq', chart, ...flags)).map((document) => document.toJS());
 }
 
-const configOf = (manifests, role) => parse(find(manifests, 'ConfigMap', `mq-fleetmq-${role}`).data[`${role}.yaml`]);
+const podWithRole = (manifests, role) => podsOf(manifests, network).find(({ container }) => container.name === role);
+const configOf = (manifests, role) => parse(podWithRole(manifests, role).annotations['fleetmq/config']);
+const isWorkload = ({ kind }) => kind === 'StatefulSet' || kind === 'Deployment';
+const checkOf = (manifests) => manifests.find(({ kind }) => kind === 'Job');
+
+const scratch = mkdtempSync(join(tmpdir(), 'fleetmq-helm-pods-'));
+after(() => rmSync(scratch, { recursive: true }));
+const newRoot = (): string => mkdtempSync(join(scratch, 'pod-'));
+
+/** Runs the check of an upgrade to `values`, before which Kubernetes has `installed`. Without `running` pods, it waits briefly. */
+function runCheck(installed, values: string[], running = []) {
+  const pod = podOf('check', checkOf(render(...values)).spec.template);
+  pod.container.args.push(running.length > 0 ? '--timeout=2min' : '--timeout=200ms');
+  return runPod(installed, pod, newRoot(), dnsOf(running));
+}
 
 /** The keys of Secrets that a container can read, as `SECRET/KEY`, or `SECRET/*` for all of them. */
 function secretsOf(pod, container) {
@@ -46,7 +61,7 @@ describe('the Helm chart', { skip: spawnSync('helm', ['version']).status !== 0 &
     const controllers = pods.filter(({ container }) => container.name === 'controller');
     assert.deepEqual([pods.length, controllers.length], [8, 3]);
     assert.deepEqual(
-      configOf(manifests, 'controller').quorum.peers,
+      find(manifests, 'ConfigMap', 'mq-fleetmq-controller-current').data.controllers.split(','),
       controllers.map(({ ordinal, host }) => `${ordinal}@${host}:7621`),
     );
     for (const pod of pods) {
@@ -116,7 +131,7 @@ describe('the Helm chart', { skip: spawnSync('helm', ['version']).status !== 0 &
   test("gives the backup's settings and credentials to the brokers alone", () => {
     const backupOf = (...values) => {
       const manifests = render(...values);
-      const workloads = manifests.filter(({ spec }) => spec?.template);
+      const workloads = manifests.filter(isWorkload);
       const roles = workloads.map(({ spec: { template } }) => {
         const [{ name, envFrom }] = template.spec.containers;
         return [name, [configOf(manifests, name).backup, envFrom, template.spec.serviceAccountName].filter(Boolean)];
@@ -153,14 +168,17 @@ describe('the Helm chart', { skip: spawnSync('helm', ['version']).status !== 0 &
     const manifests = render();
     const brokersOf = (rendered) => find(rendered, 'StatefulSet', 'mq-fleetmq-broker').spec;
     assert.equal(brokersOf(manifests).podManagementPolicy, 'OrderedReady');
-    assert.deepEqual(brokersOf(render('broker.replicas=5')).template, brokersOf(manifests).template);
+    assert.deepEqual(brokersOf(manifests).updateStrategy, { type: 'RollingUpdate', rollingUpdate: null });
+    assert.deepEqual(brokersOf(render('updateDeletedPods=true')).updateStrategy.rollingUpdate, { partition: 0 });
 
     const bin = mkdtempSync(join(tmpdir(), 'fleetmq-probe-'));
     t.after(() => rmSync(bin, { recursive: true }));
-    writeFileSync(join(bin, 'replicas'), find(manifests, 'ConfigMap', 'mq-fleetmq-controller').data.replicas);
+    writeFileSync(join(bin, 'replicas'), find(manifests, 'ConfigMap', 'mq-fleetmq-controller-current').data.replicas);
     writeFileSync(join(bin, 'healthcheck.sh'), '#!/bin/sh\n[ "$1" = 7629 ] && $READY', { mode: 0o755 });
     writeFileSync(join(bin, 'getent'), '#!/bin/sh\necho "$HOSTS" | grep -qxF "$2"', { mode: 0o755 });
-    const pods = podsOf(manifests, network).filter(({ container }) => container.name === 'controller');
+    const pods = podsOf(render('controller.replicas=5'), network).filter(
+      ({ container }) => container.name === 'controller',
+    );
     for (const [id, isReady, existing, expected] of [
       [1, false, [1], true],
       [1, false, [1, 2], true],
@@ -168,6 +186,7 @@ describe('the Helm chart', { skip: spawnSync('helm', ['version']).status !== 0 &
       [3, false, [2, 3], false],
       [1, false, [], false],
       [2, true, [1, 2, 3], true],
+      [5, false, [1, 2, 3, 4, 5], true],
     ]) {
       const { name, container } = pods[id - 1];
       const [shell, flag, script] = container.readinessProbe.exec.command;
@@ -177,6 +196,131 @@ describe('the Helm chart', { skip: spawnSync('helm', ['version']).status !== 0 &
       assert.equal(status, expected ? 0 : 1, JSON.stringify({ id, isReady, existing }));
     }
   });
+
+  test('restarts no pod when a number of replicas changes', () => {
+    const templatesOf = (...values) =>
+      render(...values)
+        .filter(isWorkload)
+        .map(({ spec }) => spec.template);
+    const installed = templatesOf();
+    for (const change of [
+      'controller.replicas=1',
+      'controller.replicas=5,controller.config.quorum.join=true',
+      'broker.replicas=1',
+      'broker.replicas=5,gateway.replicas=1',
+    ]) {
+      assert.deepEqual(templatesOf(change), installed, change);
+    }
+  });
+
+  test('a restarted pod keeps its own settings unless they are invalid, and gets the current controllers', async () => {
+    const restart = async (role: string, own: string, latest: string): Promise<string> => {
+      const pod = podWithRole(render('security.mode=open', own), role);
+      pod.container.args.push('--print-config');
+      const { stdout, stderr, failure } = await runPod(render('security.mode=open', latest), pod, newRoot());
+      assert.equal(failure, undefined, stderr);
+      return stdout;
+    };
+    const [debug, typo] = ['broker.config.log.level=debug', 'broker.config.log.levl=warn'];
+    const kept = await restart('broker', debug, `${typo},controller.replicas=1`);
+    assert.match(kept, /^log\.level = "debug"/m);
+    assert.match(kept, /^controllers = "mq-fleetmq-controller-1\.[^,]+"/m);
+    assert.match(await restart('broker', typo, debug), /^log\.level = "debug"/m);
+    const listed = await restart('gateway', 'gateway.config.controllers=other:7621', debug);
+    assert.match(listed, /^controllers = "other:7621"/m);
+    assert.match(await restart('controller', debug, 'controller.config.quorum.join=true'), /^quorum\.join = true/m);
+  });
+
+  test('leaves the ConfigMaps alone that pods of earlier charts mount', () => {
+    const names = render()
+      .filter(({ kind }) => kind === 'ConfigMap')
+      .map(({ metadata }) => metadata.name);
+    assert.deepEqual(
+      names,
+      ['controller', 'broker', 'gateway'].map((role) => `mq-fleetmq-${role}-current`),
+    );
+  });
+
+  test('checks only upgrades, in a Job that no Service selects, and that can be turned off', () => {
+    const manifests = render();
+    const { metadata, spec } = checkOf(manifests);
+    assert.equal(metadata.annotations['helm.sh/hook'], 'pre-upgrade');
+    assert.equal(spec.template.metadata.labels['app.kubernetes.io/component'], 'upgrade-check');
+    const pod = podOf('check', spec.template);
+    assert.deepEqual(secretsOf(pod, pod.container), []);
+    assert.equal(checkOf(render('upgradeCheck.enabled=false')), undefined);
+    // This is what `--reuse-values` supplies after a chart without these values.
+    assert.deepEqual(checkOf(render('upgradeCheck=null')), checkOf(manifests));
+    // `kubectl apply` cannot change the template of a Job.
+    assert.notEqual(checkOf(render('broker.replicas=4')).metadata.name, metadata.name);
+  });
+
+  test('the check refuses the settings of any role that cannot start, even without a cluster', async () => {
+    const misspelled = await runCheck(
+      [],
+      ['broker.config.limits.pending-byte=1GiB', 'env[0].name=FLEETMQ_LOG_LEVL,env[0].value=warn'],
+    );
+    assert.match(misspelled.failure, /ended with 1/);
+    assert.match(misspelled.stderr, /fleetmq broker: .*unknown key limits\.pending-byte .*limits\.pending-bytes/);
+    assert.match(misspelled.stderr, /fleetmq gateway: .*unknown key FLEETMQ_LOG_LEVL/);
+
+    const contradictory = await runCheck(
+      [],
+      [
+        'controller.config.raft.heartbeat-ms=900ms',
+        'backup.url=file:///data/backup',
+        'gateway.config.security.oidc.issuer=https://login.example.com',
+      ],
+    );
+    assert.match(contradictory.failure, /ended with 1/);
+    assert.match(contradictory.stderr, /raft\.heartbeat-ms .*inside the data directory.*security\.oidc\.audience/s);
+  });
+
+  test('the check allows an upgrade of a cluster that does not respond, and needs no Secret that is new', async () => {
+    const token = 'env[0].name=TOKEN,env[0].valueFrom.secretKeyRef.name=new,env[0].valueFrom.secretKeyRef.key=token';
+    for (const values of [[token], ['controller.tlsSecret=new']]) {
+      const { failure, stderr } = await runCheck(render('security.mode=open'), ['controller.replicas=1', ...values]);
+      assert.equal(failure, undefined, stderr);
+      assert.match(stderr, /warning: the node counts were not checked/);
+    }
+  });
+
+  for (const mode of ['open', 'secured']) {
+    test(`the check keeps the nodes that a cluster needs until its advice is followed, in ${mode} mode`, {
+      skip: process.platform !== 'linux',
+    }, async () => {
+      await using stack = new AsyncDisposableStack();
+      const sized = (count: number) => [
+        `security.mode=${mode},gateway.replicas=1,controller.replicas=${count},broker.replicas=${count}`,
+      ];
+      const installed = render(...sized(2), `gateway.hosts={${network}1}`);
+      const pods = podsOf(installed, network);
+      const directory = newRoot();
+      await startPods(installed, pods, directory, stack);
+      const secrets = join(directory, 'mq-fleetmq-controller-1/secrets');
+      const login = [
+        '--tls-ca',
+        `${secrets}/cluster/ca.crt`,
+        '--user=admin',
+        `--password-file=${secrets}/admin/admin.password`,
+      ];
+      const access = mode === 'open' ? [`--url=http://${network}1:7600`] : [`--url=https://${network}1:7600`, ...login];
+      const run = async (command: string): Promise<void> => {
+        const { code, stderr } = await fleetmq([...command.split(' ').slice(1), ...access]).ended;
+        assert.equal(code, 0, `${command}: ${stderr}`);
+      };
+      await run('fleetmq topic create orders -p 2 -r 2 -c min.insync.replicas=2');
+      await run('fleetmq topic create clicks -p 4 -r 1');
+
+      const refusal = await runCheck(installed, sized(1), pods);
+      assert.match(refusal.failure, /ended with 1/);
+      assert.match(refusal.stderr, /Controller 2 would stop.*Broker 2 would stop/s);
+      for (const command of refusal.stderr.match(/(?<=^ {2})fleetmq .*/gm)) await run(command);
+      const consent = await runCheck(installed, sized(1), pods);
+      assert.deepEqual([consent.failure, consent.stderr], [undefined, 'found nothing that prevents the change\n']);
+      assert.match((await runCheck(installed, sized(3), pods)).stderr, /Controller 3 is new/);
+    });
+  }
 
   test('renders a cluster that starts, passes its probes and stores records', {
     skip: process.platform !== 'linux',

@@ -45,6 +45,20 @@ podSecurityContext:
 # StatefulSet, so the chart keeps that of a running one.
 podManagementPolicy: OrderedReady
 
+# A controller or broker that is deleted before an update has reached it returns with its old settings and image. With `true`,
+# it gets the new ones, which lets you repair a pod that holds up the update.
+updateDeletedPods: false
+
+# Before `helm upgrade` changes anything, a Job checks the settings with the new image, and asks the controllers whether
+# the nodes beyond the new `replicas` can stop. It runs with the controllers' nodeSelector and tolerations.
+upgradeCheck:
+  enabled: true
+  # Includes the time to pull the image. Keep it below Helm's --timeout.
+  timeoutSeconds: 240
+  # The default requests 100m and 256Mi, with limits of 1 CPU and 512Mi.
+  resources: {}
+  podAnnotations: {}
+
 controller:
   # The first start fixes the quorum. To add controllers later, also set `config.quorum.join` to true.
   replicas: 3
@@ -68,7 +82,7 @@ controller:
   extraVolumeMounts: []
 
 broker:
-  # Before you lower this, drain and remove the brokers with the highest IDs.
+  # Before you lower this, drain the brokers with the highest IDs.
   replicas: 3
   config: {}
   tlsSecret: ''

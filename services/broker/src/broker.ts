@@ -9,6 +9,7 @@
  */
 
 import { type EndpointImage, urlOfEndpoint } from '@fleetmq/metadata';
+import { parseControllers } from '@fleetmq/metadata/link';
 import { defaultInflationLimits } from '@fleetmq/record';
 import {
   createHealthState,
@@ -42,6 +43,7 @@ import {
   nodeClock,
   nodeRandom,
   nodeTimers,
+  nodeTlsFiles,
   openDataFolder,
   Readiness,
   type ServiceContext,
@@ -295,6 +297,16 @@ function withNewSections(config: BrokerConfig): BrokerConfig {
     journal: config.journal ?? journal.parse(undefined),
     backup: { ...backup.parse(undefined), ...config.backup },
   };
+}
+
+/** Rejects with INVALID_CONFIG for settings with which a broker in its own process cannot start. */
+export async function checkSettings(config: BrokerConfig): Promise<void> {
+  checkConfig(config);
+  checkSelfRestore(config, nodePorts());
+  nodeTlsFiles(config.security);
+  parseControllers(config.controllers);
+  await using opened = new AsyncDisposableStack();
+  openStores(config, opened);
 }
 
 function checkConfig(config: BrokerConfig): void {

@@ -1,7 +1,7 @@
 /** How a broker starts and stops, alone or in `fleetmq server`. It has started once it is registered and in service. */
 import { defaultListenerLimits } from '@fleetmq/rpc';
 import { checkOpenFiles, type ServiceDefinition } from '@fleetmq/shared/node';
-import { type Broker, createBroker } from './broker.ts';
+import { type Broker, checkSettings, createBroker } from './broker.ts';
 import { brokerSchema } from './config.ts';
 
 export type { Broker };
@@ -15,6 +15,7 @@ const closeMs = 60_000;
 export const brokerService: ServiceDefinition<typeof brokerSchema, Broker> = {
   name: 'broker',
   schema: brokerSchema,
+  check: checkSettings,
   logLevel: (config) => config.log.level,
   stopDeadlineMs: (config) =>
     config.broker['drain-ms'] + Math.max(closeMs, (config.backup?.['shutdown-ms'] ?? 0) + closeMs / 2),

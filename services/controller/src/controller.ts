@@ -35,6 +35,7 @@ import {
   nodeClock,
   nodeRandom,
   nodeTimers,
+  nodeTlsFiles,
   openDataFolder,
   Readiness,
   type ServiceContext,
@@ -275,6 +276,13 @@ function nodePorts(logger: Logger): ControllerPorts {
     logger,
     onFatal: (error) => logger.error({ error }, 'fatal controller error'),
   };
+}
+
+/** Throws INVALID_CONFIG for settings with which a controller cannot start. */
+export function checkSettings(config: ControllerConfig): void {
+  checkConfig(config);
+  nodeTlsFiles(config.security);
+  parsePeers(config.quorum.peers, config.node.id, config.quorum.join);
 }
 
 function checkConfig(config: ControllerConfig): void {

@@ -1,7 +1,7 @@
 /** How a controller starts and stops, alone or in `fleetmq server`. It has started once its listeners are open. */
 import type { ServiceDefinition } from '@fleetmq/shared/node';
 import { controllerSchema } from './config.ts';
-import { type Controller, createController } from './controller.ts';
+import { type Controller, checkSettings, createController } from './controller.ts';
 import { recoverQuorum } from './recover.ts';
 
 export type { Controller };
@@ -9,6 +9,7 @@ export type { Controller };
 export const controllerService: ServiceDefinition<typeof controllerSchema, Controller> = {
   name: 'controller',
   schema: controllerSchema,
+  check: checkSettings,
   logLevel: (config) => config.log.level,
   async start(config, { logger, fail, dataLoss, isBrokerRunning, server }) {
     if (config.quorum.recover) {

@@ -91,8 +91,7 @@ async function openKafkaListener(
   const { config, security, logger, node } = options;
   const { host, port } = config.listen.kafka;
   if (port === undefined) return undefined;
-  if (kafka === undefined)
-    throw new DomainError('INVALID_CONFIG', 'listen.kafka.port is set, but kafka.enabled is false');
+  if (kafka === undefined) throw unusedKafkaPort();
   return await security.listen('kafka', {
     listen: { host, port },
     services: [],
@@ -145,6 +144,10 @@ function createKafkaServer(node: GatewayNode, metrics: MetricsRegistry): KafkaSe
     () => server.connectionCount,
   );
   return server;
+}
+
+export function unusedKafkaPort(): DomainError {
+  return new DomainError('INVALID_CONFIG', 'listen.kafka.port is set, but kafka.enabled is false');
 }
 
 export function clientListenerOf({ listen }: GatewayConfig): TlsFiles | 'plaintext' | undefined {

@@ -4,10 +4,12 @@ import { checkOpenFiles, type ServiceDefinition } from '@fleetmq/shared/node';
 import { gatewaySchema } from './config.ts';
 import { createGateway, type Gateway, nodePorts } from './gateway.ts';
 import { connectionsMaxOf } from './listeners.ts';
+import { checkSettings } from './settings-check.ts';
 
 export const gatewayService: ServiceDefinition<typeof gatewaySchema, Gateway> = {
   name: 'gateway',
   schema: gatewaySchema,
+  check: checkSettings,
   logLevel: (config) => config.log.level,
   stopDeadlineMs: (config) => config.limits['drain-ms'] + 5_000,
   async start(

@@ -36,8 +36,10 @@ test("the containers guide's values reach the pods, and their services accept th
   );
 
   function settingsOf(role: string, flags = '') {
-    save('node.yaml', find(manifests, 'ConfigMap', `fleetmq-${role}`).data[`${role}.yaml`]);
-    return guide.run(`fleetmq server --role ${role} --config node.yaml --print-config ${flags}`);
+    save('node.yaml', find(manifests, 'ConfigMap', `fleetmq-${role}-current`).data['latest.yaml']);
+    return guide.run(
+      `fleetmq server --role ${role} --config node.yaml --controllers controller:7621 --print-config ${flags}`,
+    );
   }
   assert.match(await settingsOf('gateway'), /^cors\.origins = .*https:\/\/app\.example\.com/m);
   const broker = await settingsOf('broker', '--node.id 1 --advertise.client.host pod --advertise.internal.host pod');

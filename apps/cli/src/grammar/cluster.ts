@@ -15,6 +15,7 @@ import {
   repeatable,
   throttleOption,
 } from './options.ts';
+import { addPreflight } from './preflight.ts';
 
 /** The controllers' limit for one reassignment. */
 const batchSizeMax = 10_000;
@@ -43,6 +44,7 @@ export function addCluster(program: Command, terminal: Terminal): void {
     .addHelpText('after', examples('fleetmq cluster health', 'fleetmq cluster health --nodes --exit-when-healthy'))
     .action(health((m) => m.clusterHealth));
   addServerCommands(cluster, terminal);
+  addPreflight(cluster, terminal);
   destructive(clusterCommand(cluster, 'rebalance', 'spread all replicas and leaders evenly over the brokers'))
     .addOption(throttleOption())
     .option('--batch-size <count>', 'the most partitions that are copied at a time', checked(parseBatchSize), 32)

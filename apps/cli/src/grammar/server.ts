@@ -7,6 +7,7 @@ const settingsHelp = `
 Settings:
   --SECTION.KEY VALUE    set one setting, such as --log.level debug (or FLEETMQ_LOG_LEVEL=debug)
   --config FILE          read settings from a YAML file (or FLEETMQ_CONFIG=FILE)
+  --check-config         check the settings without starting, then exit
   --print-config         print every setting with its value and source, then exit
   --print-config-schema  print a JSON Schema of the settings, then exit
   --stop-with-stdin      shut down when stdin closes

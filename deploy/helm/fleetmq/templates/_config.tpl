@@ -1,13 +1,9 @@
-{{/* A role's configuration file. What differs between its pods is in their environment. */}}
+{{/*
+A role's configuration file, which is part of its pod template. What differs between its pods is in their environment, and so
+is "fleetmq.membership".
+*/}}
 {{- define "fleetmq.config" -}}
 {{- $values := index .root.Values .role }}
-{{- $controller := dict "root" .root "role" "controller" }}
-{{- $peers := list }}
-{{- range $id := untilStep 1 (int (add1 .root.Values.controller.replicas)) 1 }}
-  {{- $host := printf "%s-%d.%s" (include "fleetmq.name" $controller) $id (include "fleetmq.domain" $controller) }}
-  {{- $peers = append $peers (printf "%s%s:7621" (ternary (printf "%d@" $id) "" (eq $.role "controller")) $host) }}
-{{- end }}
-
 {{- $listen := dict }}
 {{- range $listener, $port := (include "fleetmq.ports" . | fromYaml).ports }}
   {{- $_ := set $listen $listener (dict "host" "0.0.0.0" "port" $port) }}
@@ -23,11 +19,6 @@
 {{- end }}
 
 {{- $config := dict "listen" $listen "security" $security }}
-{{- if eq .role "controller" }}
-  {{- $_ := set $config "quorum" (dict "peers" $peers) }}
-{{- else }}
-  {{- $_ := set $config "controllers" $peers }}
-{{- end }}
 {{- if eq .role "gateway" }}
   {{- $kafka := include "fleetmq.kafka" .root | fromYaml }}
   {{- $advertise := dict "client" (dict "host" (include "fleetmq.domain" .) "port" $values.service.port) }}
@@ -49,5 +40,43 @@
     {{- if $value }}{{ $_ := mustMergeOverwrite $config (dict "backup" (dict $name $value)) }}{{ end }}
   {{- end }}
 {{- end }}
-{{- mustMergeOverwrite $config $values.config | toYaml }}
+{{- $own := deepCopy ($values.config | default dict) }}
+{{- if and (eq .role "controller") (include "fleetmq.joins" .root) }}
+  {{- $_ := unset $own.quorum "join" }}
+  {{- if not $own.quorum }}{{ $_ := unset $own "quorum" }}{{ end }}
+{{- end }}
+{{- mustMergeOverwrite $config $own | toYaml }}
+{{- end }}
+
+{{/* Not empty if new controllers wait to be added to the quorum. */}}
+{{- define "fleetmq.joins" -}}
+{{- $quorum := get (.Values.controller.config | default dict) "quorum" }}
+{{- if and (kindIs "map" $quorum) (eq (toString $quorum.join) "true") }}true{{ end }}
+{{- end }}
+
+{{/* The controllers' addresses, separated by commas, in the form that the role expects. */}}
+{{- define "fleetmq.controllers" -}}
+{{- $addresses := list }}
+{{- range $id := untilStep 1 (int (add1 .root.Values.controller.replicas)) 1 }}
+  {{- $address := include "fleetmq.controllerAddress" $.root | replace "{id}" (toString $id) }}
+  {{- $addresses = append $addresses (ternary (printf "%d@%s" $id $address) $address (eq $.role "controller")) }}
+{{- end }}
+{{- join "," $addresses }}
+{{- end }}
+
+{{/*
+The variables that tell a role about the controllers. Containers read them from the role's ConfigMap when they start, so a
+change restarts no pod. Running nodes learn of it from the quorum. A list in the role's own `config` takes precedence.
+*/}}
+{{- define "fleetmq.membership" -}}
+{{- $config := include "fleetmq.config" . | fromYaml }}
+{{- $name := include "fleetmq.currentName" . }}
+{{- if eq .role "controller" -}}
+- { name: FLEETMQ_QUORUM_JOIN, valueFrom: { configMapKeyRef: { name: {{ $name }}, key: join, optional: true } } }
+  {{- if not (and (kindIs "map" $config.quorum) $config.quorum.peers) }}
+- { name: FLEETMQ_QUORUM_PEERS, valueFrom: { configMapKeyRef: { name: {{ $name }}, key: controllers } } }
+  {{- end }}
+{{- else if not $config.controllers -}}
+- { name: FLEETMQ_CONTROLLERS, valueFrom: { configMapKeyRef: { name: {{ $name }}, key: controllers } } }
+{{- end }}
 {{- end }}

@@ -9,6 +9,11 @@
 {{ include "fleetmq.fullname" .root }}-{{ .role }}
 {{- end }}
 
+{{/* The ConfigMap with what all pods of a role share, whatever their revision. */}}
+{{- define "fleetmq.currentName" -}}
+{{ include "fleetmq.name" . }}-current
+{{- end }}
+
 {{- define "fleetmq.secretName" -}}
 {{ .Values.security.existingSecret | default (include "fleetmq.fullname" .) }}
 {{- end }}
@@ -18,6 +23,12 @@
 {{ include "fleetmq.name" . }}.{{ .root.Release.Namespace }}.svc.{{ .root.Values.clusterDomain }}
 {{- end }}
 
+{{/* The internal listener of a controller, with {id} in place of its ID. */}}
+{{- define "fleetmq.controllerAddress" -}}
+{{- $controller := dict "root" . "role" "controller" -}}
+{{ include "fleetmq.name" $controller }}-{id}.{{ include "fleetmq.domain" $controller }}:7621
+{{- end }}
+
 {{- define "fleetmq.selector" -}}
 app.kubernetes.io/name: fleetmq
 app.kubernetes.io/instance: {{ .root.Release.Name | quote }}
@@ -25,7 +36,7 @@ app.kubernetes.io/component: {{ .role }}
 {{- end }}
 
 {{- define "fleetmq.metadata" -}}
-name: {{ include "fleetmq.name" . }}
+name: {{ .name | default (include "fleetmq.name" .) }}
 namespace: {{ .root.Release.Namespace | quote }}
 labels:
   {{- include "fleetmq.selector" . | nindent 2 }}

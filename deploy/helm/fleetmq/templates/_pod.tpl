@@ -15,22 +15,15 @@ metadata:
   annotations:
     {{- $scrape := dict "prometheus.io/scrape" "true" "prometheus.io/port" (toString $ports.ops) }}
     {{- mustMergeOverwrite $scrape $values.podAnnotations | toYaml | nindent 4 }}
-    # Services read their configuration only at startup.
-    checksum/config: {{ include "fleetmq.config" . | sha256sum | quote }}
+    # The pod mounts this as its configuration file, so it keeps the settings of its own revision.
+    fleetmq/config: |
+      {{- include "fleetmq.config" . | nindent 6 }}
 spec:
-  # Service links would add variables such as FLEETMQ_GATEWAY_PORT, which FleetMQ rejects as unknown settings.
-  enableServiceLinks: false
-  automountServiceAccountToken: false
+  {{- include "fleetmq.podSettings" . | nindent 2 }}
   {{- if $backup.serviceAccountAnnotations }}
   serviceAccountName: {{ include "fleetmq.name" . }}
   {{- end }}
   terminationGracePeriodSeconds: 80
-  {{- /* `helm upgrade --reuse-values` does not supply the defaults of values that the previous chart lacked. */}}
-  {{- $user := dict "runAsNonRoot" true "runAsUser" 1000 "runAsGroup" 1000 "fsGroup" 1000 "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
-  securityContext: {{ $all.podSecurityContext | default $user | toJson }}
-  imagePullSecrets: {{ toJson $all.image.pullSecrets }}
-  nodeSelector: {{ toJson $values.nodeSelector }}
-  tolerations: {{ toJson $values.tolerations }}
   affinity:
     {{- if $values.affinity }}
     {{- toYaml $values.affinity | nindent 4 }}
@@ -92,6 +85,9 @@ spec:
         - { name: FLEETMQ_SECURITY_TLS_CERT, value: '/secrets/tls/{{ $file }}.crt' }
         - { name: FLEETMQ_SECURITY_TLS_KEY, value: '/secrets/tls/{{ $file }}.key' }
         {{- end }}
+        {{- include "fleetmq.membership" . | nindent 8 }}
+        # The image's entry point tries this file if the pod's own settings are invalid.
+        - { name: FALLBACK_CONFIG, value: /etc/fleetmq/latest.yaml }
         {{- range $all.env }}
         - {{ toJson . }}
         {{- end }}
@@ -105,7 +101,7 @@ spec:
       # Readiness depends on the controllers, so it must never restart a pod.
       startupProbe: { httpGet: { path: /livez, port: ops }, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 150 }
       livenessProbe: { httpGet: { path: /livez, port: ops }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
-      {{- if and $hasId (gt (int $values.replicas) 1) (eq (include "fleetmq.podManagementPolicy" .) "OrderedReady") }}
+      {{- if and $hasId (eq (include "fleetmq.podManagementPolicy" .) "OrderedReady") }}
       readinessProbe:
         exec: { command: [bash, -c, {{ include "fleetmq.orderedReadiness" . | quote }}] }
         periodSeconds: 5
@@ -136,7 +132,12 @@ spec:
         - {{ toJson . }}
         {{- end }}
   volumes:
-    - { name: config, configMap: { name: {{ include "fleetmq.name" . }} } }
+    - name: config
+      projected:
+        sources:
+          - downwardAPI:
+              items: [{ path: {{ .role }}.yaml, fieldRef: { fieldPath: "metadata.annotations['fleetmq/config']" } }]
+          - configMap: { name: {{ include "fleetmq.currentName" . }} }
     {{- if $issues }}
     - { name: tls, emptyDir: { medium: Memory } }
     - {{ include "fleetmq.secretVolume" (list .root "ca" "ca.crt" "ca.key") }}
@@ -152,6 +153,21 @@ spec:
     {{- end }}
 {{- end }}
 
+{{/* The part of a role's pod specification that the upgrade check needs too. */}}
+{{- define "fleetmq.podSettings" -}}
+{{- $all := .root.Values }}
+{{- $values := index $all .role -}}
+# Service links would add variables such as FLEETMQ_GATEWAY_PORT, which FleetMQ rejects as unknown settings.
+enableServiceLinks: false
+automountServiceAccountToken: false
+{{- /* `helm upgrade --reuse-values` does not supply the defaults of values that the previous chart lacked. */}}
+{{- $user := dict "runAsNonRoot" true "runAsUser" 1000 "runAsGroup" 1000 "fsGroup" 1000 "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+securityContext: {{ $all.podSecurityContext | default $user | toJson }}
+imagePullSecrets: {{ toJson $all.image.pullSecrets }}
+nodeSelector: {{ toJson $values.nodeSelector }}
+tolerations: {{ toJson $values.tolerations }}
+{{- end }}
+
 {{/* The policy of a running StatefulSet cannot be changed. */}}
 {{- define "fleetmq.podManagementPolicy" -}}
 {{- $running := lookup "apps/v1" "StatefulSet" .root.Release.Namespace (include "fleetmq.name" .) }}
@@ -162,12 +178,15 @@ spec:
 OrderedReady creates a pod only when those before it are ready, but no controller is ready without a majority. A pod
 therefore also counts as ready while a later one is missing from DNS. An update needs every pod to exist, so it still waits
 for real readiness. The number of pods comes from the ConfigMap, so that scaling does not change the pod template.
+
+A pod beyond that number counts as ready too. Otherwise two removed controllers would each wait for the other to be deleted.
 */}}
 {{- define "fleetmq.orderedReadiness" -}}
 {{- $domain := include "fleetmq.domain" . -}}
 /app/deploy/healthcheck.sh {{ (include "fleetmq.ports" . | fromYaml).ports.ops }} && exit 0
-getent hosts "$POD_NAME.{{ $domain }}." >/dev/null || exit 1
 read -r replicas </etc/fleetmq/replicas
+((FLEETMQ_NODE_ID > replicas)) && exit 0
+getent hosts "$POD_NAME.{{ $domain }}." >/dev/null || exit 1
 for ((id = FLEETMQ_NODE_ID + 1; id <= replicas; id++)); do
   getent hosts "{{ include "fleetmq.name" . }}-$id.{{ $domain }}." >/dev/null || exit 0
 done
@@ -178,7 +197,7 @@ exit 1
 {{- $image := .root.Values.image -}}
 image: {{ printf "%s:%s" $image.repository $image.tag | quote }}
 imagePullPolicy: {{ $image.pullPolicy }}
-resources: {{ toJson (index .root.Values .role).resources }}
+resources: {{ .resources | default (index .root.Values .role).resources | toJson }}
 securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
 {{- end }}
 

@@ -2,10 +2,13 @@
 {{- $scope := dict "root" $ "role" $role }}
 {{- $values := index $.Values $role }}
 {{- $name := include "fleetmq.name" $scope }}
-{{- if eq $role "controller" }}
+{{- if and (eq $role "controller") (not (include "fleetmq.joins" $)) }}
+  {{- /* This also applies without the upgrade check. A controller that still has its volume is returning, and is not new. */}}
   {{- $running := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" $.Release.Namespace $name) | int }}
-  {{- if and $running (gt (int $values.replicas) $running) (not (dig "quorum" "join" false $values.config)) }}
-    {{- fail "new controllers must join the existing quorum: set controller.config.quorum.join=true, then run \"fleetmq controller add\" for each" }}
+  {{- range $id := untilStep (int (add1 $running)) (int (add1 $values.replicas)) 1 }}
+    {{- if and $running (not (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" $name $id))) }}
+      {{- fail "new controllers must join the existing quorum: set controller.config.quorum.join=true, then run \"fleetmq controller add\" for each" }}
+    {{- end }}
   {{- end }}
 {{- end }}
 ---
@@ -20,6 +23,10 @@ spec:
   ordinals: { start: 1 }
   # Only OrderedReady makes an update wait for every other pod, and for minReadySeconds.
   podManagementPolicy: {{ include "fleetmq.podManagementPolicy" $scope }}
+  updateStrategy:
+    type: RollingUpdate
+    # With any partition, even the default of 0, Kubernetes recreates a deleted pod with the new revision ahead of its turn.
+    rollingUpdate: {{ ternary "{ partition: 0 }" "null" (eq (toString $.Values.updateDeletedPods) "true") }}
   minReadySeconds: {{ $values.minReadySeconds | default 0 }}
   selector:
     matchLabels:

@@ -71,6 +71,8 @@ export interface ServiceDefinition<Schema extends ConfigSchema, Service extends 
   readonly schema: Schema;
   /** Resolves with the running service, which disposal stops gracefully, or with undefined if its work is done. */
   readonly start: (config: z.output<Schema>, context: ServiceContext) => Promise<Service | undefined>;
+  /** For `--check-config`. Throws the INVALID_CONFIG that `start` would throw for settings alone, and needs no other file. */
+  check?(config: z.output<Schema>): void | Promise<void>;
   /** The fields of the line of JSON that reports on stdout that the service has started. Default: no line is printed. */
   describe?(service: Service, config: z.output<Schema>): object;
   /** The text that a terminal gets instead of JSON. Default: JSON there too. */
@@ -91,6 +93,7 @@ export interface ServiceDefinition<Schema extends ConfigSchema, Service extends 
  */
 const noPretenuringFlag = '--no-allocation-site-pretenuring';
 const stopWithStdin = '--stop-with-stdin';
+const checkConfig = '--check-config';
 const LINGER_MS = 2_000;
 const OPEN_FILES_CHECK_MS = 30_000;
 const EXIT = { failed: 1, config: 2, portInUse: 3 } as const;
@@ -101,6 +104,7 @@ export async function runService<Schema extends ConfigSchema, Service extends As
 ): Promise<void> {
   const loaded = configure(definition);
   if (loaded === undefined) return;
+  if (process.argv.includes(checkConfig)) return await check(definition, loaded.config);
   // The reader of the ready line may have exited, or stdout may be on a full disk.
   process.stdout.on('error', () => undefined);
   const { config } = loaded;
@@ -157,6 +161,23 @@ export async function runService<Schema extends ConfigSchema, Service extends As
   ending.ended();
 }
 
+async function check<Schema extends ConfigSchema>(
+  definition: ServiceDefinition<Schema>,
+  config: z.output<Schema>,
+): Promise<void> {
+  try {
+    await definition.check?.(config);
+  } catch (error) {
+    reportInvalidConfig(definition.name, error);
+  }
+}
+
+function reportInvalidConfig(name: string, error: unknown): void {
+  if (!isDomainError(error)) throw error;
+  for (const line of error.message.split('\n')) say(name, `configuration: ${line}`);
+  process.exitCode = EXIT.config;
+}
+
 function applyStatedLimit(statedBytes: number | undefined, logger: LeveledLogger): void {
   if (statedBytes === undefined) return;
   stateMemoryLimit(statedBytes);
@@ -194,9 +215,7 @@ function configure<Schema extends ConfigSchema>(
     if (print === undefined) return loaded;
     process.stdout.write(`${formatConfig(loaded)}\n`);
   } catch (error) {
-    if (!isDomainError(error)) throw error;
-    for (const line of error.message.split('\n')) say(definition.name, `configuration: ${line}`);
-    process.exitCode = EXIT.config;
+    reportInvalidConfig(definition.name, error);
   }
   return undefined;
 }
@@ -209,6 +228,7 @@ const cliVariables = 'URL CONTEXT TLS_CA TLS_CERT TLS_KEY USER PASSWORD PASSWORD
 const help = `  --section.key VALUE    set one setting, such as --log.level debug (or FLEETMQ_LOG_LEVEL=debug)
   --config FILE          read settings from a YAML file (or FLEETMQ_CONFIG=FILE)
   --stop-with-stdin      shut down when stdin closes, as it does when the parent process exits
+  --check-config         check the settings without starting, then exit
   --print-config         print every setting with its value and source, then exit
   --print-config-schema  print a JSON Schema of the settings, then exit
 
@@ -223,7 +243,7 @@ const printed = [
   ['--print-config', 'values'],
 ] as const;
 
-const switches: readonly string[] = [stopWithStdin, ...printed.map(([flag]) => flag)];
+const switches: readonly string[] = [stopWithStdin, checkConfig, ...printed.map(([flag]) => flag)];
 
 interface Ending {
   readonly stopping: AbortSignal;

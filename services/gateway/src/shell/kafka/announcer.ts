@@ -17,11 +17,18 @@ const brokersMax = 2;
 
 /** Returns undefined without `kafka.advertise.all-gateways`. Throws INVALID_CONFIG if other gateways could not name this one. */
 export function createAnnouncer(node: GatewayNode): Announcer | undefined {
-  const { kafka, listen } = node.config;
-  if (!kafka.enabled || !kafka.advertise['all-gateways']) return undefined;
-  advertisedHostOf(node.config, 'client');
-  if (listen.kafka.port !== undefined) advertisedHostOf(node.config, 'kafka');
-  return new Announcer(node);
+  checkAnnouncedHosts(node.config);
+  return isAnnouncing(node.config) ? new Announcer(node) : undefined;
+}
+
+export function checkAnnouncedHosts(config: GatewayConfig): void {
+  if (!isAnnouncing(config)) return;
+  advertisedHostOf(config, 'client');
+  if (config.listen.kafka.port !== undefined) advertisedHostOf(config, 'kafka');
+}
+
+function isAnnouncing({ kafka }: GatewayConfig): boolean {
+  return kafka.enabled && kafka.advertise['all-gateways'];
 }
 
 function advertisedHostOf({ kafka, listen }: GatewayConfig, listener: KafkaListener): string {

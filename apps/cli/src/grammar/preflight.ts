@@ -1,0 +1,29 @@
+/** The options and help of `fleetmq cluster preflight`. The Helm chart's upgrade check runs it, possibly from another release. */
+import type { Command } from 'commander';
+import { parsePositive } from '../arguments/parse.ts';
+import type { Terminal } from '../terminal.ts';
+import { checked, durationOption, examples, lazyActions } from './options.ts';
+
+export function addPreflight(cluster: Command, terminal: Terminal): void {
+  const action = lazyActions(terminal, () => import('../commands/preflight.ts'));
+  const count = checked(parsePositive);
+  cluster
+    .command('preflight')
+    .description('check new settings and node counts before you deploy them')
+    .requiredOption('--settings <directory>', 'the directory with controller.yaml, broker.yaml and gateway.yaml')
+    .requiredOption('--controllers <count>', 'the controllers will have the IDs from 1 to this', count)
+    .requiredOption('--brokers <count>', 'the brokers will have the IDs from 1 to this', count)
+    .option('--current-controllers <count>', 'the number of controllers that are deployed now', count)
+    .option('--current-brokers <count>', 'the number of brokers that are deployed now', count)
+    .requiredOption('--controller-address <host:port>', "the controllers' internal listeners, with {id} for the ID")
+    .option('--join', 'new controllers will have quorum.join=true')
+    .option('--certs <directory>', "use TLS if this has ca.crt, and a controller's tls.crt and tls.key")
+    .addOption(durationOption('--timeout', 'how long to wait for the controllers', '15s'))
+    .addHelpText(
+      'after',
+      examples(
+        'fleetmq cluster preflight --settings new --controllers 3 --brokers 4 --controller-address mq-{id}:7621',
+      ),
+    )
+    .action(action((m) => m.preflight));
+}

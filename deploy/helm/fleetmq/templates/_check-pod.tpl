@@ -1,0 +1,140 @@
+{{/*
+The pod template of the upgrade check, which runs `fleetmq cluster preflight`. It starts before the upgrade has created
+anything, so it carries the new settings itself, and every Secret and ConfigMap that it names is optional.
+*/}}
+{{- define "fleetmq.checkPod" -}}
+{{- $check := .Values.upgradeCheck | default dict }}
+{{- $roles := list "controller" "broker" "gateway" }}
+{{- $isSecured := eq .Values.security.mode "secured" }}
+{{- $issues := and $isSecured (not .Values.controller.tlsSecret) }}
+{{- $small := dict "requests" (dict "cpu" "100m" "memory" "256Mi") "limits" (dict "cpu" "1" "memory" "512Mi") }}
+{{- $scope := dict "root" . "role" "controller" "resources" ($check.resources | default $small) -}}
+metadata:
+  labels:
+    {{- include "fleetmq.selector" (dict "root" . "role" "upgrade-check") | nindent 4 }}
+  annotations:
+    {{- /* A service mesh's sidecar would keep the Job from finishing. */}}
+    {{- $noSidecar := dict "sidecar.istio.io/inject" "false" "linkerd.io/inject" "disabled" }}
+    {{- mustMergeOverwrite $noSidecar ($check.podAnnotations | default dict) | toYaml | nindent 4 }}
+    {{- range $role := $roles }}
+    fleetmq/{{ $role }}: |
+      {{- include "fleetmq.checkedConfig" (dict "root" $ "role" $role) | nindent 6 }}
+    {{- end }}
+spec:
+  restartPolicy: Never
+  {{- include "fleetmq.podSettings" $scope | nindent 2 }}
+  {{- if $issues }}
+  initContainers:
+    - name: certificate
+      {{- include "fleetmq.container" $scope | nindent 6 }}
+      args:
+        - sh
+        - -ec
+        - |
+          [ -f /secrets/ca/ca.key ] || exit 0
+          cd /secrets/tls
+          fleetmq certs node controller --host=localhost --valid-for=1h --dir=/secrets/ca --out=. --force
+          mv controller.crt tls.crt
+          mv controller.key tls.key
+          cp /secrets/ca/ca.crt .
+      volumeMounts:
+        - { name: ca, mountPath: /secrets/ca, readOnly: true }
+        - { name: tls, mountPath: /secrets/tls }
+  {{- end }}
+  containers:
+    - name: check
+      {{- include "fleetmq.container" $scope | nindent 6 }}
+      args:
+        - sh
+        - -ec
+        - |
+          if fleetmq cluster --help | grep -q preflight; then
+            exec fleetmq "$@" \
+              ${controller_replicas:+--current-controllers=$controller_replicas} \
+              ${broker_replicas:+--current-brokers=$broker_replicas}
+          fi
+          echo 'warning: an image before 0.9.0 can check only the settings, and not the node counts' >&2
+          for role in controller broker gateway; do
+            fleetmq server --role $role --config /etc/fleetmq/$role.yaml --print-config >/dev/null
+          done
+        - sh
+        - cluster
+        - preflight
+        - --settings=/etc/fleetmq
+        - --controllers={{ .Values.controller.replicas }}
+        - --brokers={{ .Values.broker.replicas }}
+        - --controller-address={{ include "fleetmq.controllerAddress" . }}
+        {{- if include "fleetmq.joins" . }}
+        - --join
+        {{- end }}
+        {{- if $isSecured }}
+        - --certs=/secrets/tls
+        {{- end }}
+      # The ConfigMaps still have the current `replicas`. Up to 0.8.0, a role's had the first name.
+      envFrom:
+        {{- range $role := list "controller" "broker" }}
+        {{- $owner := dict "root" $ "role" $role }}
+        - { prefix: {{ $role }}_, configMapRef: { name: {{ include "fleetmq.name" $owner }}, optional: true } }
+        - { prefix: {{ $role }}_, configMapRef: { name: {{ include "fleetmq.currentName" $owner }}, optional: true } }
+        {{- end }}
+      env: {{ include "fleetmq.checkedEnv" . }}
+      terminationMessagePolicy: FallbackToLogsOnError
+      volumeMounts:
+        - { name: config, mountPath: /etc/fleetmq, readOnly: true }
+        {{- if $isSecured }}
+        - { name: tls, mountPath: /secrets/tls, readOnly: true }
+        {{- end }}
+  volumes:
+    - name: config
+      downwardAPI:
+        items:
+          {{- range $role := $roles }}
+          - { path: {{ $role }}.yaml, fieldRef: { fieldPath: "metadata.annotations['fleetmq/{{ $role }}']" } }
+          {{- end }}
+    {{- if $issues }}
+    - { name: tls, emptyDir: { medium: Memory } }
+    {{- $ca := include "fleetmq.secretVolume" (list . "ca" "ca.crt" "ca.key") | fromJson }}
+    - {{ merge $ca (dict "secret" (dict "optional" true)) | toJson }}
+    {{- else if $isSecured }}
+    - { name: tls, secret: { secretName: {{ quote .Values.controller.tlsSecret }}, defaultMode: 288, optional: true } }
+    {{- end }}
+{{- end }}
+
+{{/* A role's configuration file, completed with what its first pod gets from the environment. */}}
+{{- define "fleetmq.checkedConfig" -}}
+{{- $given := dict }}
+{{- if eq .role "controller" }}
+  {{- $quorum := dict "peers" (include "fleetmq.controllers" .) }}
+  {{- if include "fleetmq.joins" .root }}{{ $_ := set $quorum "join" true }}{{ end }}
+  {{- $_ := set $given "quorum" $quorum }}
+{{- else }}
+  {{- $_ := set $given "controllers" (include "fleetmq.controllers" .) }}
+{{- end }}
+{{- if ne .role "gateway" }}
+  {{- $_ := set $given "node" (dict "id" 1) }}
+{{- end }}
+{{- if eq .role "broker" }}
+  {{- $host := printf "%s-1.%s" (include "fleetmq.name" .) (include "fleetmq.domain" .) }}
+  {{- $_ := set $given "advertise" (dict "client" (dict "host" $host) "internal" (dict "host" $host)) }}
+{{- end }}
+{{- if eq .root.Values.security.mode "secured" }}
+  {{- $_ := set $given "security" (dict "tls" (dict "cert" "/secrets/tls/tls.crt" "key" "/secrets/tls/tls.key")) }}
+{{- end }}
+{{- mustMergeOverwrite $given (include "fleetmq.config" . | fromYaml) | toYaml }}
+{{- end }}
+
+{{/*
+The value `env` as JSON, since its variables can be settings too. NODE_OPTIONS is left out, because it may load a file from a
+volume that only the services mount, and so is a variable that refers to one of their containers.
+*/}}
+{{- define "fleetmq.checkedEnv" -}}
+{{- $variables := list }}
+{{- range $variable := deepCopy (.Values.env | default list) }}
+  {{- range $kind, $source := $variable.valueFrom }}
+    {{- if has $kind (list "secretKeyRef" "configMapKeyRef") }}{{ $_ := set $source "optional" true }}{{ end }}
+  {{- end }}
+  {{- $isForService := or (eq $variable.name "NODE_OPTIONS") (dig "valueFrom" "resourceFieldRef" "containerName" "" $variable) }}
+  {{- if not $isForService }}{{ $variables = append $variables $variable }}{{ end }}
+{{- end }}
+{{- toJson $variables }}
+{{- end }}
