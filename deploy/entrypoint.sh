@@ -12,13 +12,8 @@ case ${1-} in
   erase | import | proto | schema | topic | txn | user | whoami) ;;
   *) if command -v "$1" >/dev/null; then exec "$@"; fi ;;
 esac
-# A pod of the Helm chart keeps its settings until it is replaced, but Kubernetes does not replace a pod that cannot start.
-# If those settings are invalid, the pod therefore tries the latest ones, so that a correction or a rollback takes effect.
-if [ "${1-}" = server ] && [ -n "${FALLBACK_CONFIG-}" ]; then
-  fleetmq "$@" --check-config
-  if [ $? = 2 ]; then
-    echo "fleetmq: trying the settings in $FALLBACK_CONFIG instead" >&2
-    set -- "$@" --config "$FALLBACK_CONFIG"
-  fi
+if [ "${1-}" = server ] && [ -n "${POD_SETTINGS-}" ]; then
+  fallback=$("$(dirname "$0")/pod-settings.sh")
+  if [ -n "$fallback" ]; then set -- "$@" --config "$fallback"; fi
 fi
 exec fleetmq "$@"

@@ -1,7 +1,9 @@
 /** Checks the Helm chart, and runs a cluster from what it renders. `HELM_FULL_SIZE=1` runs the chart's default eight pods. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
@@ -9,6 +11,7 @@ import { codec, connect } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import kafkajs from 'kafkajs';
 import { parse, parseAllDocuments } from 'yaml';
+import type { RunResult } from '../../scripts/programs.ts';
 import { root } from '../../scripts/tools.ts';
 import { fleetmq } from './testing/command.ts';
 import { dnsOf, find, podOf, podsOf, runPod, startPods } from './testing/pods.ts';
@@ -34,9 +37,9 @@ after(() => rmSync(scratch, { recursive: true }));
 const newRoot = (): string => mkdtempSync(join(scratch, 'pod-'));
 
 /** Runs the check of an upgrade to `values`, before which Kubernetes has `installed`. Without `running` pods, it waits briefly. */
-function runCheck(installed, values: string[], running = []) {
+function runCheck(installed, values: string[], running = [], timeout = running.length > 0 ? '2min' : '200ms') {
   const pod = podOf('check', checkOf(render(...values)).spec.template);
-  pod.container.args.push(running.length > 0 ? '--timeout=2min' : '--timeout=200ms');
+  pod.container.args.push(`--timeout=${timeout}`);
   return runPod(installed, pod, newRoot(), dnsOf(running));
 }
 
@@ -168,13 +171,11 @@ describe('the Helm chart', { skip: spawnSync('helm', ['version']).status !== 0 &
     const manifests = render();
     const brokersOf = (rendered) => find(rendered, 'StatefulSet', 'mq-fleetmq-broker').spec;
     assert.equal(brokersOf(manifests).podManagementPolicy, 'OrderedReady');
-    assert.deepEqual(brokersOf(manifests).updateStrategy, { type: 'RollingUpdate', rollingUpdate: null });
-    assert.deepEqual(brokersOf(render('updateDeletedPods=true')).updateStrategy.rollingUpdate, { partition: 0 });
 
     const bin = mkdtempSync(join(tmpdir(), 'fleetmq-probe-'));
     t.after(() => rmSync(bin, { recursive: true }));
     writeFileSync(join(bin, 'replicas'), find(manifests, 'ConfigMap', 'mq-fleetmq-controller-current').data.replicas);
-    writeFileSync(join(bin, 'healthcheck.sh'), '#!/bin/sh\n[ "$1" = 7629 ] && $READY', { mode: 0o755 });
+    writeFileSync(join(bin, 'healthcheck.sh'), '#!/bin/sh\n[ "$*" = "7629 /readyz" ] && $READY', { mode: 0o755 });
     writeFileSync(join(bin, 'getent'), '#!/bin/sh\necho "$HOSTS" | grep -qxF "$2"', { mode: 0o755 });
     const pods = podsOf(render('controller.replicas=5'), network).filter(
       ({ container }) => container.name === 'controller',
@@ -231,6 +232,31 @@ describe('the Helm chart', { skip: spawnSync('helm', ['version']).status !== 0 &
     assert.match(await restart('controller', debug, 'controller.config.quorum.join=true'), /^quorum\.join = true/m);
   });
 
+  test('a pod that gets invalid settings ahead of its turn starts with its last ones, and the highest ID stops', async () => {
+    const recreate = async (id: number, ...values: string[]): Promise<RunResult> => {
+      const volume = newRoot();
+      const start = (change: string): Promise<RunResult> => {
+        const manifests = render('security.mode=open', change, ...values);
+        const pod = podsOf(manifests, network).find(({ name }) => name === `mq-fleetmq-broker-${id}`);
+        pod.container.args.push('--print-config');
+        return runPod(manifests, pod, volume);
+      };
+      await start('broker.config.log.level=debug');
+      return await start('broker.config.log.levl=warn');
+    };
+    assert.match((await recreate(2)).stdout, /^log\.level = "debug"/m);
+    assert.match((await recreate(3)).failure, /ended with 2/);
+    // A service refuses a new data directory that already has a file, so nothing is saved in it.
+    assert.match((await recreate(2, 'broker.config.data.folder=/data')).failure, /ended with 2/);
+  });
+
+  test('lets gateways reach brokers and controllers that are not ready', () => {
+    const manifests = render();
+    for (const role of ['controller', 'broker']) {
+      assert.equal(find(manifests, 'Service', `mq-fleetmq-${role}`).spec.publishNotReadyAddresses, true);
+    }
+  });
+
   test('leaves the ConfigMaps alone that pods of earlier charts mount', () => {
     const names = render()
       .filter(({ kind }) => kind === 'ConfigMap')
@@ -274,15 +300,39 @@ describe('the Helm chart', { skip: spawnSync('helm', ['version']).status !== 0 &
     );
     assert.match(contradictory.failure, /ended with 1/);
     assert.match(contradictory.stderr, /raft\.heartbeat-ms .*inside the data directory.*security\.oidc\.audience/s);
+
+    const malformed = await runCheck(
+      [],
+      ['security.mode=open,controller.config.security.bootstrap.reset=true,gateway.config.cors.origins={example.com}'],
+    );
+    assert.match(malformed.stderr, /bootstrap\.reset needs.*invalid origin "example\.com".*add --no-hooks/s);
   });
 
   test('the check allows an upgrade of a cluster that does not respond, and needs no Secret that is new', async () => {
     const token = 'env[0].name=TOKEN,env[0].valueFrom.secretKeyRef.name=new,env[0].valueFrom.secretKeyRef.key=token';
-    for (const values of [[token], ['controller.tlsSecret=new']]) {
+    for (const values of [
+      [token, 'backup.url=s3://bucket/mq,backup.existingSecret=new'],
+      ['controller.tlsSecret=new'],
+    ]) {
       const { failure, stderr } = await runCheck(render('security.mode=open'), ['controller.replicas=1', ...values]);
       assert.equal(failure, undefined, stderr);
-      assert.match(stderr, /warning: the node counts were not checked/);
+      assert.match(stderr, /warning: no controller leads or responds/);
     }
+  });
+
+  test('without a leader, the check refuses only to stop a node that is running', {
+    skip: process.platform !== 'linux',
+  }, async () => {
+    const installed = render('security.mode=open');
+    const [broker] = podsOf(installed, network).filter(({ name }) => name === 'mq-fleetmq-broker-3');
+    await using server = createServer((socket) => socket.destroy());
+    await once(server.listen(7611, broker.address), 'listening');
+
+    const { failure, stderr } = await runCheck(installed, ['security.mode=open,broker.replicas=1'], [broker], '200ms');
+    assert.match(failure, /ended with 1/);
+    assert.deepEqual(stderr.match(/\w+ \d would stop/g), ['Broker 3 would stop']);
+    const repair = await runCheck(installed, ['security.mode=open,broker.config.log.level=debug'], [broker], '200ms');
+    assert.equal(repair.failure, undefined, repair.stderr);
   });
 
   for (const mode of ['open', 'secured']) {

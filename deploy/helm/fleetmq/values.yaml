@@ -45,10 +45,6 @@ podSecurityContext:
 # StatefulSet, so the chart keeps that of a running one.
 podManagementPolicy: OrderedReady
 
-# A controller or broker that is deleted before an update has reached it returns with its old settings and image. With `true`,
-# it gets the new ones, which lets you repair a pod that holds up the update.
-updateDeletedPods: false
-
 # Before `helm upgrade` changes anything, a Job checks the settings with the new image, and asks the controllers whether
 # the nodes beyond the new `replicas` can stop. It runs with the controllers' nodeSelector and tolerations.
 upgradeCheck:

@@ -287,7 +287,10 @@ export function checkSettings(config: ControllerConfig): void {
 }
 
 function checkConfig(config: ControllerConfig): void {
-  const { raft, broker } = config;
+  const { raft, broker, security } = config;
+  if (security.bootstrap.reset && security.bootstrap['password-file'] === undefined) {
+    throw new DomainError('INVALID_CONFIG', 'security.bootstrap.reset needs security.bootstrap.password-file');
+  }
   if (raft['heartbeat-ms'] * 2 > raft['election-timeout-ms']) {
     throw new DomainError(
       'INVALID_CONFIG',

@@ -1,6 +1,7 @@
 /**
  * `fleetmq cluster preflight`: refuses settings with which a service cannot start, and node counts that would stop a node that
- * the cluster still needs. A cluster that does not respond is no reason to refuse, because the change may be its repair.
+ * the cluster still needs. If the cluster does not respond, the change may be its repair, so it is refused only if it would
+ * stop a running node.
  */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -11,13 +12,15 @@ import { isDomainError } from '@fleetmq/shared';
 import { Cancelled, CommandError, exitCode } from '../failure.ts';
 import { say } from '../output/notices.ts';
 import { readClusterState } from '../preflight/cluster-state.ts';
-import { type Objection, objectionsTo, type Scaling } from '../preflight/scaling.ts';
+import { mayBeListening } from '../preflight/listening.ts';
+import { type Objection, objectionsTo, objectionsWithoutLeader, type Scaling } from '../preflight/scaling.ts';
 import { objectionsToSettings } from '../preflight/settings.ts';
 import type { Terminal } from '../terminal.ts';
 
 interface PreflightOptions extends Scaling {
   readonly settings: string;
   readonly controllerAddress: string;
+  readonly brokerAddress: string;
   readonly certs?: string;
   readonly timeout: number;
 }
@@ -38,35 +41,39 @@ export async function preflight(terminal: Terminal, options: PreflightOptions): 
 }
 
 async function objectionsToScaling(terminal: Terminal, options: PreflightOptions): Promise<Objection[]> {
-  const controllers = addressesOf(options);
-  const tls = await loadCertificate(options.certs);
+  const highestId = Math.max(options.controllers, options.currentControllers ?? 0);
+  const access = {
+    controllers: addressesOf(options.controllerAddress, idsAbove(0, highestId)),
+    tls: await loadCertificate(options.certs),
+    timeoutMs: options.timeout,
+    signal: terminal.interrupted,
+  };
   try {
-    const cluster = await readClusterState({
-      controllers,
-      tls,
-      timeoutMs: options.timeout,
-      signal: terminal.interrupted,
-    });
-    return objectionsTo(options, cluster);
+    return objectionsTo(options, await readClusterState(access));
   } catch (error) {
     if (!isDomainError(error)) throw error;
-    await say(
-      terminal,
-      {},
-      `warning: the node counts were not checked, because no controller leads or responds: ${error.message}`,
-    );
-    return [];
+    await say(terminal, {}, `warning: no controller leads or responds: ${error.message}`);
   }
+  const [controllers, brokers] = await Promise.all([
+    runningAmong(terminal, options.controllerAddress, idsAbove(options.controllers, options.currentControllers)),
+    runningAmong(terminal, options.brokerAddress, idsAbove(options.brokers, options.currentBrokers)),
+  ]);
+  return objectionsWithoutLeader({ controllers, brokers });
 }
 
-function addressesOf({
-  controllerAddress,
-  controllers,
-  currentControllers = 0,
-}: PreflightOptions): readonly ControllerAddress[] {
-  const length = Math.max(controllers, currentControllers);
-  const addresses = Array.from({ length }, (_, index) => controllerAddress.replaceAll('{id}', String(index + 1)));
-  return parseControllers([...new Set(addresses)].join(','));
+async function runningAmong({ interrupted }: Terminal, pattern: string, ids: readonly number[]): Promise<number[]> {
+  const addresses = ids.flatMap((id) => addressesOf(pattern, [id]));
+  const areRunning = await Promise.all(addresses.map((address) => mayBeListening(address, interrupted)));
+  return ids.filter((_, index) => areRunning[index]);
+}
+
+function idsAbove(count: number, highestId = count): number[] {
+  return Array.from({ length: highestId - count }, (_, index) => count + index + 1);
+}
+
+function addressesOf(pattern: string, ids: readonly number[]): readonly ControllerAddress[] {
+  const addresses = new Set(ids.map((id) => pattern.replaceAll('{id}', String(id))));
+  return parseControllers([...addresses].join(','));
 }
 
 /** There is no certificate yet if this is the change that secures the cluster. */
@@ -76,7 +83,8 @@ async function loadCertificate(directory: string | undefined): Promise<ClientTls
   return { ca: await read('ca.crt'), cert: await read('tls.crt'), key: await read('tls.key') };
 }
 
-function linesOf({ reasons, commands }: Objection): string[] {
-  if (commands.length === 0) return ['', ...reasons];
-  return ['', ...reasons, 'Run this first, as an administrator:', ...commands.map((command) => `  ${command}`)];
+function linesOf({ reasons, commands, afterward = [] }: Objection): string[] {
+  const lines = ['', ...reasons];
+  if (commands.length > 0) lines.push('Run this first, as an administrator:');
+  return [...lines, ...commands.map((command) => `  ${command}`), ...afterward];
 }

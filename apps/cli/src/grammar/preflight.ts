@@ -16,13 +16,14 @@ export function addPreflight(cluster: Command, terminal: Terminal): void {
     .option('--current-controllers <count>', 'the number of controllers that are deployed now', count)
     .option('--current-brokers <count>', 'the number of brokers that are deployed now', count)
     .requiredOption('--controller-address <host:port>', "the controllers' internal listeners, with {id} for the ID")
+    .requiredOption('--broker-address <host:port>', "the brokers' internal listeners, with {id} for the ID")
     .option('--join', 'new controllers will have quorum.join=true')
     .option('--certs <directory>', "use TLS if this has ca.crt, and a controller's tls.crt and tls.key")
     .addOption(durationOption('--timeout', 'how long to wait for the controllers', '15s'))
     .addHelpText(
       'after',
       examples(
-        'fleetmq cluster preflight --settings new --controllers 3 --brokers 4 --controller-address mq-{id}:7621',
+        'fleetmq cluster preflight --settings new --controllers 3 --brokers 4 --controller-address c{id}:7621 --broker-address b{id}:7611',
       ),
     )
     .action(action((m) => m.preflight));

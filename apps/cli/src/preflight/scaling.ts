@@ -45,6 +45,8 @@ export interface Objection {
   readonly reasons: readonly string[];
   /** The commands that remove the objection, in order. */
   readonly commands: readonly string[];
+  /** What remains to be done once the change has been made. */
+  readonly afterward?: readonly string[];
 }
 
 export function objectionsTo(scaling: Scaling, cluster: ClusterState): Objection[] {
@@ -54,6 +56,20 @@ export function objectionsTo(scaling: Scaling, cluster: ClusterState): Objection
     toDepartingBrokers(scaling, cluster),
   ];
   return objections.filter((objection) => objection !== undefined);
+}
+
+/** Takes the IDs of the departing nodes that may be running. Stopping one that is already down cannot do more harm. */
+export function objectionsWithoutLeader(running: Record<'controllers' | 'brokers', readonly number[]>): Objection[] {
+  const names = [
+    ...running.controllers.map((id) => `Controller ${id}`),
+    ...running.brokers.map((id) => `Broker ${id}`),
+  ];
+  if (names.length === 0) return [];
+  const reasons = [
+    ...names.map((name) => `${name} would stop, and no controller can say whether the cluster still needs it.`),
+    'Keep the current numbers of nodes until "fleetmq controller status" shows a leader, which this check must be able to reach.',
+  ];
+  return [{ reasons, commands: [] }];
 }
 
 /** Returns the nodes that the change takes out of the deployment, with the highest ID first. */
@@ -72,9 +88,9 @@ function toNewControllers(scaling: Scaling, cluster: ClusterState): Objection | 
   const reasons = [
     ...added.map((id) => `Controller ${id} is new, and must join the existing quorum.`),
     'Set quorum.join=true (with Helm, add --set controller.config.quorum.join=true).',
-    'After the change, run "fleetmq controller add HOST:PORT" for each new controller.',
   ];
-  return { reasons, commands: [] };
+  const afterward = ['After the change, run "fleetmq controller add HOST:PORT" for each new controller.'];
+  return { reasons, commands: [], afterward };
 }
 
 function toDepartingControllers(scaling: Scaling, cluster: ClusterState): Objection | undefined {
@@ -85,6 +101,7 @@ function toDepartingControllers(scaling: Scaling, cluster: ClusterState): Object
   return {
     reasons: members.map(({ id }) => `Controller ${id} would stop, but it is still in the quorum.`),
     commands: members.map(({ id }) => `fleetmq controller remove ${id} --yes`),
+    afterward: ['After the change, delete their data directories or volume claims, which no quorum accepts again.'],
   };
 }
 
@@ -114,7 +131,8 @@ function toDepartingBrokers(scaling: Scaling, cluster: ClusterState): Objection 
     ...tooWide.flatMap((topic) => commandsToNarrow(topic, staying.length)),
     ...holders.map(({ id }) => `fleetmq broker drain ${id} --move-replicas`),
   ];
-  return { reasons, commands };
+  const afterward = leaving.map(({ id }) => `Once broker ${id} has stopped, run "fleetmq broker remove ${id}".`);
+  return { reasons, commands, afterward };
 }
 
 function commandsToNarrow({ name, minInsync }: TopicState, replicationFactor: number): string[] {

@@ -48,14 +48,19 @@ spec:
         - sh
         - -ec
         - |
+          refuse() {
+            printf '\nThe upgrade has changed nothing. To upgrade without this check, add --no-hooks.\n' >&2
+            exit 1
+          }
           if fleetmq cluster --help | grep -q preflight; then
-            exec fleetmq "$@" \
+            fleetmq "$@" \
               ${controller_replicas:+--current-controllers=$controller_replicas} \
-              ${broker_replicas:+--current-brokers=$broker_replicas}
+              ${broker_replicas:+--current-brokers=$broker_replicas} || refuse
+            exit
           fi
           echo 'warning: an image before 0.9.0 can check only the settings, and not the node counts' >&2
           for role in controller broker gateway; do
-            fleetmq server --role $role --config /etc/fleetmq/$role.yaml --print-config >/dev/null
+            fleetmq server --role $role --config /etc/fleetmq/$role.yaml --print-config >/dev/null || refuse
           done
         - sh
         - cluster
@@ -63,7 +68,8 @@ spec:
         - --settings=/etc/fleetmq
         - --controllers={{ .Values.controller.replicas }}
         - --brokers={{ .Values.broker.replicas }}
-        - --controller-address={{ include "fleetmq.controllerAddress" . }}
+        - --controller-address={{ include "fleetmq.nodeAddress" (dict "root" . "role" "controller") }}
+        - --broker-address={{ include "fleetmq.nodeAddress" (dict "root" . "role" "broker") }}
         {{- if include "fleetmq.joins" . }}
         - --join
         {{- end }}

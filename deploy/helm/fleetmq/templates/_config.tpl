@@ -54,11 +54,20 @@ is "fleetmq.membership".
 {{- if and (kindIs "map" $quorum) (eq (toString $quorum.join) "true") }}true{{ end }}
 {{- end }}
 
+{{/* Not empty if the values choose a role's data directory. That may be the whole volume, which then allows no other files. */}}
+{{- define "fleetmq.setsDataFolder" -}}
+{{- $data := (include "fleetmq.config" . | fromYaml).data }}
+{{- if and (kindIs "map" $data) $data.folder }}true{{ end }}
+{{- range .root.Values.env }}
+  {{- if eq .name "FLEETMQ_DATA_FOLDER" }}true{{ end }}
+{{- end }}
+{{- end }}
+
 {{/* The controllers' addresses, separated by commas, in the form that the role expects. */}}
 {{- define "fleetmq.controllers" -}}
 {{- $addresses := list }}
 {{- range $id := untilStep 1 (int (add1 .root.Values.controller.replicas)) 1 }}
-  {{- $address := include "fleetmq.controllerAddress" $.root | replace "{id}" (toString $id) }}
+  {{- $address := include "fleetmq.nodeAddress" (dict "root" $.root "role" "controller") | replace "{id}" (toString $id) }}
   {{- $addresses = append $addresses (ternary (printf "%d@%s" $id $address) $address (eq $.role "controller")) }}
 {{- end }}
 {{- join "," $addresses }}

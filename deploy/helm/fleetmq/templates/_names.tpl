@@ -23,10 +23,9 @@
 {{ include "fleetmq.name" . }}.{{ .root.Release.Namespace }}.svc.{{ .root.Values.clusterDomain }}
 {{- end }}
 
-{{/* The internal listener of a controller, with {id} in place of its ID. */}}
-{{- define "fleetmq.controllerAddress" -}}
-{{- $controller := dict "root" . "role" "controller" -}}
-{{ include "fleetmq.name" $controller }}-{id}.{{ include "fleetmq.domain" $controller }}:7621
+{{/* The internal listener of a controller or broker, with {id} in place of its ID. */}}
+{{- define "fleetmq.nodeAddress" -}}
+{{ include "fleetmq.name" . }}-{id}.{{ include "fleetmq.domain" . }}:{{ (include "fleetmq.ports" . | fromYaml).ports.internal }}
 {{- end }}
 
 {{- define "fleetmq.selector" -}}

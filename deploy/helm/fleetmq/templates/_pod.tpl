@@ -86,8 +86,11 @@ spec:
         - { name: FLEETMQ_SECURITY_TLS_KEY, value: '/secrets/tls/{{ $file }}.key' }
         {{- end }}
         {{- include "fleetmq.membership" . | nindent 8 }}
-        # The image's entry point tries this file if the pod's own settings are invalid.
-        - { name: FALLBACK_CONFIG, value: /etc/fleetmq/latest.yaml }
+        # The image's entry point looks for other settings if these are invalid.
+        - { name: POD_SETTINGS, value: /etc/fleetmq/{{ .role }}.yaml }
+        {{- if and $hasId (not (include "fleetmq.setsDataFolder" .)) }}
+        - { name: SAVED_SETTINGS, value: /data/last-settings.yaml }
+        {{- end }}
         {{- range $all.env }}
         - {{ toJson . }}
         {{- end }}
@@ -183,7 +186,7 @@ A pod beyond that number counts as ready too. Otherwise two removed controllers 
 */}}
 {{- define "fleetmq.orderedReadiness" -}}
 {{- $domain := include "fleetmq.domain" . -}}
-/app/deploy/healthcheck.sh {{ (include "fleetmq.ports" . | fromYaml).ports.ops }} && exit 0
+/app/deploy/healthcheck.sh {{ (include "fleetmq.ports" . | fromYaml).ports.ops }} /readyz && exit 0
 read -r replicas </etc/fleetmq/replicas
 ((FLEETMQ_NODE_ID > replicas)) && exit 0
 getent hosts "$POD_NAME.{{ $domain }}." >/dev/null || exit 1

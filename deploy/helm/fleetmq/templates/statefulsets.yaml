@@ -23,10 +23,6 @@ spec:
   ordinals: { start: 1 }
   # Only OrderedReady makes an update wait for every other pod, and for minReadySeconds.
   podManagementPolicy: {{ include "fleetmq.podManagementPolicy" $scope }}
-  updateStrategy:
-    type: RollingUpdate
-    # With any partition, even the default of 0, Kubernetes recreates a deleted pod with the new revision ahead of its turn.
-    rollingUpdate: {{ ternary "{ partition: 0 }" "null" (eq (toString $.Values.updateDeletedPods) "true") }}
   minReadySeconds: {{ $values.minReadySeconds | default 0 }}
   selector:
     matchLabels:
@@ -48,7 +44,8 @@ metadata:
   {{- include "fleetmq.metadata" $scope | nindent 2 }}
 spec:
   clusterIP: None
-  # Nodes must reach each other in order to become ready, and while they shut down.
+  # Nodes must reach each other in order to become ready, and while they shut down. A broker with a full disk is not
+  # ready either, but gateways must still reach it for reads and deletions.
   publishNotReadyAddresses: true
   selector:
     {{- include "fleetmq.selector" $scope | nindent 4 }}

@@ -4,7 +4,7 @@ import { createClient } from '@connectrpc/connect';
 import { ControllerRaftService } from '@fleetmq/gen/controller/raft';
 import { apiVersion, type MetadataImage } from '@fleetmq/metadata';
 import { readPasswordFile } from '@fleetmq/security/login';
-import { DomainError, type LogIndex } from '@fleetmq/shared';
+import type { LogIndex } from '@fleetmq/shared';
 import { defaultPlanLimits } from '../domain/planning/plan.ts';
 import { BrokerRemoval } from './metadata/broker-removal.ts';
 import { BrokerSessions } from './metadata/broker-sessions.ts';
@@ -155,9 +155,6 @@ function maintainSecurity(
 ): void {
   const { mode, bootstrap } = config.security;
   const file = bootstrap['password-file'];
-  if (bootstrap.reset && file === undefined) {
-    throw new DomainError('INVALID_CONFIG', 'security.bootstrap.reset needs security.bootstrap.password-file');
-  }
   if (mode === 'open' && file === undefined) return;
   const takeOver = (leaderId: number): Promise<unknown> =>
     createClient(ControllerRaftService, raft.transportTo(leaderId)).transferControllerLeadership(
