@@ -18,18 +18,12 @@ try() {
   exit
 }
 
-if ! is_invalid "$POD_SETTINGS"; then
-  if [ -n "${SAVED_SETTINGS-}" ] && ! cmp -s "$POD_SETTINGS" "$SAVED_SETTINGS"; then
-    # A full disk must not leave half a file.
-    cat "$POD_SETTINGS" >"$SAVED_SETTINGS.new" && mv "$SAVED_SETTINGS.new" "$SAVED_SETTINGS"
-  fi
-  exit
-fi
+is_invalid "$POD_SETTINGS" || exit 0
 
 # Kubernetes does not replace a pod that cannot start, so only the ConfigMap can bring it a correction or a rollback.
 try "$directory/latest.yaml"
 
 # Kubernetes recreates a deleted pod from the newest revision, even if the update has halted before its turn.
-if [ -n "${SAVED_SETTINGS-}" ] && [ "$FLEETMQ_NODE_ID" -lt "$(cat "$directory/replicas")" ]; then
-  try "$SAVED_SETTINGS"
+if [ "$role" != gateway ] && [ "$FLEETMQ_NODE_ID" -lt "$(cat "$directory/replicas")" ]; then
+  try "$directory/previous.yaml"
 fi

@@ -232,22 +232,19 @@ describe('the Helm chart', { skip: spawnSync('helm', ['version']).status !== 0 &
     assert.match(await restart('controller', debug, 'controller.config.quorum.join=true'), /^quorum\.join = true/m);
   });
 
-  test('a pod that gets invalid settings ahead of its turn starts with its last ones, and the highest ID stops', async () => {
-    const recreate = async (id: number, ...values: string[]): Promise<RunResult> => {
-      const volume = newRoot();
-      const start = (change: string): Promise<RunResult> => {
-        const manifests = render('security.mode=open', change, ...values);
-        const pod = podsOf(manifests, network).find(({ name }) => name === `mq-fleetmq-broker-${id}`);
-        pod.container.args.push('--print-config');
-        return runPod(manifests, pod, volume);
-      };
-      await start('broker.config.log.level=debug');
-      return await start('broker.config.log.levl=warn');
+  test('a pod that gets invalid settings ahead of its turn starts with the previous ones, and the highest ID stops', async () => {
+    const manifests = render('security.mode=open,broker.config.log.levl=warn');
+    const installed = podWithRole(render('security.mode=open,broker.config.log.level=debug'), 'broker');
+    // The chart adds this key with `lookup`, which needs Kubernetes.
+    const { data } = find(manifests, 'ConfigMap', 'mq-fleetmq-broker-current');
+    data['previous.yaml'] = installed.annotations['fleetmq/config'];
+    const start = (id: number): Promise<RunResult> => {
+      const pod = podsOf(structuredClone(manifests), network).find(({ name }) => name === `mq-fleetmq-broker-${id}`);
+      pod.container.args.push('--print-config');
+      return runPod(manifests, pod, newRoot());
     };
-    assert.match((await recreate(2)).stdout, /^log\.level = "debug"/m);
-    assert.match((await recreate(3)).failure, /ended with 2/);
-    // A service refuses a new data directory that already has a file, so nothing is saved in it.
-    assert.match((await recreate(2, 'broker.config.data.folder=/data')).failure, /ended with 2/);
+    assert.match((await start(2)).stdout, /^log\.level = "debug"/m);
+    assert.match((await start(3)).failure, /ended with 2/);
   });
 
   test('lets gateways reach brokers and controllers that are not ready', () => {

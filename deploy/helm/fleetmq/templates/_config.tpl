@@ -54,13 +54,18 @@ is "fleetmq.membership".
 {{- if and (kindIs "map" $quorum) (eq (toString $quorum.join) "true") }}true{{ end }}
 {{- end }}
 
-{{/* Not empty if the values choose a role's data directory. That may be the whole volume, which then allows no other files. */}}
-{{- define "fleetmq.setsDataFolder" -}}
-{{- $data := (include "fleetmq.config" . | fromYaml).data }}
-{{- if and (kindIs "map" $data) $data.folder }}true{{ end }}
-{{- range .root.Values.env }}
-  {{- if eq .name "FLEETMQ_DATA_FOLDER" }}true{{ end }}
-{{- end }}
+{{/*
+The configuration file of the last revision that reached every pod of a StatefulSet, or nothing if `lookup` cannot find it. The
+chart of 0.8.0 or earlier kept it in a ConfigMap with the role's name.
+*/}}
+{{- define "fleetmq.previousConfig" -}}
+{{- $namespace := .root.Release.Namespace }}
+{{- $running := lookup "apps/v1" "StatefulSet" $namespace (include "fleetmq.name" .) }}
+{{- $isRolledOut := eq (dig "status" "currentRevision" "" $running) (dig "status" "updateRevision" "" $running) }}
+{{- $own := ternary (dig "spec" "template" "metadata" "annotations" "fleetmq/config" "" $running) "" $isRolledOut }}
+{{- $kept := dig "data" "previous.yaml" "" (lookup "v1" "ConfigMap" $namespace (include "fleetmq.currentName" .)) }}
+{{- $legacy := dig "data" (printf "%s.yaml" .role) "" (lookup "v1" "ConfigMap" $namespace (include "fleetmq.name" .)) }}
+{{- if $running }}{{ $own | default $kept | default $legacy }}{{ end }}
 {{- end }}
 
 {{/* The controllers' addresses, separated by commas, in the form that the role expects. */}}

@@ -88,9 +88,6 @@ spec:
         {{- include "fleetmq.membership" . | nindent 8 }}
         # The image's entry point looks for other settings if these are invalid.
         - { name: POD_SETTINGS, value: /etc/fleetmq/{{ .role }}.yaml }
-        {{- if and $hasId (not (include "fleetmq.setsDataFolder" .)) }}
-        - { name: SAVED_SETTINGS, value: /data/last-settings.yaml }
-        {{- end }}
         {{- range $all.env }}
         - {{ toJson . }}
         {{- end }}

@@ -17,6 +17,9 @@ data:
   {{- end }}
   latest.yaml: |
     {{- include "fleetmq.config" $scope | nindent 4 }}
+  {{- with (include "fleetmq.previousConfig" $scope) }}
+  previous.yaml: {{ toJson . }}
+  {{- end }}
 
 {{- /*
 Pods of the chart of 0.8.0 or earlier read their settings from this ConfigMap. Helm would delete it if it were not rendered, so
