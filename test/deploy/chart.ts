@@ -59,7 +59,8 @@ async function refusalOf(values: string): Promise<string> {
   const { failure, stdout, stderr } = await tryRun('helm', helmArguments('upgrade', flags), { signal });
   assert.ok(failure, `the upgrade to ${values} succeeded`);
   assert.equal(await kubectl(versions), before);
-  return stdout + stderr;
+  // Helm 4 prints the log of a hook as one quoted string.
+  return (stdout + stderr).replaceAll('\\n', '\n');
 }
 
 async function followAdvice(refusal: string): Promise<void> {
