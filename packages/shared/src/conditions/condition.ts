@@ -106,7 +106,8 @@ export function hiddenFinding<Code extends string>(
 }
 
 /** A code of a later release counts unless its subject shows that it concerns an application. */
-export function concernsNodes({ code, subject, runbook }: Pick<Condition, 'code' | 'subject' | 'runbook'>): boolean {
+export function concernsNodes(condition: Pick<Condition, 'code' | 'subject'> & { readonly runbook?: string }): boolean {
+  const { code, subject, runbook = '' } = condition;
   // A host's shortage shares its code with the limits that applications reach, and only its runbook differs.
   if (runbook.endsWith(`#${shortageRunbook}`)) return true;
   if (!Object.hasOwn(conditionCatalogue, code)) return !/^(queue|group|transaction) /.test(subject);
