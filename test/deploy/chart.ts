@@ -92,7 +92,9 @@ async function untilHealthy(): Promise<void> {
   for (const name of ['statefulset/fleetmq-controller', 'statefulset/fleetmq-broker', 'deployment/fleetmq-gateway']) {
     await kubectl(`rollout status ${name}`);
   }
-  const summary = new RegExp(`${expected.controllers} voting controller.* ${expected.brokers} of ${expected.brokers} brokers`);
+  const summary = new RegExp(
+    `${expected.controllers} voting controller.* ${expected.brokers} of ${expected.brokers} brokers`,
+  );
   await eventually(async () => assert.match(await fleetmq('cluster health --nodes'), summary));
 }
 
@@ -116,7 +118,8 @@ async function misspellSetting(): Promise<void> {
   assert.match(await refusalOf(typo), /unknown key limits\.pending-byte/);
   await rollBackAfter(async () => {
     await upgrade(`--set=${typo}`, '--no-hooks');
-    const exitCode = 'get pod fleetmq-broker-3 -o jsonpath={.status.containerStatuses[0].lastState.terminated.exitCode}';
+    const exitCode =
+      'get pod fleetmq-broker-3 -o jsonpath={.status.containerStatuses[0].lastState.terminated.exitCode}';
     await eventually(async () => assert.equal(await kubectl(exitCode), '2'));
     await kubectl('delete pod fleetmq-broker-2');
     await eventually(() => kubectl('exec fleetmq-broker-2 -c broker -- deploy/healthcheck.sh 7619 /readyz'));
