@@ -38,7 +38,8 @@ const entries = {
     concerns: 'nodes',
     meaning:
       'A gateway reaches no controller that leads. Its admin calls fail, and without a quorum no partition fails over.',
-    remedy: 'restart a majority of the controllers, or repair the network to them',
+    remedy:
+      'start a majority of the servers or controllers, or repair the network to them; if most are permanently lost, recover from a survivor with --quorum.recover=true, as the runbook describes',
     runbook: 'most-controllers-are-lost',
   },
   METADATA_LOST: {
@@ -255,6 +256,14 @@ const entries = {
     remedy: 'upgrade the node',
     runbook: 'a-node-cannot-reach-another',
   },
+  OPEN_WITH_USERS: {
+    severity: 'warning',
+    concerns: 'applications',
+    meaning: 'The cluster has users, but a gateway runs in open mode, so every client has full access without a login.',
+    remedy:
+      'restart every node with security.mode set to secured, or delete the users if the cluster is meant to be open',
+    runbook: 'a-cluster-with-users-is-open',
+  },
   CONDITIONS_UNKNOWN: {
     severity: 'warning',
     concerns: 'nodes',
@@ -320,6 +329,13 @@ const entries = {
     meaning: 'In the last hour, a node restored a file in use that something else had deleted or replaced.',
     remedy: 'keep cleanup jobs and other programs out of the data directory',
     runbook: 'disk-problems',
+  },
+  ERASURE_BLOCKED: {
+    severity: 'warning',
+    concerns: 'applications',
+    meaning: 'A data directory has a file that FleetMQ does not know, so no erasure can be confirmed as gone.',
+    remedy: 'check what the file is, and delete it or move it out of the data directory',
+    runbook: 'an-unknown-file-blocks-an-erasure',
   },
   TASK_FAILING: {
     severity: 'warning',
