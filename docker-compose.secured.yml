@@ -1,5 +1,6 @@
-# Runs the cluster of docker-compose.yml in secured mode:
-#   docker-compose -f docker-compose.yml -f docker-compose.secured.yml up -d --build
+# Runs the cluster of docker-compose.yml in secured mode. The link keeps it secured in every later shell:
+#   ln -s docker-compose.secured.yml docker-compose.override.yml
+#   docker-compose up -d --build
 # The `setup` service creates the certificates and the administrator's password before any node starts. Each node can read
 # only its own key, and none can read the CA's.
 

@@ -48,6 +48,7 @@ import type { GatewayConfig } from './config.ts';
 import { clientListenerOf, openListeners } from './listeners.ts';
 import { createGatewayHealth } from './rpc/health.ts';
 import { gatewayRoutes } from './rpc/routes.ts';
+import { watchOpenMode } from './shell/conditions/open-mode.ts';
 import { createAnnouncer } from './shell/kafka/announcer.ts';
 import type { KeyFeeds } from './shell/keys/key-feeds.ts';
 import { createGatewayNode, type GatewayNode } from './shell/node.ts';
@@ -171,6 +172,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
     listeners: { ...listeners, ops: { host: ops.host, port: ops.port } },
     async whenReady(signal) {
       await node.whenReady(signal);
+      watchOpenMode(config, node, logger);
       node.reporter.start();
       await announcer?.start(listeners);
       readiness.pass(metadataKnown);
