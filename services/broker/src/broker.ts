@@ -53,6 +53,7 @@ import { type BrokerConfig, brokerSchema } from './config.ts';
 import { brokerRoutes } from './rpc/routes.ts';
 import type { Backup } from './shell/backup/backup.ts';
 import { condition, ServiceState } from './shell/cluster/service-state.ts';
+import { watchUnknownFiles } from './shell/erasure-status/unknown-file-watch.ts';
 import { Inflater } from './shell/fetch/inflater.ts';
 import { type BrokerNode, createBrokerNode } from './shell/node.ts';
 import type { Partitions } from './shell/partitions/partitions.ts';
@@ -172,6 +173,7 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
   ports.localLanes?.set(urlOfEndpoint(internal), servers.internal.lane);
 
   await node.start(endpoints, ports.stopping);
+  opened.use(watchUnknownFiles(node, { disk: folder.disk, listServerDirectory: ports.listServerDirectory }, logger));
   watching.service.awaitReplicas(node.watch, config.node.id as BrokerId);
   logger.info({ broker: config.node.id, ...listeners }, 'the broker is in service');
 

@@ -84,9 +84,10 @@ async function startServer(config: ServerConfig, context: ServiceContext): Promi
 }
 
 /** A directory that cannot be listed counts as unknown itself. */
-async function listServerDirectory(folder: string): Promise<string[]> {
+async function listServerDirectory(folder: string, serverId: number): Promise<string[]> {
   const list = (directory: string): Promise<string[]> => readdir(path.join(folder, directory)).catch(() => ['.']);
-  return [...(await list('')), ...(await list('controller-1')).map((name) => `controller-1/${name}`)];
+  const controller = `controller-${serverId}`;
+  return [...(await list('')), ...(await list(controller)).map((name) => `${controller}/${name}`)];
 }
 
 /** The controller rewrites its metadata instead of starting, so it needs no certificates. */
@@ -117,7 +118,7 @@ async function startServices(config: ServerConfig, context: ServiceContext, memb
     localLanes: new Map(),
     localControllerId: membership && (() => membership.localControllerId()),
     dataLoss: new AbortController(),
-    listServerDirectory: () => listServerDirectory(data.folder),
+    listServerDirectory: () => listServerDirectory(membership?.folder ?? data.folder, id),
     assertWritable: () => broker?.backup.assertWritable(),
     isBrokerRunning: (brokerId) => brokerId === id && broker !== undefined,
     server: membership?.factsAt(listen.client.port),

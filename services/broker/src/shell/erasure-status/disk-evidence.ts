@@ -2,7 +2,7 @@
 import type { PartitionLog } from '@fleetmq/log';
 import { hasLevel, type MetadataImage } from '@fleetmq/metadata';
 import { trimmedRecordsLevel } from '@fleetmq/metadata/internal';
-import type { Disk, TopicId } from '@fleetmq/shared';
+import type { TopicId } from '@fleetmq/shared';
 import type { BrokerConfig } from '../../config.ts';
 import type { DiskEvidence, ReplicaEvidence, TrimmedSegment } from '../../domain/erasure-status/disk-holders.ts';
 import { isInScope } from '../../domain/erasure-status/store-holders.ts';
@@ -14,13 +14,11 @@ import type { LogId } from '../partitions/log-folders.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
 import type { TopicInquiry } from './inquiry.ts';
-import { unknownFiles, unknownSiblings } from './unknown-files.ts';
+import { type DataPlace, unknownPaths } from './unknown-files.ts';
 
-export interface DiskContext {
+export interface DiskContext extends DataPlace {
   readonly config: Pick<BrokerConfig, 'broker' | 'node'>;
   readonly watch: { readonly image: MetadataImage };
-  readonly disk: Disk;
-  readonly listServerDirectory?: (() => Promise<readonly string[]>) | undefined;
   readonly partitions: Partitions;
   readonly journalRemains: JournalRemains;
   readonly backup: Pick<Backup, 'files'>;
@@ -29,7 +27,7 @@ export interface DiskContext {
 
 /** A log moves from the replicas to a directory, and leaves the journal last. They are inspected in that order, so it cannot slip between them. */
 export async function diskEvidence(context: DiskContext, inquiry: TopicInquiry): Promise<DiskEvidence> {
-  const { config, disk, partitions, journalRemains, backup, deletionGuard } = context;
+  const { config, partitions, journalRemains, backup, deletionGuard } = context;
   const { image } = context.watch;
   const { scope, topic } = inquiry;
   const removesTrimmed = hasLevel(image.cluster.features, trimmedRecordsLevel);
@@ -47,10 +45,7 @@ export async function diskEvidence(context: DiskContext, inquiry: TopicInquiry):
     setAside,
     isInJournal: journalRemains.mayHave(isWanted),
     plans: inquiry.config.isQueue ? await backup.files.plansWithStateOf(topic.name) : [],
-    unknownPaths: [
-      ...(await unknownFiles(disk, isWanted)),
-      ...unknownSiblings((await context.listServerDirectory?.()) ?? []),
-    ],
+    unknownPaths: await unknownPaths(context, isWanted),
   };
 }
 

@@ -58,9 +58,13 @@ interface BackupState {
 const brokerTimeoutMs = 10_000;
 /** Expiry may delete a point between its listing and its reading. */
 const attemptsMax = 3;
+/** Every erasure requests its status, so a huge backup is listed in full only once nothing else holds the data there. */
+const earlyNamesMax = 20_000;
 
 export class ErasureHolders {
   readonly #options: ErasureHoldersOptions;
+  /** Whether an erasure's status has been requested since the broker started. Every erasure requests its own. */
+  hasBeenAsked = false;
 
   constructor(options: ErasureHoldersOptions) {
     this.#options = options;
@@ -101,6 +105,7 @@ export class ErasureHolders {
   }
 
   async listOwnDisk(inquiry: TopicInquiry): Promise<Holder[]> {
+    this.hasBeenAsked = true;
     return diskHolders(await diskEvidence(this.#options, inquiry), inquiry);
   }
 
@@ -146,12 +151,10 @@ export class ErasureHolders {
     const current = backupHolder(evidence ?? { state: 'unclean' }, obstacleOf(backup), inquiry);
     const state = { current, cleanHistory: current ? undefined : own?.history, deletedIds };
     const old = await this.#orElse(unknownVersions, signal, () => this.#inBucket(state, inquiry, signal));
-    if (current !== undefined) return [current, ...old];
-    // This lists the whole backup, so it waits until nothing else holds the data there.
-    const unknown = unknownFileHolders(
-      "The cluster's directory in the store",
-      await unknownObjects(backup.archive(), signal),
-    );
+    const namesMax = current === undefined ? Number.POSITIVE_INFINITY : earlyNamesMax;
+    const objects = await unknownObjects(backup.archive(), namesMax, signal);
+    const unknown = unknownFileHolders("The cluster's directory in the store", objects);
+    if (current !== undefined) return [current, ...old, ...unknown];
     const leftovers = leftoverHolders((await backup.archive().store.leftovers?.(signal)) ?? [], inquiry);
     return [...old, ...unknown, ...leftovers];
   }

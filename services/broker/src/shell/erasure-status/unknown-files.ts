@@ -5,14 +5,19 @@ import { type LogId, logAt } from '../partitions/log-folders.ts';
 import type { Archive } from '../store/archive.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
 
+export interface DataPlace {
+  readonly disk: Disk;
+  readonly listServerDirectory?: (() => Promise<readonly string[]>) | undefined;
+}
+
 /** The status names only a few. */
 const pathsMax = 100;
 const brokerDirectory = /^(partitions|journal|backup|strays|kept|partitions\/[0-9a-f]{32}-\d+(\/keys)?)$/;
-const serverDirectory = /^((broker|controller|gateway)-1|controller-1\/raft|security|lost\+found)$/;
+const serverDirectory = /^((broker|controller|gateway)-\d+|controller-\d+\/raft|security|lost\+found)$/;
 const storeDirectories = ['points', 'metadata', 'chunks', 'tails', 'restores', 'heartbeats'] as const;
 
 /** It enters only the wanted logs. */
-export async function unknownFiles(disk: Disk, isWanted: (log: LogId) => boolean, directory = ''): Promise<string[]> {
+async function unknownFiles(disk: Disk, isWanted: (log: LogId) => boolean, directory = ''): Promise<string[]> {
   const found: string[] = [];
   for (const name of await disk.list(directory)) {
     if (found.length >= pathsMax) break;
@@ -25,8 +30,14 @@ export async function unknownFiles(disk: Disk, isWanted: (log: LogId) => boolean
   return found;
 }
 
+/** Returns the unknown paths in a broker's data directory, and in its server's if it has one. */
+export async function unknownPaths(place: DataPlace, isWanted: (log: LogId) => boolean): Promise<string[]> {
+  const own = await unknownFiles(place.disk, isWanted);
+  return [...own, ...unknownSiblings((await place.listServerDirectory?.()) ?? [])];
+}
+
 /** Takes the paths in a server's directory, and returns them relative to its broker's. */
-export function unknownSiblings(names: readonly string[]): string[] {
+function unknownSiblings(names: readonly string[]): string[] {
   const isKnown = (path: string): boolean => {
     const [name = '', inController] = path.split('/');
     const kind = inController === undefined ? kindOf('server', name) : kindOf('controller', inController);
@@ -40,17 +51,22 @@ async function isEmptyLostAndFound(disk: Disk, path: string): Promise<boolean> {
   return path === 'lost+found' && !(await disk.list(path).catch(ignoreDomainError))?.length;
 }
 
-/** The keys are relative to the cluster's directory. Tiered topics are holders anyway, so their objects are not listed. */
-export async function unknownObjects(archive: Archive, signal: AbortSignal): Promise<string[]> {
+/**
+ * The keys are relative to the cluster's directory. It stops listing a directory once it has seen `namesMax` of its objects.
+ * Tiered topics are holders anyway, so their objects are not listed.
+ */
+export async function unknownObjects(archive: Archive, namesMax: number, signal: AbortSignal): Promise<string[]> {
   const root = `${archive.clusterId}/`;
   const directories = [...storeDirectories, 'remote' as const].map((name) => archive.keyOf(name, ''));
   const isUnknown = (key: string): boolean => !directories.includes(key) && kindOf('store', key) === undefined;
   const listed = await archive.store.list(root, signal, { limit: pathsMax }, 'reads');
   const found = listed.map(({ key }) => key).filter(isUnknown);
   for (const directory of storeDirectories) {
+    let seen = 0;
     for await (const names of archive.scan(directory, signal)) {
-      if (found.length >= pathsMax) break;
       found.push(...names.map((name) => archive.keyOf(directory, name)).filter(isUnknown));
+      seen += names.length;
+      if (found.length >= pathsMax || seen >= namesMax) break;
     }
   }
   return found.map((key) => key.slice(root.length));
