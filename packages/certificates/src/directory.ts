@@ -1,10 +1,10 @@
 /**
  * A directory of certificates: `ca.crt` and `ca.key`, and `NAME.crt` and `NAME.key` for each node or client. Only their
- * owner can read keys. Files are replaced atomically, because running nodes reload them.
+ * owner can read keys, unless root replaces one that its group could read. Files are replaced atomically, because running nodes reload them.
  */
 import { createPrivateKey, randomUUID } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { existsSync, statSync } from 'node:fs';
+import { type FileHandle, mkdir, open, readFile, rm } from 'node:fs/promises';
 import * as path from 'node:path';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { parseCertificates } from '@fleetmq/shared/runtime/identity';
@@ -58,11 +58,28 @@ export async function replaceFile(file: string, text: string, mode: number): Pro
   const temporary = `${file}.${randomUUID()}.tmp`;
   try {
     await mkdir(path.dirname(file), { recursive: true });
-    await writeFile(temporary, text, { mode, flag: 'wx', flush: true });
+    await writeReplacement(temporary, file, text, mode);
     await renameWhenClosed(temporary, file);
   } catch (error) {
     await rm(temporary, { force: true }).catch(() => undefined);
     const { code } = error as NodeJS.ErrnoException;
     throw new DomainError('INVALID_CONFIG', `cannot write ${file}: ${code}`, { cause: error });
   }
+}
+
+async function writeReplacement(temporary: string, file: string, text: string, mode: number): Promise<void> {
+  await using handle = await open(temporary, 'wx', mode);
+  await handle.writeFile(text);
+  // Root may lack the capability, as in a container. The file then stays its own.
+  if (process.geteuid?.() === 0) await keepReadable(handle, file, mode).catch(() => undefined);
+  await handle.sync();
+}
+
+/** A service must still be able to read a key that root has renewed, or has created in the service's directory. */
+async function keepReadable(handle: FileHandle, file: string, mode: number): Promise<void> {
+  const replaced = statSync(file, { throwIfNoEntry: false });
+  const groupMayRead = (replaced?.mode ?? 0) & 0o040;
+  if (replaced !== undefined) await handle.chmod(mode | groupMayRead);
+  const { uid, gid } = replaced ?? statSync(path.dirname(file));
+  await handle.chown(uid, gid);
 }

@@ -81,6 +81,7 @@ function requireValidNow({ cert }: Authority, directory: string): void {
     'INVALID_CONFIG',
     `the CA in ${directory} is valid from ${from.toISOString()} to ${to.toISOString()}, but the clock says ${now.toISOString()}: ` +
       'correct the clock, or if it is right, delete ca.crt and ca.key there, start again, and give clients the new ca.crt',
+    { retriable: true },
   );
 }
 

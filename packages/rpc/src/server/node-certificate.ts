@@ -29,8 +29,9 @@ export async function checkNodeCertificate(material: TlsMaterial, files: TlsFile
     validityProblem(certificate) ??
     (node.host === undefined ? undefined : checkHost(node.host, certificate.toLegacyObject())?.message) ??
     chainProblem(await handshakeError(material), files);
-  if (problem !== undefined)
-    throw new DomainError('INVALID_CONFIG', `security.tls.cert = ${files.certFile}: ${problem}`);
+  if (problem === undefined) return;
+  // The clock may be corrected, or an issuer may replace the file.
+  throw new DomainError('INVALID_CONFIG', `security.tls.cert = ${files.certFile}: ${problem}`, { retriable: true });
 }
 
 function identityProblem(certificate: X509Certificate, node: NodeIdentity): string | undefined {

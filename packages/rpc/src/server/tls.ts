@@ -71,7 +71,9 @@ export function checkMaterial({ cert, key, ca }: TlsMaterial, files?: TlsFiles):
     try {
       if (!parse()) throw new Error('no PEM certificate found');
     } catch (error) {
-      throw new DomainError('INVALID_CONFIG', `${what} cannot be used: ${reasonOf(error as Error)}`, { cause: error });
+      // An issuer may have written only one of the files so far.
+      const text = `${what} cannot be used: ${reasonOf(error as Error)}`;
+      throw new DomainError('INVALID_CONFIG', text, { cause: error, retriable: true });
     }
   };
   // Node silently ignores a CA text that it cannot parse.

@@ -26,7 +26,8 @@ export function readFileSource(path: string, settings: readonly Setting[]): Sour
     root = valuesOf(document) ?? {};
     if (!isSection(root)) throw new Error('expected a map of sections, with lines such as "key: value"');
   } catch (error) {
-    throw new DomainError('INVALID_CONFIG', `the file ${path} cannot be read: ${messageOf(error).trimEnd()}`);
+    const text = `the file ${path} cannot be read: ${messageOf(error).trimEnd()}`;
+    throw new DomainError('INVALID_CONFIG', text, { cause: error });
   }
   return collect(root, settings, (keys) => `${path}:${lines.linePos(offsetOf(document, keys)).line}`);
 }

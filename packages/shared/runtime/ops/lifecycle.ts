@@ -7,24 +7,27 @@
  * - SIGHUP stops a service that runs in a terminal. Any other service ignores it, because there it is a request to reload.
  * - An uncaught error is a bug: it is logged and the process exits with code 1. Crash recovery is a tested path.
  * Exit codes: 0 stopped, 1 failed, 2 invalid configuration, 3 port in use, 128 + n for a second signal n. Supervisors do not
- * retry code 2, so a failure that can pass without a change to the configuration must not use it.
+ * retry code 2, so an INVALID_CONFIG that can pass without a change to the settings must be `retriable` (refusal-code.ts).
  */
 import { constants } from 'node:os';
+import * as querystring from 'node:querystring';
 import { isatty } from 'node:tty';
 import { setFlagsFromString } from 'node:v8';
 import { errorCatalogue, isDomainError } from '@fleetmq/shared';
 import type { MemoryBudget } from '@fleetmq/shared/internal';
 import type { z } from 'zod';
-import { configJsonSchema, formatConfig, type LoadedConfig, loadConfig } from '../config/config.ts';
+import { configJsonSchema, formatConfig, type LoadedConfig, loadConfig, valueAt } from '../config/config.ts';
 import type { ConfigSchema } from '../config/config-schema.ts';
 import { settingSources } from '../config/config-sources.ts';
 import { statedLimitOf } from '../config/memory-settings.ts';
 import { errnoOf } from '../disk/disk-errors.ts';
 import { openFilesWatch } from '../disk/open-files.ts';
+import { keepOwnership } from '../disk/ownership.ts';
 import { detectedMemoryLimit, stateMemoryLimit } from '../host/host-memory.ts';
 import { memoryLimitBytes } from '../host/memory-limit.ts';
 import { heapGrowthFlag, startProcessBudget } from '../host/process-budget.ts';
 import { createLogger, describeError, type LeveledLogger, type LogLevel } from './logger.ts';
+import { refusalCode } from './refusal-code.ts';
 import { onStopSignals } from './stop-signals.ts';
 
 /** Reports a fatal error, which shuts the service down with exit code 1, or with 2 if a restart cannot help. */
@@ -93,7 +96,7 @@ const noPretenuringFlag = '--no-allocation-site-pretenuring';
 const stopWithStdin = '--stop-with-stdin';
 const LINGER_MS = 2_000;
 const OPEN_FILES_CHECK_MS = 30_000;
-const EXIT = { failed: 1, config: 2, portInUse: 3 } as const;
+const EXIT = { failed: 1, portInUse: 3 } as const;
 
 /** Runs the service until it is asked to stop. Resolves once it has stopped and the exit code is set. */
 export async function runService<Schema extends ConfigSchema, Service extends AsyncDisposable>(
@@ -124,6 +127,7 @@ export async function runService<Schema extends ConfigSchema, Service extends As
     );
   }
   try {
+    for (const directory of writtenDirectories(config)) keepOwnership(directory, logger);
     const isSet = (key: string): boolean => (loaded.origins.get(key)?.kind ?? 'default') !== 'default';
     const memoryBudget = startProcessBudget(isSet);
     const service = await definition.start(config, {
@@ -155,6 +159,15 @@ export async function runService<Schema extends ConfigSchema, Service extends As
     }
   }
   ending.ended();
+}
+
+/** Returns the data directory and the backup's directory, if the service has them. The broker reports an invalid URL. */
+function writtenDirectories(config: unknown): string[] {
+  const folder = valueAt(config, ['data', 'folder']);
+  const url = URL.parse(String(valueAt(config, ['backup', 'url'])));
+  const directories = typeof folder === 'string' ? [folder] : [];
+  if (url?.protocol === 'file:' && url.host === '') directories.push(querystring.unescape(url.pathname));
+  return directories;
 }
 
 function applyStatedLimit(statedBytes: number | undefined, logger: LeveledLogger): void {
@@ -196,7 +209,7 @@ function configure<Schema extends ConfigSchema>(
   } catch (error) {
     if (!isDomainError(error)) throw error;
     for (const line of error.message.split('\n')) say(definition.name, `configuration: ${line}`);
-    process.exitCode = EXIT.config;
+    process.exitCode = refusalCode(error);
   }
   return undefined;
 }
@@ -278,7 +291,7 @@ function listenForEnding(logger: LeveledLogger, deadlineMs: number): Ending {
     stopping: controller.signal,
     asked: asked.promise,
     fail: (reason, error, options) => {
-      process.exitCode = options?.needsOperator ? EXIT.config : EXIT.failed;
+      process.exitCode = options?.needsOperator ? refusalCode(error) : EXIT.failed;
       logger.error({ error, reason }, 'fatal error; shutting down');
       stop();
     },
@@ -333,7 +346,7 @@ function reportFailedStart(name: string, error: unknown, logger: LeveledLogger):
     return EXIT.failed;
   }
   for (const line of error.message.split('\n')) say(name, `configuration: ${line}`);
-  return EXIT.config;
+  return refusalCode(error);
 }
 
 /** At boot, an interface may get its address, or a host name may resolve, only after the service has started. */

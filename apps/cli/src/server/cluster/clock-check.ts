@@ -28,7 +28,9 @@ export async function clockError(
   const results = await Promise.all(peers.map((peer) => isAheadOf(peer, ca, signal)));
   if (2 * results.filter(Boolean).length <= peers.length) return undefined;
   const problem = `this machine's clock says ${new Date().toISOString()}, which is over an hour ahead of the other servers`;
-  return new DomainError('INVALID_CONFIG', `${problem}: correct the clocks, and start the server again`);
+  return new DomainError('INVALID_CONFIG', `${problem}: correct the clocks, and start the server again`, {
+    retriable: true,
+  });
 }
 
 async function isAheadOf({ host, port }: Peer, ca: string, signal: AbortSignal): Promise<boolean> {

@@ -14,7 +14,9 @@ export function readInvitation(path: string): Invitation {
   try {
     bytes = readFileSync(path);
   } catch (cause) {
-    throw new DomainError('INVALID_CONFIG', `cannot read join-file ${path}: ${(cause as NodeJS.ErrnoException).code}`);
+    throw new DomainError('INVALID_CONFIG', `cannot read join-file ${path}: ${(cause as NodeJS.ErrnoException).code}`, {
+      cause,
+    });
   }
   const invitation = parseInvitation(bytes);
   if (invitation !== undefined) return invitation;

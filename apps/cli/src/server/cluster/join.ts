@@ -34,6 +34,7 @@ const retryMs = 2_000;
 const joinMs = 60_000;
 /** A mistake that waiting is unlikely to correct ends the join after this long. */
 const mistakeMs = 6_000;
+const clockMistake = "correct both machines' clocks";
 /** The leader's own decisions, which no retry changes. */
 const refusals: readonly ErrorName[] = ['UNAUTHENTICATED', 'INVALID_REQUEST', 'UNSUPPORTED_VERSION', 'LIMIT_EXCEEDED'];
 
@@ -90,7 +91,7 @@ async function callLeader(
       } catch (thrown) {
         stopping.throwIfAborted();
         const { code, message, retriable, leaderHint } = fromConnectError(ConnectError.from(thrown));
-        if (connectionFaultOf(thrown) === 'server-certificate-dates') mistake = "correct both machines' clocks";
+        if (connectionFaultOf(thrown) === 'server-certificate-dates') mistake = clockMistake;
         if (refusals.includes(code) && !retriable)
           throw new DomainError('INVALID_CONFIG', `cannot join the cluster at ${address}: ${message}`);
         // The leader may have joined after the invitation was created.
@@ -105,7 +106,7 @@ async function callLeader(
   const list = Array.from(reasons, ([address, reason]) => `${address}: ${reason}`).join('; ');
   const problem = `no server of the invitation's cluster has admitted this one (${list})`;
   if (mistake === undefined) throw new DomainError('NOT_AVAILABLE', problem);
-  throw new DomainError('INVALID_CONFIG', `${problem}: ${mistake}`);
+  throw new DomainError('INVALID_CONFIG', `${problem}: ${mistake}`, { retriable: mistake === clockMistake });
 }
 
 async function call(
