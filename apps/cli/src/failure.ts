@@ -105,7 +105,8 @@ function adviceOf(error: DomainError): string | undefined {
   if (code === 'UNAUTHORIZED') return denialAdvice(message);
   if (code === 'USER_NOT_FOUND') return 'fleetmq user list';
   if (code === 'TIMEOUT') return 'check whether the request took effect, then retry with a longer --timeout';
-  if (code === 'NOT_AVAILABLE') return 'retry shortly; if it keeps failing, correct the cause that the message names';
+  if (code === 'NOT_AVAILABLE')
+    return 'retry shortly; if it keeps failing, correct the cause that the message or fleetmq cluster health names';
   if (code === 'CANCELLED') return undefined;
   // Waiting would not help, and the message says what does.
   if (code === 'LIMIT_EXCEEDED' && !retriable) return undefined;

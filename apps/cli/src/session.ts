@@ -4,6 +4,7 @@ import type { Client } from '@fleetmq/client';
 import { type DomainError, isDomainError } from '@fleetmq/shared';
 import { listItems } from './arguments/parse.ts';
 import { type Credentials, loadCredentials } from './connection/credentials.ts';
+import { explainLostQuorum } from './connection/lost-quorum.ts';
 import { explainRefusal } from './connection/refusal.ts';
 import { resolveTarget, type Target, type TargetOptions } from './connection/target.ts';
 import { type QuietOption, say, sayWhenIdle } from './output/notices.ts';
@@ -57,7 +58,11 @@ export async function withConnection<Result>(
     await using client = await reach(terminal, options, connection);
     // Refused credentials should fail a command before it waits for input.
     if (credentials.auth !== undefined) await client.ping({ signal: terminal.interrupted });
-    return await use(client);
+    return await use(client).catch(async (error: unknown) => {
+      const signal = terminal.interrupted;
+      const conditions = () => ifAvailable(options, (bounds) => client.admin.conditions({ ...bounds, signal }));
+      throw await explainLostQuorum(error, conditions);
+    });
   } catch (error) {
     throw explainRefusal(error, target, credentials);
   }

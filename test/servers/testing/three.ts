@@ -23,7 +23,7 @@ export class ThreeServers implements AsyncDisposable {
   }
 
   async found(flags: readonly string[] = []) {
-    await this.machines.found(1, [...this.#flags, ...flags]);
+    const ready = await this.machines.found(1, [...this.#flags, ...flags]);
     const secret = (name) => readFileSync(join(this.machines.folderOf(1), 'security', name), 'utf8');
     if (this.#isSecured)
       this.login = {
@@ -33,6 +33,7 @@ export class ThreeServers implements AsyncDisposable {
     this.client = await this.connect();
     await this.client.admin.createTopic('orders', { partitions });
     await this.write();
+    return ready;
   }
 
   async grow(...numbers: number[]) {

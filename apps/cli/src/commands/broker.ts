@@ -10,6 +10,7 @@ import { startProgress } from '../output/progress.ts';
 import { countOf, listOf } from '../output/words.ts';
 import { type CommonOptions, pause, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
+import { limitWait, type Wait } from '../wait-limit.ts';
 import { brokerColumns } from './node-tables.ts';
 import { assertMoved, follow, throttleDefault } from './reassignment.ts';
 
@@ -36,7 +37,7 @@ export async function drainBroker(terminal: Terminal, id: number, options: Drain
     if (reassignmentId !== '') await say(terminal, options, `reassignment ${reassignmentId}`);
     const isWaiting = wait && !cancel;
     if (isWaiting && moveReplicas) await untilEmpty(terminal, options, { admin, id, reassignmentId, drain });
-    else if (isWaiting) await untilLeadsNothing(terminal, options, admin, id);
+    else if (isWaiting) await limitWait(terminal, options, (limited) => untilLeadsNothing(limited, options, admin, id));
     const remainingLeaders = isWaiting ? 0 : leadersAtStart;
     await printOne(terminal, options.output, { brokerId: id, remainingLeaders, reassignmentId }, () => {
       if (cancel) return [`broker ${id} can lead partitions again`];
@@ -72,7 +73,12 @@ async function untilEmpty(
 }
 
 /** A partition keeps its leader until another replica is in sync, so the request is repeated until none is left. */
-async function untilLeadsNothing(terminal: Terminal, options: DrainOptions, admin: Admin, id: number): Promise<void> {
+async function untilLeadsNothing(
+  { terminal, noteProgress }: Wait,
+  options: DrainOptions,
+  admin: Admin,
+  id: number,
+): Promise<void> {
   let { remainingLeaders } = await admin.drainBroker(id);
   if (remainingLeaders === 0) return;
   const total = remainingLeaders;
@@ -85,6 +91,7 @@ async function untilLeadsNothing(terminal: Terminal, options: DrainOptions, admi
   try {
     let checkedAt = 0;
     while (remainingLeaders > 0) {
+      noteProgress(String(remainingLeaders));
       if (!(await pause(terminal, 500))) {
         throw new Cancelled(`stopped waiting, but broker ${id} still leads ${countOf(remainingLeaders, 'partition')}`);
       }

@@ -9,6 +9,7 @@ import { say } from '../output/notices.ts';
 import { plainOf, printOne, printRows } from '../output/print.ts';
 import { type CommonOptions, pause, sayDone, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
+import { limitWait, type Wait } from '../wait-limit.ts';
 import { controllerDetailColumns, lagOf } from './node-tables.ts';
 
 export async function listControllers(terminal: Terminal, options: CommonOptions): Promise<void> {
@@ -32,7 +33,7 @@ export async function addController(
 ): Promise<void> {
   await withClient(terminal, options, async ({ admin }) => {
     const id = await admin.addController(address, { ...identityIn(options), learnerOnly: options.learner ?? false });
-    await awaitPromotion(terminal, options, admin, id);
+    await limitWait(terminal, options, (wait) => awaitPromotion(wait, options, admin, id));
   });
 }
 
@@ -48,7 +49,7 @@ export async function replaceController(
     if (options.dryRun === true) await assertMember(admin, replacedId);
     if (!(await confirm(terminal, options, { action, plain: { controllerId: replacedId } }))) return;
     const id = await admin.replaceController(replacedId, address, identityIn(options));
-    await awaitPromotion(terminal, options, admin, id, replacedId);
+    await limitWait(terminal, options, (wait) => awaitPromotion(wait, options, admin, id, replacedId));
   });
 }
 
@@ -58,7 +59,7 @@ function identityIn({ id, diskId }: JoinOptions): { readonly id?: number; readon
 
 /** Reports progress until the new controller has its final role and the one that it replaces is gone, then prints its status. */
 async function awaitPromotion(
-  terminal: Terminal,
+  { terminal, noteProgress }: Wait,
   options: JoinOptions,
   admin: Admin,
   id: number,
@@ -77,6 +78,7 @@ async function awaitPromotion(
       await printOne(terminal, options.output, plainOf(ControllerStatusSchema, status), () => [text]);
       return;
     }
+    noteProgress(`${status.voter} ${status.matchIndex}`);
     const line = `controller ${id}: ${lagOf(status, controllers)} entries behind${status.active ? '' : ', unreachable'}`;
     if (line !== reported) await say(terminal, options, line);
     reported = line;

@@ -1,6 +1,7 @@
 /** `fleetmq cluster health`: shows the cluster's conditions, and fails if the cluster marks one of them as unhealthy. */
 import type { CallBounds, Client, ClusterDescription, Condition, TopicUsage } from '@fleetmq/client';
 import { backupHealthOf } from '@fleetmq/client/formats';
+import type { TlsOptions } from '@fleetmq/client/node';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { listItems } from '../arguments/parse.ts';
 import { Cancelled, CommandError, exitCode, Unhealthy } from '../failure.ts';
@@ -8,6 +9,7 @@ import { findGatewayManual } from '../manual.ts';
 import { printOne } from '../output/print.ts';
 import { type CommonOptions, ifAvailable, pause, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
+import { limitWait } from '../wait-limit.ts';
 import { derivedConditions, omittedCorruption } from './health-fallback.ts';
 import {
   type BackupReport,
@@ -25,43 +27,65 @@ interface HealthOptions extends CommonOptions {
   readonly interval: number;
 }
 
+interface Gateway {
+  readonly client: Client;
+  readonly url: string | undefined;
+  readonly tls: TlsOptions | undefined;
+}
+
 /** A watch reports an outage that lasts this long, instead of retrying silently. */
 const outageMs = 7_000;
 /** How long to wait for the cluster's description once a gateway has reported that there is no leader. */
 const leaderlessMs = 1_000;
 
-/** While watching, JSON output is one line per change, the same as NDJSON. */
 export async function clusterHealth(terminal: Terminal, options: HealthOptions): Promise<void> {
+  const { watch = false, exitWhenHealthy = false } = options;
+  const startMs = performance.now();
+  await withClient(
+    terminal,
+    { ...options, waitsForGateway: watch || exitWhenHealthy },
+    (client, { settings }, { tls }) => {
+      const gateway = { client, url: settings.url, tls };
+      if (!exitWhenHealthy) return showHealth(terminal, options, gateway);
+      return limitWait(terminal, options, (wait) => showHealth(wait.terminal, options, gateway), startMs);
+    },
+  );
+}
+
+/** While watching, JSON output is one line per change, the same as NDJSON. */
+async function showHealth(terminal: Terminal, options: HealthOptions, { client, url, tls }: Gateway): Promise<void> {
   const { output, watch = false, exitWhenHealthy = false, interval } = options;
   const isWatching = watch || exitWhenHealthy;
   const format = isWatching && output === 'json' ? 'ndjson' : output;
-  await withClient(terminal, { ...options, waitsForGateway: isWatching }, async (client, { settings }, { tls }) => {
-    let last: HealthReport | undefined;
-    let printed = '';
-    do {
-      const timeout = last === undefined ? options.timeout : Math.min(options.timeout, outageMs);
-      const report = await check(terminal, { ...options, timeout }, client, isWatching).then(
-        (whole) => withServers(options.nodes ? judgeOnlyNodes(whole) : whole, options, client),
-        (error: unknown) => withoutResponse(error, last, terminal.interrupted.aborted),
-      );
-      last = report;
-      const lines = formatReport(report);
-      if (!isWatching && format === 'table' && report.conditions.length > 0) {
-        const gateways = settings.url === undefined ? [] : listItems(settings.url);
-        const manual = await findGatewayManual(gateways, tls, terminal.interrupted);
-        lines.push(...formatRemedies(report.conditions, manual));
-      }
-      // Some conditions get a new start time at each reading.
-      const shown = JSON.stringify(format === 'table' ? lines : report, (key, value) =>
-        key === 'startTimeMs' ? 0 : value,
-      );
-      const isOpen = shown === printed || (await printOne(terminal, format, report, () => lines));
-      printed = shown;
-      if (!isWatching && !report.healthy) throw failureOf(report);
-      if (exitWhenHealthy ? report.healthy : !watch || !isOpen) return;
-    } while (await pause(terminal, interval));
-    if (exitWhenHealthy) throw new Cancelled('interrupted before the cluster was healthy');
-  });
+  let last: HealthReport | undefined;
+  let printed = '';
+  do {
+    const timeout = last === undefined ? options.timeout : Math.min(options.timeout, outageMs);
+    const report = await check(terminal, { ...options, timeout }, client, isWatching).then(
+      (whole) => withServers(options.nodes ? judgeOnlyNodes(whole) : whole, options, client),
+      (error: unknown) => withoutResponse(error, last, terminal.interrupted.aborted),
+    );
+    last = report;
+    const lines = formatReport(report);
+    if (!isWatching && format === 'table' && report.conditions.length > 0) {
+      const gateways = url === undefined ? [] : listItems(url);
+      const manual = await findGatewayManual(gateways, tls, terminal.interrupted);
+      lines.push(...formatRemedies(report.conditions, manual));
+    }
+    // Some conditions get a new start time at each reading.
+    const shown = JSON.stringify(format === 'table' ? lines : report, (key, value) =>
+      key === 'startTimeMs' ? 0 : value,
+    );
+    const isOpen = shown === printed || (await printOne(terminal, format, report, () => lines));
+    printed = shown;
+    if (!isWatching && !report.healthy) throw failureOf(report);
+    if (exitWhenHealthy ? report.healthy : !watch || !isOpen) return;
+  } while (await pause(terminal, interval));
+  if (exitWhenHealthy)
+    throw new Cancelled(
+      `stopped waiting, but the cluster is not healthy: ${last.problems.join('; ')}`,
+      'fleetmq cluster health',
+    );
 }
 
 async function check(

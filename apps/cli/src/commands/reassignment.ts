@@ -6,16 +6,27 @@ import { type QuietOption, say } from '../output/notices.ts';
 import { type Progress, startProgress } from '../output/progress.ts';
 import { countOf, formatBytes } from '../output/words.ts';
 import type { Terminal } from '../terminal.ts';
+import { limitWait, type Wait, type WaitOptions } from '../wait-limit.ts';
 
 /** Bytes per second from each broker. At this rate, producers barely notice a reassignment. */
 export const throttleDefault: number = 16 * 1024 * 1024;
 
 /**
  * Returns the reassignment's final progress, and calls `onStep` for each change before that.
- * @throws Cancelled on Ctrl-C, which ends the wait but not the reassignment.
+ * @throws Cancelled on Ctrl-C, which ends the wait but not the reassignment. So does a `--timeout` without progress.
  */
-export async function follow(
+export function follow(
   terminal: Terminal,
+  options: QuietOption & WaitOptions,
+  admin: Admin,
+  id: string,
+  onStep?: (now: ReassignmentProgress) => Promise<unknown>,
+): Promise<ReassignmentProgress> {
+  return limitWait(terminal, options, (wait) => showProgress(wait, options, admin, id, onStep));
+}
+
+async function showProgress(
+  { terminal, noteProgress }: Wait,
   options: QuietOption,
   admin: Admin,
   id: string,
@@ -25,6 +36,7 @@ export async function follow(
   let last!: ReassignmentProgress;
   try {
     for await (last of admin.reassignments.watch(id, { signal: terminal.interrupted })) {
+      noteProgress(`${last.donePartitions} ${last.copiedBytes}`);
       bar ??= await startProgress(terminal, options, last.totalPartitions);
       bar.update(shareOf(last), describeProgress(last));
       await onStep?.(last);

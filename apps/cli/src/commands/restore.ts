@@ -13,6 +13,7 @@ import { type Block, type Column, printOne, table } from '../output/print.ts';
 import { startProgress } from '../output/progress.ts';
 import { countOf, listOf } from '../output/words.ts';
 import type { Terminal } from '../terminal.ts';
+import { limitWait, type Wait } from '../wait-limit.ts';
 import {
   type Advice,
   type BackupSession,
@@ -61,7 +62,8 @@ export async function restore(terminal: Terminal, options: RestoreOptions): Prom
     const skipping = options.partial === true ? ', and skip the records that are missing or corrupt' : '';
     const action = `${unfinished === undefined ? 'restore' : 'continue restoring'} ${subjectOf(plan)}${skipping}`;
     if (!(await confirm(terminal, { ...options, yes }, { action, plain: plan }))) return;
-    await report(terminal, options, await watch(terminal, options, session, plan));
+    const progress = await limitWait(terminal, options, (wait) => watch(wait, options, session, plan));
+    await report(terminal, options, progress);
   });
 }
 
@@ -150,7 +152,7 @@ function formatPlan(plan: RestorePlan): Block[] {
 
 /** Starts or resumes the restore, and returns its progress once it is no longer running. */
 async function watch(
-  terminal: Terminal,
+  { terminal, noteProgress }: Wait,
   options: RestoreOptions,
   { backup, bounds }: BackupSession,
   plan: RestorePlan,
@@ -160,6 +162,7 @@ async function watch(
   let wasOpen = false;
   let lastRetried: string | undefined;
   const onProgress = ({ state, isOpen = false, restoredOffsets, totalOffsets, retrying }: RestoreProgress): void => {
+    noteProgress(`${isOpen} ${restoredOffsets}`);
     if (!hasStarted && state === 'running')
       bar.say(`restore ${plan.restoreId} runs in the cluster; Ctrl-C only stops watching it`);
     if (isOpen && !wasOpen && state === 'running')
@@ -170,7 +173,8 @@ async function watch(
     bar.update(restoredOffsets / (totalOffsets || 1), `${restoredOffsets} of ${countOf(totalOffsets, 'offset')}`);
   };
   try {
-    return await backup.restore(plan.restoreId, { ...bounds, partial: options.partial, onProgress });
+    const signal = terminal.interrupted;
+    return await backup.restore(plan.restoreId, { ...bounds, signal, partial: options.partial, onProgress });
   } catch (error) {
     const outlook = `the restore ${hasStarted ? 'continues' : 'may have started'} in the cluster`;
     const advice = `run the same command again to attach to it, or cancel it with ${cancellationOf(plan)}`;

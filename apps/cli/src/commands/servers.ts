@@ -10,6 +10,7 @@ import { formatBytes } from '../output/words.ts';
 import { modeOfInvitation, parseInvitation } from '../server/cluster/invitation.ts';
 import { type CommonOptions, pause, sayDone, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
+import { limitWait, type Wait } from '../wait-limit.ts';
 
 const pollMs = 500;
 /** Progress within one activity is printed at most this often. */
@@ -78,8 +79,12 @@ export async function listServers(
   terminal: Terminal,
   options: CommonOptions & { readonly wait?: boolean },
 ): Promise<void> {
-  const isDone = ({ activity }: ServerListing): boolean => options.wait !== true || activity === '';
-  const listing = await withClient(terminal, options, (client) => waitUntil(isDone, terminal, options, client));
+  const startMs = performance.now();
+  const isIdle = ({ activity }: ServerListing): boolean => activity === '';
+  const listing = await withClient(terminal, options, (client) => {
+    if (options.wait !== true) return client.admin.servers.list({ signal: terminal.interrupted });
+    return limitWait(terminal, options, (wait) => waitUntil(isIdle, wait, options, client), startMs);
+  });
   const { servers, canLoseServer, summary, leftAlone } = listing;
   const none = 'this cluster has not invited a server';
   await printOne(terminal, options.output, listing, () =>
@@ -110,7 +115,13 @@ export async function removeServer(terminal: Terminal, id: number, options: Dest
       if (!(await confirm(terminal, options, { action, plain: { server, removed: false } }))) return;
       await servers.remove(id);
       const stateIn = (listing: ServerListing) => listing.servers.find((each) => each.id === id)?.state;
-      const after = await waitUntil((listing) => stateIn(listing) !== 'leaving', terminal, options, client);
+      const after = await limitWait(terminal, options, (wait) => {
+        const hasLeft = (listing: ServerListing): boolean => {
+          wait.noteProgress(`${listing.activity} ${listing.donePartitions} ${listing.copiedBytes}`);
+          return stateIn(listing) !== 'leaving';
+        };
+        return waitUntil(hasLeft, wait, options, client);
+      });
       if (stateIn(after) !== undefined)
         throw new Cancelled(`server ${id} stays, because the reassignment of its replicas was canceled`);
     }
@@ -134,7 +145,7 @@ export function describeActivity(listing: ServerListing): string[] {
 
 async function waitUntil(
   isDone: (listing: ServerListing) => boolean,
-  terminal: Terminal,
+  { terminal }: Wait,
   options: CommonOptions,
   { admin }: Client,
 ): Promise<ServerListing> {
@@ -148,5 +159,5 @@ async function waitUntil(
     said = { activity, line, atMs: performance.now() };
     await say(terminal, options, line);
   } while (await pause(terminal, pollMs));
-  throw new Cancelled('interrupted, but the cluster continues', 'fleetmq cluster servers');
+  throw new Cancelled(`stopped waiting, but the cluster continues (${said.line})`, 'fleetmq cluster servers');
 }

@@ -37,7 +37,7 @@ export function addCluster(program: Command, terminal: Terminal): void {
   clusterCommand(cluster, 'health', 'list problems, and exit with code 1 if there are any')
     .option('--nodes', 'judge only nodes and replicas, as a rolling restart needs')
     .option('--watch', 'keep checking, and print each change')
-    .option('--exit-when-healthy', 'keep checking until there are no problems')
+    .option('--exit-when-healthy', 'keep checking until there are no problems, or for a given --timeout')
     .addOption(durationOption('--interval', 'the time between checks', '500ms'))
     .hook('preAction', onlyWith('--interval', '--watch', '--exit-when-healthy'))
     .addHelpText('after', examples('fleetmq cluster health', 'fleetmq cluster health --nodes --exit-when-healthy'))
@@ -86,7 +86,7 @@ function addServerCommands(cluster: Command, terminal: Terminal): void {
     .addHelpText('after', examples('fleetmq cluster revoke-invitation 3f2a9c1e7b04d865'))
     .action(action((m) => m.revokeInvitation));
   clusterCommand(cluster, 'servers', 'show the servers, and whether the cluster can lose one')
-    .option('--wait', 'first wait until the cluster has finished copying and balancing')
+    .option('--wait', 'first wait until the cluster has finished copying and balancing, or for a given --timeout')
     .addHelpText('after', examples('fleetmq cluster servers --wait'))
     .action(action((m) => m.listServers));
   destructive(clusterCommand(cluster, 'remove-server', 'permanently remove a live or dead server'))

@@ -75,7 +75,10 @@ export function clusterCommand(
   parent: Command,
   usage: string,
   description: string,
-  { outputs, timeout = durationOption('--timeout', 'the deadline for each request', '30s') }: CommonSettings = {},
+  {
+    outputs,
+    timeout = durationOption('--timeout', 'the deadline for each request and, if given, for a stalled wait', '30s'),
+  }: CommonSettings = {},
 ): Command {
   const command: Command = parent
     .command(usage)

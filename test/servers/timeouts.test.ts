@@ -1,0 +1,93 @@
+/** Every command ends near its `--timeout`, however the cluster fails. The tests break one cluster further and further. */
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { createProgram, everyCommand, run } from '../../apps/cli/src/program.ts';
+import { testTerminal } from '../../apps/cli/src/testing/terminal.ts';
+import { untilCanLoseServer } from './testing/machines.ts';
+import { needsLoopbackNetwork } from './testing/network.ts';
+import { ThreeServers } from './testing/three.ts';
+import { timedCommands, untimedCommands } from './testing/timed-commands.ts';
+
+/** This is far above the timeouts below, for a busy machine, but below the default that a command would otherwise use. */
+const overdueMs = 25_000;
+
+test('every command that takes --timeout has a row', () => {
+  const nameOf = ({ parent }, name) => (parent.parent ? `${parent.name()} ${name}` : name);
+  const commands = everyCommand(createProgram(testTerminal()))
+    .filter(({ options }) => options.some(({ long }) => long === '--timeout'))
+    .map((command) => nameOf(command, command.name()));
+  assert.deepEqual(Object.keys({ ...timedCommands, ...untimedCommands }).sort(), commands.sort());
+});
+
+describe('a failing cluster', needsLoopbackNetwork, () => {
+  const three = new ThreeServers('open');
+  const { machines } = three;
+  const file = join(machines.directory, 'object.json');
+  let pid: number;
+  before(async () => {
+    writeFileSync(file, '{"type":"object"}\n');
+    ({ pid } = await three.found([`--backup.url=file://${machines.directory}/store`]));
+    await three.client.admin.queues.create('mail', { partitions: 1 });
+    await three.grow(2, 3);
+    await three.client.admin.createTopic('pair', { partitions: 1, replicationFactor: 2 });
+    await fleetmq('partition move pair --to 1,3', '1m');
+    await untilCanLoseServer(three.client);
+    await three.client.close();
+  });
+  after(() => three[Symbol.asyncDispose]());
+
+  async function fleetmq(line: string, timeout: string) {
+    const env = { XDG_CONFIG_HOME: machines.directory };
+    const terminal = testTerminal({ url: `${machines.addressOf(1)}:7600`, stdin: 'a record\n', env });
+    const args = line.trim().replace('FILE', file).replace('ADDRESS', machines.addressOf(1)).split(' ');
+    const overdue = setTimeout(terminal.interrupt, timeout === '1m' ? 60_000 : overdueMs);
+    const code = await run(terminal, [...args, '--timeout', timeout]);
+    clearTimeout(overdue);
+    return { line, code, out: terminal.out(), err: terminal.err(), isOverdue: terminal.interrupted.aborted };
+  }
+
+  async function runAll(timeout: string) {
+    const lines = Object.entries(timedCommands).map((row) => row.join(' '));
+    const outcomes = await Promise.all(lines.map((line) => fleetmq(line, timeout)));
+    if (process.env.DBG)
+      for (const o of outcomes) console.log(o.line, o.code, o.isOverdue, JSON.stringify(o.err.slice(0, 260)));
+    assert.deepEqual(
+      outcomes.filter(({ isOverdue, code }) => isOverdue || code === 2),
+      [],
+    );
+    return outcomes;
+  }
+
+  test('with one server dead, the waits that cannot finish end', async () => {
+    await machines.stop(3, 'SIGKILL');
+    await waitFor('the failover', async () => /server 3 is down/.test((await fleetmq('cluster servers', '2s')).out));
+    const waits = {
+      'cluster servers --wait': /timed out after 3 ?s: .*server 3 is down/,
+      'cluster health --exit-when-healthy': /timed out after 3 ?s: .*not healthy/,
+      'broker drain 1': /no progress for 3 ?s: .*still leads/,
+    };
+    for (const { line, code, err } of await Promise.all(Object.keys(waits).map((line) => fleetmq(line, '3s')))) {
+      assert.match(err, waits[line]);
+      assert.equal(code, 3);
+    }
+  });
+
+  test('without a quorum, every command ends, and those that need one name the recovery', async () => {
+    await machines.stop(2, 'SIGKILL');
+    await waitFor('the lost quorum', async () => /recover/.test((await fleetmq('cluster servers', '2s')).err));
+    const outcomes = await runAll('3s');
+    for (const { line, err } of outcomes.filter(({ line }) => /^cluster (servers|invit|remove-server)/.test(line)))
+      assert.match(err, /--quorum\.recover=true.*most-controllers-are-lost/, line);
+  });
+
+  test('with a frozen server, every command ends', async () => {
+    process.kill(pid, 'SIGSTOP');
+    assert.deepEqual(
+      (await runAll('1s')).filter(({ code }) => code === 0),
+      [],
+    );
+  });
+});
