@@ -18,12 +18,12 @@ export const extendedTests: readonly string[] = [
   // The operator's guides, and upgrades.
   'test/docs/guides/{containers,install,monitoring,proxy,tiered-storage,tracing}',
   'test/releases',
-  // Tests that need root, Helm, PostgreSQL, Prometheus or SeaweedFS.
+  // Tests that need root, Compose, Helm, PostgreSQL, Prometheus or SeaweedFS.
   'packages/testkit/src/chaos/slot',
   'packages/testkit/src/power/image-disk',
   'test/backup/stores',
   'test/chaos',
-  'test/deploy/helm',
+  'test/deploy/{compose-secured,helm}',
   'test/examples/outbox{,-table}',
   'test/metrics/prometheus',
   'test/shop/server',
@@ -108,7 +108,7 @@ export const preReleaseTests: readonly string[] = [
   'test/reassignment/moves',
   'test/replication/{all-brokers,controlled-shutdown,kill,rolling-restart}',
   'test/schemas/restarts',
-  'test/servers/{disks,events,impaired}',
+  'test/servers/{disks,events,impaired,timeouts}',
   'test/shop/{cluster,erasing,growth,memory}',
   'test/storage/lost-files',
   'test/tables/table-counters',
@@ -125,7 +125,7 @@ export const preReleaseTests: readonly string[] = [
   'packages/testkit/src/{processes,fleet/fleet}',
   'test/browser/{download,live,proxy}',
   'test/console/{backup,open,queues,records,secured}',
-  'test/docs/guides/{authentication,backup,browsers,data,deployment,erasing,kafka,other-languages,runbooks,security,servers,settings}',
+  'test/docs/guides/{authentication,backup,browsers,data,deployment,erasing,kafka,other-languages,runbooks,runbooks-servers,security,servers,settings}',
   'test/examples/{chat,languages,workers}',
   'test/{backup,security}/cli',
   // The slowest variants of features that have other end-to-end tests.
@@ -138,7 +138,7 @@ export const preReleaseTests: readonly string[] = [
   'test/end-users/{offline,shared-stream}',
   'test/foreign/scram',
   'test/groups/group-run',
-  'test/health/{console,host,nodes,queues}',
+  'test/health/{console,host,nodes,operator-slips,queues}',
   'test/kafka/import-logins',
   'test/kafka/{gateways,import-cutover,import-space,monitoring,read-ahead}',
   'test/query/{browser,query-follow}',

@@ -39,6 +39,15 @@ describe('two open servers with a backup', needsLoopbackNetwork, () => {
     await waitFor('its end', async () => (await blocked()).length === 0);
   });
 
+  test('a broker without an erasable topic still warns after its restart', async () => {
+    const stray = join(machines.folderOf(2), 'broker-2', 'copy.tar');
+    await machines.stop(2);
+    writeFileSync(stray, '');
+    await machines.found(2);
+    assert.match((await waitFor('the warning', async () => (await blocked())[0])).message, /broker 2 has "copy\.tar"/);
+    rmSync(stray);
+  });
+
   test('an erasure names an unknown object while the backup still has the data', async () => {
     const cluster = readdirSync(store).find((name) => !['.tmp', 'claims'].includes(name));
     writeFileSync(join(store, cluster, 'points', 'notes.txt'), '');

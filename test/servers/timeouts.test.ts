@@ -5,14 +5,15 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { createProgram, everyCommand, run } from '../../apps/cli/src/program.ts';
-import { testTerminal } from '../../apps/cli/src/testing/terminal.ts';
-import { untilCanLoseServer } from './testing/machines.ts';
+import { commandsFor, testTerminal } from '../../apps/cli/src/testing/terminal.ts';
 import { needsLoopbackNetwork } from './testing/network.ts';
 import { ThreeServers } from './testing/three.ts';
 import { timedCommands, untimedCommands } from './testing/timed-commands.ts';
 
 /** This is far above the timeouts below, for a busy machine, but below the default that a command would otherwise use. */
 const overdueMs = 25_000;
+/** A stream counts as unavailable only after this long a silence. */
+const silenceMs = 16_000;
 
 test('every command that takes --timeout has a row', () => {
   const nameOf = ({ parent }, name) => (parent.parent ? `${parent.name()} ${name}` : name);
@@ -33,8 +34,10 @@ describe('a failing cluster', needsLoopbackNetwork, () => {
     await three.client.admin.queues.create('mail', { partitions: 1 });
     await three.grow(2, 3);
     await three.client.admin.createTopic('pair', { partitions: 1, replicationFactor: 2 });
-    await fleetmq('partition move pair --to 1,3', '1m');
-    await untilCanLoseServer(three.client);
+    await three.client.admin.createTopic('solo', { partitions: 1, replicationFactor: 1 });
+    const { succeed } = commandsFor(`${machines.addressOf(1)}:7600`);
+    await succeed(['partition', 'move', 'pair', '--to', '1,3']);
+    await succeed(['partition', 'move', 'solo', '--to', '3']);
     await three.client.close();
   });
   after(() => three[Symbol.asyncDispose]());
@@ -43,7 +46,7 @@ describe('a failing cluster', needsLoopbackNetwork, () => {
     const env = { XDG_CONFIG_HOME: machines.directory };
     const terminal = testTerminal({ url: `${machines.addressOf(1)}:7600`, stdin: 'a record\n', env });
     const args = line.trim().replace('FILE', file).replace('ADDRESS', machines.addressOf(1)).split(' ');
-    const overdue = setTimeout(terminal.interrupt, timeout === '1m' ? 60_000 : overdueMs);
+    const overdue = setTimeout(terminal.interrupt, overdueMs + (/^(query|events)/.test(line) ? silenceMs : 0));
     const code = await run(terminal, [...args, '--timeout', timeout]);
     clearTimeout(overdue);
     return { line, code, out: terminal.out(), err: terminal.err(), isOverdue: terminal.interrupted.aborted };
@@ -52,8 +55,6 @@ describe('a failing cluster', needsLoopbackNetwork, () => {
   async function runAll(timeout: string) {
     const lines = Object.entries(timedCommands).map((row) => row.join(' '));
     const outcomes = await Promise.all(lines.map((line) => fleetmq(line, timeout)));
-    if (process.env.DBG)
-      for (const o of outcomes) console.log(o.line, o.code, o.isOverdue, JSON.stringify(o.err.slice(0, 260)));
     assert.deepEqual(
       outcomes.filter(({ isOverdue, code }) => isOverdue || code === 2),
       [],
@@ -75,11 +76,20 @@ describe('a failing cluster', needsLoopbackNetwork, () => {
     }
   });
 
+  test('every wait for a stalled reassignment ends', async () => {
+    const { code, err } = await fleetmq('partition move solo --to 2', '2s');
+    assert.equal(code, 3, err);
+    const [, id] = /no progress for 2 ?s: .*partition attach (\w+)/s.exec(err) ?? assert.fail(err);
+    assert.match((await fleetmq(`partition attach ${id}`, '2s')).err, /no progress for 2 ?s/);
+    assert.match((await fleetmq('cluster rebalance --yes', '2s')).err, /no closer to moving solo-0 for 2 ?s/);
+  });
+
   test('without a quorum, every command ends, and those that need one name the recovery', async () => {
     await machines.stop(2, 'SIGKILL');
-    await waitFor('the lost quorum', async () => /recover/.test((await fleetmq('cluster servers', '2s')).err));
+    await waitFor('the lost quorum', async () => /recover/.test((await fleetmq('cluster servers', '5s')).err));
     const outcomes = await runAll('3s');
-    for (const { line, err } of outcomes.filter(({ line }) => /^cluster (servers|invit|remove-server)/.test(line)))
+    const needingLeader = /^(cluster (servers|invite|health|rebalance)|topic create|broker drain|controller status)/;
+    for (const { line, err } of outcomes.filter(({ line }) => needingLeader.test(line)))
       assert.match(err, /--quorum\.recover=true.*most-controllers-are-lost/, line);
   });
 

@@ -60,7 +60,9 @@ export async function withConnection<Result>(
     if (credentials.auth !== undefined) await client.ping({ signal: terminal.interrupted });
     return await use(client).catch(async (error: unknown) => {
       const signal = terminal.interrupted;
-      const conditions = () => ifAvailable(options, (bounds) => client.admin.conditions({ ...bounds, signal }));
+      // A gateway waits for an election before it reports a missing leader, which can take longer than a short --timeout.
+      const conditions = () =>
+        ifAvailable({ timeout: pingTimeoutMs }, (bounds) => client.admin.conditions({ ...bounds, signal }));
       throw await explainLostQuorum(error, conditions);
     });
   } catch (error) {

@@ -53,5 +53,5 @@ function asTimeout(error: unknown, reason: string): unknown {
     return new CommandError({ ...error.failure, ...timeout, message: `${reason}: ${error.message}` });
   if (!isDomainError(error) || error.code !== 'CANCELLED') return error;
   const advice = 'fleetmq cluster health, or a longer --timeout';
-  return new CommandError({ ...timeout, message: `${reason}: the cluster has not responded`, advice });
+  return new CommandError({ ...timeout, message: `${reason}: stopped waiting for the cluster`, advice });
 }

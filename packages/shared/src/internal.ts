@@ -19,6 +19,7 @@ export * from './conditions/limit-log.ts';
 export * from './conditions/shortages.ts';
 export * from './conditions/supervised-task.ts';
 export * from './contract/end-users.ts';
+export * from './contract/erasure-receipts.ts';
 export * from './contract/history-cursor.ts';
 export * from './contract/response-order.ts';
 export * from './contract/roster.ts';

@@ -186,7 +186,7 @@ describe('a cluster of servers', needsLinux, () => {
       3,
       guide
         .take('--quorum.recover')
-        .replace(/--config \S+/, '')
+        .replace(/sudo -u fleetmq|--config \S+/g, '')
         .trim(),
     );
     guide.end();

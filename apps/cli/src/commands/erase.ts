@@ -1,8 +1,9 @@
 /** `fleetmq erase`. A topic that fails holds up no other, and the command keeps no state that a repeated run would need. */
 import type { Client, EraseProgress, EraseResult, EraseSelector } from '@fleetmq/client';
 import { chunksOf, type DomainError, isDomainError } from '@fleetmq/shared';
+import { receiptsTopic } from '@fleetmq/shared/internal';
 import { confirm, type DestructiveOptions } from '../confirm.ts';
-import { readReceipts, receiptsTopic, writeReceipts } from '../erasure/receipts.ts';
+import { readReceipts, writeReceipts } from '../erasure/receipts.ts';
 import { describeReport, type Mode, reportOf, type TopicOutcome } from '../erasure/report.ts';
 import { readSubjects } from '../erasure/subjects-file.ts';
 import { Cancelled, CommandError, describeFailure, exitCode, type Failure, UsageError } from '../failure.ts';

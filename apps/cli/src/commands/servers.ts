@@ -150,8 +150,12 @@ async function waitUntil(
   { admin }: Client,
 ): Promise<ServerListing> {
   let said = { activity: '', line: '', atMs: 0 };
+  const stopped = (): Cancelled =>
+    new Cancelled(`stopped waiting, but the cluster continues (${said.line})`, 'fleetmq cluster servers');
   do {
-    const listing = await admin.servers.list({ signal: terminal.interrupted });
+    const listing = await admin.servers.list({ signal: terminal.interrupted }).catch((error: unknown) => {
+      throw terminal.interrupted.aborted && said.line !== '' ? stopped() : error;
+    });
     if (isDone(listing)) return listing;
     const { activity } = listing;
     const [line = said.line] = describeActivity(listing);
@@ -159,5 +163,5 @@ async function waitUntil(
     said = { activity, line, atMs: performance.now() };
     await say(terminal, options, line);
   } while (await pause(terminal, pollMs));
-  throw new Cancelled(`stopped waiting, but the cluster continues (${said.line})`, 'fleetmq cluster servers');
+  throw stopped();
 }

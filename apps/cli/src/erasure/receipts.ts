@@ -5,8 +5,7 @@
 import { createHash } from 'node:crypto';
 import { type Client, codec, type EraseSelector } from '@fleetmq/client';
 import { chunksOf, isDomainError } from '@fleetmq/shared';
-
-export const receiptsTopic = 'fleetmq-erasures';
+import { receiptsTopic } from '@fleetmq/shared/internal';
 
 const keysPerCall = 1_000;
 const codecs = { key: codec.string, value: codec.json<number>() };

@@ -47,6 +47,7 @@ export function addCluster(program: Command, terminal: Terminal): void {
     .addOption(throttleOption())
     .option('--batch-size <count>', 'the most partitions that are copied at a time', checked(parseBatchSize), 32)
     .addOption(durationOption('--stall-timeout', 'stop waiting for a reassignment that makes no progress', '5m'))
+    .hook('preAction', applyTimeoutToStalls)
     .addHelpText(
       'after',
       examples('fleetmq cluster rebalance --dry-run', 'fleetmq cluster rebalance --throttle 100MiB/s --yes'),
@@ -70,6 +71,12 @@ export function addCluster(program: Command, terminal: Terminal): void {
       examples('fleetmq cluster upgrade --dry-run', 'fleetmq cluster upgrade --feature metadata.version=5'),
     )
     .action(features((m) => m.upgradeCluster));
+}
+
+function applyTimeoutToStalls(command: Command): void {
+  const { timeout, isTimeoutExplicit } = command.opts();
+  if (isTimeoutExplicit && command.getOptionValueSource('stallTimeout') === 'default')
+    command.setOptionValue('stallTimeout', timeout);
 }
 
 function addServerCommands(cluster: Command, terminal: Terminal): void {

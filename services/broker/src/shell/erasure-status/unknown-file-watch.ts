@@ -2,8 +2,9 @@
  * Raises ERASURE_BLOCKED while the data directory has a file that would keep an erasure from being gone, so that an operator
  * learns of it before the erasure's date. A broker that has nothing to do with erasures reads no directory.
  */
+import type { MetadataImage } from '@fleetmq/metadata';
 import type { Clock, Logger, Timers } from '@fleetmq/shared';
-import { type Conditions, type Finding, SupervisedTask } from '@fleetmq/shared/internal';
+import { type Conditions, type Finding, receiptsTopic, SupervisedTask } from '@fleetmq/shared/internal';
 import type { BrokerConfig } from '../../config.ts';
 import { isTracked } from '../../domain/erasure-status/disk-holders.ts';
 import { listOf } from '../../domain/erasure-status/holder.ts';
@@ -17,6 +18,7 @@ interface WatchedBroker {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly conditions: Conditions;
+  readonly watch: { readonly image: MetadataImage };
   readonly partitions: Partitions;
   readonly erasureHolders: Pick<ErasureHolders, 'hasBeenAsked'>;
 }
@@ -31,9 +33,10 @@ export function watchUnknownFiles(broker: WatchedBroker, place: DataPlace, logge
   return task.start({ timers, delayMs: config.broker['compaction-check-ms'] });
 }
 
-async function search({ partitions, erasureHolders }: WatchedBroker, place: DataPlace): Promise<string[]> {
+async function search({ watch, partitions, erasureHolders }: WatchedBroker, place: DataPlace): Promise<string[]> {
   const tracked = [...partitions.all()].filter(({ config }) => isTracked(config));
-  if (!erasureHolders.hasBeenAsked && !tracked.some(({ config }) => config.isErasable)) return [];
+  const hasErased = erasureHolders.hasBeenAsked || watch.image.topicByName(receiptsTopic) !== undefined;
+  if (!hasErased && !tracked.some(({ config }) => config.isErasable)) return [];
   const topicIds = new Set<string>(tracked.map(({ topicId }) => topicId));
   return await unknownPaths(place, ({ topicId }: LogId) => topicIds.has(topicId));
 }
