@@ -170,8 +170,7 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
   const listeners = { client: placeOf(servers.client), internal: placeOf(servers.internal) };
 
   const endpoints = advertisedEndpoints(config, listeners);
-  const internal = endpoints.find(({ listener }) => listener === 'internal') as EndpointImage;
-  ports.localLanes?.set(urlOfEndpoint(internal), servers.internal.lane);
+  ports.localLanes?.set(internalUrlOf(endpoints), servers.internal.lane);
 
   await node.start(endpoints, ports.stopping);
   opened.use(watchUnknownFiles(node, { disk: folder.disk, listServerDirectory: ports.listServerDirectory }, logger));
@@ -200,6 +199,10 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
     [Symbol.asyncDispose]: () => broker.stop(),
   };
   return broker;
+}
+
+function internalUrlOf(endpoints: readonly EndpointImage[]): string {
+  return urlOfEndpoint(endpoints.find(({ listener }) => listener === 'internal') as EndpointImage);
 }
 
 interface Watching {

@@ -176,15 +176,23 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
       node.reporter.start();
       await announcer?.start(listeners);
       readiness.pass(metadataKnown);
-      const report = (): void => {
-        for (const name of healthNames) health.set(name, readiness.ready ? 'serving' : 'not_serving');
-      };
-      readiness.onChange(report);
-      report();
+      followReadiness(readiness, health, healthNames);
     },
     stop,
     [Symbol.asyncDispose]: stop,
   };
+}
+
+function followReadiness(
+  readiness: Readiness,
+  health: ReturnType<typeof createGatewayHealth>,
+  names: readonly string[],
+): void {
+  const report = (): void => {
+    for (const name of names) health.set(name, readiness.ready ? 'serving' : 'not_serving');
+  };
+  readiness.onChange(report);
+  report();
 }
 
 function openBuffers(config: GatewayConfig, ports: GatewayPorts, stack: AsyncDisposableStack): BufferPool {
