@@ -38,7 +38,7 @@ export function addCluster(program: Command, terminal: Terminal): void {
   clusterCommand(cluster, 'health', 'list problems, and exit with code 1 if there are any')
     .option('--nodes', 'judge only nodes and replicas, as a rolling restart needs')
     .option('--watch', 'keep checking, and print each change')
-    .option('--exit-when-healthy', 'keep checking until there are no problems')
+    .option('--exit-when-healthy', 'keep checking until there are no problems, or for a given --timeout')
     .addOption(durationOption('--interval', 'the time between checks', '500ms'))
     .hook('preAction', onlyWith('--interval', '--watch', '--exit-when-healthy'))
     .addHelpText('after', examples('fleetmq cluster health', 'fleetmq cluster health --nodes --exit-when-healthy'))
@@ -49,6 +49,7 @@ export function addCluster(program: Command, terminal: Terminal): void {
     .addOption(throttleOption())
     .option('--batch-size <count>', 'the most partitions that are copied at a time', checked(parseBatchSize), 32)
     .addOption(durationOption('--stall-timeout', 'stop waiting for a reassignment that makes no progress', '5m'))
+    .hook('preAction', applyTimeoutToStalls)
     .addHelpText(
       'after',
       examples('fleetmq cluster rebalance --dry-run', 'fleetmq cluster rebalance --throttle 100MiB/s --yes'),
@@ -74,6 +75,12 @@ export function addCluster(program: Command, terminal: Terminal): void {
     .action(features((m) => m.upgradeCluster));
 }
 
+function applyTimeoutToStalls(command: Command): void {
+  const { timeout, isTimeoutExplicit } = command.opts();
+  if (isTimeoutExplicit && command.getOptionValueSource('stallTimeout') === 'default')
+    command.setOptionValue('stallTimeout', timeout);
+}
+
 function addServerCommands(cluster: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/servers.ts'));
   clusterCommand(cluster, 'invite', 'print an invitation with which one machine can join')
@@ -88,7 +95,7 @@ function addServerCommands(cluster: Command, terminal: Terminal): void {
     .addHelpText('after', examples('fleetmq cluster revoke-invitation 3f2a9c1e7b04d865'))
     .action(action((m) => m.revokeInvitation));
   clusterCommand(cluster, 'servers', 'show the servers, and whether the cluster can lose one')
-    .option('--wait', 'first wait until the cluster has finished copying and balancing')
+    .option('--wait', 'first wait until the cluster has finished copying and balancing, or for a given --timeout')
     .addHelpText('after', examples('fleetmq cluster servers --wait'))
     .action(action((m) => m.listServers));
   destructive(clusterCommand(cluster, 'remove-server', 'permanently remove a live or dead server'))
