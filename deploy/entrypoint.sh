@@ -12,4 +12,8 @@ case ${1-} in
   erase | import | proto | schema | topic | txn | user | whoami) ;;
   *) if command -v "$1" >/dev/null; then exec "$@"; fi ;;
 esac
+if [ "${1-}" = server ] && [ -n "${POD_SETTINGS-}" ]; then
+  fallback=$("$(dirname "$0")/pod-settings.sh")
+  if [ -n "$fallback" ]; then set -- "$@" --config "$fallback"; fi
+fi
 exec fleetmq "$@"

@@ -9,6 +9,7 @@
  */
 
 import { type EndpointImage, urlOfEndpoint } from '@fleetmq/metadata';
+import { parseControllers } from '@fleetmq/metadata/link';
 import { defaultInflationLimits } from '@fleetmq/record';
 import {
   createHealthState,
@@ -42,6 +43,7 @@ import {
   nodeClock,
   nodeRandom,
   nodeTimers,
+  nodeTlsFiles,
   openDataFolder,
   Readiness,
   type ServiceContext,
@@ -53,6 +55,7 @@ import { type BrokerConfig, brokerSchema } from './config.ts';
 import { brokerRoutes } from './rpc/routes.ts';
 import type { Backup } from './shell/backup/backup.ts';
 import { condition, ServiceState } from './shell/cluster/service-state.ts';
+import { watchUnknownFiles } from './shell/erasure-status/unknown-file-watch.ts';
 import { Inflater } from './shell/fetch/inflater.ts';
 import { type BrokerNode, createBrokerNode } from './shell/node.ts';
 import type { Partitions } from './shell/partitions/partitions.ts';
@@ -169,10 +172,10 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
   const listeners = { client: placeOf(servers.client), internal: placeOf(servers.internal) };
 
   const endpoints = advertisedEndpoints(config, listeners);
-  const internal = endpoints.find(({ listener }) => listener === 'internal') as EndpointImage;
-  ports.localLanes?.set(urlOfEndpoint(internal), servers.internal.lane);
+  ports.localLanes?.set(internalUrlOf(endpoints), servers.internal.lane);
 
   await node.start(endpoints, ports.stopping);
+  opened.use(watchUnknownFiles(node, { disk: folder.disk, listServerDirectory: ports.listServerDirectory }, logger));
   watching.service.awaitReplicas(node.watch, config.node.id as BrokerId);
   logger.info({ broker: config.node.id, ...listeners }, 'the broker is in service');
 
@@ -198,6 +201,10 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
     [Symbol.asyncDispose]: () => broker.stop(),
   };
   return broker;
+}
+
+function internalUrlOf(endpoints: readonly EndpointImage[]): string {
+  return urlOfEndpoint(endpoints.find(({ listener }) => listener === 'internal') as EndpointImage);
 }
 
 interface Watching {
@@ -298,6 +305,16 @@ function withNewSections(config: BrokerConfig): BrokerConfig {
     journal: config.journal ?? journal.parse(undefined),
     backup: { ...backup.parse(undefined), ...config.backup },
   };
+}
+
+/** Rejects with INVALID_CONFIG for settings with which a broker in its own process cannot start. */
+export async function checkSettings(config: BrokerConfig): Promise<void> {
+  checkConfig(config);
+  checkSelfRestore(config, nodePorts());
+  nodeTlsFiles(config.security);
+  parseControllers(config.controllers);
+  await using opened = new AsyncDisposableStack();
+  openStores(config, opened);
 }
 
 function checkConfig(config: BrokerConfig): void {

@@ -35,6 +35,7 @@ import {
   nodeClock,
   nodeRandom,
   nodeTimers,
+  nodeTlsFiles,
   openDataFolder,
   Readiness,
   type ServiceContext,
@@ -278,8 +279,18 @@ function nodePorts(logger: Logger): ControllerPorts {
   };
 }
 
+/** Throws INVALID_CONFIG for settings with which a controller cannot start. */
+export function checkSettings(config: ControllerConfig): void {
+  checkConfig(config);
+  nodeTlsFiles(config.security);
+  parsePeers(config.quorum.peers, config.node.id, config.quorum.join);
+}
+
 function checkConfig(config: ControllerConfig): void {
-  const { raft, broker } = config;
+  const { raft, broker, security } = config;
+  if (security.bootstrap.reset && security.bootstrap['password-file'] === undefined) {
+    throw new DomainError('INVALID_CONFIG', 'security.bootstrap.reset needs security.bootstrap.password-file');
+  }
   if (raft['heartbeat-ms'] * 2 > raft['election-timeout-ms']) {
     throw new DomainError(
       'INVALID_CONFIG',

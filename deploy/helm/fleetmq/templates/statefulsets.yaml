@@ -2,10 +2,13 @@
 {{- $scope := dict "root" $ "role" $role }}
 {{- $values := index $.Values $role }}
 {{- $name := include "fleetmq.name" $scope }}
-{{- if eq $role "controller" }}
+{{- if and (eq $role "controller") (not (include "fleetmq.joins" $)) }}
+  {{- /* This also applies without the upgrade check. A controller that still has its volume is returning, and is not new. */}}
   {{- $running := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" $.Release.Namespace $name) | int }}
-  {{- if and $running (gt (int $values.replicas) $running) (not (dig "quorum" "join" false $values.config)) }}
-    {{- fail "new controllers must join the existing quorum: set controller.config.quorum.join=true, then run \"fleetmq controller add\" for each" }}
+  {{- range $id := untilStep (int (add1 $running)) (int (add1 $values.replicas)) 1 }}
+    {{- if and $running (not (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" $name $id))) }}
+      {{- fail "new controllers must join the existing quorum: set controller.config.quorum.join=true, then run \"fleetmq controller add\" for each" }}
+    {{- end }}
   {{- end }}
 {{- end }}
 ---
@@ -41,7 +44,8 @@ metadata:
   {{- include "fleetmq.metadata" $scope | nindent 2 }}
 spec:
   clusterIP: None
-  # Nodes must reach each other in order to become ready, and while they shut down.
+  # Nodes must reach each other in order to become ready, and while they shut down. A broker with a full disk is not
+  # ready either, but gateways must still reach it for reads and deletions.
   publishNotReadyAddresses: true
   selector:
     {{- include "fleetmq.selector" $scope | nindent 4 }}

@@ -7,24 +7,27 @@
  * - SIGHUP stops a service that runs in a terminal. Any other service ignores it, because there it is a request to reload.
  * - An uncaught error is a bug: it is logged and the process exits with code 1. Crash recovery is a tested path.
  * Exit codes: 0 stopped, 1 failed, 2 invalid configuration, 3 port in use, 128 + n for a second signal n. Supervisors do not
- * retry code 2, so a failure that can pass without a change to the configuration must not use it.
+ * retry code 2, so an INVALID_CONFIG that can pass without a change to the settings must be `retriable` (refusal-code.ts).
  */
 import { constants } from 'node:os';
+import * as querystring from 'node:querystring';
 import { isatty } from 'node:tty';
 import { setFlagsFromString } from 'node:v8';
 import { errorCatalogue, isDomainError } from '@fleetmq/shared';
 import type { MemoryBudget } from '@fleetmq/shared/internal';
 import type { z } from 'zod';
-import { configJsonSchema, formatConfig, type LoadedConfig, loadConfig } from '../config/config.ts';
+import { configJsonSchema, formatConfig, type LoadedConfig, loadConfig, valueAt } from '../config/config.ts';
 import type { ConfigSchema } from '../config/config-schema.ts';
 import { settingSources } from '../config/config-sources.ts';
 import { statedLimitOf } from '../config/memory-settings.ts';
 import { errnoOf } from '../disk/disk-errors.ts';
 import { openFilesWatch } from '../disk/open-files.ts';
+import { keepOwnership } from '../disk/ownership.ts';
 import { detectedMemoryLimit, stateMemoryLimit } from '../host/host-memory.ts';
 import { memoryLimitBytes } from '../host/memory-limit.ts';
 import { heapGrowthFlag, startProcessBudget } from '../host/process-budget.ts';
 import { createLogger, describeError, type LeveledLogger, type LogLevel } from './logger.ts';
+import { refusalCode } from './refusal-code.ts';
 import { onStopSignals } from './stop-signals.ts';
 
 /** Reports a fatal error, which shuts the service down with exit code 1, or with 2 if a restart cannot help. */
@@ -71,6 +74,8 @@ export interface ServiceDefinition<Schema extends ConfigSchema, Service extends 
   readonly schema: Schema;
   /** Resolves with the running service, which disposal stops gracefully, or with undefined if its work is done. */
   readonly start: (config: z.output<Schema>, context: ServiceContext) => Promise<Service | undefined>;
+  /** For `--check-config`. Throws the INVALID_CONFIG that `start` would throw for settings alone, and needs no other file. */
+  check?(config: z.output<Schema>): void | Promise<void>;
   /** The fields of the line of JSON that reports on stdout that the service has started. Default: no line is printed. */
   describe?(service: Service, config: z.output<Schema>): object;
   /** The text that a terminal gets instead of JSON. Default: JSON there too. */
@@ -91,9 +96,10 @@ export interface ServiceDefinition<Schema extends ConfigSchema, Service extends 
  */
 const noPretenuringFlag = '--no-allocation-site-pretenuring';
 const stopWithStdin = '--stop-with-stdin';
+const checkConfig = '--check-config';
 const LINGER_MS = 2_000;
 const OPEN_FILES_CHECK_MS = 30_000;
-const EXIT = { failed: 1, config: 2, portInUse: 3 } as const;
+const EXIT = { failed: 1, portInUse: 3 } as const;
 
 /** Runs the service until it is asked to stop. Resolves once it has stopped and the exit code is set. */
 export async function runService<Schema extends ConfigSchema, Service extends AsyncDisposable>(
@@ -101,6 +107,7 @@ export async function runService<Schema extends ConfigSchema, Service extends As
 ): Promise<void> {
   const loaded = configure(definition);
   if (loaded === undefined) return;
+  if (process.argv.includes(checkConfig)) return await check(definition, loaded.config);
   // The reader of the ready line may have exited, or stdout may be on a full disk.
   process.stdout.on('error', () => undefined);
   const { config } = loaded;
@@ -124,6 +131,7 @@ export async function runService<Schema extends ConfigSchema, Service extends As
     );
   }
   try {
+    for (const directory of writtenDirectories(config)) keepOwnership(directory, logger);
     const isSet = (key: string): boolean => (loaded.origins.get(key)?.kind ?? 'default') !== 'default';
     const memoryBudget = startProcessBudget(isSet);
     const service = await definition.start(config, {
@@ -155,6 +163,32 @@ export async function runService<Schema extends ConfigSchema, Service extends As
     }
   }
   ending.ended();
+}
+
+async function check<Schema extends ConfigSchema>(
+  definition: ServiceDefinition<Schema>,
+  config: z.output<Schema>,
+): Promise<void> {
+  try {
+    await definition.check?.(config);
+  } catch (error) {
+    reportInvalidConfig(definition.name, error);
+  }
+}
+
+function reportInvalidConfig(name: string, error: unknown): void {
+  if (!isDomainError(error)) throw error;
+  for (const line of error.message.split('\n')) say(name, `configuration: ${line}`);
+  process.exitCode = refusalCode(error);
+}
+
+/** Returns the data directory and the backup's directory, if the service has them. The broker reports an invalid URL. */
+function writtenDirectories(config: unknown): string[] {
+  const folder = valueAt(config, ['data', 'folder']);
+  const url = URL.parse(String(valueAt(config, ['backup', 'url'])));
+  const directories = typeof folder === 'string' ? [folder] : [];
+  if (url?.protocol === 'file:' && url.host === '') directories.push(querystring.unescape(url.pathname));
+  return directories;
 }
 
 function applyStatedLimit(statedBytes: number | undefined, logger: LeveledLogger): void {
@@ -194,9 +228,7 @@ function configure<Schema extends ConfigSchema>(
     if (print === undefined) return loaded;
     process.stdout.write(`${formatConfig(loaded)}\n`);
   } catch (error) {
-    if (!isDomainError(error)) throw error;
-    for (const line of error.message.split('\n')) say(definition.name, `configuration: ${line}`);
-    process.exitCode = EXIT.config;
+    reportInvalidConfig(definition.name, error);
   }
   return undefined;
 }
@@ -209,6 +241,7 @@ const cliVariables = 'URL CONTEXT TLS_CA TLS_CERT TLS_KEY USER PASSWORD PASSWORD
 const help = `  --section.key VALUE    set one setting, such as --log.level debug (or FLEETMQ_LOG_LEVEL=debug)
   --config FILE          read settings from a YAML file (or FLEETMQ_CONFIG=FILE)
   --stop-with-stdin      shut down when stdin closes, as it does when the parent process exits
+  --check-config         check the settings without starting, then exit
   --print-config         print every setting with its value and source, then exit
   --print-config-schema  print a JSON Schema of the settings, then exit
 
@@ -223,7 +256,7 @@ const printed = [
   ['--print-config', 'values'],
 ] as const;
 
-const switches: readonly string[] = [stopWithStdin, ...printed.map(([flag]) => flag)];
+const switches: readonly string[] = [stopWithStdin, checkConfig, ...printed.map(([flag]) => flag)];
 
 interface Ending {
   readonly stopping: AbortSignal;
@@ -278,7 +311,7 @@ function listenForEnding(logger: LeveledLogger, deadlineMs: number): Ending {
     stopping: controller.signal,
     asked: asked.promise,
     fail: (reason, error, options) => {
-      process.exitCode = options?.needsOperator ? EXIT.config : EXIT.failed;
+      process.exitCode = options?.needsOperator ? refusalCode(error) : EXIT.failed;
       logger.error({ error, reason }, 'fatal error; shutting down');
       stop();
     },
@@ -333,7 +366,7 @@ function reportFailedStart(name: string, error: unknown, logger: LeveledLogger):
     return EXIT.failed;
   }
   for (const line of error.message.split('\n')) say(name, `configuration: ${line}`);
-  return EXIT.config;
+  return refusalCode(error);
 }
 
 /** At boot, an interface may get its address, or a host name may resolve, only after the service has started. */
