@@ -19,6 +19,18 @@ export interface Excuse {
 
 export const excuses: readonly Excuse[] = [
   {
+    file: 'test/kafka/topics.test.ts',
+    name: 'a value that Kafka accepts is reported as the nearest one that can apply',
+    error: /'15728640'/,
+    reason: 'From metadata.version 24, a topic that asks for more than 3 MiB gets up to 15 MiB.',
+  },
+  {
+    file: 'test/kafka/protocol.test.ts',
+    name: 'a refused batch names all records that are at fault',
+    error: /\+ 'NONE '/,
+    reason: 'From metadata.version 24, a record with 1,001 headers is stored instead of refused.',
+  },
+  {
     file: 'test/stubs/service-config.test.ts',
     name: 'it lists exactly the reads, all of which the method table allows to be retried',
     error: /fleetmq\.v1\.MessageService/,
