@@ -93,8 +93,9 @@ describe('the manual', () => {
     });
 
     test('has each metric, with its type', async () => {
-      const [, shared, controller, broker, topics, gateway] =
-        readPage('docs/operating/monitoring.md').split(/^(?:## Metrics|### .*)$/m);
+      const page = readPage('docs/operating/monitoring.md');
+      const metrics = page.slice(page.search(/^## Metrics$/m));
+      const [shared, controller, broker, topics, gateway] = metrics.split(/^### .*$/m);
       const rowsOf = (role, section) => tableRows(section, 'Metric').map(([name, type]) => [name, role, type]);
       const rows = [
         ...tableRows(shared, 'Metric'),

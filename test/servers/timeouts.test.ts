@@ -1,4 +1,4 @@
-/** Every command ends near its `--timeout`, however the cluster fails. The tests break one cluster further and further. */
+/** Every command ends near its time limit, however the cluster fails. The tests break one cluster further and further. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -62,12 +62,26 @@ describe('a failing cluster', needsLoopbackNetwork, () => {
     return outcomes;
   }
 
+  test('health --exit-when-healthy outlives its --timeout, says so once, and then succeeds', async (t) => {
+    await machines.stop(3, 'SIGKILL');
+    await waitFor('the failover', async () => /server 3 is down/.test((await fleetmq('cluster servers', '2s')).out));
+    const terminal = testTerminal({ url: `${machines.addressOf(1)}:7600` });
+    t.after(terminal.interrupt);
+    const code = run(terminal, ['cluster', 'health', '--nodes', '--exit-when-healthy', '--timeout', '3s']);
+    await waitFor('the notice', () => terminal.err() !== '');
+    await three.restart(3);
+    assert.equal(await code, 0, terminal.err());
+    assert.match(terminal.err(), /^still waiting: --timeout limits only each request; use --max-wait .*\n$/);
+    assert.match(terminal.out(), /^healthy/m);
+  });
+
   test('with one server dead, the waits that cannot finish end', async () => {
     await machines.stop(3, 'SIGKILL');
     await waitFor('the failover', async () => /server 3 is down/.test((await fleetmq('cluster servers', '2s')).out));
     const waits = {
-      'cluster servers --wait': /timed out after 3 ?s: .*server 3 is down/,
-      'cluster health --exit-when-healthy': /timed out after 3 ?s: .*not healthy/,
+      'cluster servers --wait': /no progress for 3 ?s: .*server 3 is down/,
+      'cluster servers --wait --max-wait 2s': /timed out after 2 ?s: .*server 3 is down/,
+      'cluster health --exit-when-healthy --max-wait 5s': /^error TIMEOUT: timed out after 5 ?s: .*not healthy/,
       'broker drain 1': /no progress for 3 ?s: .*still leads/,
     };
     for (const { line, code, err } of await Promise.all(Object.keys(waits).map((line) => fleetmq(line, '3s')))) {
@@ -81,7 +95,8 @@ describe('a failing cluster', needsLoopbackNetwork, () => {
     assert.equal(code, 3, err);
     const [, id] = /no progress for 2 ?s: .*partition attach (\w+)/s.exec(err) ?? assert.fail(err);
     assert.match((await fleetmq(`partition attach ${id}`, '2s')).err, /no progress for 2 ?s/);
-    assert.match((await fleetmq('cluster rebalance --yes', '2s')).err, /no closer to moving solo-0 for 2 ?s/);
+    const rebalance = await fleetmq('cluster rebalance --yes --stall-timeout 3s', '2s');
+    assert.match(rebalance.err, /no closer to moving solo-0 for 3 ?s/);
   });
 
   test('without a quorum, every command ends, and those that need one name the recovery', async () => {
@@ -99,5 +114,9 @@ describe('a failing cluster', needsLoopbackNetwork, () => {
       (await runAll('1s')).filter(({ code }) => code === 0),
       [],
     );
+    for (const wait of ['cluster health --exit-when-healthy', 'cluster servers --wait']) {
+      const { code, err, isOverdue } = await fleetmq(`${wait} --max-wait 1s`, '2m');
+      assert.deepEqual({ code, isOverdue }, { code: 3, isOverdue: false }, err);
+    }
   });
 });

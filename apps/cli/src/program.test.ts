@@ -63,6 +63,8 @@ test('a usage error exits with code 2 and names the value', async () => {
     ['partition move t --to 1,x', /invalid number "x"/],
     ['partition move t --to 1,1', /names a broker twice/],
     ['cluster alter', /give --config or --remove/],
+    ['cluster health --watch --max-wait 1s', /--max-wait has no effect without --exit-when-healthy/],
+    ['cluster servers --max-wait 1s', /--max-wait has no effect without --wait/],
     ['cluster upgrade --yes --feature a=x', /invalid number "x"/],
     ['login --password secret', /unknown option '--password'/],
     ['user create a', /no terminal to ask for the new password.*\n.*--new-password-file/],

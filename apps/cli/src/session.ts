@@ -15,6 +15,8 @@ export interface ConnectionOptions extends QuietOption, TargetOptions {
   readonly timeout: number;
   /** Whether the user gave `--timeout`. Otherwise, a command fails after 5 s if no server responds. */
   readonly isTimeoutExplicit?: boolean;
+  /** Limits the time to connect, if it is shorter than `timeout`. */
+  readonly connectLimitMs?: number | undefined;
   /** Waits even the default timeout for a gateway that is still starting. */
   readonly waitsForGateway?: boolean;
   /** Fails over to the cluster's other servers. */
@@ -57,7 +59,10 @@ export async function withConnection<Result>(
   try {
     await using client = await reach(terminal, options, connection);
     // Refused credentials should fail a command before it waits for input.
-    if (credentials.auth !== undefined) await client.ping({ signal: terminal.interrupted });
+    if (credentials.auth !== undefined) {
+      const limit = options.connectLimitMs === undefined ? {} : { timeoutMs: connectTimeoutOf(options) };
+      await client.ping({ ...limit, signal: terminal.interrupted });
+    }
     return await use(client).catch(async (error: unknown) => {
       const signal = terminal.interrupted;
       // A gateway waits for an election before it reports a missing leader, which can take longer than a short --timeout.
@@ -70,10 +75,15 @@ export async function withConnection<Result>(
   }
 }
 
+function connectTimeoutOf({ timeout, connectLimitMs = timeout }: ConnectionOptions): number {
+  return Math.min(timeout, connectLimitMs);
+}
+
 /** The first try has short limits even under a long timeout, so that the command soon leaves a dead server for the next one. */
 async function reach(terminal: Terminal, options: ConnectionOptions, connection: Connection): Promise<Client> {
   const { url, brokers } = connection.target.settings;
-  const { timeout, isTimeoutExplicit, waitsForGateway } = options;
+  const { isTimeoutExplicit, waitsForGateway } = options;
+  const timeout = connectTimeoutOf(options);
   using _ = sayWhenIdle(terminal, options, () => `waiting for a response from ${brokers ?? url}`);
   const deadlineMs = performance.now() + timeout;
   try {

@@ -1,6 +1,6 @@
 /**
- * Applies `--timeout` to a command that polls the cluster, whose calls can all succeed while it waits forever. Only a timeout that
- * the user has given is a limit. Ending a wait never stops the cluster's work.
+ * Limits a command that polls the cluster, whose calls can all succeed while it waits forever. `--timeout` ends a wait that makes no
+ * progress, but only if the user has given it. `--max-wait` ends any wait. Ending a wait never stops the cluster's work.
  */
 import { formatDuration } from '@fleetmq/client/formats';
 import { isDomainError } from '@fleetmq/shared';
@@ -10,6 +10,10 @@ import type { Terminal } from './terminal.ts';
 
 export type WaitOptions = Pick<ConnectionOptions, 'timeout' | 'isTimeoutExplicit'>;
 
+export interface MaxWaitOption {
+  readonly maxWait?: number;
+}
+
 export interface Wait {
   /** Its `interrupted` also aborts at the limit. */
   readonly terminal: Terminal;
@@ -17,23 +21,20 @@ export interface Wait {
   noteProgress(state: string): void;
 }
 
-/** At the limit, whatever `run` throws for an interruption becomes a TIMEOUT. `startMs` is a time of `performance.now()`. */
+/** Applies an explicit `--timeout`. At the limit, whatever `run` throws for an interruption becomes a TIMEOUT. */
 export async function limitWait<Result>(
   terminal: Terminal,
   { timeout, isTimeoutExplicit }: WaitOptions,
   run: (wait: Wait) => Promise<Result>,
-  startMs: number = performance.now(),
 ): Promise<Result> {
   if (isTimeoutExplicit !== true) return await run({ terminal, noteProgress: () => undefined });
   const limit = new AbortController();
-  const expireIn = (ms: number): NodeJS.Timeout => setTimeout(() => limit.abort(), Math.max(ms, 0));
-  let timer = expireIn(startMs + timeout - performance.now());
+  const timer = setTimeout(() => limit.abort(), timeout);
   let lastState: string | undefined;
   const noteProgress = (state: string): void => {
     if (state === lastState) return;
     lastState = state;
-    clearTimeout(timer);
-    timer = expireIn(timeout);
+    timer.refresh();
   };
   try {
     const interrupted = AbortSignal.any([terminal.interrupted, limit.signal]);
@@ -41,17 +42,39 @@ export async function limitWait<Result>(
   } catch (error) {
     if (!limit.signal.aborted || terminal.interrupted.aborted) throw error;
     const waited = lastState === undefined ? 'timed out after' : 'no progress for';
-    throw asTimeout(error, `${waited} ${formatDuration(timeout)}`);
+    throw asTimeout(error, `${waited} ${formatDuration(timeout)}`, '--timeout');
   } finally {
     clearTimeout(timer);
   }
 }
 
-function asTimeout(error: unknown, reason: string): unknown {
+/** Applies `--max-wait`, which progress does not extend. It counts from `startMs`, a time of `performance.now()`. */
+export async function limitTotalWait<Result>(
+  terminal: Terminal,
+  { maxWait }: MaxWaitOption,
+  startMs: number,
+  run: (limited: Terminal) => Promise<Result>,
+): Promise<Result> {
+  if (maxWait === undefined) return await run(terminal);
+  const limit = new AbortController();
+  const leftMs = Math.max(startMs + maxWait - performance.now(), 0);
+  const timer = setTimeout(() => limit.abort(), leftMs);
+  try {
+    const interrupted = AbortSignal.any([terminal.interrupted, limit.signal]);
+    return await run({ ...terminal, interrupted });
+  } catch (error) {
+    if (!limit.signal.aborted || terminal.interrupted.aborted) throw error;
+    throw asTimeout(error, `timed out after ${formatDuration(maxWait)}`, '--max-wait');
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+function asTimeout(error: unknown, reason: string, flag: string): unknown {
   const timeout = { exitCode: exitCode.unavailable, code: 'TIMEOUT' };
   if (error instanceof Cancelled)
     return new CommandError({ ...error.failure, ...timeout, message: `${reason}: ${error.message}` });
   if (!isDomainError(error) || error.code !== 'CANCELLED') return error;
-  const advice = 'fleetmq cluster health, or a longer --timeout';
+  const advice = `fleetmq cluster health, or a longer ${flag}`;
   return new CommandError({ ...timeout, message: `${reason}: stopped waiting for the cluster`, advice });
 }

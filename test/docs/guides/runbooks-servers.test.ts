@@ -33,7 +33,10 @@ describe('the runbooks for servers', needs, () => {
   }
 
   const untilSafe = async () =>
-    assert.match(await first.run('fleetmq cluster servers --wait --timeout 2m'), /can lose any one server/);
+    assert.match(
+      await first.run('fleetmq cluster servers --wait --timeout 2m --max-wait 2m'),
+      /can lose any one server/,
+    );
 
   test('the unit gives up on an invalid setting', async () => {
     await start(first, 'securty: { mode: secured }');
@@ -61,7 +64,7 @@ describe('the runbooks for servers', needs, () => {
     await third.logs('fleetmq', /over an hour ahead.*exited with status 75/s);
     await third.run(`sudo rm ${dropIn}`);
     await third.logs('fleetmq', /"ready":true(?!.*exited with status)/s);
-    await first.run('fleetmq cluster health --nodes --exit-when-healthy --timeout 2m');
+    await first.run('fleetmq cluster health --nodes --exit-when-healthy --timeout 2m --max-wait 2m');
     await untilSafe();
   });
 

@@ -267,7 +267,10 @@ describe('the runbooks', needsHosts, () => {
     assert.equal(await first.run(next), 'tea\n');
     await type('-delete', { DIRECTORY: `${data}/broker` });
     await restart('fleetmq@broker');
-    assert.match(await first.run('fleetmq cluster health --nodes --exit-when-healthy --timeout 2m'), /^healthy/m);
+    assert.match(
+      await first.run('fleetmq cluster health --nodes --exit-when-healthy --timeout 2m --max-wait 2m'),
+      /^healthy/m,
+    );
   });
 
   test('reset the password and the ACLs of a cluster', async () => {

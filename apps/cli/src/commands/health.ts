@@ -6,10 +6,11 @@ import { DomainError, isDomainError } from '@fleetmq/shared';
 import { listItems } from '../arguments/parse.ts';
 import { Cancelled, CommandError, exitCode, Unhealthy } from '../failure.ts';
 import { findGatewayManual } from '../manual.ts';
+import { say } from '../output/notices.ts';
 import { printOne } from '../output/print.ts';
 import { type CommonOptions, ifAvailable, pause, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
-import { limitWait } from '../wait-limit.ts';
+import { limitTotalWait, type MaxWaitOption } from '../wait-limit.ts';
 import { derivedConditions, omittedCorruption } from './health-fallback.ts';
 import {
   type BackupReport,
@@ -20,7 +21,7 @@ import {
   reportWith,
 } from './health-report.ts';
 
-interface HealthOptions extends CommonOptions {
+interface HealthOptions extends CommonOptions, MaxWaitOption {
   readonly watch?: boolean;
   readonly exitWhenHealthy?: boolean;
   readonly nodes?: boolean;
@@ -43,22 +44,27 @@ export async function clusterHealth(terminal: Terminal, options: HealthOptions):
   const startMs = performance.now();
   await withClient(
     terminal,
-    { ...options, waitsForGateway: watch || exitWhenHealthy },
+    { ...options, waitsForGateway: watch || exitWhenHealthy, connectLimitMs: options.maxWait },
     (client, { settings }, { tls }) => {
       const gateway = { client, url: settings.url, tls };
-      if (!exitWhenHealthy) return showHealth(terminal, options, gateway);
-      return limitWait(terminal, options, (wait) => showHealth(wait.terminal, options, gateway), startMs);
+      return limitTotalWait(terminal, options, startMs, (limited) => showHealth(limited, options, gateway, startMs));
     },
   );
 }
 
 /** While watching, JSON output is one line per change, the same as NDJSON. */
-async function showHealth(terminal: Terminal, options: HealthOptions, { client, url, tls }: Gateway): Promise<void> {
+async function showHealth(
+  terminal: Terminal,
+  options: HealthOptions,
+  { client, url, tls }: Gateway,
+  startMs: number,
+): Promise<void> {
   const { output, watch = false, exitWhenHealthy = false, interval } = options;
   const isWatching = watch || exitWhenHealthy;
   const format = isWatching && output === 'json' ? 'ndjson' : output;
   let last: HealthReport | undefined;
   let printed = '';
+  let needsNotice = exitWhenHealthy && options.isTimeoutExplicit === true && options.maxWait === undefined;
   do {
     const timeout = last === undefined ? options.timeout : Math.min(options.timeout, outageMs);
     const report = await check(terminal, { ...options, timeout }, client, isWatching).then(
@@ -80,6 +86,15 @@ async function showHealth(terminal: Terminal, options: HealthOptions, { client, 
     printed = shown;
     if (!isWatching && !report.healthy) throw failureOf(report);
     if (exitWhenHealthy ? report.healthy : !watch || !isOpen) return;
+    // Released scripts rely on this wait outlasting --timeout, but a person may expect it to end there.
+    if (needsNotice && performance.now() >= startMs + options.timeout) {
+      needsNotice = false;
+      await say(
+        terminal,
+        options,
+        'still waiting: --timeout limits only each request; use --max-wait to limit the wait',
+      );
+    }
   } while (await pause(terminal, interval));
   if (exitWhenHealthy)
     throw new Cancelled(

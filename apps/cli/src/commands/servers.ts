@@ -10,7 +10,8 @@ import { formatBytes } from '../output/words.ts';
 import { modeOfInvitation, parseInvitation } from '../server/cluster/invitation.ts';
 import { type CommonOptions, pause, sayDone, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
-import { limitWait, type Wait } from '../wait-limit.ts';
+import { limitTotalWait, limitWait, type MaxWaitOption, type Wait } from '../wait-limit.ts';
+import { ServerProgress } from './server-progress.ts';
 
 const pollMs = 500;
 /** Progress within one activity is printed at most this often. */
@@ -77,13 +78,15 @@ export async function revokeInvitation(terminal: Terminal, id: string, options: 
 
 export async function listServers(
   terminal: Terminal,
-  options: CommonOptions & { readonly wait?: boolean },
+  options: CommonOptions & MaxWaitOption & { readonly wait?: boolean },
 ): Promise<void> {
   const startMs = performance.now();
   const isIdle = ({ activity }: ServerListing): boolean => activity === '';
-  const listing = await withClient(terminal, options, (client) => {
+  const listing = await withClient(terminal, { ...options, connectLimitMs: options.maxWait }, (client) => {
     if (options.wait !== true) return client.admin.servers.list({ signal: terminal.interrupted });
-    return limitWait(terminal, options, (wait) => waitUntil(isIdle, wait, options, client), startMs);
+    return limitTotalWait(terminal, options, startMs, (limited) =>
+      limitWait(limited, options, (wait) => waitUntil(isIdle, wait, options, client)),
+    );
   });
   const { servers, canLoseServer, summary, leftAlone } = listing;
   const none = 'this cluster has not invited a server';
@@ -115,13 +118,8 @@ export async function removeServer(terminal: Terminal, id: number, options: Dest
       if (!(await confirm(terminal, options, { action, plain: { server, removed: false } }))) return;
       await servers.remove(id);
       const stateIn = (listing: ServerListing) => listing.servers.find((each) => each.id === id)?.state;
-      const after = await limitWait(terminal, options, (wait) => {
-        const hasLeft = (listing: ServerListing): boolean => {
-          wait.noteProgress(`${listing.activity} ${listing.donePartitions} ${listing.copiedBytes}`);
-          return stateIn(listing) !== 'leaving';
-        };
-        return waitUntil(hasLeft, wait, options, client);
-      });
+      const hasLeft = (listing: ServerListing): boolean => stateIn(listing) !== 'leaving';
+      const after = await limitWait(terminal, options, (wait) => waitUntil(hasLeft, wait, options, client));
       if (stateIn(after) !== undefined)
         throw new Cancelled(`server ${id} stays, because the reassignment of its replicas was canceled`);
     }
@@ -145,10 +143,11 @@ export function describeActivity(listing: ServerListing): string[] {
 
 async function waitUntil(
   isDone: (listing: ServerListing) => boolean,
-  { terminal }: Wait,
+  { terminal, noteProgress }: Wait,
   options: CommonOptions,
   { admin }: Client,
 ): Promise<ServerListing> {
+  const progress = new ServerProgress();
   let said = { activity: '', line: '', atMs: 0 };
   const stopped = (): Cancelled =>
     new Cancelled(`stopped waiting, but the cluster continues (${said.line})`, 'fleetmq cluster servers');
@@ -157,6 +156,8 @@ async function waitUntil(
       throw terminal.interrupted.aborted && said.line !== '' ? stopped() : error;
     });
     if (isDone(listing)) return listing;
+    progress.observe(listing);
+    noteProgress(String(progress.advances));
     const { activity } = listing;
     const [line = said.line] = describeActivity(listing);
     if (line === said.line || (activity === said.activity && performance.now() < said.atMs + progressMs)) continue;

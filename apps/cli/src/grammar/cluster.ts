@@ -1,6 +1,6 @@
 /** The options and help of `fleetmq cluster`. */
-import type { Command } from 'commander';
-import { collectSetting, parseNodeId, parsePositive } from '../arguments/parse.ts';
+import { type Command, Option } from 'commander';
+import { collectSetting, parseDelay, parseNodeId, parsePositive } from '../arguments/parse.ts';
 import { UsageError } from '../failure.ts';
 import type { Terminal } from '../terminal.ts';
 import {
@@ -25,6 +25,16 @@ function parseBatchSize(text: string): number {
   return size;
 }
 
+function maxWaitOption(flag: string): Option {
+  const description = `with ${flag}, exit with code 3 after this long (default: no limit)`;
+  return new Option('--max-wait <duration>', description).argParser(checked(parseDelay));
+}
+
+/** For a command whose wait `--timeout` does not end. */
+function requestTimeoutOption(): Option {
+  return durationOption('--timeout', 'the deadline for each request', '30s');
+}
+
 export function addCluster(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/cluster.ts'));
   const health = lazyActions(terminal, () => import('../commands/health.ts'));
@@ -34,20 +44,30 @@ export function addCluster(program: Command, terminal: Terminal): void {
   clusterCommand(cluster, 'describe', 'show the controllers, the brokers and any failed replicas')
     .addHelpText('after', examples('fleetmq cluster describe --url gateway-1:7600,gateway-2:7600'))
     .action(action((m) => m.describeCluster));
-  clusterCommand(cluster, 'health', 'list problems, and exit with code 1 if there are any')
+  clusterCommand(cluster, 'health', 'list problems, and exit with code 1 if there are any', {
+    timeout: requestTimeoutOption(),
+  })
     .option('--nodes', 'judge only nodes and replicas, as a rolling restart needs')
     .option('--watch', 'keep checking, and print each change')
-    .option('--exit-when-healthy', 'keep checking until there are no problems, or for a given --timeout')
+    .option('--exit-when-healthy', 'keep checking until there are no problems')
+    .addOption(maxWaitOption('--exit-when-healthy'))
     .addOption(durationOption('--interval', 'the time between checks', '500ms'))
     .hook('preAction', onlyWith('--interval', '--watch', '--exit-when-healthy'))
-    .addHelpText('after', examples('fleetmq cluster health', 'fleetmq cluster health --nodes --exit-when-healthy'))
+    .hook('preAction', onlyWith('--max-wait', '--exit-when-healthy'))
+    .addHelpText(
+      'after',
+      examples('fleetmq cluster health', 'fleetmq cluster health --nodes --exit-when-healthy --max-wait 10m'),
+    )
     .action(health((m) => m.clusterHealth));
   addServerCommands(cluster, terminal);
-  destructive(clusterCommand(cluster, 'rebalance', 'spread all replicas and leaders evenly over the brokers'))
+  destructive(
+    clusterCommand(cluster, 'rebalance', 'spread all replicas and leaders evenly over the brokers', {
+      timeout: requestTimeoutOption(),
+    }),
+  )
     .addOption(throttleOption())
     .option('--batch-size <count>', 'the most partitions that are copied at a time', checked(parseBatchSize), 32)
     .addOption(durationOption('--stall-timeout', 'stop waiting for a reassignment that makes no progress', '5m'))
-    .hook('preAction', applyTimeoutToStalls)
     .addHelpText(
       'after',
       examples('fleetmq cluster rebalance --dry-run', 'fleetmq cluster rebalance --throttle 100MiB/s --yes'),
@@ -73,12 +93,6 @@ export function addCluster(program: Command, terminal: Terminal): void {
     .action(features((m) => m.upgradeCluster));
 }
 
-function applyTimeoutToStalls(command: Command): void {
-  const { timeout, isTimeoutExplicit } = command.opts();
-  if (isTimeoutExplicit && command.getOptionValueSource('stallTimeout') === 'default')
-    command.setOptionValue('stallTimeout', timeout);
-}
-
 function addServerCommands(cluster: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/servers.ts'));
   clusterCommand(cluster, 'invite', 'print an invitation with which one machine can join')
@@ -93,8 +107,10 @@ function addServerCommands(cluster: Command, terminal: Terminal): void {
     .addHelpText('after', examples('fleetmq cluster revoke-invitation 3f2a9c1e7b04d865'))
     .action(action((m) => m.revokeInvitation));
   clusterCommand(cluster, 'servers', 'show the servers, and whether the cluster can lose one')
-    .option('--wait', 'first wait until the cluster has finished copying and balancing, or for a given --timeout')
-    .addHelpText('after', examples('fleetmq cluster servers --wait'))
+    .option('--wait', 'first wait until the cluster has finished copying and balancing')
+    .addOption(maxWaitOption('--wait'))
+    .hook('preAction', onlyWith('--max-wait', '--wait'))
+    .addHelpText('after', examples('fleetmq cluster servers --wait', 'fleetmq cluster servers --wait --max-wait 1h'))
     .action(action((m) => m.listServers));
   destructive(clusterCommand(cluster, 'remove-server', 'permanently remove a live or dead server'))
     .argument('<id>', 'the ID that cluster servers shows', checked(parseNodeId))
