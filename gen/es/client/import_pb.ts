@@ -414,8 +414,8 @@ export type ImportBatch = Message<"rustmq.client.ImportBatch"> & {
   /**
    * Encoded entries of RecordBatch.records, compressed as a whole. Each record needs a timestamp unless
    * log_append_time_ms is set, and an offset_delta unless it directly follows the previous one. At most 100,000 records
-   * and 4,128,768 bytes before compression, whatever the topic's max.message.bytes. The other rules of
-   * RecordBatch.compressed_records apply too.
+   * and 4,128,768 bytes before compression, whatever the topic's max.message.bytes. From metadata.version 24, an
+   * uncompressed batch may be larger. The other rules of RecordBatch.compressed_records apply too.
    *
    * @generated from field: bytes records = 4;
    */

@@ -1,10 +1,12 @@
 /** The claims about metadata, administration, logins, monitoring and imports, in a secured cluster. */
 import assert from 'node:assert/strict';
+import { zstdCompressSync } from 'node:zlib';
 import { create, toBinary } from '@bufbuild/protobuf';
 import { RecordBatchSchema } from '@fleetmq/gen/common/types';
 import { nodeChecksum } from '@fleetmq/shared/node';
 import { Metadata } from '@grpc/grpc-js';
 import { checkImportedBatch, DigestBuilder } from '../../../../packages/record/src/internal.ts';
+import { textOf } from '../../../large-records/testing/records.ts';
 import {
   atGateway,
   bytes,
@@ -52,13 +54,18 @@ const appendImport = async (rpc, fields) => {
 };
 
 /** Imports one batch that ends at `endOffset`. */
-async function importBatch(rpc, records, endOffset) {
+async function importBatch(rpc, records, endOffset, compress = undefined) {
   const encoded = toBinary(RecordBatchSchema, create(RecordBatchSchema, { records }));
   const batch = { baseOffset: 0, endOffset, compressionType: 0, records: encoded, logAppendTimeMs: Date.now() };
   const builder = new DigestBuilder(nodeChecksum);
   // A batch that is too large has no digest. It is sent anyway, for the server to refuse.
-  await checkImportedBatch(batch, builder, { codecs: new Map(), checksum: nodeChecksum }).catch(() => undefined);
-  return appendImport(rpc, { toOffset: endOffset, batches: [batch], digest: builder.digest });
+  await checkImportedBatch(batch, builder, {
+    codecs: new Map(),
+    checksum: nodeChecksum,
+    mayHaveLargeRecords: true,
+  }).catch(() => undefined);
+  const sent = compress ? { ...batch, compressionType: 2, records: compress(encoded) } : batch;
+  return appendImport(rpc, { toOffset: endOffset, batches: [sent], digest: builder.digest });
 }
 
 /** The user "partial" may read only the first partition of "pair". */
@@ -416,15 +423,17 @@ export const rows = [
   ),
   atGateway(
     'ImportBatch.records',
-    "At most 100,000 records and 4,128,768 bytes before compression, whatever the topic's max.message.bytes.",
+    "At most 100,000 records and 4,128,768 bytes before compression, whatever the topic's max.message.bytes. From metadata.version 24, an uncompressed batch may be larger.",
     async (rpc) => {
       const withRecords = (count) => importBatch(rpc, new Array(count).fill({}), count);
       assert.equal(await codeOf(withRecords(100_000)), 'OK');
       await assert.rejects(withRecords(100_001), /100001 records .* too large/);
       // The record's two tags and lengths take 10 bytes.
-      const withBytes = (size) => importBatch(rpc, [{ value: bytes(size - 10) }], 1);
-      assert.equal(await codeOf(withBytes(4_128_768)), 'OK');
-      await assert.rejects(withBytes(4_128_769), /4128769 bytes is too large/);
+      const value = (size) => Buffer.alloc(size - 10, textOf('', 30_000));
+      const withBytes = (size, compress) => importBatch(rpc, [{ value: value(size) }], 1, compress);
+      assert.equal(await codeOf(withBytes(4_128_768, zstdCompressSync)), 'OK');
+      await assert.rejects(withBytes(4_128_769, zstdCompressSync), /4128768/);
+      assert.equal(await codeOf(withBytes(4_128_769)), 'OK');
     },
   ),
   atGateway(
