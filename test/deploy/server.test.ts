@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -174,4 +174,29 @@ test('a server does not fence its own broker for late heartbeats', async () => {
   await waitFor('a heartbeat to time out', () => running.stderr().includes('heartbeat failed'));
   process.kill(running.pid, 'SIGKILL');
   assert.doesNotMatch(running.stderr(), /broker fenced/);
+});
+
+test('--check-config applies the rules between settings, and creates nothing', async () => {
+  const folder = join(data, 'unchecked');
+  const check = (flags) => fleetmq(['server', '--check-config', '--data.folder', folder, ...flags.split(' ')]).ended;
+  const mistakes = {
+    '--raft.heartbeat-ms=5s': /raft\.heartbeat-ms/,
+    '--backup.url=ftp://host/path': /backup\.url/,
+    '--backup.restore-on-start=true': /set backup\.url/,
+    '--listen.client.tls-cert=only.crt': /tls-key/,
+    '--listen.client.port=65530': /would need port/,
+    '--listen.client.host=0.0.0.0': /security\.mode is required/,
+  };
+  for (const [flag, cause] of Object.entries(mistakes)) {
+    const { code, stderr } = await check(flag);
+    assert.match(stderr, cause);
+    assert.equal(code, 2);
+  }
+  for (const flags of [
+    '--log.level=warn',
+    '--join-file=invitation --listen.client.host=0.0.0.0',
+    '--security.mode=secured --cluster.address=10.0.0.1 --listen.client.host=0.0.0.0',
+  ])
+    assert.deepEqual(await check(flags), { code: 0, stdout: '', stderr: '' });
+  assert.equal(existsSync(folder), false);
 });

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { type ControllerAddress, parseControllers } from '@fleetmq/metadata/link';
 import type { ClientTls } from '@fleetmq/rpc';
 import { isDomainError } from '@fleetmq/shared';
-import { Cancelled, CommandError, exitCode } from '../failure.ts';
+import { Cancelled, CommandError, exitCode, UsageError } from '../failure.ts';
 import { say } from '../output/notices.ts';
 import { readClusterState } from '../preflight/cluster-state.ts';
 import { mayBeListening } from '../preflight/listening.ts';
@@ -78,7 +78,9 @@ function addressesOf(pattern: string, ids: readonly number[]): readonly Controll
 
 /** There is no certificate yet if this is the change that secures the cluster. */
 async function loadCertificate(directory: string | undefined): Promise<ClientTls | undefined> {
-  if (directory === undefined || !existsSync(join(directory, 'tls.crt'))) return undefined;
+  if (directory === undefined) return undefined;
+  if (!existsSync(directory)) throw new UsageError(`the directory ${directory} does not exist`, 'correct --certs');
+  if (!existsSync(join(directory, 'tls.crt'))) return undefined;
   const read = (name: string): Promise<string> => readFile(join(directory, name), 'utf8');
   return { ca: await read('ca.crt'), cert: await read('tls.crt'), key: await read('tls.key') };
 }

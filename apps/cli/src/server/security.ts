@@ -107,7 +107,7 @@ function listenersOf({ listen }: ServerConfig): { readonly name: string; readonl
 }
 
 /** Open mode is the default only where forgetting the setting cannot expose data to the network or turn logins off. */
-function modeOf(config: ServerConfig): 'open' | 'secured' {
+export function modeOf(config: ServerConfig): 'open' | 'secured' {
   const { data, security } = config;
   if (security.mode !== undefined) return security.mode;
   const exposed = listenersOf(config).find(({ host }) => !loopbackHosts.includes(host));

@@ -24,11 +24,12 @@ import {
   type ListenerAddress,
 } from '@fleetmq/shared/runtime/fleet';
 import { openJoinListener } from './cluster/join-listener.ts';
+import { readMember } from './cluster/member-file.ts';
 import { Membership } from './cluster/membership.ts';
 import { configFor, type ServerConfig, serverSchema } from './config.ts';
 import { formatLogLine, formatSummary, type Summary } from './display.ts';
 import { portsOf } from './ports.ts';
-import { securityOf } from './security.ts';
+import { modeOf, securityOf } from './security.ts';
 
 interface Server extends AsyncDisposable {
   /** The fields of the line that reports that the server has started. */
@@ -49,10 +50,37 @@ export const serverService: ServiceDefinition<typeof serverSchema, Server> = {
   // The server's configuration contains the settings that these functions read.
   stopDeadlineMs: (config) =>
     [gatewayService, brokerService].reduce((sum, each) => sum + (each.stopDeadlineMs?.(config as never) ?? 0), 0),
+  check: checkSettings,
   start: startServer,
   describe: ({ description }) => description,
   display: { summary: ({ summary }) => formatSummary(summary), logLine: formatLogLine },
 };
+
+/** Each service checks its settings as those of a single node. Certificates are issued only at the start, so it gets names without files. */
+async function checkSettings(config: ServerConfig): Promise<void> {
+  const url = backupUrlOf(config);
+  checkBackupUrl(url, config.data.folder);
+  if (valueAt(config, ['backup', 'restore-on-start']) === true) checkSelfRestore(config, url);
+  const files = { certFile: 'node.crt', keyFile: 'node.key' };
+  const issued = {
+    caFile: 'ca.crt',
+    filesOf: () => files,
+    user: config.security.bootstrap.user,
+    passwordFile: 'password',
+  };
+  // A cluster's server can get its mode from the cluster.
+  const isInCluster = (config.cluster.address ?? config['join-file'] ?? readMember(config.data.folder)) !== undefined;
+  const mode = isInCluster ? config.security.mode : modeOf(config);
+  const security = mode === 'secured' ? issued : undefined;
+  const plan = new FleetPlan({
+    ports: await portsOf(config, config.cluster.address),
+    dataFolder: config.data.folder,
+    security,
+  });
+  await controllerService.check?.(configFor(controllerService.schema, config, plan.flagsOf('controller', 1)));
+  await brokerService.check?.(configFor(brokerService.schema, config, plan.flagsOf('broker', 1)));
+  await gatewayService.check?.(configFor(gatewayService.schema, config, plan.flagsOf('gateway', 1)));
+}
 
 /** The services start again whenever a successor gives up, so that a failed deployment does not end in an outage. */
 async function startServer(config: ServerConfig, context: ServiceContext): Promise<Server | undefined> {
