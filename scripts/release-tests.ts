@@ -19,6 +19,13 @@ export interface Excuse {
 
 export const excuses: readonly Excuse[] = [
   {
+    file: 'apps/cli/src/commands/produce.test.ts',
+    name: 'a bad line stops the input exactly there, and --skip resumes',
+    error: /4 records to bad-5/,
+    reason:
+      'From metadata.version 24, the record with 5,000 headers, which is the last case, is stored instead of refused.',
+  },
+  {
     file: 'test/kafka/topics.test.ts',
     name: 'a value that Kafka accepts is reported as the nearest one that can apply',
     error: /'15728640'/,

@@ -175,10 +175,10 @@ test('tables, views and pages get the error too, and Watch in JSON gets the reco
   for (const options of [{}, { onlyKeys }])
     await assert.rejects(plain.client.table('keyed', options), { message: named });
   await assert.rejects(plain.client.view({ topic: 'keyed', onlyKeys }).load(), { message: named });
-  await using web = connectWeb({ url: plain.url });
+  await using web = await connectWeb({ url: plain.url });
   await assert.rejects(web.view({ topic: 'keyed', onlyKeys }).load(), { message: named });
   await assert.rejects(Array.fromAsync(web.consumer({ topic: 'keyed', from: 'earliest' })), { message: named });
-  await using page = connectPage({ url: plain.url });
+  await using page = await connectPage({ url: plain.url });
   const { records } = await page.view({ topic: 'keyed', onlyKeys, value: codec.string }).load();
   assertSame([records[0].value], [value]);
 });

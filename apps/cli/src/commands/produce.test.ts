@@ -78,7 +78,7 @@ test('consume -o ndjson piped into produce --ndjson copies a topic', async () =>
 });
 
 test('a bad line stops the input exactly there, and --skip resumes', async () => {
-  const headers = Array.from({ length: 5000 }, () => ['h', '']);
+  const headers = Array.from({ length: 100_001 }, () => ['h', '']);
   const cases = [
     ['oops', 2, /invalid JSON/],
     [JSON.stringify({ value: 'x'.repeat(1_500_000) }), 1, /RECORD_TOO_LARGE/],
