@@ -193,7 +193,7 @@ test('--check-config applies the rules between settings, and creates nothing', a
     assert.equal(code, 2);
   }
   for (const flags of [
-    '--log.level=warn',
+    '--backup.restore-on-start=true --backup.url=file:///mnt/backup',
     '--join-file=invitation --listen.client.host=0.0.0.0',
     '--security.mode=secured --cluster.address=10.0.0.1 --listen.client.host=0.0.0.0',
   ])

@@ -9,6 +9,7 @@ import { connect as connectWeb } from '@fleetmq/client/web';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { createLaneTransport } from '@fleetmq/rpc';
 import { errorName } from '@fleetmq/shared';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { commandsFor } from '../../apps/cli/src/testing/terminal.ts';
 import { valuesOf } from '../backup/cluster.ts';
@@ -152,6 +153,25 @@ test('with a higher limits.message-bytes, the client, Publish, Pull, queries and
   );
 });
 
+test('a live page gets a large record, or the error if its gateway cannot send it', async () => {
+  const value = textOf('live');
+  for (const fleet of [plain, wide]) {
+    await create(fleet, 'live');
+    using wire = await connectWire(fleet.url);
+    await wire.produce('live', [{ key: 'room', value: 'first' }]);
+    await using page = await connectPage({ url: fleet.url });
+    let state = { records: [] };
+    page.view({ topic: 'live', onlyKeys: ['room'], value: codec.string }).subscribe((next) => {
+      state = next;
+    });
+    await waitFor('the first record', () => state.records.length === 1);
+    await wire.produce('live', [{ key: 'room', value }]);
+    await waitFor('the outcome', () => state.error ?? state.records.length === 2);
+    if (fleet === plain) assert.match(state.error.message, named);
+    else assertSame([state.records[1].value], [value]);
+  }
+});
+
 test('a large row is found by its key', async () => {
   await create(wide, 'rows', { ...large, 'cleanup.policy': 'compact' });
   const value = textOf('row');
@@ -165,7 +185,7 @@ test('a large row is found by its key', async () => {
   }
 });
 
-test('tables, views and pages get the error too, and Watch in JSON gets the record', async () => {
+test('tables, views and pages get the error too', async () => {
   await create(plain, 'keyed', { ...large, 'cleanup.policy': 'compact' });
   using wire = await connectWire(plain.url);
   const value = textOf('row');
@@ -179,8 +199,8 @@ test('tables, views and pages get the error too, and Watch in JSON gets the reco
   await assert.rejects(web.view({ topic: 'keyed', onlyKeys }).load(), { message: named });
   await assert.rejects(Array.fromAsync(web.consumer({ topic: 'keyed', from: 'earliest' })), { message: named });
   await using page = await connectPage({ url: plain.url });
-  const { records } = await page.view({ topic: 'keyed', onlyKeys, value: codec.string }).load();
-  assertSame([records[0].value], [value]);
+  await assert.rejects(page.view({ topic: 'keyed', onlyKeys }).load(), { message: named });
+  assert.match((await post(plain, 'History', { topic: 'keyed', keys: onlyKeys })).message, named);
 });
 
 test('a record may have 100,000 headers, which every reader gets', async () => {

@@ -9,7 +9,6 @@
  */
 
 import { type EndpointImage, urlOfEndpoint } from '@fleetmq/metadata';
-import { parseControllers } from '@fleetmq/metadata/link';
 import { defaultInflationLimits } from '@fleetmq/record';
 import {
   createHealthState,
@@ -26,7 +25,7 @@ import {
   type BrokerId,
   type Clock,
   type Disk,
-  DomainError,
+  type DomainError,
   type Logger,
   type Random,
   releaseVersion,
@@ -36,14 +35,12 @@ import {
 import {
   addDiskMetrics,
   addProcessMetrics,
-  checkOidcSettings,
   type DataFolder,
   MetricsRegistry,
   nodeChecksum,
   nodeClock,
   nodeRandom,
   nodeTimers,
-  nodeTlsFiles,
   openDataFolder,
   Readiness,
   type ServiceContext,
@@ -53,6 +50,7 @@ import { addBudgetMetric, observeProcess, RunRecord } from '@fleetmq/shared/runt
 import { openTelemetry } from '@fleetmq/telemetry';
 import { type BrokerConfig, brokerSchema } from './config.ts';
 import { brokerRoutes } from './rpc/routes.ts';
+import { advertisedHost, checkConfig, checkSelfRestore } from './settings-check.ts';
 import type { Backup } from './shell/backup/backup.ts';
 import { condition, ServiceState } from './shell/cluster/service-state.ts';
 import { watchUnknownFiles } from './shell/erasure-status/unknown-file-watch.ts';
@@ -126,7 +124,7 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
   const dataLoss = overrides.dataLoss ?? new AbortController();
   const ports: BrokerPorts = { ...nodePorts(), ...overrides, dataLoss };
   const { logger } = ports;
-  checkSelfRestore(config, ports);
+  checkSelfRestore(config, ports.localLanes !== undefined);
   await using opened = new AsyncDisposableStack();
 
   const self = { role: 'broker', id: config.node.id, host: advertisedHost(config, 'internal') } as const;
@@ -305,53 +303,6 @@ function withNewSections(config: BrokerConfig): BrokerConfig {
     journal: config.journal ?? journal.parse(undefined),
     backup: { ...backup.parse(undefined), ...config.backup },
   };
-}
-
-/** Rejects with INVALID_CONFIG for settings with which a broker in its own process cannot start. */
-export async function checkSettings(config: BrokerConfig): Promise<void> {
-  checkConfig(config);
-  checkSelfRestore(config, nodePorts());
-  nodeTlsFiles(config.security);
-  parseControllers(config.controllers);
-  await using opened = new AsyncDisposableStack();
-  openStores(config, opened);
-}
-
-function checkConfig(config: BrokerConfig): void {
-  checkOidcSettings(config.security);
-  for (const listener of ['client', 'internal'] as const) assertReachable(config, listener);
-  const { limits, groups } = config;
-  if (groups['heartbeat-ms'] * 3 > groups['session-timeout-ms']) {
-    throw new DomainError(
-      'INVALID_CONFIG',
-      `groups.session-timeout-ms = ${groups['session-timeout-ms']} must be at least three times groups.heartbeat-ms = ${groups['heartbeat-ms']}`,
-    );
-  }
-  if (limits['pending-bytes-per-log'] > limits['pending-bytes']) {
-    throw new DomainError(
-      'INVALID_CONFIG',
-      `limits.pending-bytes-per-log = ${limits['pending-bytes-per-log']} must not exceed limits.pending-bytes = ${limits['pending-bytes']}`,
-    );
-  }
-}
-
-/** Only the single-node server keeps clients away until the restore has ended. */
-function checkSelfRestore({ backup }: BrokerConfig, { localLanes }: BrokerPorts): void {
-  if (!backup['restore-on-start'] || localLanes !== undefined) return;
-  const text = 'backup.restore-on-start works only in a single-node "fleetmq server": remove it';
-  throw new DomainError('INVALID_CONFIG', text);
-}
-
-/** Rejects a wildcard as the advertised host, because other machines would resolve it to themselves. */
-function assertReachable(config: BrokerConfig, listener: keyof Listeners): void {
-  const host = advertisedHost(config, listener);
-  if (host !== '0.0.0.0' && host !== '::') return;
-  const text = `other machines cannot reach this broker at ${host}: set advertise.${listener}.host to a name or address of this machine`;
-  throw new DomainError('INVALID_CONFIG', text);
-}
-
-function advertisedHost({ advertise, listen }: BrokerConfig, listener: keyof Listeners): string {
-  return advertise[listener].host ?? listen[listener].host;
 }
 
 function nodePorts(): BrokerPorts {

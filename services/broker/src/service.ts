@@ -1,8 +1,9 @@
 /** How a broker starts and stops, alone or in `fleetmq server`. It has started once it is registered and in service. */
 import { defaultListenerLimits } from '@fleetmq/rpc';
 import { checkOpenFiles, type ServiceDefinition } from '@fleetmq/shared/node';
-import { type Broker, checkSettings, createBroker } from './broker.ts';
+import { type Broker, createBroker } from './broker.ts';
 import { brokerSchema } from './config.ts';
+import { checkSettings } from './settings-check.ts';
 
 export type { Broker };
 

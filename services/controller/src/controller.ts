@@ -35,7 +35,6 @@ import {
   nodeClock,
   nodeRandom,
   nodeTimers,
-  nodeTlsFiles,
   openDataFolder,
   Readiness,
   type ServiceContext,
@@ -47,6 +46,7 @@ import type { ControllerConfig } from './config.ts';
 import { type PartitionHealth, partitionHealth } from './domain/partition-health.ts';
 import { parsePeers } from './domain/peers.ts';
 import { controllerRoutes } from './rpc/routes.ts';
+import { checkConfig } from './settings-check.ts';
 import { type ControllerNode, createNode } from './shell/node.ts';
 import type { NodeState } from './shell/quorum/member-status.ts';
 import type { Failpoints } from './shell/raft/failpoint.ts';
@@ -277,34 +277,6 @@ function nodePorts(logger: Logger): ControllerPorts {
     logger,
     onFatal: (error) => logger.error({ error }, 'fatal controller error'),
   };
-}
-
-/** Throws INVALID_CONFIG for settings with which a controller cannot start. */
-export function checkSettings(config: ControllerConfig): void {
-  checkConfig(config);
-  nodeTlsFiles(config.security);
-  parsePeers(config.quorum.peers, config.node.id, config.quorum.join);
-}
-
-function checkConfig(config: ControllerConfig): void {
-  const { raft, broker, security } = config;
-  if (security.bootstrap.reset && security.bootstrap['password-file'] === undefined) {
-    throw new DomainError('INVALID_CONFIG', 'security.bootstrap.reset needs security.bootstrap.password-file');
-  }
-  if (raft['heartbeat-ms'] * 2 > raft['election-timeout-ms']) {
-    throw new DomainError(
-      'INVALID_CONFIG',
-      `raft.heartbeat-ms (${raft['heartbeat-ms']}) must be at most half of ` +
-        `raft.election-timeout-ms (${raft['election-timeout-ms']})`,
-    );
-  }
-  if (broker['heartbeat-ms'] * 2 > broker['session-timeout-ms']) {
-    throw new DomainError(
-      'INVALID_CONFIG',
-      `broker.heartbeat-ms (${broker['heartbeat-ms']}) must be at most half of ` +
-        `broker.session-timeout-ms (${broker['session-timeout-ms']})`,
-    );
-  }
 }
 
 function addRaftMetrics(metrics: MetricsRegistry, node: ControllerNode): void {

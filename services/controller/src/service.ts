@@ -1,8 +1,9 @@
 /** How a controller starts and stops, alone or in `fleetmq server`. It has started once its listeners are open. */
 import type { ServiceDefinition } from '@fleetmq/shared/node';
 import { controllerSchema } from './config.ts';
-import { type Controller, checkSettings, createController } from './controller.ts';
+import { type Controller, createController } from './controller.ts';
 import { recoverQuorum } from './recover.ts';
+import { checkSettings } from './settings-check.ts';
 
 export type { Controller };
 

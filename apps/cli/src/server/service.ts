@@ -78,7 +78,9 @@ async function checkSettings(config: ServerConfig): Promise<void> {
     security,
   });
   await controllerService.check?.(configFor(controllerService.schema, config, plan.flagsOf('controller', 1)));
-  await brokerService.check?.(configFor(brokerService.schema, config, plan.flagsOf('broker', 1)));
+  // A broker in its own process would refuse this setting.
+  const brokerFlags = [...plan.flagsOf('broker', 1), '--backup.restore-on-start=false'];
+  await brokerService.check?.(configFor(brokerService.schema, config, brokerFlags));
   await gatewayService.check?.(configFor(gatewayService.schema, config, plan.flagsOf('gateway', 1)));
 }
 

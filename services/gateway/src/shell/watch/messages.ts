@@ -1,10 +1,12 @@
 /** Serves a Watch's feed of messages, and History, with the rules and subscriptions of KeyService. */
+import { storedInflationLimits } from '@fleetmq/record';
 import { requireKeyedTopic } from '@fleetmq/security/gate/internal';
 import { hasKeys } from '@fleetmq/security/internal';
 import { encodeHistoryCursor, type HistoryPosition } from '@fleetmq/shared/internal';
 import type { MessageFeed } from '../../domain/watch/feeds.ts';
 import { fetchBounds } from '../../wire/fetch.ts';
 import { everyKey, type HistoryPage, type HistoryRequest, type KeyRead } from '../../wire/keys.ts';
+import { assertFrameFits, assertRecordFits } from '../../wire/oversized-result.ts';
 import { olderOf } from '../../wire/watch/cursors.ts';
 import { encodeDetails, erasureToProto, messagesOf } from '../../wire/watch/responses.ts';
 import { findEnds } from '../follow/log-reads.ts';
@@ -40,6 +42,7 @@ export async function watchMessages(
   await followKeys(node, { admit, offsets }, (step) => {
     const cursor = encodeHistoryCursor({ topicId, offsets });
     const { messages, erasures, deniedKeys, lag } = step;
+    assertMessagesFit(node, topic, messages);
     const details = detailsOf(step);
     if (cursor === sentCursor && details === undefined) return undefined;
     sentCursor = cursor;
@@ -55,7 +58,9 @@ async function sendStart(call: FeedCall, read: KeyRead, feed: MessageFeed, send:
   const start = await call.limited(async (limited) => findStart(node, await admitKeyRead(node, read, limited), feed));
   const { topicId, offsets, page, warnings = [] } = start;
   const details = encodeDetails({ older: page ? olderOf(page) : '', warnings });
-  await send({ cursor: encodeHistoryCursor(start), messages: page ? messagesOf(page) : [], details, isNews: true });
+  const messages = page ? messagesOf(page) : [];
+  assertMessagesFit(node, feed.topic, messages);
+  await send({ cursor: encodeHistoryCursor(start), messages, details, isNews: true });
   return { topicId, offsets };
 }
 
@@ -65,8 +70,12 @@ export async function readMessageHistory(
   context: MessageContext,
   bytesMax: number,
 ): Promise<HistoryPage> {
-  if (hasKeys(request.selection))
-    return await readHistory(node.keys, await admitKeyRead(node, request, context), bytesMax);
+  if (hasKeys(request.selection)) {
+    const page = await readHistory(node.keys, await admitKeyRead(node, request, context), bytesMax);
+    for (const { partition, record } of page.records)
+      assertFrameFits({ topic: request.topic, partition }, record.encoded, bytesMaxOf(node));
+    return page;
+  }
   requireKeyedTopic(context, request.topic);
   const topic = await findTopic(node.upstreams, request.topic);
   const endOffsets = await findEnds(node.upstreams, topic, context.signal);
@@ -89,6 +98,17 @@ async function findStart(node: GatewayNode, call: KeyCall<KeyRead>, { selection,
     offsets,
     warnings: isPartial ? ['older messages were not searched (see keys.search-records)'] : [],
   };
+}
+
+/** In JSON, a response can exceed `limits.message-bytes`, so only large records are refused. */
+function bytesMaxOf({ config }: GatewayNode): number {
+  return Math.max(config.limits['message-bytes'], storedInflationLimits.inflatedBytesMax);
+}
+
+function assertMessagesFit(node: GatewayNode, topic: string, messages: Step['messages']): void {
+  const bytesMax = bytesMaxOf(node);
+  for (const { partition, record } of messages)
+    assertRecordFits({ topic, partition }, record.offset, record.bytes.length, bytesMax);
 }
 
 function detailsOf({ erasures, deniedKeys, warnings }: Step): Uint8Array | undefined {
