@@ -53,12 +53,13 @@ const readers = {
     waitFor(
       'a message',
       async () => {
-        const body = JSON.stringify({ topic, asText: true });
+        const body = JSON.stringify({ topic });
         const options = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
         const response = await fetch(`${url}/fleetmq.v1.MessageService/Pull`, options);
         const text = await response.text();
         assert.ok([200, 429, 503].includes(response.status), text.slice(0, 300));
-        return JSON.parse(text).messages?.[0]?.text;
+        const data = JSON.parse(text).messages?.[0]?.data;
+        return data && Buffer.from(data, 'base64');
       },
       patiently,
     ),

@@ -17,7 +17,8 @@ const advice: Readonly<Record<ErrorName, string>> = {
   OFFSET_OUT_OF_RANGE: 'restart from the earliest or latest offset; this one was deleted or is past the end of the log',
   TOPIC_ALREADY_EXISTS: 'use the existing topic, or choose another name',
   CORRUPT_BATCH: 'rebuild the batch; its checksum or layout is invalid',
-  RECORD_TOO_LARGE: "send smaller records or batches, or raise the topic's max.message.bytes",
+  RECORD_TOO_LARGE:
+    "send smaller records or batches, or raise the topic's max.message.bytes or the limit that the message names",
   UNSUPPORTED_CODEC: 'use none, lz4, zstd or snappy',
   UNSUPPORTED_VERSION: 'use or upgrade to the version named in the message',
   INVALID_ACKS: 'use a defined acknowledgment level; ACK_CUSTOM needs a count from 1 to the replication factor',

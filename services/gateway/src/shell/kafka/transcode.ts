@@ -4,7 +4,7 @@ import type { FromKafkaOptions } from '@fleetmq/kafka/internal';
 import type { TopicConfig } from '@fleetmq/metadata';
 import { storedInflationLimits } from '@fleetmq/record';
 import { ordinaryBytesMax, transcodingLimitsOf } from '@fleetmq/record/internal';
-import { isDomainError } from '@fleetmq/shared';
+import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { EndTurn } from '../large-turns.ts';
 import type { KafkaSession } from './session.ts';
 
@@ -22,7 +22,8 @@ export async function transcode(
   options: FromKafkaOptions,
   config: TopicConfig,
 ): Promise<Transcoded> {
-  if (config.maxMessageBytes <= ordinaryBytesMax) return { batch: await fromKafkaBatch(source, options, transcoding) };
+  if (config.maxMessageBytes <= ordinaryBytesMax)
+    return { batch: await fromKafkaBatch(source, options, transcoding).catch(rethrowWithSetting) };
   if (source.records.length <= ordinaryBytesMax) {
     try {
       return { batch: await fromKafkaBatch(source, { ...options, inflationLimits: ordinaryLimits }, transcoding) };
@@ -38,4 +39,10 @@ export async function transcode(
     endTurn();
     throw error;
   }
+}
+
+function rethrowWithSetting(error: unknown): never {
+  if (!isDomainError(error) || error.code !== 'RECORD_TOO_LARGE') throw error;
+  const advice = "from metadata.version 24, a topic's max.message.bytes above 3 MiB raises that limit to 15 MiB";
+  throw new DomainError(error.code, `${error.message}; ${advice}`, { cause: error });
 }
