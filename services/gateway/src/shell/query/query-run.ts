@@ -1,7 +1,8 @@
 /** Sends the results and progress of a valid query, until it ends, is closed or reaches one of its budgets. */
 
-import { type AggregateRow, GroupTable, type QueryPlan } from '@fleetmq/query';
+import { type AggregateRow, GroupTable, type Match, type QueryPlan } from '@fleetmq/query';
 import type { RawContext } from '@fleetmq/rpc';
+import type { TopicPartitionName } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
 import { assertRecordFits } from '../../wire/oversized-result.ts';
 import { encodeQueryResponse, encodeResult, type QueryResponseInit } from '../../wire/query.ts';
@@ -80,14 +81,7 @@ export class QueryRun {
         this.#sent++;
         // The token that follows a live burst lets the caller resume without duplicates.
         if (scanner.isLive) this.#progressDueMs = 0;
-        const result = encodeResult(control.id, next.source, next.match);
-        assertRecordFits(
-          next.source,
-          next.match.offset,
-          result.length,
-          this.#options.queries.deps.config.limits['message-bytes'],
-        );
-        yield result;
+        yield this.#result(next.source, next.match);
       } else if (scanner.isAtEnd) {
         if (!follows) return 'end';
         scanner.goLive();
@@ -174,6 +168,14 @@ export class QueryRun {
     const closed = groups?.makeRoom(follows ? scanner.watermarkMs - windowMs : Number.NEGATIVE_INFINITY);
     call.hold(heldBytes());
     return closed ?? [];
+  }
+
+  /** The generator must not keep the result in a variable, which would hold its memory for as long as the stream is quiet. */
+  #result(source: TopicPartitionName, match: Match): Uint8Array {
+    const { control, queries } = this.#options;
+    const result = encodeResult(control.id, source, match);
+    assertRecordFits(source, match.offset, result.length, queries.deps.config.limits['message-bytes']);
+    return result;
   }
 
   *#rows(rows: readonly AggregateRow[] = []): Generator<Uint8Array> {
