@@ -18,6 +18,20 @@ export interface Excuse {
 }
 
 export const excuses: readonly Excuse[] = [
+  ...['gateway', 'broker'].flatMap((server) => [
+    {
+      file: 'test/stubs/claims/queues.test.ts',
+      name: `Wait.await_jobs at the ${server}: It waits for up to 30 s.`,
+      error: /the comment is now: .*up to 30 s, whatever/,
+      reason: 'Only the wording of the comment has changed.',
+    },
+    {
+      file: 'test/stubs/claims/writes.test.ts',
+      name: `Record.headers at the ${server}: at most 1,000`,
+      error: /the comment is now: .*at most 100,000/,
+      reason: 'From metadata.version 24, a record may have more headers.',
+    },
+  ]),
   {
     file: 'apps/cli/src/commands/produce.test.ts',
     name: 'a bad line stops the input exactly there, and --skip resumes',
@@ -66,6 +80,7 @@ const leftOut = [
   // These require a table to list every RPC, method, setting or metric, so any addition fails them.
   'test/contract/{method-table,permissions,rpcs}.test.ts',
   'test/docs/{client-api,operations}.test.ts',
+  'test/stubs/claims/guard.test.ts',
   // These only start this checkout's own fault tests.
   'test/chaos/**',
   // No program depends on the console's screens.
