@@ -18,10 +18,10 @@ import {
   type RecordView,
   viewRecords,
 } from '@fleetmq/record';
-import { ordinaryBytesMax } from '@fleetmq/record/internal';
 import { type Checksum, DomainError, isDomainError, Ring } from '@fleetmq/shared';
 import { describeThrown } from '../values/thrown.ts';
 import type { Halves, PackedHalf, ProducerBatch } from './batch.ts';
+import { recordBytesMax } from './record.ts';
 
 export interface PackerOptions {
   readonly build: BuildOptions;
@@ -51,7 +51,7 @@ export class Packer {
     const { checksum } = this.#options;
     const records = batch.records as ClosedRecords;
     const { codec: _, ...plain } = this.#options.build;
-    const build = records.byteLength > ordinaryBytesMax ? plain : this.#options.build;
+    const build = records.byteLength > recordBytesMax ? plain : this.#options.build;
     if (records.isWorthBackground(build)) {
       this.#waiting.push({ batch, onPacked });
       this.#startNext();

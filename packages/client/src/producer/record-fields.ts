@@ -2,8 +2,7 @@
  * Validates and converts the optional fields of a record. This runs for every record, so valid input takes the shortest
  * path and messages are built only for failures. Mistakes are INVALID_REQUEST.
  */
-import type { RecordHeader } from '@fleetmq/record';
-import { manyHeadersMax } from '@fleetmq/record/internal';
+import { defaultInflationLimits, type RecordHeader } from '@fleetmq/record';
 import { DomainError } from '@fleetmq/shared';
 import { isWellFormed } from '@fleetmq/shared/internal';
 import { show } from '../options/check-options.ts';
@@ -35,7 +34,8 @@ function millisecondsOf(timestamp: unknown): number {
 
 export function toHeaders(input: unknown): RecordHeader[] {
   const entries = entriesOf(input);
-  assertHeaderCount(entries.length, manyHeadersMax);
+  // A reader accepts as many headers in a record as records in a batch.
+  assertHeaderCount(entries.length, defaultInflationLimits.recordsMax);
   return Array.from(entries, toHeader);
 }
 

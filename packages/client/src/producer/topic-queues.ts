@@ -8,6 +8,7 @@
  * Every refused record is reported. Every record that arrives here already has its space in the producer's budget.
  */
 
+import { defaultBatchLimits } from '@fleetmq/record';
 import { BufferPool, DomainError, formatTopicPartition, isDomainError, type Random } from '@fleetmq/shared';
 import { deferred, LeasedSlabs } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
@@ -388,7 +389,7 @@ function jobRefusalOf({ isJob, checkJob }: Accepted, view: TopicView): DomainErr
 }
 
 function assertFits(record: Accepted, view: TopicView): void {
-  assertHeaderCount(record.headers?.length ?? 0, view.headersMax);
+  if (!view.hasManyHeaders) assertHeaderCount(record.headers?.length ?? 0, defaultBatchLimits.headersMax);
   // A gateway would refuse the whole request, without naming the topic's limit.
   if (record.cost > Math.max(recordBytesMax, view.batchBytesMax)) {
     const text = `a record of about ${record.cost} bytes exceeds max.message.bytes (${view.batchBytesMax})`;

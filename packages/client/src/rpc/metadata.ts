@@ -10,7 +10,6 @@
 import type { MessageShape } from '@bufbuild/protobuf';
 import { type GetBrokerListResponseSchema, MetadataService } from '@fleetmq/gen/client/metadata';
 import { type BrokerMetadata, BrokerState } from '@fleetmq/gen/common/metadata';
-import { headersMaxOf } from '@fleetmq/record/internal';
 import { DomainError } from '@fleetmq/shared';
 import { deferred } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
@@ -57,8 +56,8 @@ export interface TopicView {
   readonly partitions: readonly PartitionView[];
   /** The size limit of a batch, or Infinity if it is unknown. */
   readonly batchBytesMax: number;
-  /** The most headers in a record. */
-  readonly headersMax: number;
+  /** Whether a record may have over 1,000 headers. */
+  readonly hasManyHeaders: boolean;
   /** The topic's `cleanup.policy`. */
   readonly cleanupPolicy: string;
   /** The topic's `delete.retention.ms`. */
@@ -338,7 +337,7 @@ export class Metadata {
       partitions: [...result.topic.partitions]
         .sort((a, b) => a.partition - b.partition)
         .map(({ partition, leaderId, leaderEpoch }) => ({ partition, leaderId, leaderEpoch })),
-      headersMax: headersMaxOf({ mayHaveLargeRecords: result.topic.hasManyHeaders }),
+      hasManyHeaders: result.topic.hasManyHeaders,
       batchBytesMax: result.topic.maxMessageBytes || Number.POSITIVE_INFINITY,
       // Brokers of 0.2.0 report only a policy that is set on the topic itself.
       cleanupPolicy: result.topic.cleanupPolicy || (result.topic.config['cleanup.policy'] ?? 'delete'),
