@@ -105,6 +105,7 @@ export const timedCommands: Readonly<Record<string, string>> = {
 
 /** These take `--timeout` too, but do not call the cluster at `--url`. */
 export const untimedCommands: Readonly<Record<string, string>> = {
+  'cluster preflight': 'calls the controllers, and helm.test.ts runs it without any',
   dev: 'starts a cluster of its own',
   logout: 'calls a cluster only to end a saved session',
 };
