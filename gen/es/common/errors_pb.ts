@@ -173,7 +173,7 @@ export const ErrorCode = {
   CORRUPT_BATCH: 13,
 
   /**
-   * Status invalid_argument, not retriable. Send smaller records or batches, or raise the topic's max.message.bytes.
+   * Status invalid_argument, not retriable. Send smaller records or batches, or raise the topic's max.message.bytes or the limit that the message names.
    *
    * @generated from enum value: RECORD_TOO_LARGE = 14;
    */
