@@ -468,9 +468,9 @@ export function normalizeTopicConfigFor(
   cluster: Pick<ConfiguredCluster, 'features'>,
 ): Map<string, string> {
   const normal = new Map([...changes].map(([name, value]) => [name, normalizeValue(name, value)]));
+  if (Number(normal.get('max.message.bytes') ?? 0) <= ordinaryMessageBytesMax) return normal;
   const changed = { ...topic, config: new Map([...topic.config, ...normal]) };
-  if (Number(normal.get('max.message.bytes')) > ordinaryMessageBytesMax && !mayHaveLargeRecords(changed, cluster))
-    normal.set('max.message.bytes', String(ordinaryMessageBytesMax));
+  if (!mayHaveLargeRecords(changed, cluster)) normal.set('max.message.bytes', String(ordinaryMessageBytesMax));
   return normal;
 }
 

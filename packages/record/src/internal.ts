@@ -6,7 +6,7 @@ export { type Erasure, erases, erasureAt, erasureOf, isErasureMarker } from './e
 export { erasureBatch } from './erasure-marker.ts';
 export { decodeText, emptyHeader } from './header.ts';
 export { type CheckedImport, checkImportedBatch, digestStoredBatch, type ImportedBatch } from './imported.ts';
-export { headersMaxOf, largeBytesMax, manyHeadersMax, ordinaryBytesMax, transcodingLimitsOf } from './large-records.ts';
+export { headersMaxOf, manyHeadersMax, ordinaryBytesMax, transcodingLimitsOf } from './large-records.ts';
 export { asTransactional, transactionalIdsOf, withBaseSequence } from './producer-fields.ts';
 export { hasSameRecords } from './same-records.ts';
 export { sealInto } from './seal.ts';

@@ -50,8 +50,7 @@ export class Packer {
   pack(batch: ProducerBatch, onPacked: () => void): void {
     const { checksum } = this.#options;
     const records = batch.records as ClosedRecords;
-    const { codec: _, ...plain } = this.#options.build;
-    const build = records.byteLength > recordBytesMax ? plain : this.#options.build;
+    const build = records.byteLength > recordBytesMax ? withoutCodec(this.#options.build) : this.#options.build;
     if (records.isWorthBackground(build)) {
       this.#waiting.push({ batch, onPacked });
       this.#startNext();
@@ -119,4 +118,9 @@ export class Packer {
     const text = `${codec} could not compress a batch of ${records.byteLength} bytes: ${describeThrown(error)}`;
     return new DomainError('UNKNOWN_ERROR', text, { cause: error });
   }
+}
+
+/** A large record is stored uncompressed. */
+function withoutCodec({ codec: _, ...plain }: BuildOptions): BuildOptions {
+  return plain;
 }
