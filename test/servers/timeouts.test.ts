@@ -79,10 +79,10 @@ describe('a failing cluster', needsLoopbackNetwork, () => {
     await machines.stop(3, 'SIGKILL');
     await waitFor('the failover', async () => /server 3 is down/.test((await fleetmq('cluster servers', '2s')).out));
     const waits = {
-      'cluster servers --wait': /no progress for 3 ?s: .*server 3 is down/,
+      'cluster servers --wait --stall-timeout 3s': /no progress for 3 ?s: .*server 3 is down/,
       'cluster servers --wait --max-wait 2s': /timed out after 2 ?s: .*server 3 is down/,
       'cluster health --exit-when-healthy --max-wait 5s': /^error TIMEOUT: timed out after 5 ?s: .*not healthy/,
-      'broker drain 1': /no progress for 3 ?s: .*still leads/,
+      'broker drain 1 --stall-timeout 3s': /no progress for 3 ?s: .*still leads/,
     };
     for (const { line, code, err } of await Promise.all(Object.keys(waits).map((line) => fleetmq(line, '3s')))) {
       assert.match(err, waits[line]);
@@ -91,10 +91,10 @@ describe('a failing cluster', needsLoopbackNetwork, () => {
   });
 
   test('every wait for a stalled reassignment ends', async () => {
-    const { code, err } = await fleetmq('partition move solo --to 2', '2s');
+    const { code, err } = await fleetmq('partition move solo --to 2 --stall-timeout 2s', '2s');
     assert.equal(code, 3, err);
     const [, id] = /no progress for 2 ?s: .*partition attach (\w+)/s.exec(err) ?? assert.fail(err);
-    assert.match((await fleetmq(`partition attach ${id}`, '2s')).err, /no progress for 2 ?s/);
+    assert.match((await fleetmq(`partition attach ${id} --stall-timeout 2s`, '2s')).err, /no progress for 2 ?s/);
     const rebalance = await fleetmq('cluster rebalance --yes --stall-timeout 3s', '2s');
     assert.match(rebalance.err, /no closer to moving solo-0 for 3 ?s/);
   });

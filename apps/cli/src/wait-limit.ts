@@ -1,14 +1,19 @@
 /**
- * Limits a command that polls the cluster, whose calls can all succeed while it waits forever. `--timeout` ends a wait that makes no
- * progress, but only if the user has given it. `--max-wait` ends any wait. Ending a wait never stops the cluster's work.
+ * Limits a command that polls the cluster, whose calls can all succeed while it waits forever. `--stall-timeout` ends a wait that makes
+ * no progress, and `--max-wait` ends any wait. Ending a wait never stops the cluster's work.
+ *
+ * `--timeout` must never end a wait, because released scripts combine a short one with a long wait. It only causes a notice.
  */
 import { formatDuration } from '@fleetmq/client/formats';
 import { isDomainError } from '@fleetmq/shared';
 import { Cancelled, CommandError, exitCode } from './failure.ts';
+import { say } from './output/notices.ts';
 import type { ConnectionOptions } from './session.ts';
 import type { Terminal } from './terminal.ts';
 
-export type WaitOptions = Pick<ConnectionOptions, 'timeout' | 'isTimeoutExplicit'>;
+export interface WaitOptions extends Pick<ConnectionOptions, 'timeout' | 'isTimeoutExplicit' | 'quiet'> {
+  readonly stallTimeout?: number;
+}
 
 export interface MaxWaitOption {
   readonly maxWait?: number;
@@ -21,28 +26,38 @@ export interface Wait {
   noteProgress(state: string): void;
 }
 
-/** Applies an explicit `--timeout`. At the limit, whatever `run` throws for an interruption becomes a TIMEOUT. */
+/** Applies `--stall-timeout`. At the limit, whatever `run` throws for an interruption becomes a TIMEOUT. */
 export async function limitWait<Result>(
   terminal: Terminal,
-  { timeout, isTimeoutExplicit }: WaitOptions,
+  options: WaitOptions,
   run: (wait: Wait) => Promise<Result>,
 ): Promise<Result> {
-  if (isTimeoutExplicit !== true) return await run({ terminal, noteProgress: () => undefined });
+  const { stallTimeout, timeout, isTimeoutExplicit } = options;
   const limit = new AbortController();
-  const timer = setTimeout(() => limit.abort(), timeout);
+  let timer: NodeJS.Timeout | undefined;
+  if (stallTimeout !== undefined) timer = setTimeout(() => limit.abort(), stallTimeout);
+  else if (isTimeoutExplicit === true) timer = setTimeout(notice, timeout);
+  function notice(): void {
+    timer = undefined;
+    void say(
+      terminal,
+      options,
+      'still waiting: --timeout limits only each request; use --stall-timeout to limit the wait',
+    );
+  }
   let lastState: string | undefined;
   const noteProgress = (state: string): void => {
     if (state === lastState) return;
     lastState = state;
-    timer.refresh();
+    timer?.refresh();
   };
   try {
     const interrupted = AbortSignal.any([terminal.interrupted, limit.signal]);
     return await run({ terminal: { ...terminal, interrupted }, noteProgress });
   } catch (error) {
-    if (!limit.signal.aborted || terminal.interrupted.aborted) throw error;
+    if (stallTimeout === undefined || !limit.signal.aborted || terminal.interrupted.aborted) throw error;
     const waited = lastState === undefined ? 'timed out after' : 'no progress for';
-    throw asTimeout(error, `${waited} ${formatDuration(timeout)}`, '--timeout');
+    throw asTimeout(error, `${waited} ${formatDuration(stallTimeout)}`, '--stall-timeout');
   } finally {
     clearTimeout(timer);
   }

@@ -13,11 +13,11 @@ export const throttleDefault: number = 16 * 1024 * 1024;
 
 /**
  * Returns the reassignment's final progress, and calls `onStep` for each change before that.
- * @throws Cancelled on Ctrl-C, which ends the wait but not the reassignment. So does a `--timeout` without progress.
+ * @throws Cancelled on Ctrl-C, which ends the wait but not the reassignment. So does `--stall-timeout`.
  */
 export function follow(
   terminal: Terminal,
-  options: QuietOption & WaitOptions,
+  options: WaitOptions,
   admin: Admin,
   id: string,
   onStep?: (now: ReassignmentProgress) => Promise<unknown>,

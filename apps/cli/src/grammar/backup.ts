@@ -12,6 +12,7 @@ import {
   lazyActions,
   onlyWith,
   repeatable,
+  stallTimeoutOption,
 } from './options.ts';
 
 const clusterHelp = 'the ID or backup.name of the cluster whose backup to use';
@@ -58,7 +59,8 @@ export function addBackup(program: Command, terminal: Terminal): void {
       .option('--cluster <id>', clusterHelp)
       .option('-r, --replication-factor <count>', 'replicas per partition', checked(parsePositive))
       .option('-c, --config <name=value>', 'override a topic setting (repeatable)', repeatable(collectSetting))
-      .option('--partial', 'skip the records that are missing or corrupt'),
+      .option('--partial', 'skip the records that are missing or corrupt')
+      .addOption(stallTimeoutOption()),
   )
     .hook('preAction', onlyWith('--as', '--topic'))
     .addHelpText(

@@ -2,7 +2,16 @@
 import { type Command, Option } from 'commander';
 import { parseNodeId } from '../arguments/parse.ts';
 import type { Terminal } from '../terminal.ts';
-import { checked, clusterCommand, destructive, examples, lazyActions, onlyWith, throttleOption } from './options.ts';
+import {
+  checked,
+  clusterCommand,
+  destructive,
+  examples,
+  lazyActions,
+  onlyWith,
+  stallTimeoutOption,
+  throttleOption,
+} from './options.ts';
 
 export function addBroker(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/broker.ts'));
@@ -16,6 +25,7 @@ export function addBroker(program: Command, terminal: Terminal): void {
     .addOption(throttleOption())
     .addOption(new Option('--cancel', 'let the broker lead partitions again').conflicts('moveReplicas'))
     .option('--no-wait', 'start the drain and return')
+    .addOption(stallTimeoutOption())
     .hook('preAction', onlyWith('--throttle', '--move-replicas'))
     .addHelpText(
       'after',

@@ -13,6 +13,7 @@ import {
   lazyActions,
   onlyWith,
   repeatable,
+  stallTimeoutOption,
   throttleOption,
 } from './options.ts';
 import { addPreflight } from './preflight.ts';
@@ -31,11 +32,6 @@ function maxWaitOption(flag: string): Option {
   return new Option('--max-wait <duration>', description).argParser(checked(parseDelay));
 }
 
-/** For a command whose wait `--timeout` does not end. */
-function requestTimeoutOption(): Option {
-  return durationOption('--timeout', 'the deadline for each request', '30s');
-}
-
 export function addCluster(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/cluster.ts'));
   const health = lazyActions(terminal, () => import('../commands/health.ts'));
@@ -45,9 +41,7 @@ export function addCluster(program: Command, terminal: Terminal): void {
   clusterCommand(cluster, 'describe', 'show the controllers, the brokers and any failed replicas')
     .addHelpText('after', examples('fleetmq cluster describe --url gateway-1:7600,gateway-2:7600'))
     .action(action((m) => m.describeCluster));
-  clusterCommand(cluster, 'health', 'list problems, and exit with code 1 if there are any', {
-    timeout: requestTimeoutOption(),
-  })
+  clusterCommand(cluster, 'health', 'list problems, and exit with code 1 if there are any')
     .option('--nodes', 'judge only nodes and replicas, as a rolling restart needs')
     .option('--watch', 'keep checking, and print each change')
     .option('--exit-when-healthy', 'keep checking until there are no problems')
@@ -62,11 +56,7 @@ export function addCluster(program: Command, terminal: Terminal): void {
     .action(health((m) => m.clusterHealth));
   addServerCommands(cluster, terminal);
   addPreflight(cluster, terminal);
-  destructive(
-    clusterCommand(cluster, 'rebalance', 'spread all replicas and leaders evenly over the brokers', {
-      timeout: requestTimeoutOption(),
-    }),
-  )
+  destructive(clusterCommand(cluster, 'rebalance', 'spread all replicas and leaders evenly over the brokers'))
     .addOption(throttleOption())
     .option('--batch-size <count>', 'the most partitions that are copied at a time', checked(parseBatchSize), 32)
     .addOption(durationOption('--stall-timeout', 'stop waiting for a reassignment that makes no progress', '5m'))
@@ -111,11 +101,14 @@ function addServerCommands(cluster: Command, terminal: Terminal): void {
   clusterCommand(cluster, 'servers', 'show the servers, and whether the cluster can lose one')
     .option('--wait', 'first wait until the cluster has finished copying and balancing')
     .addOption(maxWaitOption('--wait'))
+    .addOption(stallTimeoutOption())
     .hook('preAction', onlyWith('--max-wait', '--wait'))
+    .hook('preAction', onlyWith('--stall-timeout', '--wait'))
     .addHelpText('after', examples('fleetmq cluster servers --wait', 'fleetmq cluster servers --wait --max-wait 1h'))
     .action(action((m) => m.listServers));
   destructive(clusterCommand(cluster, 'remove-server', 'permanently remove a live or dead server'))
     .argument('<id>', 'the ID that cluster servers shows', checked(parseNodeId))
+    .addOption(stallTimeoutOption())
     .addHelpText('after', examples('fleetmq cluster remove-server 2'))
     .action(action((m) => m.removeServer));
 }

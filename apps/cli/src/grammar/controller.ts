@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { parseAddress, parseNodeId } from '../arguments/parse.ts';
 import type { Terminal } from '../terminal.ts';
-import { checked, clusterCommand, destructive, examples, lazyActions } from './options.ts';
+import { checked, clusterCommand, destructive, examples, lazyActions, stallTimeoutOption } from './options.ts';
 
 /** The argument and options that name a new controller. */
 function joining(command: Command): Command {
@@ -14,7 +14,8 @@ function joining(command: Command): Command {
     )
     .option('--id <id>', 'the id that the new controller must have', checked(parseNodeId))
     .option('--disk-id <id>', "the new controller's disk id, if it is not running yet")
-    .option('--no-wait', 'return before the new controller is a voter');
+    .option('--no-wait', 'return before the new controller is a voter')
+    .addOption(stallTimeoutOption());
 }
 
 export function addController(program: Command, terminal: Terminal): void {

@@ -54,6 +54,12 @@ export function durationOption(name: string, description: string, standard: stri
   return option.argParser(checked(parseDelay)).default(parseDuration(standard), standard);
 }
 
+/** For a command that waits for the cluster to finish its work. */
+export function stallTimeoutOption(): Option {
+  const description = 'exit with code 3 once the wait has made no progress for this long (default: no limit)';
+  return new Option('--stall-timeout <duration>', description).argParser(checked(parseDelay));
+}
+
 export function partitionsOption(): Option {
   const option = new Option('-p, --partition <list>', 'only these partitions, such as 3, 0,2 or 0-5');
   return option.argParser(repeatable(collectPartitions));
@@ -75,10 +81,7 @@ export function clusterCommand(
   parent: Command,
   usage: string,
   description: string,
-  {
-    outputs,
-    timeout = durationOption('--timeout', 'the deadline for each request and, if given, for a stalled wait', '30s'),
-  }: CommonSettings = {},
+  { outputs, timeout = durationOption('--timeout', 'the deadline for each request', '30s') }: CommonSettings = {},
 ): Command {
   const command: Command = parent
     .command(usage)

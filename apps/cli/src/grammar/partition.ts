@@ -10,6 +10,7 @@ import {
   lazyActions,
   partitionsOption,
   repeatable,
+  stallTimeoutOption,
   throttleOption,
 } from './options.ts';
 
@@ -33,6 +34,7 @@ export function addPartition(program: Command, terminal: Terminal): void {
     .addOption(throttleOption())
     .option('--dry-run', 'show the plan without starting it')
     .option('--no-wait', 'start the reassignment and return')
+    .addOption(stallTimeoutOption())
     .addHelpText(
       'after',
       examples('fleetmq partition move orders -r 3 --dry-run', 'fleetmq partition move orders -p 0-5 --to 4,5,6'),
@@ -73,6 +75,7 @@ export function addPartition(program: Command, terminal: Terminal): void {
     .addHelpText('after', examples('fleetmq partition moves --watch'))
     .action(action((m) => m.listMoves));
   clusterCommand(partition, 'attach <reassignment>', 'wait for a running reassignment')
+    .addOption(stallTimeoutOption())
     .addHelpText('after', examples('fleetmq partition attach ID'))
     .action(action((m) => m.attachToMove));
   destructive(
