@@ -7,6 +7,7 @@ import {
   requireLevel,
   securityKey,
   type TopicImage,
+  topicSettingLevel,
   validateTopicConfig,
 } from '@fleetmq/metadata';
 import { normalizeTopicConfigFor, segmentSettingAt } from '@fleetmq/metadata/internal';
@@ -28,6 +29,13 @@ export function settingsOf(
   notes: string[],
 ): Pick<TopicDraft, 'config' | 'replicationFactor'> {
   const { name, config: own } = imageOf(topic);
+  // The controllers would lower this setting instead of refusing it, but the topic's large records would remain.
+  const level = topicSettingLevel('max.message.bytes', own.get('max.message.bytes'));
+  requireLevel(image.cluster.features, {
+    name: 'metadata.version',
+    level,
+    what: `restoring the large records of ${name}`,
+  });
   // A topic that had a replica on every broker may have been limited by its cluster's size. For example, a single server's
   // topic gets three replicas if this cluster has three brokers.
   const wasLimited = topic.replicationFactor >= metadata.brokerCount;
