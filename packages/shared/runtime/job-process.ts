@@ -21,6 +21,7 @@ import {
   type Timers,
 } from '@fleetmq/shared';
 import { LimitExceeded, shortages } from '@fleetmq/shared/internal';
+import { collect, externalBytes } from './host/collector.ts';
 import { detectedMemoryLimit, statedMemoryLimit } from './host/host-memory.ts';
 import { MemoryGuard } from './host/memory-guard.ts';
 import { allocatorEnvironment, formatMemoryLimit, memoryLimitBytes, semiSpaceFlag } from './host/memory-limit.ts';
@@ -67,6 +68,8 @@ const idleMs = 60_000;
 /** A job that got less than this share of its deadline as CPU time is not at fault, so its deadline starts again. */
 const starvedShare = 0.2;
 const deadlinesMax = 4;
+/** Only a job with a large batch leaves this much garbage. */
+const largeJobBytes = 12 * 2 ** 20;
 const detectedLimit = detectedMemoryLimit();
 /** Created with the first child, when the service has read its configuration. */
 let memoryGuard: MemoryGuard | undefined;
@@ -241,9 +244,15 @@ export function serveJobs<Jobs extends JobTable<Jobs>>(
       return { kind: 'failed', code, message, retriable };
     }
   };
+  let bytesBeforeJob = externalBytes();
+  const collectAfterLargeJob = (): void => {
+    if (externalBytes() - bytesBeforeJob > largeJobBytes) collect(false);
+    bytesBeforeJob = externalBytes();
+  };
   const send = (reply: Reply): void => {
     const { user, system } = process.cpuUsage();
-    process.send?.({ ...reply, cpuMs: (user + system) / 1_000 } satisfies TimedReply);
+    const timed: TimedReply = { ...reply, cpuMs: (user + system) / 1_000 };
+    process.send?.(timed, () => setImmediate(collectAfterLargeJob));
   };
   const context = createContext({ run: undefined });
   const script = new Script('run()');
@@ -251,6 +260,7 @@ export function serveJobs<Jobs extends JobTable<Jobs>>(
     context['run'] = () => replyTo(job);
     // The parent kills this process at the deadline. This timeout ends it if the parent itself has been killed.
     send(script.runInContext(context, { timeout: (deadlinesMax + 1) * job.deadlineMs }));
+    context['run'] = undefined;
   });
   // Node would write the compile cache on exit, but this process is killed.
   flushCompileCache();

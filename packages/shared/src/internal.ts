@@ -28,6 +28,7 @@ export { recognizeAcrossCopies } from './errors/across-copies.ts';
 export * from './errors/foreign-error.ts';
 export * from './errors/page-codes.ts';
 export * from './memory/cache-users.ts';
+export * from './memory/large-buffers.ts';
 export * from './memory/leased-slabs.ts';
 export * from './memory/memory-budget.ts';
 export * from './memory/memory-governor.ts';

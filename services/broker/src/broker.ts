@@ -46,7 +46,7 @@ import {
   type ServiceContext,
   startOps,
 } from '@fleetmq/shared/node';
-import { addBudgetMetric, observeProcess, RunRecord } from '@fleetmq/shared/runtime/internal';
+import { addBudgetMetric, allocateServerBuffer, observeProcess, RunRecord } from '@fleetmq/shared/runtime/internal';
 import { openTelemetry } from '@fleetmq/telemetry';
 import { type BrokerConfig, brokerSchema } from './config.ts';
 import { brokerRoutes } from './rpc/routes.ts';
@@ -151,7 +151,7 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
       ...openStores(config, opened),
       later: setImmediate,
       metrics: watching.registry,
-      allocate,
+      allocate: allocateServerBuffer,
       freeBytes: ports.disk === undefined ? () => folder.disk.freeBytes() : undefined,
       listener: watching.service,
       onFatal: (error) => {
@@ -317,11 +317,6 @@ function nodePorts(): BrokerPorts {
     poisonBuffers: false,
     onFatal: () => undefined,
   };
-}
-
-/** Does not zero the buffer, because nothing depends on its initial contents. */
-function allocate(length: number): Uint8Array {
-  return Buffer.allocUnsafeSlow(length);
 }
 
 /** How long calls in flight may take to finish when the listeners close. */

@@ -42,7 +42,12 @@ import {
   type ServiceContext,
   startOps,
 } from '@fleetmq/shared/node';
-import { addBudgetMetric, afterAccepting, observeProcess } from '@fleetmq/shared/runtime/internal';
+import {
+  addBudgetMetric,
+  afterAccepting,
+  allocateServerBuffer,
+  observeProcess,
+} from '@fleetmq/shared/runtime/internal';
 import { openTelemetry } from '@fleetmq/telemetry';
 import type { GatewayConfig } from './config.ts';
 import { clientListenerOf, openListeners } from './listeners.ts';
@@ -197,7 +202,7 @@ function followReadiness(
 
 function openBuffers(config: GatewayConfig, ports: GatewayPorts, stack: AsyncDisposableStack): BufferPool {
   const idleBytesMax = config.limits['idle-buffer-bytes'];
-  const buffers = openServerBuffers({ idleBytesMax, allocate: Buffer.allocUnsafeSlow }, nodeTimers, stack);
+  const buffers = openServerBuffers({ idleBytesMax, allocate: allocateServerBuffer }, nodeTimers, stack);
   ports.memoryBudget?.join('gateway-buffers', idleBufferUser(buffers, idleBytesMax));
   return buffers;
 }

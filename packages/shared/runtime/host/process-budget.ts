@@ -1,9 +1,9 @@
 /** Connects the memory budget to a real process: its memory limit, V8's heap and collector, and its metrics. */
 import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { MemoryBudget, MemoryGovernor, memoryReserveOf } from '@fleetmq/shared/internal';
 import type { MetricsRegistry } from '../ops/metrics.ts';
 import { nodeClock } from '../ports/node-clock.ts';
+import { collect } from './collector.ts';
 import { memoryLimit, usedBytesOf } from './host-memory.ts';
 import { heapLimitBytes } from './host-usage.ts';
 import { anonymousBytes } from './memory-guard.ts';
@@ -23,8 +23,6 @@ const unlimitedCheckMs = 250;
 export function heapGrowthFlag(): string {
   return `--heap-growing-percent=${scaleToMemory(100, 50)}`;
 }
-
-let gc: NodeJS.GCFunction | undefined;
 
 /** The budget lasts as long as the process. */
 export function startProcessBudget(isExplicit: (setting: string) => boolean): MemoryBudget {
@@ -56,22 +54,8 @@ export function addBudgetMetric(metrics: MetricsRegistry, budget: MemoryBudget |
   );
 }
 
-/** Call this before work that allocates more at once than the governor's reserve. It does nothing with 1 GiB or more. */
-export function collectIfScarce(): void {
-  if ((memoryLimit()?.bytes ?? Number.POSITIVE_INFINITY) < 2 ** 30) collect(false);
-}
-
 function saveMemory(isSaving: boolean): void {
   setFlagsFromString(isSaving ? '--heap-growing-percent=15' : heapGrowthFlag());
   // This also compacts the pages that are partly empty.
   setFlagsFromString(isSaving ? '--memory-saver-mode' : '--no-memory-saver-mode');
-}
-
-function collect(isThorough: boolean): void {
-  if (gc === undefined) {
-    setFlagsFromString('--expose-gc');
-    gc = runInNewContext('gc') as NodeJS.GCFunction;
-  }
-  if (isThorough) gc({ type: 'major', execution: 'sync', flavor: 'last-resort' });
-  else gc();
 }

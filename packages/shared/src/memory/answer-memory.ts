@@ -23,6 +23,7 @@
 import { assert } from '../assert.ts';
 import { BusySet } from '../collections/busy-collections.ts';
 import type { Clock } from '../ports/ports.ts';
+import { ordinaryBufferBytesMax } from './large-buffers.ts';
 
 export interface AnswerMemoryOptions {
   readonly bytesMax: number;
@@ -71,8 +72,6 @@ interface Holder {
 const smallBytes = 128 * 1024;
 /** Reading a response raises the allowance to this multiple of its size. */
 const trustFactor = 4;
-/** Only a response with a record of over 3 MiB exceeds this. */
-const largeBytes = 4 * 1024 * 1024;
 const largePatienceFactor = 20;
 
 export class AnswerMemory {
@@ -146,7 +145,7 @@ export class AnswerMemory {
   /** `own` is the memory already reserved for this response. A response always fits if it is the only one. */
   #admit(held: Held, bytes: number, own: number): boolean {
     if (held === this.#exempt || bytes <= this.#room(held.holder, own)) return true;
-    if (bytes <= largeBytes) return this.#freeBytes + own === this.bytesMax;
+    if (bytes <= ordinaryBufferBytesMax) return this.#freeBytes + own === this.bytesMax;
     if (this.#exempt !== undefined) this.#giveUpIfUnread(this.#exempt, largePatienceFactor * this.#options.patienceMs);
     this.#exempt ??= held;
     return this.#exempt === held;

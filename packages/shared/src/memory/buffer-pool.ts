@@ -30,6 +30,8 @@ export interface BufferPoolOptions {
   readonly allocate?: ((length: number) => Uint8Array) | undefined;
   /** Called whenever the pool keeps a released buffer, so that its owner can schedule `freeUnused`. */
   readonly onIdle?: (() => void) | undefined;
+  /** Called with each released buffer that the pool does not keep. By default, it is left to the garbage collector. */
+  readonly onDrop?: ((buffer: Uint8Array) => void) | undefined;
   /** Overwrites released buffers, so that tests detect a use after release. Default false. */
   readonly poison?: boolean | undefined;
 }
@@ -47,6 +49,7 @@ export class BufferPool {
   readonly #allocate: (length: number) => Uint8Array;
   readonly #poison: boolean;
   readonly #onIdle: (() => void) | undefined;
+  readonly #onDrop: ((buffer: Uint8Array) => void) | undefined;
   /**
    * The idle buffers by size. Each list is LIFO, because the most recently used buffer is still in the CPU cache. The
    * sizes are in LRU order, so that buffers from a past workload do not crowd out those of the current one.
@@ -66,6 +69,7 @@ export class BufferPool {
     this.#allocate = options.allocate ?? ((length) => new Uint8Array(length));
     this.#poison = options.poison ?? false;
     this.#onIdle = options.onIdle;
+    this.#onDrop = options.onDrop;
   }
 
   get idleBytes(): number {
@@ -113,12 +117,13 @@ export class BufferPool {
   #giveBack(buffer: Uint8Array): void {
     const size = buffer.length;
     if (this.#poison) buffer.fill(poisonByte);
-    if (size > this.#idleBytesMax) return;
-    const same = this.#use(size);
-    this.#makeRoom(size);
-    if (this.#idleBytes + size > this.#idleBytesMax) return;
+    if (size <= this.#idleBytesMax) this.#makeRoom(size);
+    if (this.#idleBytes + size > this.#idleBytesMax) {
+      this.#onDrop?.(buffer);
+      return;
+    }
     this.#idleBytes += size;
-    same.push(buffer);
+    this.#use(size).push(buffer);
     this.#onIdle?.();
   }
 

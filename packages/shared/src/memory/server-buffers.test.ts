@@ -27,3 +27,15 @@ test('an idle buffer is freed by the second timer, and none runs without idle bu
   third.release();
   assert.equal(pending.size, 0);
 });
+
+test('a large buffer that the pool cannot keep is freed by its last release', () => {
+  using stack = new DisposableStack();
+  const pool = openServerBuffers({ idleBytesMax: 0 }, {}, stack);
+  const [large, ordinary] = [15, 1].map((mebibytes) => pool.take(mebibytes * 2 ** 20));
+  large.retain();
+  large.release();
+  assert.equal(large.bytes.length, 15 * 2 ** 20);
+  large.release();
+  ordinary.release();
+  assert.deepEqual([large.bytes.length, ordinary.bytes.length], [0, 2 ** 20]);
+});

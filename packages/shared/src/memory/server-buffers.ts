@@ -5,12 +5,13 @@
 
 import type { Timer, Timers } from '../ports/ports.ts';
 import { BufferPool, type BufferPoolOptions } from './buffer-pool.ts';
+import { ordinaryBufferBytesMax } from './large-buffers.ts';
 
 const freeAfterMs = 1_000;
 
 /** The pool has a timer only while it has idle buffers, and none once `stack` is disposed of. */
 export function openServerBuffers(
-  options: Omit<BufferPoolOptions, 'onIdle'>,
+  options: Omit<BufferPoolOptions, 'onIdle' | 'onDrop'>,
   timers: Timers,
   stack: { defer(onDispose: () => void): void },
 ): BufferPool {
@@ -24,10 +25,15 @@ export function openServerBuffers(
     buffers.freeUnused();
     if (buffers.idleBytes > 0) onIdle();
   };
-  const buffers = new BufferPool({ ...options, onIdle });
+  const buffers = new BufferPool({ ...options, onIdle, onDrop: freeIfLarge });
   stack.defer(() => {
     isClosed = true;
     timer?.cancel();
   });
   return buffers;
+}
+
+/** Every reader of a large batch may drop one of these at the same time, which is faster than the garbage collector reacts. */
+function freeIfLarge({ buffer }: Uint8Array): void {
+  if (buffer.byteLength > ordinaryBufferBytesMax) (buffer as ArrayBuffer).transfer(0);
 }

@@ -45,7 +45,14 @@ export function consumerRoutes(context: RpcContext): ServiceRoutes {
         const { acceptedCodecs, isolationLevel } = request;
         const signals = [call.signal, call.draining];
         const isCommittedOnly = readsCommitted(isolationLevel);
-        const context = { listener, acceptedCodecs, isCommittedOnly, holder: holderOf(call), rights: rightsOf(call) };
+        const context = {
+          listener,
+          acceptedCodecs,
+          isCommittedOnly,
+          holder: holderOf(call),
+          rights: rightsOf(call),
+          signal: call.signal,
+        };
         const pass = await fetcher.fetch(request.partitions, want, context, signals);
         holdUntilLeft(pass.held, call);
         onSent(pass.answers);

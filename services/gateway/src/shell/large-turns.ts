@@ -3,6 +3,7 @@
  * copies or converts one of 15 MiB would exceed them.
  */
 import { Semaphore, type Timers } from '@fleetmq/shared';
+import type { LimitLog } from '@fleetmq/shared/internal';
 import { collectIfScarce } from '@fleetmq/shared/runtime/internal';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 
@@ -14,16 +15,23 @@ export type EndTurn = () => void;
 
 export class LargeTurns {
   readonly #timers: Timers;
+  readonly #limitLog: LimitLog;
+  readonly #warning: string;
   readonly #semaphore = new Semaphore(scaleToMemory(4, 1));
 
-  constructor(timers: Timers) {
+  constructor(calls: 'reads' | 'writes', timers: Timers, limitLog: LimitLog) {
     this.#timers = timers;
+    this.#limitLog = limitLog;
+    this.#warning = `${calls} of large batches are waiting for each other; each 512 MiB of memory allows one at a time, up to four`;
   }
 
   /** Calls `onWait` first if no turn is free. Rejects with the signal's reason. */
   async take(signal: AbortSignal, onWait?: () => void): Promise<EndTurn> {
     const waiting = this.#semaphore.acquire(this, signal);
-    if (waiting !== undefined) onWait?.();
+    if (waiting !== undefined) {
+      this.#limitLog.warn(this.#warning);
+      onWait?.();
+    }
     await waiting;
     collectIfScarce();
     let hasEnded = false;

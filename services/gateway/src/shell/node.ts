@@ -123,7 +123,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
   const reporter = new ConditionReporter({ ...ports, conditions, watch });
   const limitLog = new LimitLog(logger, clock, conditions);
   const answers = createAnswers(config, ports, limitLog);
-  const upstreams = new Upstreams({ ...ports, watch, latest });
+  const upstreams = new Upstreams({ ...ports, watch, latest, limitLog });
   const { later = (run) => timers.after(0, run) } = ports;
   const followers = new Followers(upstreams, logger);
   const keys = new KeyFeeds({ upstreams, followers, logger, limitLog, memoryBudget, config, later });

@@ -26,10 +26,15 @@ export function encodeEvent(event: EventInit): Uint8Array {
 
 /** Returns an Event with a record. Appending another encoded Event adds that one's fields. */
 export function encodeRecordEvent(source: TopicPartitionName, offset: number, record: Uint8Array): Uint8Array {
-  const writer = positionWriter(RecordEventField, source, offset);
-  writer.bytesHeader(RecordEventField.record, record.length);
-  const head = writer.finish();
-  return concatBytes([fieldHeader(EventField.record, head.length + record.length), head, record]);
+  return concatBytes([recordEventHead(source, offset, record.length), record]);
+}
+
+/** Returns what precedes the record, so that a large record is copied only once. */
+function recordEventHead(source: TopicPartitionName, offset: number, recordBytes: number): Uint8Array {
+  const head = positionWriter(RecordEventField, source, offset)
+    .bytesHeader(RecordEventField.record, recordBytes)
+    .finish();
+  return concatBytes([fieldHeader(EventField.record, head.length + recordBytes), head]);
 }
 
 /** Returns the QueryResponse for one record: a match if `content` is the record, and a row if it is the cells. */
@@ -39,8 +44,11 @@ export function encodeResult(
   { offset, content }: { readonly offset: number; readonly content: Uint8Array | readonly string[] },
 ): Uint8Array {
   const writer = new WireWriter().textField(QueryResponseField.queryId, queryId);
-  if (content instanceof Uint8Array)
-    return writer.bytesField(QueryResponseField.match, encodeRecordEvent(source, offset, content)).finish();
+  if (content instanceof Uint8Array) {
+    const head = recordEventHead(source, offset, content.length);
+    writer.bytesHeader(QueryResponseField.match, head.length + content.length);
+    return concatBytes([writer.finish(), head, content]);
+  }
   const row = positionWriter(QueryRowField, source, offset);
   for (const cell of content) row.textField(QueryRowField.cells, cell);
   return writer.bytesField(QueryResponseField.row, row.finish()).finish();

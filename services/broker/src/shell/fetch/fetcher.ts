@@ -92,6 +92,8 @@ export interface ReadContext {
    * and has no results for the remaining partitions. Default false.
    */
   readonly endsWhenFull?: boolean;
+  /** Ends the wait for a turn to read large batches. Reads that callers have abandoned would otherwise delay their retries. */
+  readonly signal?: AbortSignal;
 }
 
 /** The result of a pass. Its bytes count against the memory budget until the caller releases them. */
@@ -476,7 +478,7 @@ export class Fetcher {
   #readStored(replica: Replica, request: ReadRequest, context: ReadContext): Promise<LogRead> {
     const read = (): Promise<LogRead> => readWhole(this.#options.remoteReader, replica, request, context);
     if (replica.config.maxMessageBytes <= ordinaryBytesMax) return read();
-    return this.#passes.lend(() => this.#largeReads.run(read, context.holder), context.holder);
+    return this.#passes.lend(() => this.#largeReads.run(read, context.holder, context.signal), context.holder);
   }
 
   #withoutAborted(read: ReadAnswer, aborted: readonly EndedTransaction[]): ReadAnswer {

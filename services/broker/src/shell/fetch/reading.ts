@@ -105,7 +105,7 @@ export class Reading {
     // Errors are reported without waiting.
     const waiting = failed.length > 0 ? { ...want, maxWaitMs: 0 } : want;
     const { acceptedCodecs } = request;
-    const context = { listener, rights, isCommittedOnly, acceptedCodecs, holder: holderOf(call) };
+    const context = { listener, rights, isCommittedOnly, acceptedCodecs, holder: holderOf(call), signal: call.signal };
     const pass = await fetcher.fetch(asks, waiting, context, [call.signal, call.draining]);
     const news = pass.answers.filter(isNews);
     for (const [index, { nextOffset, error }] of pass.answers.entries()) {

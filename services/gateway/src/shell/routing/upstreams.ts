@@ -24,6 +24,7 @@ import {
   type Timers,
   type TopicPartitionName,
 } from '@fleetmq/shared';
+import type { LimitLog } from '@fleetmq/shared/internal';
 import type { OnWrite } from '@fleetmq/shared/node';
 import { spanOf } from '@fleetmq/telemetry';
 import { brokersInService, isKnown, type Leader, type Location, locate } from '../../domain/locate.ts';
@@ -52,6 +53,7 @@ export interface UpstreamsOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
+  readonly limitLog: LimitLog;
   /** The backoff between two attempts for a partition. Defaults to between 10 ms and 250 ms. */
   readonly backoff?: BackoffOptions;
 }
@@ -64,8 +66,8 @@ export class Upstreams {
   #turn = 0;
 
   constructor(options: UpstreamsOptions) {
-    this.largeReads = new LargeTurns(options.timers);
-    this.largeWrites = new LargeTurns(options.timers);
+    this.largeReads = new LargeTurns('reads', options.timers, options.limitLog);
+    this.largeWrites = new LargeTurns('writes', options.timers, options.limitLog);
     this.#options = options;
   }
 
