@@ -41,7 +41,10 @@ function produce(url, topic, value, options) {
 const writers = {
   kafka: ({ url }, topic) => produce(url, topic, random),
   gzip: ({ url }, topic) => produce(url, topic, repetitive, { compression: gzip }),
-  own: ({ client }, topic) => client.producer({ recordBytes: 15 * mib }).send(topic, random),
+  async own({ url }, topic) {
+    await using client = await connect({ url, timeoutMs: patiently.timeoutMs });
+    await client.producer({ recordBytes: 15 * mib }).send(topic, random);
+  },
 };
 
 const readers = {
@@ -72,7 +75,7 @@ async function runClients(url) {
     Array.from({ length: clientsPerKind }, (_, index) => ({ kind, name: `${kind}-${index}` })),
   );
   for (const { name } of topics) await client.admin.createTopic(name, { partitions: 1, config: large });
-  await Promise.all(topics.map(({ kind, name }) => writers[kind]({ url, client }, name)));
+  await Promise.all(topics.map(({ kind, name }) => writers[kind]({ url }, name)));
   for (const read of Object.values(readers)) {
     const values = await Promise.all(topics.map(({ name }) => read({ url, client }, name)));
     assertSame(

@@ -14,8 +14,9 @@ import {
 } from '@fleetmq/rpc';
 import { withReserve } from '@fleetmq/security/internal';
 import { type BufferPool, DomainError, type Logger } from '@fleetmq/shared';
-import { nearCapacity } from '@fleetmq/shared/internal';
+import { nearCapacity, ordinaryBufferBytesMax } from '@fleetmq/shared/internal';
 import { latencyBounds, type MetricsRegistry, type Readiness } from '@fleetmq/shared/node';
+import { memoryLimitBytes } from '@fleetmq/shared/runtime/memory-limit';
 import type { GatewayConfig } from './config.ts';
 import type { BrokerAddress } from './domain/kafka-brokers.ts';
 import { loopbackOrigins, originMatcher } from './domain/origins.ts';
@@ -24,6 +25,8 @@ import { createWeb } from './shell/http/web.ts';
 import type { Announcer, KafkaListener } from './shell/kafka/announcer.ts';
 import { KafkaServer } from './shell/kafka/server.ts';
 import type { GatewayNode } from './shell/node.ts';
+
+const ampleBytes = 2 * 2 ** 30;
 
 interface ListenerOptions {
   readonly config: GatewayConfig;
@@ -73,6 +76,7 @@ async function openClientListener(
     health,
     streamsCalls: true,
     buffers: options.buffers,
+    largeRequests: takesLargeRequestsInTurn(config) ? options.node.upstreams.largeWrites : undefined,
     reflection: config.reflection.enabled,
     logger,
     onCall: observeCalls(metrics),
@@ -82,6 +86,12 @@ async function openClientListener(
       return stack.use(await createWeb(parts, { ...web, services, console: consoleOptionsOf(config) })).handler;
     },
   });
+}
+
+/** A turn includes the upload, so it would only slow down a gateway that has enough memory. */
+function takesLargeRequestsInTurn({ limits }: GatewayConfig): boolean {
+  const isLimited = (memoryLimitBytes() ?? ampleBytes) < ampleBytes;
+  return isLimited && limits['message-bytes'] > ordinaryBufferBytesMax;
 }
 
 async function openKafkaListener(

@@ -14,6 +14,7 @@ import type { PeerConnection } from '../server/connection.ts';
 import { drainingOf } from '../server/connection-age.ts';
 import type { CallEnvironment } from './environment.ts';
 import { toDomainError } from './errors.ts';
+import { RequestTurns } from './request-turns.ts';
 import { methodPath, type RawContext } from './routes.ts';
 
 /** What a transport provides for one call. */
@@ -65,6 +66,7 @@ export class Call implements RawContext {
   #controller: AbortController | undefined;
   #responses: AsyncIterator<unknown> | undefined;
   #rejectStep: ((error: unknown) => void) | undefined;
+  #turns: RequestTurns | undefined;
   #isOver = false;
   #error: DomainError | undefined;
   #thrown: unknown;
@@ -107,6 +109,14 @@ export class Call implements RawContext {
   /** The value that failed the call, before it was mapped to a DomainError. */
   get thrown(): unknown {
     return this.#thrown;
+  }
+
+  /** A transport awaits this before it reads a large request. It is undefined if the server needs no turns. */
+  takeTurn(): Promise<void> | undefined {
+    const { largeRequests } = this.#environment;
+    if (largeRequests === undefined || this.#isOver) return undefined;
+    this.#turns ??= new RequestTurns(largeRequests, this.signal);
+    return this.#turns.take();
   }
 
   /** Starts the caller's deadline and runs the gate. A transport calls this before it reads the request. It never throws. */
@@ -197,7 +207,10 @@ export class Call implements RawContext {
         if (next.done === true) {
           this.#end(undefined);
           onSuccess();
-        } else send(next.value, resume);
+        } else {
+          this.#turns?.endOldest();
+          send(next.value, resume);
+        }
       } catch (error) {
         fail(error);
       }
@@ -276,6 +289,7 @@ export class Call implements RawContext {
     this.#isOver = true;
     this.#error = error;
     this.#timer?.cancel();
+    this.#turns?.close();
     calls.delete(this.#entry);
     this.#entry.call = undefined;
     onCall?.({ method: this.method, code: error?.code ?? 'OK', durationMs: clock.monotonicMs() - this.#startedAtMs });

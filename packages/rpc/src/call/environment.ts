@@ -9,6 +9,7 @@ import {
   silentLogger,
   type Timers,
 } from '@fleetmq/shared';
+import type { TurnSource } from './request-turns.ts';
 import type { Gate } from './routes.ts';
 
 export interface LaneLimits {
@@ -55,13 +56,17 @@ export interface CallOptions {
   readonly gate?: Gate | undefined;
   /** The pool in which large requests are assembled. A handler may release `buffers.leaseOf(request)` when it is done. */
   readonly buffers?: BufferPool | undefined;
+  /** If set, a request of over 4 MiB is read only in a turn. */
+  readonly largeRequests?: TurnSource | undefined;
   /** Called with the error of each call that fails with LIMIT_EXCEEDED, and for each connection that is refused. */
   readonly onLimit?: ((error: DomainError) => void) | undefined;
   /** Called once per call with its outcome, for metrics. It must not throw. */
   readonly onCall?: ((observation: CallObservation) => void) | undefined;
 }
 
-export interface CallEnvironment extends Required<Omit<CallOptions, 'onLimit'>>, Pick<CallOptions, 'onLimit'> {
+type OptionalHook = 'onLimit' | 'largeRequests';
+
+export interface CallEnvironment extends Required<Omit<CallOptions, OptionalHook>>, Pick<CallOptions, OptionalHook> {
   readonly limits: LaneLimits;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -76,11 +81,24 @@ export function createCallEnvironment(
     draining = new AbortController().signal,
     gate,
     buffers,
+    largeRequests,
     onCall,
     onLimit,
   }: CallOptions,
   { clock, timers }: Pick<CallEnvironment, 'clock' | 'timers'>,
 ): CallEnvironment {
   const allLimits = { ...defaultLaneLimits, ...limits };
-  return { limits: allLimits, logger, draining, gate, buffers, onCall, onLimit, clock, timers, calls: new Set() };
+  return {
+    limits: allLimits,
+    logger,
+    draining,
+    gate,
+    buffers,
+    largeRequests,
+    onCall,
+    onLimit,
+    clock,
+    timers,
+    calls: new Set(),
+  };
 }

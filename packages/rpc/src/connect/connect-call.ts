@@ -15,6 +15,7 @@ import { DomainError, isDomainError } from '@fleetmq/shared';
 import { Call, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
 import { toConnectError } from '../call/errors.ts';
+import { isLargeRequest } from '../call/request-turns.ts';
 import { parseTimeout, timeoutPattern } from '../lane/timeout.ts';
 import { connectionKey } from '../server/connection.ts';
 
@@ -41,6 +42,25 @@ export function withCallDeadline(handler: UniversalHandler): UniversalHandler {
     const timeoutMs = timeoutOf(header);
     if (timeoutMs !== undefined) for (const name of ['grpc-timeout', 'connect-timeout-ms']) header.delete(name);
     return handler({ ...request, contextValues: contextValues.set(timeoutKey, timeoutMs) });
+  };
+  return Object.assign(serve, handler);
+}
+
+/** Takes a turn as soon as a call's only request proves to be large. Many clients do not declare its length. */
+export function withRequestTurn(handler: UniversalHandler): UniversalHandler {
+  const serve: UniversalHandlerFn = (request) => {
+    if (!(Symbol.asyncIterator in Object(request.body))) return handler(request);
+    const { contextValues = createContextValues() } = request;
+    async function* body(): AsyncIterable<Uint8Array> {
+      let bytes = 0;
+      for await (const chunk of request.body as AsyncIterable<Uint8Array>) {
+        const wasLarge = isLargeRequest(bytes);
+        bytes += chunk.length;
+        if (!wasLarge && isLargeRequest(bytes)) await contextValues.get(admittedKey)?.takeTurn();
+        yield chunk;
+      }
+    }
+    return handler({ ...request, contextValues, body: body() });
   };
   return Object.assign(serve, handler);
 }

@@ -20,7 +20,7 @@ import { compressionGzip, universalRequestFromNodeRequest } from '@connectrpc/co
 import { assert, DomainError, type Logger } from '@fleetmq/shared';
 import type { CallEnvironment } from '../call/environment.ts';
 import { toConnectError } from '../call/errors.ts';
-import { methodPath, type RawContext, type ServiceRoutes } from '../call/routes.ts';
+import { methodPath, type RawContext, type ServiceRoutes, streamsRequests } from '../call/routes.ts';
 import type { TypedHandler } from '../call/version-check.ts';
 import { inflateMessage } from '../lane/gzip.ts';
 import { errorTrailers } from '../lane/status.ts';
@@ -31,7 +31,15 @@ import { requestBody } from '../server/unread-body.ts';
 import { exchangeOf } from '../web/exchange.ts';
 import { streamHeaders } from '../web/stream-headers.ts';
 import { bridged } from './bridge.ts';
-import { abandonKey, admitRequest, callInterceptor, callKey, innerCallKey, withCallDeadline } from './connect-call.ts';
+import {
+  abandonKey,
+  admitRequest,
+  callInterceptor,
+  callKey,
+  innerCallKey,
+  withCallDeadline,
+  withRequestTurn,
+} from './connect-call.ts';
 import { withEarlyHeaders } from './early-headers.ts';
 import { withGrpcWebText } from './grpc-web-text.ts';
 import { defaultOptions, ownOptionsOf } from './method-options.ts';
@@ -94,7 +102,8 @@ export function connectParts({ services, environment, interceptors }: ConnectPar
   };
 }
 
-function mountService(router: ConnectRouter, mounted: ServiceRoutes, { limits, draining }: CallEnvironment): void {
+function mountService(router: ConnectRouter, mounted: ServiceRoutes, environment: CallEnvironment): void {
+  const { limits, draining } = environment;
   const typedContext = (context: HandlerContext): HandlerContext => withDeadline(context, limits.maxTimeoutMs);
   const rawContext = (context: HandlerContext): RawContext => {
     const call = context.values.get(innerCallKey) === undefined ? context.values.get(callKey) : undefined;
@@ -104,7 +113,9 @@ function mountService(router: ConnectRouter, mounted: ServiceRoutes, { limits, d
     const route = mounted.raw.find((candidate) => candidate.method === method);
     const serve = route === undefined ? typedMethod(mounted, method, typedContext) : bridged(route, rawContext);
     router.rpc(method, serve, ownOptionsOf(method, limits));
-    const handler = withEarlyHeaders(router.handlers.pop() as UniversalHandler);
+    const plain = withEarlyHeaders(router.handlers.pop() as UniversalHandler);
+    const needsTurns = environment.largeRequests !== undefined && !streamsRequests(method);
+    const handler = needsTurns ? withRequestTurn(plain) : plain;
     router.handlers.push(withCallDeadline(withGrpcWebText(withTruncationCheck(handler, limits.readMaxBytes))));
   }
 }

@@ -13,6 +13,7 @@ import { isDomainError } from '@fleetmq/shared';
 import { inSlices } from '@fleetmq/shared/internal';
 import { Call, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
+import { isLargeRequest } from '../call/request-turns.ts';
 import { headerReader, methodPath, type RawRoute, type ServiceRoutes } from '../call/routes.ts';
 import { connectionKey, connectionOf } from '../server/connection.ts';
 import type { NodeHandler } from '../server/rpc-server-limits.ts';
@@ -88,6 +89,7 @@ async function serve(
   call.admit(timeout === undefined ? undefined : Number(timeout));
   response.once('close', () => call.fail(cancelledByClient));
   try {
+    if (isLargeRequest(Number(request.headers['content-length']))) await call.step(() => call.takeTurn());
     const decoding = inSlices(environment.timers, codec.decode(await call.step(() => readBody(request)), isBinary));
     const input = decoding instanceof Promise ? await decoding : decoding;
     const output = await call.respond(() => handler(input, call));

@@ -7,9 +7,11 @@
  * Invariants: 0 <= header bytes < 5 between chunks; held bytes < length of the message being read.
  * Source: https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md ("Length-Prefixed-Message").
  */
+
 import type { Writable } from 'node:stream';
 import { type BufferPool, DomainError } from '@fleetmq/shared';
 import { SharedResponse } from '@fleetmq/shared/internal';
+import { isLargeRequest } from '../call/request-turns.ts';
 import { hasSentAll, type PeerConnection } from '../server/connection.ts';
 import { isTestedNode } from '../tested-node.ts';
 
@@ -44,6 +46,8 @@ export interface FrameReaderOptions {
   readonly letGo?: ((chunk: Uint8Array) => void) | undefined;
   /** Collects the messages that are flagged as compressed. If absent, the call has no encoding, and they are rejected. */
   readonly compressed?: WeakSet<Uint8Array> | undefined;
+  /** Called at the start of each message of over 4 MiB. */
+  readonly onLarge?: (() => void) | undefined;
 }
 
 /** Splits chunks into messages. It throws DomainErrors, and must not be used again after one. */
@@ -52,6 +56,7 @@ export class FrameReader {
   readonly #buffers: BufferPool | undefined;
   readonly #letGo: ((chunk: Uint8Array) => void) | undefined;
   readonly #compressed: WeakSet<Uint8Array> | undefined;
+  readonly #onLarge: (() => void) | undefined;
   #isCompressed = false;
   #length = awaitingHeader;
   #headerBytes = 0;
@@ -65,11 +70,12 @@ export class FrameReader {
   #blockStart = 0;
   #blockEnd = 0;
 
-  constructor(messageBytesMax: number, { buffers, letGo, compressed }: FrameReaderOptions = {}) {
+  constructor(messageBytesMax: number, { buffers, letGo, compressed, onLarge }: FrameReaderOptions = {}) {
     this.#messageBytesMax = messageBytesMax;
     this.#buffers = buffers;
     this.#letGo = letGo;
     this.#compressed = compressed;
+    this.#onLarge = onLarge;
   }
 
   /** Reads the next chunk, and passes each message that it completes to `deliver`, in order. Retains views of `chunk`. */
@@ -137,6 +143,7 @@ export class FrameReader {
         `a message of ${length} bytes is over the limit of ${this.#messageBytesMax} bytes; see limits.message-bytes on a gateway`,
       );
     }
+    if (isLargeRequest(length)) this.#onLarge?.();
     return length;
   }
 

@@ -25,6 +25,8 @@ export interface InboundOptions {
   readonly buffers?: BufferPool | undefined;
   /** See `FrameReaderOptions`. */
   readonly compressed?: WeakSet<Uint8Array> | undefined;
+  /** Called at the start of a large message. The stream is paused until the promise resolves. */
+  readonly takeTurn?: (() => Promise<void> | undefined) | undefined;
   /**
    * Wakes a waiting consumer only once the event loop has read all its sockets. The messages of many connections then pass
    * through each layer together, which takes less CPU time than handling each between two system calls.
@@ -52,6 +54,7 @@ export class Inbound implements AsyncIterableIterator<Uint8Array> {
   readonly #deliver = (message: Uint8Array): void => this.#accept(message);
   #bytes = 0;
   #paused = false;
+  #awaitsTurn = false;
   #over = false;
   #isDropped = false;
   #error: DomainError | undefined;
@@ -59,8 +62,9 @@ export class Inbound implements AsyncIterableIterator<Uint8Array> {
   #onReturn: (() => void) | undefined;
 
   constructor(options: InboundOptions) {
-    const { messageBytesMax, buffers, compressed } = options;
-    this.#reader = new FrameReader(messageBytesMax, { buffers, letGo: letGoOfChunk, compressed });
+    const { messageBytesMax, buffers, compressed, takeTurn } = options;
+    const onLarge = takeTurn && ((): void => void this.#pauseUntil(takeTurn()));
+    this.#reader = new FrameReader(messageBytesMax, { buffers, letGo: letGoOfChunk, compressed, onLarge });
     this.#bufferBytesMax = options.bufferBytesMax;
     this.#wakesAfterPoll = options.wakesAfterPoll ?? false;
     this.#queue = new Ring(Math.ceil(options.bufferBytesMax / messageOverhead) + framesPerChunkMax);
@@ -168,7 +172,20 @@ export class Inbound implements AsyncIterableIterator<Uint8Array> {
   #resume(): void {
     if (!this.#paused) return;
     this.#paused = false;
-    if (this.#stream?.destroyed === false) this.#stream.resume();
+    this.#flowIfFree();
+  }
+
+  async #pauseUntil(turn: Promise<void> | undefined): Promise<void> {
+    if (turn === undefined) return;
+    this.#awaitsTurn = true;
+    this.#stream?.pause();
+    await turn;
+    this.#awaitsTurn = false;
+    this.#flowIfFree();
+  }
+
+  #flowIfFree(): void {
+    if (!this.#paused && !this.#awaitsTurn && this.#stream?.destroyed === false) this.#stream.resume();
   }
 
   #settle(): void {

@@ -104,12 +104,22 @@ export class ServerCall implements CallSource {
   #readOne(): void {
     const { limits, buffers } = this.#environment;
     const { readMaxBytes, requestTimeoutMs } = limits;
-    const request = new SingleRequest(readMaxBytes, { buffers, letGo: letGoOfChunk, compressed: this.#gzip?.marked });
+    const onLarge = (): void => void this.#pauseForTurn();
+    const compressed = this.#gzip?.marked;
+    const request = new SingleRequest(readMaxBytes, { buffers, letGo: letGoOfChunk, compressed, onLarge });
     this.#limitWait(requestTimeoutMs, () => this.#call.fail(noRequestWithin(requestTimeoutMs)));
     this.#read(
       (chunk) => request.push(chunk),
       () => void this.#run(request.finish()),
     );
+  }
+
+  async #pauseForTurn(): Promise<void> {
+    const turn = this.#call.takeTurn();
+    if (turn === undefined) return;
+    this.#stream.pause();
+    await turn;
+    if (!this.#stream.destroyed) this.#stream.resume();
   }
 
   #readAll(): AsyncIterable<Uint8Array> {
@@ -120,6 +130,8 @@ export class ServerCall implements CallSource {
       bufferBytesMax,
       buffers,
       compressed: this.#gzip?.marked,
+      // The requests of a client stream have no responses that would end their turns.
+      takeTurn: this.#route.kind === 'bidi_streaming' ? () => this.#call.takeTurn() : undefined,
       wakesAfterPoll: true,
     });
     inbound.attach(this.#stream);

@@ -10,6 +10,7 @@ import { type AddressInfo, createServer, type Server } from 'node:net';
 import type { Interceptor } from '@connectrpc/connect';
 import { type BufferPool, DomainError, type Logger, silentLogger } from '@fleetmq/shared';
 import type { CallObservation, LaneLimits } from '../call/environment.ts';
+import type { TurnSource } from '../call/request-turns.ts';
 import { type Gate, methodPath, type ServiceRoutes, streamsRequests } from '../call/routes.ts';
 import { typedAsRaw } from '../call/typed-routes.ts';
 import { type ConnectParts, connectHandler, connectParts } from '../connect/router.ts';
@@ -66,6 +67,8 @@ export interface RpcServerOptions {
   readonly gate?: Gate;
   /** The pool in which the lane assembles large request messages; see `LaneOptions`. */
   readonly buffers?: BufferPool;
+  /** If set, a request of over 4 MiB is read only in a turn. */
+  readonly largeRequests?: TurnSource | undefined;
   /** Called once per call with its outcome, for metrics. */
   readonly onCall?: (observation: CallObservation) => void;
   /** Called for each call or connection that is refused at a limit. */
