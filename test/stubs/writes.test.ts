@@ -311,7 +311,7 @@ describe('Record.transactional_id', () => {
         records: [...naming({ transactionalId: 'x' }, 'c'), ...naming({ transactionalId: 'y' }, 'd')],
         clientId: 'copier',
       },
-      { records: naming({ transactionalId: 'x'.repeat(300) }, 'e'), clientId: 'copier' },
+      { records: naming({ transactionalId: 'x'.repeat(1_025) }, 'e'), clientId: 'copier' },
       { records: naming({ transactionalId: [0xff] }, 'f'), clientId: 'copier' },
     ];
     const stream = rpc.ProduceStream();

@@ -106,7 +106,7 @@ export type JoinClassicGroupRequest = Message<"rustmq.broker.JoinClassicGroupReq
   clientId: string;
 
   /**
-   * The group ID: 1 to 249 characters.
+   * The group ID: 1 to 1,024 bytes, or to 249 characters below metadata.version 24.
    *
    * @generated from field: string group_id = 3;
    */

@@ -750,7 +750,7 @@ export type JoinGroupRequest = Message<"rustmq.client.JoinGroupRequest"> & {
   clientId: string;
 
   /**
-   * The group ID: 1 to 249 characters.
+   * The group ID: 1 to 1,024 bytes, or to 249 characters below metadata.version 24.
    *
    * @generated from field: string group_id = 3;
    */

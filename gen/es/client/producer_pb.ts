@@ -584,8 +584,8 @@ export type InitTransactionRequest = Message<"rustmq.client.InitTransactionReque
   clientId: string;
 
   /**
-   * 1 to 249 characters, or empty for idempotent producing only. Before responding, the coordinator fences earlier
-   * producers with this ID and aborts their open transaction.
+   * 1 to 1,024 bytes, or to 249 characters below metadata.version 24. Empty for idempotent producing only. Before
+   * responding, the coordinator fences earlier producers with this ID and aborts their open transaction.
    *
    * @generated from field: string transactional_id = 3;
    */

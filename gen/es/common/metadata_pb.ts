@@ -27,7 +27,8 @@ export const file_common_metadata: GenFile = /*@__PURE__*/
  */
 export type TransactionMetadata = Message<"rustmq.common.TransactionMetadata"> & {
   /**
-   * The transactional ID that the application gave its producer: 1 to 249 characters.
+   * The transactional ID that the application gave its producer: 1 to 1,024 bytes, or to 249 characters below
+   * metadata.version 24.
    *
    * @generated from field: string transaction_id = 1;
    */

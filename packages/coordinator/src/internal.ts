@@ -1,7 +1,7 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
 
 export { isIdleGroupRecord } from './groups/idle-records.ts';
-export { isValidId } from './groups/requests.ts';
+export { assertCoordinatedId } from './groups/requests.ts';
 export type { SpillStep } from './queues/ids/id-spill.ts';
 export { SpilledIds } from './queues/ids/spilled-ids.ts';
 export { limitWait } from './queues/jobs/delays.ts';

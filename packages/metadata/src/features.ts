@@ -42,7 +42,7 @@ export const features = {
       'tokens whose keys come from a table, revoking the tokens of a subject, erasing records, queues that keep parked jobs on disk and let workers update jobs, keeping a previous password, extend in Pull, imports from Kafka, and cheaper idle groups',
       'the setting queue.order, intended_time in Publish, SCRAM-SHA-512, servers that join by invitation, late records and compaction in imports, and queues that store only what has changed and keep results on disk',
       'records that name their transaction in transactional_id, idempotency keys in transactions, invitations that end with their creator or the CA, removing deleted records from the segments that stay, and the settings queue.stream.topic and backup.enable',
-      'records of up to 15 MiB, and with up to 100,000 headers',
+      'records of up to 15 MiB or with up to 100,000 headers, and group IDs and transactional IDs of up to 1,024 bytes',
     ],
   },
 } as const satisfies Record<string, Feature>;
@@ -191,6 +191,9 @@ export const backupExclusionLevel = { name: 'metadata.version', level: 23 } as c
 
 /** The level at which `max.message.bytes` may exceed 3 MiB, and a record may have over 1,000 headers. */
 export const largeRecordsLevel = { name: 'metadata.version', level: 24 } as const;
+
+/** The level at which a group ID or a transactional ID may have over 249 characters. */
+export const longIdsLevel = { name: 'metadata.version', level: 24 } as const;
 
 /** The highest supported level of each feature, sorted by name. A node advertises these to the controllers. */
 export const supportedFeatures: FeatureLevels = new Map(

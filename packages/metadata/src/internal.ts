@@ -13,6 +13,7 @@ export {
   jobUpdatesLevel,
   kafkaAclsLevel,
   largeRecordsLevel,
+  longIdsLevel,
   manyProducersLevel,
   membershipLevel,
   namedTransactionsLevel,

@@ -18,6 +18,7 @@ export * from './conditions/limit-exceeded.ts';
 export * from './conditions/limit-log.ts';
 export * from './conditions/shortages.ts';
 export * from './conditions/supervised-task.ts';
+export * from './contract/coordinated-ids.ts';
 export * from './contract/end-users.ts';
 export * from './contract/erasure-receipts.ts';
 export * from './contract/history-cursor.ts';

@@ -131,7 +131,7 @@ describe('producing to one broker', () => {
     await assert.rejects(consumer.fetch({ replicaId: 2, partitions: [{ topicPartition }] }), { code: 'UNAUTHORIZED' });
     await assert.rejects(consumer.fetch({ partitions: [] }), { code: 'INVALID_REQUEST' });
     await assert.rejects(producer.produceBatch({ partitions: [] }), { code: 'INVALID_REQUEST' });
-    const transactionalId = 't'.repeat(250);
+    const transactionalId = 't'.repeat(1_025);
     await assert.rejects(producer.initTransaction({ transactionalId }), { code: 'INVALID_REQUEST' });
     await assert.rejects(consumer.describeGroup({ groupId: 'g' }), { code: 'UNIMPLEMENTED' });
     const garbage = new Uint8Array(64).fill(0xff);

@@ -118,8 +118,8 @@ export const accepted: Readonly<Record<string, readonly Rule[]>> = {
     [/(cleanup.policy=|unclean.leader.election.enable=true)$/, 'CreateTopics', 'NONE', 'INVALID_CONFIG'],
   ],
   'Length of IDs': [
-    [/^groupIds\/(empty|over 249 characters)$/, 'OffsetCommit', 'NONE', 'INVALID_GROUP_ID'],
-    ['initialization/over 249 characters', 'InitProducerId', 'NONE', 'INVALID_REQUEST'],
+    [/^groupIds\/(empty|over 1,024 bytes)$/, 'OffsetCommit', 'NONE', 'INVALID_GROUP_ID'],
+    ['initialization/over 1,024 bytes', 'InitProducerId', 'NONE', 'INVALID_REQUEST'],
   ],
   'Group limits': [['joins/many protocols', 'JoinGroup', 'NONE', 'INVALID_REQUEST']],
   Joining: [

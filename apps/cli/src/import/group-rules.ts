@@ -1,5 +1,6 @@
 /** Decides which offsets a group gets in FleetMQ, and says where it will behave differently or may repeat records. */
 import { formatTopicPartition } from '@fleetmq/shared';
+import { coordinatedIdFault } from '@fleetmq/shared/internal';
 import { listOf } from '../output/words.ts';
 import type { GroupOffset, SourceGroup } from './kafka-groups.ts';
 import type { Extent } from './kafka-source.ts';
@@ -14,12 +15,13 @@ export interface GroupFacts {
   readonly extents: ReadonlyMap<string, Extent | undefined>;
   /** The groups that FleetMQ has. */
   readonly existing: ReadonlySet<string>;
+  /** Whether FleetMQ stores IDs of over 249 characters. */
+  readonly allowsLongIds: boolean;
 }
 
-const groupIdMax = 249;
 const metadataMax = 4_096;
 
-export function planGroups(all: readonly SourceGroup[], { extents, existing }: GroupFacts): GroupPlan {
+export function planGroups(all: readonly SourceGroup[], { extents, existing, allowsLongIds }: GroupFacts): GroupPlan {
   const findings: [what: string, subject: string][] = [];
   const offsetFor = (groupId: string, offset: GroupOffset): GroupOffset[] => {
     const partition = formatTopicPartition(offset.topic, offset.partition);
@@ -36,11 +38,9 @@ export function planGroups(all: readonly SourceGroup[], { extents, existing }: G
   };
   const groups = all.flatMap(({ groupId, hasMembers, offsets, isUnstable }) => {
     if (offsets.length === 0 && !isUnstable) return [];
-    if (groupId.length === 0 || groupId.length > groupIdMax) {
-      findings.push([
-        `groups whose IDs do not have 1 to ${groupIdMax} characters are left out`,
-        JSON.stringify(groupId),
-      ]);
+    const fault = coordinatedIdFault(groupId, allowsLongIds);
+    if (fault !== undefined) {
+      findings.push(['groups with invalid IDs are left out', `${JSON.stringify(groupId)} (${fault})`]);
       return [];
     }
     if (hasMembers)

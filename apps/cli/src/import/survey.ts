@@ -42,7 +42,8 @@ export async function surveyImport(
 
   const existing = new Set((await target.admin.groups.list(target.bounds)).map(({ groupId }) => groupId));
   const inKafka = await groupReader.read(new Set(plan.topics.map(({ name }) => name)));
-  const { groups, notes: groupNotes } = planGroups(inKafka, { extents, existing });
+  const facts = { extents, existing, allowsLongIds: target.allowsLongIds };
+  const { groups, notes: groupNotes } = planGroups(inKafka, facts);
   notes.push(...groupNotes);
 
   const acls = await source.acls().catch((error: unknown) => {

@@ -251,8 +251,9 @@ export type PullRequest = Message$1<"fleetmq.v1.PullRequest"> & {
   topic: string;
 
   /**
-   * The consumer group, of at most 249 characters. Its members share the partitions, and it remembers their progress.
-   * Without a group, the caller reads all partitions, and the cursor is only its position.
+   * The consumer group, of at most 1,024 bytes, or 249 characters below metadata.version 24. Its members share the
+   * partitions, and it remembers their progress. Without a group, the caller reads all partitions, and the cursor is
+   * only its position.
    *
    * @generated from field: string group = 2;
    */

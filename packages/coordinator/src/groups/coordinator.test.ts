@@ -289,13 +289,17 @@ const request = {
 test('IDs and names over the length limit are refused, because they could not be read back once stored', () => {
   const held = new ReplayingCoordinator();
   held.topics.set('a', { topicId: 'a', partitionCount: 1 });
-  for (const name of ['groupId', 'memberId', 'instanceId', 'clientId', 'rackId'] as const) {
+  for (const name of ['memberId', 'instanceId', 'clientId', 'rackId'] as const) {
     const longest = { ...request, [name]: 'ä'.repeat(249) };
     held.carryOut(held.live.join(longest, held.moment));
     const tooLong = { ...request, [name]: 'ä'.repeat(250) };
     assert.throws(() => held.live.join(tooLong, held.moment), { code: 'INVALID_REQUEST', message: /250 characters/ });
     held.assertSame();
   }
+  const joinGroup = (length) => held.live.join({ ...request, groupId: 'ä'.repeat(length) }, held.moment);
+  held.carryOut(joinGroup(512));
+  assert.throws(() => joinGroup(513), { code: 'INVALID_REQUEST', message: /1024 bytes/ });
+  held.assertSame();
 });
 
 test('the default rebalance timeout is also capped at the maximum', () => {

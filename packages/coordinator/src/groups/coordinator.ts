@@ -38,6 +38,7 @@ import {
   withStreamFlag,
 } from './repeated-input.ts';
 import {
+  assertCoordinatedId,
   assertId,
   assertProtocol,
   assignorOf,
@@ -132,7 +133,7 @@ export class GroupCoordinator {
    */
   join(request: JoinRequest, moment: CallMoment): Decision<Membership> {
     const { groupId, instanceId, clientId, rackId, topicPattern, clientHost = '' } = request;
-    assertId(groupId, 'group_id');
+    assertCoordinatedId(groupId, 'group_id');
     assertId(instanceId, 'instance_id', 0);
     // These are stored with the member, and a string over the codec's length limit could never be decoded.
     assertId(clientId, 'client_id', 0);
@@ -255,7 +256,7 @@ export class GroupCoordinator {
    */
   commit(request: CommitRequest, moment: CallMoment): Decision<OffsetAnswer[]> {
     const { groupId, memberId, memberEpoch } = request;
-    assertId(groupId, 'group_id');
+    assertCoordinatedId(groupId, 'group_id');
     const group = this.#groupToJoin(groupId);
     const member = protocolOf(group) === 'native' ? group.members.get(memberId) : undefined;
     if (member === undefined && (memberId !== '' || group.members.size > 0)) throw unknownMember(groupId, memberId);
@@ -289,7 +290,7 @@ export class GroupCoordinator {
     partitions: readonly TopicPartitionName[],
     { topics, isStable = false }: { readonly topics: TopicsView; readonly isStable?: boolean },
   ): OffsetAnswer[] {
-    assertId(groupId, 'group_id');
+    assertCoordinatedId(groupId, 'group_id');
     const group = this.groups.get(groupId);
     if (isStable && group !== undefined) assertStable(group, partitions);
     const offsets = committedOffsets(group, partitions, topics);
@@ -302,7 +303,7 @@ export class GroupCoordinator {
     partitions: readonly TopicPartitionName[],
     { topics, isStable }: { readonly topics: TopicsView; readonly isStable: boolean },
   ): OffsetAnswer[] {
-    assertId(groupId, 'group_id');
+    assertCoordinatedId(groupId, 'group_id');
     const group = this.groups.get(groupId);
     const offsets = committedOffsets(group, partitions, topics);
     return isStable && group !== undefined ? failUnstable(group, offsets) : offsets;
@@ -320,7 +321,7 @@ export class GroupCoordinator {
    * result.
    */
   reset(groupId: string, offsets: readonly OffsetToCommit[], moment: CallMoment): Decision<OffsetAnswer[]> {
-    assertId(groupId, 'group_id');
+    assertCoordinatedId(groupId, 'group_id');
     const group = this.#groupToJoin(groupId);
     assertEmpty(group);
     return decideCommit(

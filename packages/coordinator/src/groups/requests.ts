@@ -3,7 +3,7 @@
  */
 
 import { DomainError, isTopicName, type TopicPartitionName } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { coordinatedIdFault, LimitExceeded } from '@fleetmq/shared/internal';
 import type { RackView } from './assign.ts';
 import type { GroupLimits } from './limits.ts';
 import {
@@ -156,13 +156,15 @@ export interface OffsetAnswer {
 
 const idMax = 249;
 
-export function isValidId(value: string, lengthMin = 1): boolean {
-  return value.length >= lengthMin && value.length <= idMax;
+/** Throws INVALID_REQUEST for a group ID or transactional ID of invalid length. Only the broker knows the feature level. */
+export function assertCoordinatedId(value: string, name: string, allowsLongIds = true): void {
+  const fault = coordinatedIdFault(value, allowsLongIds);
+  if (fault !== undefined) throw new DomainError('INVALID_REQUEST', `${name} ${fault}`);
 }
 
-/** Throws INVALID_REQUEST for a group, member or instance ID of invalid length. With `lengthMin` 0, it is optional. */
+/** Throws INVALID_REQUEST for any other ID of invalid length, such as a member's. With `lengthMin` 0, it is optional. */
 export function assertId(value: string, name: string, lengthMin = 1): void {
-  if (isValidId(value, lengthMin)) return;
+  if (value.length >= lengthMin && value.length <= idMax) return;
   const text = `${name} has ${value.length} characters; ${lengthMin} to ${idMax} are allowed`;
   throw new DomainError('INVALID_REQUEST', text);
 }

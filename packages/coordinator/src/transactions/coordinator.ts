@@ -17,7 +17,7 @@
 
 import { DomainError, formatTopicPartition } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
-import { assertId, type Decision } from '../groups/requests.ts';
+import { assertCoordinatedId, assertId, type Decision } from '../groups/requests.ts';
 import { epochToEnd, meansLaterEpoch, withoutEpochlessWrites, withoutInitialEpoch } from './initial-epoch.ts';
 import type { TransactionLimits } from './limits.ts';
 import { initializedBy, uninterrupted } from './named.ts';
@@ -107,7 +107,7 @@ export class TransactionCoordinator {
    */
   init(request: InitRequest): TransactionDecision<NextIdentity> {
     const { transactionalId, newProducerId, incarnationId = '', callerHash } = request;
-    assertId(transactionalId, 'transactional_id');
+    assertCoordinatedId(transactionalId, 'transactional_id');
     assertId(incarnationId, 'incarnation_id', 0);
     const timeoutMs = this.#timeoutMs(request.timeoutMs);
     const fresh = initializedBy(
@@ -249,7 +249,7 @@ export class TransactionCoordinator {
    * aborting. Throws UNKNOWN_PRODUCER.
    */
   forceAbort(transactionalId: string): TransactionDecision<boolean> {
-    assertId(transactionalId, 'transactional_id');
+    assertCoordinatedId(transactionalId, 'transactional_id');
     const known = this.producerOf(transactionalId);
     if (known.phase !== 'open') return { answer: known.phase === 'aborting', records: [] };
     return { answer: true, records: [recordOf(interrupted(known))] };
@@ -311,7 +311,7 @@ export class TransactionCoordinator {
 
   /** Returns the producer with the caller's transactional ID, provided that its producer ID matches too. */
   #ownerOf(caller: TransactionCaller): TransactionalProducer {
-    assertId(caller.transactionalId, 'transactional_id');
+    assertCoordinatedId(caller.transactionalId, 'transactional_id');
     const known = this.producerOf(caller.transactionalId);
     if (known.producerId !== caller.producerId) throw fenced(known, caller);
     return known;

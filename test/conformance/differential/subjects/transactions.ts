@@ -18,7 +18,8 @@ export async function initialization(s) {
     {
       'empty ID': { transactionalId: '' },
       'unusual ID': { transactionalId: `${s.name()} /:*é` },
-      'over 249 characters': { transactionalId: s.name().padEnd(250, 'x') },
+      'long ID': { transactionalId: s.name().padEnd(s.pick(250, 1_024), 'x') },
+      'over 1,024 bytes': { transactionalId: s.name().padEnd(1_025, 'x') },
       'valid timeout': { transactionTimeoutMs: s.pick(1, 900_000) },
       'invalid timeout': { transactionTimeoutMs: s.pick(-1, 0, 900_001, 2 ** 31 - 1) },
       'expired producer': { producerId: 999_999n, producerEpoch: 3 },

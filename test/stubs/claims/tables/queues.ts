@@ -129,8 +129,8 @@ export const rows = [
   ),
   atGateway(
     'v1.PullRequest.group',
-    'at most 249 characters',
-    limits({ max: 249 }, (rpc, n) => pull(rpc, { group: text(n) })),
+    'at most 1,024 bytes',
+    limits({ max: 1_024 }, (rpc, n) => pull(rpc, { group: text(n) })),
   ),
   atGateway(
     'v1.PullRequest.max_messages',

@@ -358,8 +358,8 @@ export const rows = [
   ),
   claim(
     'JoinGroupRequest.group_id',
-    '1 to 249 characters',
-    limits({ min: 1, max: 249 }, (rpc, n) => join(rpc, { groupId: text(n) })),
+    '1 to 1,024 bytes',
+    limits({ min: 1, max: 1_024 }, (rpc, n) => join(rpc, { groupId: text(n) })),
   ),
   claim(
     'JoinGroupRequest.topic_pattern',

@@ -304,8 +304,8 @@ export const rows = [
   ),
   claim(
     'InitTransactionRequest.transactional_id',
-    '1 to 249 characters',
-    limits({ max: 249 }, (rpc, n) => rpc.InitTransaction({ transactionalId: text(n) })),
+    '1 to 1,024 bytes',
+    limits({ max: 1_024 }, (rpc, n) => rpc.InitTransaction({ transactionalId: text(n) })),
   ),
   claim(
     'InitTransactionRequest.incarnation_id',
@@ -364,8 +364,8 @@ export const rows = [
     await timesOut([[30_000, 30_000]], send('ACK_ALL'))(rpc, cluster);
   }),
   // No RPC returns this message, so the row checks the IDs that a transaction can have.
-  claim('TransactionMetadata.transaction_id', '1 to 249 characters', async (rpc) => {
-    await limits({ min: 1, max: 249 }, async (_, n) => {
+  claim('TransactionMetadata.transaction_id', '1 to 1,024 bytes', async (rpc) => {
+    await limits({ min: 1, max: 1_024 }, async (_, n) => {
       await rpc.InitTransaction({ transactionalId: text(n) });
       return rpc.DescribeTransaction({ transactionalId: text(n) });
     })();

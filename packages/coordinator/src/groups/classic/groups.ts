@@ -14,6 +14,7 @@ import type { GroupLimits } from '../limits.ts';
 import { OffsetRoom } from '../offset-room.ts';
 import { decideCommit } from '../offsets.ts';
 import {
+  assertCoordinatedId,
   assertId,
   assertProtocol,
   type CallMoment,
@@ -142,7 +143,7 @@ export class ClassicGroups {
   commit(request: ClassicCommitRequest, moment: CallMoment): Decision<OffsetAnswer[]> {
     const { groupId, memberId, generation, offsets, transaction } = request;
     const { groupToJoin, limits, state } = this.#options;
-    assertId(groupId, 'group_id');
+    assertCoordinatedId(groupId, 'group_id');
     const group = groupToJoin(groupId);
     const mayBeAnonymous =
       group.members.size === 0 || (memberId === '' && transaction !== undefined && isClassic(group));
@@ -222,7 +223,7 @@ export class ClassicGroups {
 
 function assertJoinIds(request: ClassicJoinRequest): void {
   const { groupId, joinId, memberId, instanceId, clientId, clientHost, protocolType, protocols } = request;
-  assertId(groupId, 'group_id');
+  assertCoordinatedId(groupId, 'group_id');
   assertId(joinId, 'join_id');
   const optional = { member_id: memberId, instance_id: instanceId, client_id: clientId, client_host: clientHost };
   for (const [name, value] of Object.entries({ ...optional, protocol_type: protocolType })) assertId(value, name, 0);

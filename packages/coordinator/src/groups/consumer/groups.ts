@@ -14,6 +14,7 @@ import { OffsetRoom } from '../offset-room.ts';
 import { decideCommit } from '../offsets.ts';
 import { summaryOf } from '../overview.ts';
 import {
+  assertCoordinatedId,
   assertId,
   assertProtocol,
   assignorOf,
@@ -218,7 +219,7 @@ function stop(group: Group, member: ConsumerMember): Decision<void> {
 }
 
 function assertIds({ groupId, memberId, instanceId, clientId, clientHost, rackId = '' }: ConsumerHeartbeat): void {
-  assertId(groupId, 'group_id');
+  assertCoordinatedId(groupId, 'group_id');
   assertId(memberId, 'member_id');
   const optional = { instance_id: instanceId, client_id: clientId, client_host: clientHost, rack_id: rackId };
   for (const [name, value] of Object.entries(optional)) assertId(value, name, 0);

@@ -3,9 +3,11 @@
  * topic on first use. Each ID maps to one partition of that topic, whose leader is its coordinator. The first call
  * after a leader change loads the partition, and later calls wait for it.
  */
-import { assertId, type CallMoment } from '@fleetmq/coordinator';
+import type { CallMoment } from '@fleetmq/coordinator';
+import { assertCoordinatedId } from '@fleetmq/coordinator/internal';
 import { AdminService } from '@fleetmq/gen/controller/admin';
-import { apiVersion, type ListenerName, levelOf, type MetadataImage, partitionOfId } from '@fleetmq/metadata';
+import { apiVersion, hasLevel, type ListenerName, levelOf, type MetadataImage, partitionOfId } from '@fleetmq/metadata';
+import { longIdsLevel } from '@fleetmq/metadata/internal';
 import type { ControllerCalls, MetadataWatch } from '@fleetmq/metadata/link';
 import {
   type Checksum,
@@ -134,7 +136,7 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
    */
   async hostOf(id: string, listener: ListenerName): Promise<CoordinatorHost<Machine, Record>> {
     const { assertServing, watch } = this.#options;
-    assertId(id, this.#kind.idField);
+    assertCoordinatedId(id, this.#kind.idField, hasLevel(watch.image.cluster.features, longIdsLevel));
     assertServing();
     if (watch.image.topicByName(this.#kind.topic) === undefined) await this.createTopic();
     return this.hostAt(partitionOfId(id, this.#topicOf(watch.image).partitionCount), listener);

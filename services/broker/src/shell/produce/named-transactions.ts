@@ -5,15 +5,14 @@
  * The caller's later batches for the partition wait too, to keep their order. Other callers do not.
  */
 import type { TransactionCaller } from '@fleetmq/coordinator';
-import { isValidId } from '@fleetmq/coordinator/internal';
 import { hasLevel, partitionOfId, type TopicImage, transactionsTopic } from '@fleetmq/metadata';
-import { namedTransactionsLevel } from '@fleetmq/metadata/internal';
+import { longIdsLevel, namedTransactionsLevel } from '@fleetmq/metadata/internal';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import type { ValidatedBatch } from '@fleetmq/record';
 import { transactionalIdsOf } from '@fleetmq/record/internal';
 import type { Rights } from '@fleetmq/security';
 import { type BrokerId, DomainError, isDomainError, type Lease, murmur2, type Timers } from '@fleetmq/shared';
-import { inSlices, StepMeter, type Steps } from '@fleetmq/shared/internal';
+import { coordinatedIdFault, inSlices, StepMeter, type Steps } from '@fleetmq/shared/internal';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 import { coordinatorError } from '../coordinators/enlister.ts';
 import type { TransactionPeers } from '../coordinators/transaction-peers.ts';
@@ -101,10 +100,11 @@ export class NamedTransactions {
   /** ACLs are checked only afterward, because a caller that has lost its permission must be refused, and not have its name taken for a label. */
   *#groupByCoordinator(ids: Set<string>, topic: TopicImage): Steps<Map<BrokerId, string[]>> {
     const meter = new StepMeter();
+    const allowsLongIds = hasLevel(this.#options.brokers.image.cluster.features, longIdsLevel);
     const idsByBroker = new Map<BrokerId, string[]>();
     for (const id of ids) {
       if (meter.add()) yield;
-      if (!isValidId(id)) continue;
+      if (coordinatedIdFault(id, allowsLongIds) !== undefined) continue;
       const brokerId = this.#options.brokers.leaderOf(topic.topicId, partitionOfId(id, topic.partitionCount));
       const names = idsByBroker.get(brokerId) ?? [];
       names.push(id);

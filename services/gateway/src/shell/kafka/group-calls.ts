@@ -11,8 +11,10 @@ import {
   KafkaError,
 } from '@fleetmq/kafka';
 import { type AclOperation, groupsTopic, hasLevel, kafkaParityLevel, partitionOfId } from '@fleetmq/metadata';
+import { longIdsLevel } from '@fleetmq/metadata/internal';
 import { peerHost, type Rights } from '@fleetmq/security';
 import { isDomainError } from '@fleetmq/shared';
+import { coordinatedIdFault } from '@fleetmq/shared/internal';
 import type { KafkaCall, KafkaSession } from './session.ts';
 
 export const groupErrors: ErrorTable = {
@@ -28,14 +30,19 @@ export const groupErrors: ErrorTable = {
   GROUP_NOT_EMPTY: 'NON_EMPTY_GROUP',
 };
 
-const nameLengthMax = 249;
+const clientIdLengthMax = 249;
 const switchRetryMs = 500;
 
 /** Call this before any other work for a group. Throws UNAUTHORIZED or a KafkaError. */
-export function authorizeGroup(rights: Rights, operation: AclOperation, groupId: string): void {
+export function authorizeGroup(session: KafkaSession, rights: Rights, operation: AclOperation, groupId: string): void {
   rights.require(operation, 'group', groupId);
-  if (groupId.length >= 1 && groupId.length <= nameLengthMax) return;
-  throw new KafkaError('INVALID_GROUP_ID', `a group ID has 1 to ${nameLengthMax} characters, not ${groupId.length}`);
+  const fault = idFault(session, groupId);
+  if (fault !== undefined) throw new KafkaError('INVALID_GROUP_ID', `the group ID ${fault}`);
+}
+
+/** Returns what is wrong with a group ID or a transactional ID, or undefined if it is valid. */
+export function idFault({ image }: KafkaSession, id: string): string | undefined {
+  return coordinatedIdFault(id, hasLevel(image.cluster.features, longIdsLevel));
 }
 
 /**
@@ -60,7 +67,7 @@ export function hasParityLevel({ image }: KafkaSession): boolean {
 /** Returns what a coordinator stores about a member's client. */
 export function clientOf({ session, clientId }: KafkaCall): { clientId: string; clientHost: string } {
   return {
-    clientId: clientId.slice(0, nameLengthMax).toWellFormed(),
+    clientId: clientId.slice(0, clientIdLengthMax).toWellFormed(),
     clientHost: peerHost(session.socket.connection.address),
   };
 }
@@ -103,7 +110,7 @@ export async function callGroups<Result extends object>(
   const results = new Map<string, Failure>();
   for (const groupId of distinct) {
     try {
-      authorizeGroup(rights, operation, groupId);
+      authorizeGroup(session, rights, operation, groupId);
     } catch (error) {
       results.set(groupId, budget.charge(failureOf(error, groupErrors)));
     }

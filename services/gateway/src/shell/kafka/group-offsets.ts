@@ -78,7 +78,7 @@ async function commit(
   const whole = await attempt(errors, async () => {
     const rights = session.rights(commitClassicOffsets);
     kind.authorize?.();
-    authorizeGroup(rights, 'READ', groupId);
+    authorizeGroup(session, rights, 'READ', groupId);
     const refusalOf = await partitionChecks(session, rights, topics);
     const accepted: { topic: string; entry: Commit }[] = [];
     for (const { name: topic, partitions } of topics) {
@@ -149,7 +149,7 @@ async function partitionChecks(
 export const offsetDelete: Handler<OffsetDeleteRequest, OffsetDeleteResponse> = ({ groupId, topics }, { session }) =>
   attempt(groupErrors, async () => {
     const rights = session.rights(deleteClassicOffsets);
-    authorizeGroup(rights, 'DELETE', groupId);
+    authorizeGroup(session, rights, 'DELETE', groupId);
     const { members, protocolType } = await session.call(describeClassicGroup, { groupId });
     if (members.length > 0 && (protocolType || consumerProtocolType) !== consumerProtocolType) {
       throw new KafkaError('NON_EMPTY_GROUP', `group ${groupId} has members that are not consumers`);

@@ -29,6 +29,7 @@ import type {
 import { durationToProto } from '@fleetmq/metadata/wire';
 import { isDomainError, randomId } from '@fleetmq/shared';
 import { isKnown, locate } from '../../domain/locate.ts';
+import { idFault } from './group-calls.ts';
 import type { Handler, KafkaSession } from './session.ts';
 import { timedOutErrors } from './timed-out.ts';
 
@@ -97,9 +98,8 @@ export const initProducerId: Handler<InitProducerIdRequest, InitProducerIdRespon
   };
   const result = await attempt(errors, async () => {
     if (transactionalId === null) return toKafkaIdentity(await session.call(initTransaction, {}));
-    if (transactionalId === '' || transactionalId.length > 249) {
-      throw new KafkaError('INVALID_REQUEST', 'a transactional ID has 1 to 249 characters');
-    }
+    const fault = idFault(session, transactionalId);
+    if (fault !== undefined) throw new KafkaError('INVALID_REQUEST', `the transactional ID ${fault}`);
     if (transactionTimeoutMs <= 0) throw new KafkaError('INVALID_TRANSACTION_TIMEOUT', 'the timeout must be positive');
     const init = {
       transactionalId,
