@@ -114,7 +114,7 @@ test('topics and their settings are managed, and a setting that FleetMQ lacks is
     [false, ['message.timestamp.type=CreateTime', 'retention.ms=-1']],
   );
   await assert.rejects(
-    create('other', { 'unclean.leader.election.enable': 'true' }),
+    create('other', { 'max.decompressed.message.bytes': '1000' }),
     ({ errors }) => errors[0].type === 'INVALID_CONFIG',
   );
   await admin.alterConfigs({ resources: [{ ...resource, configEntries: entries({ 'cleanup.policy': 'compact' }) }] });

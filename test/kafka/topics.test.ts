@@ -106,11 +106,25 @@ test('a value that Kafka accepts is reported as the nearest one that can apply',
     ['max.compaction.lag.ms', longMax, longMax],
     ['min.insync.replicas', '2', '1'],
     ['cleanup.policy', 'delete, compact,delete', 'compact,delete'],
-    ['cleanup.policy', '', 'INVALID_CONFIG'],
+    ['cleanup.policy', '', 'delete'],
+    ['cleanup.policy', ',', 'INVALID_CONFIG'],
+    ['unclean.leader.election.enable', 'TRUE', 'false'],
+    ['unclean.leader.election.enable', 'yes', 'INVALID_CONFIG'],
+    ['errors.deadletterqueue.group.enable', 'true', 'false'],
   ]) {
     const result = await create('ranges', { [name]: value }, { validateOnly: true });
     assert.equal(result.errorCode === 0 ? ownOf(result)[name] : errorOf(result), expected, `${name}=${value}`);
   }
+});
+
+test('an empty cleanup.policy keeps every record, whatever the retention', async () => {
+  const unlimited = { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'retention.bytes': '-1' };
+  assert.deepEqual(ownOf(await create('kept', { 'cleanup.policy': '', 'retention.ms': '1000' })), unlimited);
+
+  await create('kept-later', { 'retention.bytes': '1000' });
+  const configs = [{ name: 'cleanup.policy', configOperation: 3, value: 'delete' }];
+  await kafka.call(IncrementalAlterConfigs, { resources: [{ ...resource('kept-later'), configs }] });
+  assert.deepEqual(ownOf(await describe('kept-later')), unlimited);
 });
 
 test('a malformed or repeated entry changes nothing', async () => {

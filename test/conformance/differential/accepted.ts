@@ -114,9 +114,12 @@ export const accepted: Readonly<Record<string, readonly Rule[]>> = {
       'NONE',
     ],
   ],
-  'Refused settings': [
-    [/(cleanup.policy=|unclean.leader.election.enable=true)$/, 'CreateTopics', 'NONE', 'INVALID_CONFIG'],
+  'Replaced settings': [
+    [/unclean.leader.election.enable=true$/, /\[unclean.leader.election.enable\].value$/, 'true', 'false'],
+    [/cleanup.policy=$/, /\[cleanup.policy\].value$/, '', 'delete'],
+    [/cleanup.policy=$/, /\[retention.(ms|bytes)\]/, any, any],
   ],
+  'Refused settings': [],
   'Length of IDs': [
     [/^groupIds\/(empty|over 1,024 bytes)$/, 'OffsetCommit', 'NONE', 'INVALID_GROUP_ID'],
     ['initialization/over 1,024 bytes', 'InitProducerId', 'NONE', 'INVALID_REQUEST'],

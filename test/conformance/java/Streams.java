@@ -1,6 +1,8 @@
 // Counts words with Kafka Streams and exactly_once_v2, through a repartition topic, a key-value store and a window store.
+import java.io.*;
 import java.time.Duration;
 import java.util.*;
+import java.util.concurrent.*;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.*;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -39,7 +41,43 @@ public class Streams extends Checks {
     try (var second = start("second")) {
       check("another instance restores the stores from their changelogs", Streams::countRound);
     }
+    check("a long application ID and an unclean leader election setting are accepted", Streams::unusualSettings);
+    check("group.protocol=streams fails with an error that names the protocol", Streams::streamsProtocol);
     System.exit(0);
+  }
+
+  static KafkaStreams copier(String output, String... pairs) {
+    var builder = new StreamsBuilder();
+    var text = Serdes.String();
+    builder.stream("streams-lines", Consumed.with(text, text)).repartition(Repartitioned.as("r")).to(output);
+    var settings = settings("processing.guarantee=exactly_once_v2", "state.dir=" + stateDirectory, "transaction.timeout.ms=60000");
+    settings.putAll(settings(pairs));
+    settings.put("default.key.serde", Serdes.StringSerde.class);
+    settings.put("default.value.serde", Serdes.StringSerde.class);
+    return new KafkaStreams(builder.build(), settings);
+  }
+
+  /** The names of its topics are valid, but its transactional ID and its client IDs have over 249 characters. */
+  static void unusualSettings() throws Exception {
+    var output = createTopic("streams-copy", 1);
+    try (var streams = copier(output, "application.id=" + "a".repeat(230), "topic.unclean.leader.election.enable=true")) {
+      streams.start();
+      waitFor("the copy", () -> read(output).size() == lines);
+    }
+  }
+
+  static void streamsProtocol() throws Exception {
+    var failure = new CompletableFuture<Throwable>();
+    try (var streams = copier("streams-copy", "application.id=new-protocol", "group.protocol=streams")) {
+      streams.setUncaughtExceptionHandler(error -> {
+        failure.complete(error);
+        return StreamThreadExceptionResponse.SHUTDOWN_CLIENT;
+      });
+      streams.start();
+      var trace = new StringWriter();
+      failure.get(90, TimeUnit.SECONDS).printStackTrace(new PrintWriter(trace));
+      if (!trace.toString().contains("does not support the STREAMS group protocol")) throw new AssertionError(trace);
+    }
   }
 
   static KafkaStreams start(String instance) {

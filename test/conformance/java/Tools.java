@@ -81,7 +81,8 @@ public class Tools extends Checks {
     expect(topic + "--alter --add-config segment.ms=60000,cleanup.policy=[compact,delete] --delete-config retention.ms", "^Completed");
     expect(topic + "--describe", "cleanup.policy=compact,delete ", "segment.ms=60000 ", "^(?!.*retention.ms)");
     expect(topic + "--describe --all", "retention.ms=604800000 ");
-    expect(topic + "--alter --add-config unclean.leader.election.enable=true", "must be false");
+    expect(topic + "--alter --add-config unclean.leader.election.enable=true", "^Completed");
+    expect(topic + "--describe", "unclean.leader.election.enable=false ");
     expect("configs --entity-type brokers --entity-name 0 --describe --all", "message.max.bytes=1048576 ");
     expect("configs --entity-type brokers --entity-default --alter --add-config log.retention.ms=1", "fleetmq cluster alter");
     expect("configs --entity-type users --describe", "UnsupportedVersionException");

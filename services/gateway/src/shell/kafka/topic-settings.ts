@@ -1,6 +1,8 @@
 /**
  * Translates topic settings between Kafka's values and FleetMQ's. A number that Kafka accepts but that is outside
  * FleetMQ's range becomes the nearest one inside it, and responses report the value that applies.
+ *
+ * Invariant: no translation lets FleetMQ delete or lose a record that Kafka would keep.
  */
 import { type Init, KafkaError } from '@fleetmq/kafka';
 import type { DescribeConfigsResponse } from '@fleetmq/kafka/messages';
@@ -43,6 +45,15 @@ const kafkaRanges: ReadonlyMap<string, { readonly type: 'int' | 'long'; readonly
   ['segment.ms', { type: 'long', min: 1n }],
 ]);
 
+/** These allow a broker to do something that FleetMQ never does, so they are stored as false. */
+const unusedPermissions: ReadonlySet<string> = new Set([
+  'errors.deadletterqueue.group.enable',
+  'unclean.leader.election.enable',
+]);
+
+/** With an empty `cleanup.policy`, Kafka keeps every record, whatever the topic's retention. */
+const keepEveryRecord = { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'retention.bytes': '-1' };
+
 /** Returns the settings to store, which the controllers then validate. Throws a KafkaError. */
 export function toOwnSettings(
   settings: readonly { readonly name: string; readonly value: string | null }[],
@@ -58,15 +69,12 @@ export function toOwnSettings(
     const isDefault = value.toLowerCase() === setting?.defaultValue?.toLowerCase();
     if (!isDefault || topicSettingLevel(name) <= levelOf(features, 'metadata.version')) own.set(name, value);
   }
-  return own;
+  return own.get('cleanup.policy') === '' ? new Map([...own, ...Object.entries(keepEveryRecord)]) : own;
 }
 
 function toOwnPolicy(value: string): string {
-  if (value.trim() !== '') return [...new Set(listItems(value))].join(',');
-  throw new KafkaError(
-    'INVALID_CONFIG',
-    'an empty cleanup.policy is not supported: to keep every record, use delete with retention.ms=-1 and retention.bytes=-1',
-  );
+  const policies = new Set(listItems(value));
+  return policies.has('') ? value : [...policies].join(',');
 }
 
 export function listItems(value: string): string[] {
@@ -76,6 +84,7 @@ export function listItems(value: string): string[] {
 }
 
 function toOwnValue(name: string, value: string, replicationFactor: number): string {
+  if (unusedPermissions.has(name) && value.toLowerCase() === 'true') return 'false';
   const range = kafkaRanges.get(name);
   if (range === undefined || !isTopicSettingName(name) || !/^[+-]?\d{1,19}$/.test(value)) return value;
   const setting: TopicSetting = topicSettings[name];
