@@ -13,6 +13,9 @@ public class Client extends Checks {
     for (var type : List.of("none", "gzip", "snappy", "lz4", "zstd")) check("compression " + type, () -> compression(type));
     check("nulls, headers and timestamps", Client::recordFields);
     check("a record that is too large", Client::tooLarge);
+    for (var setting : List.of("enable.idempotence=true", "transactional.id=java-split")) {
+      check("a batch that decompresses too far is split, with " + setting, () -> splitBatches(setting));
+    }
     check("a cooperative group", Client::cooperativeGroup);
     check("static members", Client::staticMembers);
     check("group.protocol=consumer: a handover, a pattern, commits and descriptions", Client::consumerProtocol);
@@ -58,6 +61,32 @@ public class Client extends Checks {
       producer.send(new ProducerRecord<>(topic, "after")).get();
     }
     assertEqual(values(topic), List.of("before", "after"));
+  }
+
+  static void splitBatches(String setting) throws Exception {
+    var topic = createTopic("java-split-" + setting.split("\\.")[0], 1);
+    boolean isTransactional = setting.startsWith("transactional.id");
+    var padding = "x".repeat(20_000);
+    try (var producer = producer(setting, "compression.type=zstd", "batch.size=1000000", "linger.ms=1000")) {
+      if (isTransactional) producer.initTransactions();
+      if (isTransactional) producer.beginTransaction();
+      for (int index = 0; index < 1_500; index++) {
+        producer.send(new ProducerRecord<>(topic, "" + index, padding));
+        // With each batch that compresses well, the producer puts more into the next one.
+        if (index < 170) producer.flush();
+      }
+      producer.flush();
+      if (isTransactional) producer.commitTransaction();
+      var splits = producer.metrics().values().stream().filter(each -> each.metricName().name().equals("batch-split-total"));
+      assertEqual(splits.anyMatch(each -> (double) each.metricValue() > 0), true);
+    }
+    var keys = new ArrayList<Integer>();
+    waitFor("the records", () -> {
+      keys.clear();
+      readEach(topic, record -> keys.add(Integer.valueOf(record.key())));
+      return !keys.isEmpty();
+    });
+    assertEqual(keys, IntStream.range(0, 1_500).boxed().toList());
   }
 
   static void waitForShares(int partitions, List<KafkaConsumer<String, String>> members) throws Exception {

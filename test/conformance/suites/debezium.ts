@@ -22,17 +22,21 @@ const connector = (port: number) => ({
   'topic.creation.default.partitions': 1,
   'topic.creation.default.replication.factor': -1,
   'topic.creation.default.cleanup.policy': 'compact',
+  'topic.creation.default.max.message.bytes': 20 * 1024 * 1024,
+  'producer.override.max.request.size': 20 * 1024 * 1024,
 });
 
 /** Returns the row's ID, the operation and the new item, as in "1 u coffee". */
 function summarize({ key, value }): string {
   const { op, after } = value ? JSON.parse(value).payload : { op: 'tombstone' };
-  return [JSON.parse(key).payload.id, op, after?.item].filter(Boolean).join(' ');
+  const item = after?.item.length > 100 ? `${after.item.length} characters` : after?.item;
+  return [JSON.parse(key).payload.id, op, item].filter(Boolean).join(' ');
 }
 
 export const suite: Suite = {
   client: 'Debezium 3.7.1',
-  covers: 'A snapshot and the changes of a PostgreSQL table, exactly once, while the worker is killed and replaced',
+  covers:
+    'A snapshot and the changes of a PostgreSQL table, exactly once, while the worker is killed and replaced, and a row of 3.5 MB',
   async run({ directory, startCluster, check }) {
     const { address, fleet } = await startCluster();
     const { startWorker, rest } = await connectWorker(directory, address, 'debezium');
@@ -74,6 +78,10 @@ export const suite: Suite = {
       await assertCaptured('4 c salt');
       await postgres.sql("UPDATE orders SET item = 'pepper' WHERE id = 4");
       await assertCaptured('4 u pepper');
+    });
+    await check('a row of 3.5 MB is captured, and so is the next one', async () => {
+      await postgres.sql("INSERT INTO orders VALUES (5, repeat('x', 3500000)), (6, 'oil')");
+      await assertCaptured('5 c 3500000 characters', '6 c oil');
     });
   },
 };
