@@ -189,3 +189,21 @@ for (const keepsEpoch of [true, false]) {
     assert.equal(errorOf(missing), 'TRANSACTIONAL_ID_NOT_FOUND');
   });
 }
+
+test('the commit of an evicted transactional ID is fenced, so that Flink can restore an old checkpoint', async () => {
+  const settings = { broker: { 'transactions.partitions': 1, 'transactions.per-partition': 2 } };
+  await using small = await startFleet({ controllers: 1, brokers: 1, settings });
+  using wire = await connectWire(small.url);
+  const initialize = (transactionalId) =>
+    wire.call(InitProducerId, { transactionalId, transactionTimeoutMs: 60_000, producerId: -1n, producerEpoch: -1 });
+  const { producerId, producerEpoch } = await initialize('sink-1');
+  async function commitErrors(transactionalId) {
+    const request = { transactionalId, producerId, producerEpoch, committed: true };
+    return [errorOf(await wire.call(EndTxn, request, 4)), errorOf(await wire.call(EndTxn, request, 5))];
+  }
+  assert.deepEqual(await commitErrors('unknown'), ['INVALID_PRODUCER_ID_MAPPING', 'INVALID_PRODUCER_ID_MAPPING']);
+
+  await initialize('sink-2');
+  await initialize('sink-3');
+  assert.deepEqual(await commitErrors('sink-1'), ['PRODUCER_FENCED', 'PRODUCER_FENCED']);
+});

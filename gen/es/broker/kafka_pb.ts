@@ -1442,6 +1442,7 @@ export const TransactionPurpose = {
 
   /**
    * Ends the open transaction. If none is open, the call is a retry, and gets the epoch of the last one.
+   * A full coordinator may have evicted the transactional ID, so an unknown one then gets PRODUCER_FENCED.
    *
    * @generated from enum value: TRANSACTION_PURPOSE_END = 3;
    */

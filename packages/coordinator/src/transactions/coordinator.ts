@@ -209,6 +209,7 @@ export class TransactionCoordinator {
    */
   resolve(request: ResolveRequest): TransactionDecision<Resolved | undefined> {
     const { purpose, producerEpoch, transactionalId } = request;
+    if (purpose === 'end') this.#assertNotEvicted(transactionalId);
     const known = this.#ownerOf(request);
     if (known.kept === undefined && purpose === 'write')
       return { answer: { producerEpoch, keepsEpoch: false }, records: [] };
@@ -307,6 +308,16 @@ export class TransactionCoordinator {
     if (oldest !== undefined) return [oldest];
     const text = `all ${producersMax} transactional IDs of this coordinator have an open transaction (see transactions.per-partition)`;
     throw new LimitExceeded(text, { setting: 'transactions.per-partition', isFull: true });
+  }
+
+  /**
+   * A full coordinator may have evicted an ID that Kafka would still know. Flink commits a checkpoint's transactions again when it
+   * restores that checkpoint. It continues if it is fenced, but fails at every restart if the ID is unknown.
+   */
+  #assertNotEvicted(transactionalId: string): void {
+    if (this.#producers.size < this.#limits.producersMax || this.#producers.has(transactionalId)) return;
+    const text = `${transactionalId} is unknown, and may have been evicted (see transactions.per-partition)`;
+    throw new DomainError('PRODUCER_FENCED', text);
   }
 
   /** Returns the producer with the caller's transactional ID, provided that its producer ID matches too. */

@@ -182,9 +182,16 @@ export const endTxn: Handler<EndTxnRequest, EndTxnResponse> = (request, { sessio
   return attempt(errors, async () => {
     if (hasOwnEpochs) {
       const end = { transactionalId, ...session.producerOf(request) };
-      return toKafkaIdentity(
-        await (committed ? session.call(commitTransaction, end) : session.call(abortTransaction, end)),
-      );
+      try {
+        return toKafkaIdentity(
+          await (committed ? session.call(commitTransaction, end) : session.call(abortTransaction, end)),
+        );
+      } catch (error) {
+        // Only this call fences a producer whose ID may have been evicted, which Flink relies on.
+        const isUnknown = isDomainError(error) && error.code === 'UNKNOWN_PRODUCER';
+        if (isUnknown) await resolveIdentity(session, request, TransactionPurpose.END);
+        throw error;
+      }
     }
     // In two steps, so that a retry of the second cannot end the producer's next transaction.
     const { producerId, producerEpoch } = await resolveIdentity(session, request, TransactionPurpose.END);
