@@ -161,6 +161,7 @@ export const accepted: Readonly<Record<string, readonly Rule[]>> = {
     ['timeouts/old/abort', 'EndTxn', /^(INVALID_PRODUCER_EPOCH|PRODUCER_FENCED)$/, 'NONE'],
     [/^timeouts\/\w+\/commit$/, 'EndTxn', 'INVALID_TXN_STATE', /^(INVALID_PRODUCER_EPOCH|TRANSACTION_ABORTABLE)$/],
   ],
+  'Evicted transactional IDs': [],
   'Transaction errors': [
     ['mistakes/old/late write', 'Produce', 'TRANSACTION_ABORTABLE', 'INVALID_TXN_STATE'],
     [/commit after abort$/, 'EndTxn', 'INVALID_TXN_STATE', /^(INVALID_PRODUCER_EPOCH|TRANSACTION_ABORTABLE)$/],
