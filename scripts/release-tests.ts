@@ -32,6 +32,24 @@ export const excuses: readonly Excuse[] = [
       reason: 'From metadata.version 24, a record may have more headers.',
     },
   ]),
+  ...[
+    ['queues', 'v1.PullRequest.group at the gateway: at most 249 characters'],
+    ['reads', 'JoinGroupRequest.group_id at the gateway: 1 to 249 characters'],
+    ['reads', 'JoinGroupRequest.group_id at the broker: 1 to 249 characters'],
+    ['writes', 'InitTransactionRequest.transactional_id at the gateway: 1 to 249 characters'],
+    ['writes', 'InitTransactionRequest.transactional_id at the broker: 1 to 249 characters'],
+  ].map(([table, name = '']) => ({
+    file: `test/stubs/claims/${table}.test.ts`,
+    name,
+    error: /the comment is now: .*1,024 bytes/,
+    reason: 'From metadata.version 24, an ID may be longer. Every ID that was valid still is.',
+  })),
+  {
+    file: 'test/kafka/kafkajs.test.ts',
+    name: 'topics and their settings are managed, and a setting that FleetMQ lacks is refused',
+    error: /Missing expected rejection/,
+    reason: 'A topic with unclean.leader.election.enable=true is created, with false, instead of refused.',
+  },
   {
     file: 'apps/cli/src/commands/produce.test.ts',
     name: 'a bad line stops the input exactly there, and --skip resumes',

@@ -117,7 +117,7 @@ export const accepted: Readonly<Record<string, readonly Rule[]>> = {
   'Replaced settings': [
     [/unclean.leader.election.enable=true$/, /\[unclean.leader.election.enable\].value$/, 'true', 'false'],
     [/cleanup.policy=$/, /\[cleanup.policy\].value$/, '', 'delete'],
-    [/cleanup.policy=$/, /\[retention.(ms|bytes)\]/, any, any],
+    [/cleanup.policy=$/, /\[retention.(ms|bytes)\]$/, 'absent', 'NONE'],
   ],
   'Refused settings': [],
   'Length of IDs': [
