@@ -106,7 +106,7 @@ export type JoinClassicGroupRequest = Message<"rustmq.broker.JoinClassicGroupReq
   clientId: string;
 
   /**
-   * The group ID: 1 to 249 characters.
+   * The group ID: 1 to 1,024 bytes, or to 249 characters below metadata.version 24.
    *
    * @generated from field: string group_id = 3;
    */
@@ -1442,6 +1442,7 @@ export const TransactionPurpose = {
 
   /**
    * Ends the open transaction. If none is open, the call is a retry, and gets the epoch of the last one.
+   * A full coordinator may have evicted the transactional ID, so an unknown one then gets PRODUCER_FENCED.
    *
    * @generated from enum value: TRANSACTION_PURPOSE_END = 3;
    */

@@ -114,12 +114,15 @@ export const accepted: Readonly<Record<string, readonly Rule[]>> = {
       'NONE',
     ],
   ],
-  'Refused settings': [
-    [/(cleanup.policy=|unclean.leader.election.enable=true)$/, 'CreateTopics', 'NONE', 'INVALID_CONFIG'],
+  'Replaced settings': [
+    [/unclean.leader.election.enable=true$/, /\[unclean.leader.election.enable\].value$/, 'true', 'false'],
+    [/cleanup.policy=$/, /\[cleanup.policy\].value$/, '', 'delete'],
+    [/cleanup.policy=$/, /\[retention.(ms|bytes)\]$/, 'absent', 'NONE'],
   ],
+  'Refused settings': [],
   'Length of IDs': [
-    [/^groupIds\/(empty|over 249 characters)$/, 'OffsetCommit', 'NONE', 'INVALID_GROUP_ID'],
-    ['initialization/over 249 characters', 'InitProducerId', 'NONE', 'INVALID_REQUEST'],
+    [/^groupIds\/(empty|over 1,024 bytes)$/, 'OffsetCommit', 'NONE', 'INVALID_GROUP_ID'],
+    ['initialization/over 1,024 bytes', 'InitProducerId', 'NONE', 'INVALID_REQUEST'],
   ],
   'Group limits': [['joins/many protocols', 'JoinGroup', 'NONE', 'INVALID_REQUEST']],
   Joining: [
@@ -158,6 +161,7 @@ export const accepted: Readonly<Record<string, readonly Rule[]>> = {
     ['timeouts/old/abort', 'EndTxn', /^(INVALID_PRODUCER_EPOCH|PRODUCER_FENCED)$/, 'NONE'],
     [/^timeouts\/\w+\/commit$/, 'EndTxn', 'INVALID_TXN_STATE', /^(INVALID_PRODUCER_EPOCH|TRANSACTION_ABORTABLE)$/],
   ],
+  'Evicted transactional IDs': [],
   'Transaction errors': [
     ['mistakes/old/late write', 'Produce', 'TRANSACTION_ABORTABLE', 'INVALID_TXN_STATE'],
     [/commit after abort$/, 'EndTxn', 'INVALID_TXN_STATE', /^(INVALID_PRODUCER_EPOCH|TRANSACTION_ABORTABLE)$/],
