@@ -36,6 +36,7 @@ import { addToken } from './grammar/token.ts';
 import { addTopic } from './grammar/topic.ts';
 import { addTransactions } from './grammar/txn.ts';
 import { addUser } from './grammar/user.ts';
+import { translateHabits } from './habits/translate.ts';
 import { escapeText } from './output/escape.ts';
 import { isPipeError, type Terminal, write } from './terminal.ts';
 
@@ -78,13 +79,14 @@ Getting started:
   echo hello | fleetmq produce greetings
   fleetmq consume greetings --from earliest
 
+Many spellings of Kafka's tools, kcat and rpk work too, such as --bootstrap-server and --from-beginning.
 Gateways serve the manual at /docs/, such as http://127.0.0.1:7600/docs/.
 
 Exit codes: 0 success, 1 failure, 2 usage error, 3 cluster unavailable, 4 permission denied.`;
 
 /** Runs the arguments that follow `fleetmq`, and returns the exit code. It never throws or exits. */
 export async function run(terminal: Terminal, args: readonly string[]): Promise<number> {
-  const asJson = /^(nd)?json$/.test(outputIn(args) ?? '');
+  let asJson = wantsJson(args);
   const program = createProgram(terminal);
   let help = '';
   for (const command of everyCommand(program)) {
@@ -97,7 +99,9 @@ export async function run(terminal: Terminal, args: readonly string[]): Promise<
     });
   }
   try {
-    await program.parseAsync([...args], { from: 'user' }).catch((error: unknown) => {
+    const words = translateHabits(program, args);
+    asJson = wantsJson(words);
+    await program.parseAsync([...words], { from: 'user' }).catch((error: unknown) => {
       // commander throws to end the parse after --help and --version too.
       if (error instanceof CommanderError && error.exitCode === 0) return write(terminal.stdout, help);
       throw error;
@@ -132,6 +136,10 @@ export function createProgram(terminal: Terminal): Command {
 
 export function everyCommand(command: Command): Command[] {
   return [command, ...command.commands.flatMap(everyCommand)];
+}
+
+function wantsJson(args: readonly string[]): boolean {
+  return /^(nd)?json$/.test(outputIn(args) ?? '');
 }
 
 /** Finds `--output` without commander, so that a command line which does not parse still gets its error as JSON. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { execute } from '../testing/terminal.ts';
 import { heapFlags, server } from './server.ts';
 
 test('the heap grows only under a small memory limit, and only if the operator has not sized it', () => {
@@ -34,4 +35,13 @@ test("a stated limit sizes the service's heap and allocator, and chooses its com
   await server({ env: {}, interrupted: new AbortController().signal }, ['--memory.limit-bytes', '512MiB'], {});
   const [, largerArgs] = mock.calls[1].arguments;
   assert.ok(!largerArgs.includes('--no-sparkplug'));
+});
+
+test('--port becomes the setting listen.client.port', {
+  skip: process.platform === 'win32' && 'has no execve',
+}, async (t) => {
+  const { mock } = t.mock.method(process, 'execve', () => undefined);
+  await execute(['server', '--log.level', 'debug', '--port', '8600', '--check-config']);
+  const [, args] = mock.calls[0].arguments;
+  assert.deepEqual(args.slice(-4), ['--listen.client.port=8600', '--log.level', 'debug', '--check-config']);
 });

@@ -25,12 +25,19 @@ const clientVariables = [
   ...Object.values(connectionSettings).map(({ variable }) => variable),
 ];
 
+interface ServerOptions {
+  readonly role?: FleetRole;
+  readonly port?: number;
+}
+
 export async function server(
   { env, interrupted }: Terminal,
-  settings: readonly string[],
-  { role }: { readonly role?: FleetRole },
+  given: readonly string[],
+  options: ServerOptions,
 ): Promise<void> {
   if (interrupted.aborted) return;
+  const { role } = options;
+  const settings = withPort(given, options);
   const main =
     role === undefined ? new URL('../server/main.ts', import.meta.url) : import.meta.resolve(`@fleetmq/${role}/main`);
   const statedBytes = peekStatedLimit(settings, env);
@@ -49,6 +56,20 @@ export async function server(
     throw new UsageError('fleetmq server does not run on this system: use the container image, or fleetmq dev');
   }
   process.execve(process.execPath, [process.execPath, ...args], variables);
+}
+
+function withPort(settings: readonly string[], { role, port }: ServerOptions): readonly string[] {
+  if (port === undefined) return settings;
+  if (role === 'controller') {
+    throw new UsageError(
+      '--port sets the port for clients, which a controller lacks',
+      `--listen.internal.port ${port}`,
+    );
+  }
+  if (settings.some((word) => word.split('=')[0] === '--listen.client.port')) {
+    throw new UsageError('--port and --listen.client.port are the same setting', 'give only one of them');
+  }
+  return [`--listen.client.port=${port}`, ...settings];
 }
 
 /**

@@ -1,7 +1,8 @@
 /** The options and help of `fleetmq server`. The services parse their own settings, so every other argument is passed on. */
 import { type Command, Option } from 'commander';
+import { parseId } from '../arguments/parse.ts';
 import type { Terminal } from '../terminal.ts';
-import { examples, lazyActions } from './options.ts';
+import { checked, examples, lazyActions } from './options.ts';
 
 const settingsHelp = `
 Settings:
@@ -13,6 +14,11 @@ Settings:
   --stop-with-stdin      shut down when stdin closes
 
 Flags override the environment, which overrides the file. Durations and sizes take units: 10s, 1h30m, 64MiB.
+
+Ports:
+  Without --role, the server uses ports from 7600 to 7629, and clients connect to the first. --port moves the whole
+  range, so keep the ports of two servers on one machine at least 30 apart. --port 0 picks unused ports.
+
 Exit codes: 0 stopped, 1 failure, 2 invalid configuration, 3 port in use.`;
 
 export function addServer(program: Command, terminal: Terminal): void {
@@ -22,13 +28,14 @@ export function addServer(program: Command, terminal: Terminal): void {
     .description('run a durable server, alone or in a cluster, or one separate service')
     .argument('[settings...]')
     .addOption(new Option('--role <role>', 'run only this service').choices(['controller', 'broker', 'gateway']))
+    .option('--port <port>', 'the same as --listen.client.port (default: 7600)', checked(parseId))
     .allowUnknownOption()
     .addHelpText('after', settingsHelp)
     .addHelpText(
       'after',
       examples(
         'fleetmq server',
-        'fleetmq server --data.folder /var/lib/fleetmq --listen.client.port 8600',
+        'fleetmq server --data.folder /var/lib/fleetmq --port 8600',
         'fleetmq server --backup.url s3://my-bucket/fleetmq',
         'fleetmq server --security.mode secured --listen.client.host 0.0.0.0 --security.tls.hosts mq.example.com',
         'fleetmq server --cluster.address 10.0.0.2 --join-file invitation',

@@ -44,7 +44,8 @@ function partOf(token: string): Part {
   const part = sign === '%' ? fields[letter] : escaped && constant(escaped);
   if (part) return part;
   const known = Object.keys(sign === '%' ? fields : escapes).map((each) => sign + each);
-  throw new UsageError(`unknown "${token}" in the format: expected one of ${known.join(' ')}`);
+  const advice = token === '%v' ? '%s, which is the value' : undefined;
+  throw new UsageError(`unknown "${token}" in the format: expected one of ${known.join(' ')}`, advice);
 }
 
 function constant(text: string): Part {
