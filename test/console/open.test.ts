@@ -237,6 +237,29 @@ describe('the console of an open cluster', needsChromium, () => {
     await tab.audit();
   });
 
+  test("lists each topic's kind and records, and looks up only the rows in view", async () => {
+    const { admin } = client;
+    await admin.queues.create('kinds.jobs');
+    await admin.createTopic('kinds.log', { partitions: 3 });
+    await admin.createTopic('kinds.rows', { config: { 'cleanup.policy': 'compact' } });
+    await Promise.all(['a', 'b', 'c'].map((key) => producer.send('kinds.log', 'text', { key })));
+    await producer.send('kinds.rows', 'text', { key: 'a' });
+    const many = Array.from({ length: 80 }, (_, index) => `many.${index + 10}`);
+    await Promise.all(many.map((name) => admin.createTopic(name, { replicationFactor: 1 })));
+    const described = new Set();
+    const onRequest = (request) => {
+      if (request.url().endsWith('/DescribeTopic')) described.add(/many\.\d+/.exec(request.postData())?.[0]);
+    };
+    tab.page.on('request', onRequest);
+    await tab.go('topics');
+    const expected = ['kinds.jobs Queue 0', 'kinds.log Topic 3', 'kinds.rows Table 1', 'many.10 Topic 0'];
+    await tab.seesRows('Topics', (rows) => columns(0, 1, 4)(rows.slice(0, 4)), expected);
+    tab.page.off('request', onRequest);
+    assert.ok(described.has('many.10') && !described.has('many.89'), [...described].join());
+    await tab.audit();
+    await Promise.all([...many, 'kinds.jobs', 'kinds.log', 'kinds.rows'].map((name) => admin.deleteTopic(name)));
+  });
+
   test("shows a group's lag and members, and resets its offsets after a preview", async () => {
     const group = `${markup}/a?b#c%`;
     await client.admin.groups.reset(group, 200, { partitions: [{ topic: 'orders', partition: 0 }] });

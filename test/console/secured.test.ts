@@ -141,7 +141,7 @@ describe('the console of a secured cluster', needsChromium, () => {
     await tab.click('Overview', 'link');
     await tab.sees('The overview needs DESCRIBE on the cluster');
     await tab.click('Topics', 'link');
-    await tab.seesRows('Topics', columns(0), ['orders']);
+    await tab.seesRows('Topics', columns(0, 1), ['orders Topic']);
     assert.equal(await tab.whyDisabled('Create topic'), 'You need CREATE on a topic.');
     await fleet.client.admin.groups.reset('payroll', 0, { partitions: [{ topic: 'salaries', partition: 0 }] });
     await tab.click('Groups', 'link');

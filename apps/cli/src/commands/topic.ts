@@ -1,7 +1,6 @@
-/** `fleetmq topic create`, `list`, `describe`, `alter` and `grow`. */
+/** `fleetmq topic create`, `describe`, `alter` and `grow`. */
 
 import { describeTieringProblems } from '@fleetmq/client/formats';
-import { type TopicSummary, TopicSummarySchema } from '@fleetmq/gen/client/metadata';
 import {
   type ConfigEntry,
   ConfigEntrySchema,
@@ -13,7 +12,7 @@ import { FailedReplicaSchema } from '@fleetmq/gen/controller/admin';
 import { isDomainError } from '@fleetmq/shared';
 import type { Pair } from '../arguments/parse.ts';
 import { say } from '../output/notices.ts';
-import { type Column, plainOf, printOne, printRows, table } from '../output/print.ts';
+import { type Column, plainOf, printOne, table } from '../output/print.ts';
 import { countOf, formatBytes } from '../output/words.ts';
 import { type CommonOptions, sayIfDryRun, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
@@ -54,36 +53,6 @@ export async function createTopic(terminal: Terminal, name: string, options: Cre
       if (entry.note !== '') await say(terminal, options, `${entry.name}=${entry.value} (${entry.note})`);
     }
   });
-}
-
-interface ListOptions extends CommonOptions {
-  readonly prefix?: string;
-  readonly internal?: boolean;
-}
-
-const topicColumns: Column<TopicSummary>[] = [
-  { title: 'TOPIC', value: ({ name }) => name },
-  { title: 'PARTITIONS', value: ({ partitionCount }) => partitionCount, align: 'right' },
-  { title: 'REPLICAS', value: ({ replicationFactor }) => replicationFactor, align: 'right' },
-  { title: 'ID', value: ({ topicId }) => topicId },
-];
-
-const importColumn: Column<TopicSummary> = { title: 'CLOSED BY', value: ({ importId }) => importId };
-
-export async function listTopics(terminal: Terminal, options: ListOptions): Promise<void> {
-  const { prefix = '', internal = false } = options;
-  const topics = await withClient(terminal, options, ({ admin }) =>
-    admin.listTopics({ prefix, includeInternal: internal }),
-  );
-  const isImporting = topics.some(({ importId }) => importId !== '');
-  const columns = isImporting ? [...topicColumns, importColumn] : topicColumns;
-  await printRows(terminal, options.output, topics, columns, (topic) => plainOf(TopicSummarySchema, topic));
-  if (isImporting && options.output === 'table')
-    await say(
-      terminal,
-      options,
-      'to resume an import that has stopped, run "fleetmq import kafka" again, or add --abandon',
-    );
 }
 
 const partitionColumns: Column<PartitionMetadata>[] = [

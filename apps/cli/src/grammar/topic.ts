@@ -16,6 +16,7 @@ import {
 
 export function addTopic(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/topic.ts'));
+  const list = lazyActions(terminal, () => import('../commands/topic-list.ts'));
   const values = lazyActions(terminal, () => import('../commands/topic-values.ts'));
   const topic = program.command('topic').description('create, inspect, change and delete topics');
   clusterCommand(topic, 'create <topic>', 'create a topic')
@@ -34,8 +35,10 @@ export function addTopic(program: Command, terminal: Terminal): void {
   clusterCommand(topic, 'list', 'list topics')
     .option('--prefix <text>', 'only topics whose name starts with this')
     .option('--internal', "include the cluster's internal topics")
-    .addHelpText('after', examples('fleetmq topic list --prefix orders -o json'))
-    .action(action((m) => m.listTopics));
+    .option('--details', "add each topic's kind, records and size (default: in a table on a terminal)")
+    .option('--no-details', 'leave them out, even on a terminal')
+    .addHelpText('after', examples('fleetmq topic list', 'fleetmq topic list --prefix orders --details -o json'))
+    .action(list((m) => m.listTopics));
   clusterCommand(topic, 'describe <topic>', "show a topic's offsets, sizes, replicas and settings")
     .addHelpText('after', examples('fleetmq topic describe orders'))
     .action(action((m) => m.describeTopic));

@@ -11,6 +11,7 @@ import { Card, Page } from '../ui/layout.tsx';
 import { Empty, Loaded, Notice } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { FirstRecord } from './first-record.tsx';
+import { KindCell, RecordsCell } from './topic-cells.tsx';
 import { CreateTopicDialog } from './topic-dialogs.tsx';
 
 export function TopicList() {
@@ -40,6 +41,7 @@ export function TopicList() {
           {(list) => (list.length === 0 ? <FirstRecord /> : <TopicTable topics={list} />)}
         </Loaded>
       </Card>
+      <p class="muted">Records include a queue's finished jobs, and the values that a table has replaced.</p>
       {dialog}
     </Page>
   );
@@ -63,13 +65,14 @@ function TopicTable({ topics }: { topics: readonly TopicSummary[] }) {
       title,
       kind: 'number',
       width: 6.5,
-      isMinor: title === 'Consumed' || (hasTiers && title === 'Produced'),
+      isMinor: field !== 'sizeBytes',
       cell: (row) => format(valueIn(row)),
       sortBy: valueIn,
     };
   };
   const columns: Column<TopicSummary>[] = [
     { title: 'Name', cell: ({ name }) => <a href={href(['topics', name])}>{name}</a>, sortBy: ({ name }) => name },
+    { title: 'Kind', width: 4.5, cell: ({ name }) => <KindCell topic={name} /> },
     {
       title: 'Partitions',
       kind: 'number',
@@ -86,6 +89,7 @@ function TopicTable({ topics }: { topics: readonly TopicSummary[] }) {
       cell: (row) => row.replicationFactor,
       sortBy: (row) => row.replicationFactor,
     },
+    { title: 'Records', kind: 'number', width: 7.5, cell: ({ name }) => <RecordsCell topic={name} /> },
     measure(hasTiers ? 'Local' : 'Size', 'sizeBytes', formatBytes),
     ...(hasTiers ? [measure('Remote', 'remoteBytes', formatBytes)] : []),
     measure('Produced', 'recordsInPerSecond', formatRate),

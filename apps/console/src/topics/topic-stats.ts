@@ -24,34 +24,40 @@ export interface TopicStats {
   readonly recordsPerSecond: number | undefined;
 }
 
-export async function readTopicStats({ admin }: Client, name: string, signal: AbortSignal): Promise<TopicStats> {
-  // A partition without a leader is retried until the timeout.
-  const bounds = { signal, timeoutMs: 3_000 };
-  // The starts are read first, so that none can be past its end.
-  const starts = await admin.listOffsets(name, 'earliest', { ...bounds, sizes: true });
-  const [ends, { topics }] = await Promise.all([
-    admin.listOffsets(
-      starts.map(({ topic, partition }) => ({ topic, partition })),
-      'latest',
-      { ...bounds, sizes: true },
-    ),
-    admin.metrics.topics({ prefix: name, signal }),
+type TopicLogs = Pick<TopicStats, 'partitions' | 'records' | 'tieringProblems'>;
+
+export async function readTopicStats(client: Client, name: string, signal: AbortSignal): Promise<TopicStats> {
+  const [logs, { topics }] = await Promise.all([
+    readTopicLogs(client, name, signal),
+    client.admin.metrics.topics({ prefix: name, signal }),
   ]);
+  const usage = topics.find(({ topic }) => topic === name);
+  return {
+    ...logs,
+    sizeBytes: usage?.sizeBytes,
+    remoteBytes: usage?.remoteBytes,
+    recordsPerSecond: usage?.recordsInPerSecond,
+  };
+}
+
+export async function readTopicLogs({ admin }: Client, name: string, signal: AbortSignal): Promise<TopicLogs> {
+  // A partition without a leader is retried until the timeout.
+  const options = { signal, timeoutMs: 3_000, sizes: true };
+  // The starts are read first, so that none can be past its end.
+  const starts = await admin.listOffsets(name, 'earliest', options);
+  const refs = starts.map(({ topic, partition }) => ({ topic, partition }));
+  const ends = await admin.listOffsets(refs, 'latest', options);
   const partitions = ends.map(({ offset, sizeBytes, remoteBytes }, index) => ({
     start: starts[index]?.offset ?? 0,
     end: offset,
     sizeBytes,
     remoteBytes,
   }));
-  const usage = topics.find(({ topic }) => topic === name);
   return {
     partitions,
     records:
       sum(partitions.map(({ start, end }) => end - start)) - sum(starts.map(({ markerCount = 0 }) => markerCount)),
-    sizeBytes: usage?.sizeBytes,
-    remoteBytes: usage?.remoteBytes,
     tieringProblems: describeTieringProblems(ends),
-    recordsPerSecond: usage?.recordsInPerSecond,
   };
 }
 
