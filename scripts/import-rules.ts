@@ -114,12 +114,12 @@ const productRules: Readonly<Record<string, readonly Ban[]>> = {
   'packages/certificates/src/**': [only('shared shared/runtime/fleet shared/runtime/identity shared/runtime/rename')],
   'packages/nestjs/src/**': [only('client/node')],
   ...Object.fromEntries(clientLayers.map(clientLayerRules)),
-  [`${client}/** !${client}/{${clientDirectories.join()},node}/** !${client}/node.ts`]: [
+  [`${client}/** !${client}/{${clientDirectories.join()},node}/** !${client}/{node,root-node}.ts`]: [
     portableClient,
     noFormats,
-    ban('**/node/** **/node.ts', 'This code also runs in browsers.'),
+    ban('**/node/** **/node.ts **/root-node.ts', 'This code also runs in browsers.'),
   ],
-  [`${client}/node.ts`]: [nodeClient, noFormats],
+  [`${client}/{node,root-node}.ts`]: [nodeClient, noFormats],
   [`${client}/node/**`]: [nodeClient, onlyClientDirectories(clientDirectories)],
   'services/*/src/domain/**': [
     only('shared query schema/jobs record record/rows log raft metadata security'),

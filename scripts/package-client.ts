@@ -5,7 +5,7 @@
  */
 import { basename, posix } from 'node:path';
 import { readModule, type WorkspacePackage } from './package-manifest.ts';
-import { reachableFiles, relativeSource } from './reachable.ts';
+import { defaultFileOf, reachableFiles, relativeSource } from './reachable.ts';
 
 export const clientName = '@fleetmq/client';
 
@@ -74,8 +74,9 @@ export class ClientContents {
   #resolve(name: string, subpath: string): Module {
     const owner = this.#package(name);
     const { exports = {} } = owner.manifest;
-    const file = exports[`.${subpath}`] ?? exports['./*']?.replace('*', subpath.slice(1));
-    if (file === undefined) throw new Error(`${name} does not export .${subpath}`);
+    const target = exports[`.${subpath}`] ?? exports['./*'];
+    if (target === undefined) throw new Error(`${name} does not export .${subpath}`);
+    const file = defaultFileOf(target).replace('*', subpath.slice(1));
     return { owner, file: posix.normalize(file) };
   }
 }

@@ -1,7 +1,7 @@
 /** Reads workspace packages, and turns a package.json that points at sources into the one in the package's archive. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
-import type { Contents } from './reachable.ts';
+import { type Contents, defaultFileOf, type ExportTarget } from './reachable.ts';
 import { root } from './tools.ts';
 import { version } from './version.ts';
 
@@ -66,10 +66,9 @@ export function publishedManifest(
     else dependencies[needed] = readManifest(join(directory, 'node_modules', needed)).version as string;
   }
   const hasCommonJs = (key: string): boolean => isDual || (name === testkitName && key === '.');
-  const withoutExtension = (path: string): string => path.slice(0, -'.ts'.length);
-  const declarations = Object.entries(exports ?? {}).map(([key, path]) => [
+  const declarations = Object.entries(exports ?? {}).map(([key, target]) => [
     key === '.' ? 'index' : key.slice('./'.length),
-    [`${withoutExtension(path)}.d.ts`],
+    [`${withoutExtension(defaultFileOf(target))}.d.ts`],
   ]);
   return {
     name,
@@ -83,7 +82,7 @@ export function publishedManifest(
     sideEffects: false,
     bin,
     exports: {
-      ...mapValues(exports, (path, key) => conditionsOf(withoutExtension(path), hasCommonJs(key))),
+      ...mapValues(exports, (target, key) => conditionsOf(target, hasCommonJs(key))),
       ...(name === '@fleetmq/gen' && { './proto/*': './proto/*' }),
       './package.json': './package.json',
     },
@@ -112,7 +111,15 @@ function registryFields(): object {
   return { ...fields, repository: { type: 'git', url: `git+${url}.git` }, homepage: url, bugs: `${url}/issues` };
 }
 
-function conditionsOf(base: string, isDual: boolean): object {
+function withoutExtension(path: string): string {
+  return path.slice(0, -'.ts'.length);
+}
+
+function conditionsOf(target: ExportTarget, isDual: boolean): object {
+  if (typeof target !== 'string') {
+    return { node: conditionsOf(target.node, isDual), default: conditionsOf(target.default, isDual) };
+  }
+  const base = withoutExtension(target);
   const esm = { types: `${base}.d.ts`, default: `${base}.js` };
   if (!isDual) return esm;
   // With `module-sync` and `module`, Node and bundlers load one copy for `import` and `require()`, so `instanceof` holds.
@@ -124,9 +131,9 @@ function conditionsOf(base: string, isDual: boolean): object {
   };
 }
 
-function mapValues<Value>(
-  record: Dependencies | undefined,
-  map: (value: string, key: string) => Value,
+function mapValues<Given, Value>(
+  record: Readonly<Record<string, Given>> | undefined,
+  map: (value: Given, key: string) => Value,
 ): Record<string, Value> | undefined {
   return record && Object.fromEntries(Object.entries(record).map(([key, value]) => [key, map(value, key)]));
 }

@@ -10,8 +10,11 @@
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 
+/** An entry point's file, or one file for Node and one for every other platform. */
+export type ExportTarget = string | { readonly node: string; readonly default: string };
+
 export interface Contents {
-  readonly exports?: Readonly<Record<string, string>>;
+  readonly exports?: Readonly<Record<string, ExportTarget>>;
   readonly bin?: Readonly<Record<string, string>>;
   /** Directories, files or glob patterns. */
   readonly files?: readonly string[];
@@ -28,10 +31,16 @@ export function withExtension(code: string, extension: string): string {
   return code.replace(relativeSource, (path) => path.replace(/ts(?=.$)/, extension));
 }
 
+export function defaultFileOf(target: ExportTarget): string {
+  return typeof target === 'string' ? target : target.default;
+}
+
 /** Returns the sources as sorted paths relative to the package's directory. */
 export function reachableFiles(directory: string, { exports, bin }: Contents): string[] {
+  const targets = Object.values({ ...exports, ...bin });
+  const paths = targets.flatMap((target) => (typeof target === 'string' ? [target] : Object.values(target)));
   // In `exports`, a star also matches slashes.
-  const patterns = Object.values({ ...exports, ...bin }).map((path) => path.replace('*', '**/*'));
+  const patterns = paths.map((path) => path.replace('*', '**/*'));
   const found = new Set(globSync(patterns, { cwd: directory }).map(normalize));
   // Iterating over a Set also visits the elements that are added meanwhile.
   for (const file of found) {

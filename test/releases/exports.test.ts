@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { exportedNames, releases } from './testing/release.ts';
 
 /** The names for users that the next release adds, by entry point. Freezing that release empties this table. */
-const additions = {};
+const additions = { '@fleetmq/client': ['connect'] };
 
 /** This entry point was reserved for the simulator, and exported the classes of a Raft core that has been replaced. */
 const withdrawn = '@fleetmq/raft/sim';

@@ -9,49 +9,19 @@ import { createRpcPool } from '@fleetmq/rpc/client';
 import { DomainError } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/runtime/checksum';
 import { Client, whenReached } from './client.ts';
-import { type ClientOptions, checkConnectOptions, modeOf } from './client-options.ts';
+import { checkConnectOptions, modeOf } from './client-options.ts';
 import { allParts } from './node/all-parts.ts';
 import { ClusterGuard } from './node/cluster-guard.ts';
 import { DiscoveredGateways } from './node/discovered-gateways.ts';
 import { DownGateways } from './node/down-gateways.ts';
 import { laneChannel } from './node/lane-channel.ts';
 import { TlsFailures } from './node/tls-failures.ts';
-import { checkTls, type TlsOptions, tlsRule } from './node/tls-options.ts';
+import { checkTls, tlsRule } from './node/tls-options.ts';
+import type { NodeConnectOptions } from './node-options.ts';
 import { is } from './options/check-options.ts';
-import { type Addresses, parseAddresses } from './rpc/addresses.ts';
+import { parseAddresses } from './rpc/addresses.ts';
 import { type Channel, createChannelPool } from './rpc/channel.ts';
 import { intercept } from './rpc/interceptor.ts';
-
-/** Give exactly one of `url` and `brokers`. */
-export interface NodeConnectOptions extends ClientOptions {
-  /**
-   * The gateway, as `host:port` or an `http://` or `https://` URL. A path is put before the path of every call. Given
-   * several, as a list or separated by commas, the client fails over from one to the next.
-   */
-  readonly url?: Addresses | undefined;
-  /**
-   * The client listeners of some brokers, each as `host:port`, in a list or separated by commas. Most admin calls need
-   * `url` instead. Kafka: `bootstrap.servers`.
-   */
-  readonly brokers?: readonly string[] | string | undefined;
-  /**
-   * The CA to trust, and a client certificate. With this option, `host:port` means `https://host:port`. A server whose
-   * certificate comes from a public CA needs only an `https://` address.
-   */
-  readonly tls?: TlsOptions | undefined;
-  /**
-   * With `url`, also fails over to the other servers of a cluster that has grown by invitation, including those that join later. The
-   * client must be able to reach each at its `cluster.address`. Default false.
-   */
-  readonly discoverGateways?: boolean | undefined;
-  /** Whether `connect` waits until the cluster responds. Default true. */
-  readonly ping?: boolean | undefined;
-  /**
-   * How long a server may take to open a connection, or to respond to a keepalive. A longer time suits an overloaded server,
-   * but delays failing over from a hung one. Default 5 s.
-   */
-  readonly connectTimeoutMs?: number | undefined;
-}
 
 /** Response bytes that the transport may hold for one stream, beyond what its consumer has taken. */
 const receiveBufferBytes = 2 * 1024 * 1024;
@@ -150,4 +120,5 @@ function keepaliveOf(timeoutMs: number, down: DownGateways | undefined) {
 }
 
 export * from './index.ts';
-export type { Pem, TlsOptions } from './node/tls-options.ts';
+export type { Pem, TlsOptions } from './options/tls.ts';
+export type { NodeConnectOptions };

@@ -43,8 +43,9 @@ export async function exportedNames(checkout) {
   const names = {};
   for (const manifest of globSync('{packages,services}/*/package.json', { cwd: checkout }).sort()) {
     const { name, exports = {} } = JSON.parse(readFileSync(join(checkout, manifest), 'utf8'));
-    for (const [entry, path] of Object.entries(exports)) {
+    for (const [entry, target] of Object.entries(exports)) {
       if (entry.endsWith('/internal')) continue;
+      const path = target.node ?? target;
       const exported = entry === './main' ? {} : await import(join(checkout, dirname(manifest), path));
       names[name + entry.slice(1)] = Object.entries(exported).flatMap(([key, value]) => [
         key,

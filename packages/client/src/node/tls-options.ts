@@ -1,26 +1,8 @@
-/** The `tls` option of the Node client, and its validation. No message ever quotes a key. */
+/** Validates the `tls` option of the Node client. No message ever quotes a key. */
 import { createSecureContext } from 'node:tls';
 import { DomainError } from '@fleetmq/shared';
 import { type CheckMode, checkOptions, is, type Rules } from '../options/check-options.ts';
-
-/** The contents of a PEM file, not its path. */
-export type Pem = string | Uint8Array;
-
-export interface TlsOptions {
-  /**
-   * The CAs to trust instead of Node's bundled list, such as the cluster's own. Kafka: `ssl.truststore.certificates`.
-   */
-  readonly ca?: Pem | readonly Pem[] | undefined;
-  /**
-   * A client certificate, followed by any intermediate CAs. Without `auth`, it identifies the client as
-   * `User:CN=COMMON_NAME`. Kafka: `ssl.keystore.certificate.chain`.
-   */
-  readonly cert?: Pem | undefined;
-  /** The unencrypted private key of `cert`. Kafka: `ssl.keystore.key`. */
-  readonly key?: Pem | undefined;
-  /** The name that every server's certificate must have, as when you connect through a tunnel. Default: the host's. */
-  readonly servername?: string | undefined;
-}
+import type { Pem, TlsOptions } from '../options/tls.ts';
 
 interface CheckedTls {
   readonly ca?: string;

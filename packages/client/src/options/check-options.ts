@@ -155,7 +155,7 @@ export function checkStrictly<Options extends object>(
   return checked as Options;
 }
 
-function requireObject(call: string, options: unknown, { code = 'INVALID_CONFIG' }: CheckSettings): void {
+export function requireObject(call: string, options: unknown, { code = 'INVALID_CONFIG' }: CheckSettings): void {
   if (typeof options !== 'object' || options === null || Symbol.iterator in options || 'then' in options)
     throw new DomainError(code, `${call} was given ${show(options)}, expected an object`);
 }

@@ -1,0 +1,26 @@
+/** `@fleetmq/client` in browsers, and on any other platform with `fetch`. It must export the same names and types as `root-node.ts`. */
+import type { Client } from './client.ts';
+import { type ConnectOptions, withRootDefaults } from './root-options.ts';
+import { connect as connectWeb, type WebConnectOptions } from './web.ts';
+
+/**
+ * Connects to a cluster, by default to a local `fleetmq server`. One client serves any number of producers and consumers.
+ *
+ * The client has the recommended defaults: it refuses unknown options, a new group starts at `'earliest'`, and a consumer
+ * without an end waits through an outage. For a web page, `@fleetmq/client/page` is a much smaller download.
+ *
+ * @throws INVALID_CONFIG for an invalid or misspelled option.
+ * @throws NOT_AVAILABLE or TIMEOUT if the cluster does not respond within `timeoutMs`.
+ * @throws UNAUTHENTICATED if the cluster is secured and the credentials are missing or wrong.
+ * @example
+ * await using client = await connect();
+ * await client.producer().send('orders', 'one coffee');
+ */
+export async function connect(options: ConnectOptions = {}): Promise<Client> {
+  // The URL is missing only if `brokers` is given, which the web client refuses.
+  return await connectWeb(withRootDefaults(options) as WebConnectOptions);
+}
+
+export * from './index.ts';
+export type { Pem, TlsOptions } from './options/tls.ts';
+export type { ConnectOptions };
