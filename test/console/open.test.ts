@@ -339,9 +339,18 @@ describe('the console of an open cluster', needsChromium, () => {
 
   test('the overview names a lost broker', async () => {
     await tab.go('overview');
+    await client.admin.createTopic('spread', { partitions: 2, replicationFactor: 1 });
     await fleet.processes.kill('broker', 2, 'SIGKILL');
     await tab.sees('Broker 2 is fenced.');
     await tab.seesRows('Brokers', columns(0, 3), ['1 Active', '2 Fenced']);
+  });
+
+  test('a topic that has a partition without a leader is listed without its records', async () => {
+    await tab.go('topics');
+    const spread = (rows) => columns(0, 1, 4)(rows.filter(([name]) => name === 'spread'));
+    await tab.seesRows('Topics', spread, ['spread Topic –']);
+    await tab.page.getByTitle('A partition has no leader.').first().waitFor();
+    await tab.go('overview');
   });
 
   for (const service of ['gateway', 'controller']) {

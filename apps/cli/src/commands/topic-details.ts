@@ -2,17 +2,18 @@
  * Looks up the kind, records and size of many topics. Whatever is refused or unavailable is left out, and never fails the listing.
  * A total is left out unless it covers every partition.
  */
-import type { Admin } from '@fleetmq/client';
+import type { Admin, CallBounds, PartitionRef } from '@fleetmq/client';
 import type { TopicSummary } from '@fleetmq/gen/client/metadata';
-import type { ConfigEntry } from '@fleetmq/gen/common/metadata';
+import type { ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
+import { describeClosedTopic } from '@fleetmq/metadata/internal';
 import { mapConcurrently } from '@fleetmq/shared/internal';
 import { type ConnectionOptions, ifAvailable } from '../session.ts';
-import { type LogExtent, measureLogs } from './topic-logs.ts';
+import { type LogExtent, readExtents } from './topic-logs.ts';
 
 export interface TopicDetails {
   readonly kind?: 'topic' | 'queue' | 'table';
   /** Counted as by `topic describe`. */
-  readonly records?: number;
+  readonly records?: number | undefined;
   readonly sizeBytes?: number | undefined;
   /** Only for a tiered topic. */
   readonly remoteBytes?: number | undefined;
@@ -24,9 +25,10 @@ interface TopicDetailsList {
   readonly problem: string | undefined;
 }
 
-const concurrentTopics = 32;
-/** No further topic is looked up after this long, unless the user has given `--timeout`. */
-const defaultBudgetMs = 5_000;
+const concurrentLookups = 32;
+const partitionsPerLookup = 32;
+/** No further lookup starts after this long, unless the user has given `--timeout`. */
+const defaultBudgetMs = 10_000;
 
 export async function readTopicDetails(
   admin: Admin,
@@ -34,43 +36,57 @@ export async function readTopicDetails(
   options: ConnectionOptions,
 ): Promise<TopicDetailsList> {
   const deadlineMs = performance.now() + (options.isTimeoutExplicit ? options.timeout : defaultBudgetMs);
-  const byName = new Map<string, TopicDetails>();
   let problem: string | undefined;
-  await mapConcurrently(topics, concurrentTopics, async ({ name }) => {
+  async function lookUp<Result>(call: (bounds: CallBounds) => Promise<Result>): Promise<Result | undefined> {
     if (performance.now() >= deadlineMs) {
       problem ??= 'there was no time to look up every topic; give --prefix, or a longer --timeout';
-      return;
+      return undefined;
     }
-    const details = await readOne(admin, name, options, ({ message }) => {
+    return await ifAvailable(options, call, ({ message }) => {
       problem ??= message;
     });
-    byName.set(name, details);
+  }
+
+  const byName = new Map<string, TopicDetails>();
+  const available: TopicMetadata[] = [];
+  await mapConcurrently(topics, concurrentLookups, async ({ name }) => {
+    const described = await lookUp((bounds) => admin.describeTopic(name, bounds));
+    if (described === undefined) return;
+    byName.set(name, { kind: kindOf(described.config) });
+    const reason = whyUnavailable(described.topic);
+    if (reason === undefined) available.push(described.topic);
+    problem ??= reason;
   });
+
+  const logs = new Map(available.map(({ name }): [string, LogExtent[]] => [name, []]));
+  await mapConcurrently(batchesOf(available), concurrentLookups, async (refs) => {
+    const extents = await lookUp((bounds) => readExtents(admin, refs, bounds));
+    if (extents === undefined) return;
+    for (const [index, { topic }] of refs.entries()) logs.get(topic)?.push(extents[index] as LogExtent);
+  });
+  for (const { name, partitions } of available) {
+    const extents = logs.get(name) ?? [];
+    if (extents.length === partitions.length) byName.set(name, { ...byName.get(name), ...totalsOf(extents) });
+  }
   return { byName, problem };
 }
 
-async function readOne(
-  admin: Admin,
-  name: string,
-  options: ConnectionOptions,
-  onFailure: (problem: { readonly message: string }) => void,
-): Promise<TopicDetails> {
-  const described = await ifAvailable(options, (bounds) => admin.describeTopic(name, bounds), onFailure);
-  if (described === undefined) return {};
-  const { topic, config } = described;
-  const kind = kindOf(config);
-  if (!topic.restoring && topic.partitions.some(({ leaderId }) => leaderId === 0)) {
-    onFailure({ message: `a partition of ${name} has no leader` });
-    return { kind };
+function whyUnavailable({ name, restoring, importId, partitions }: TopicMetadata): string | undefined {
+  if (restoring) return describeClosedTopic(name, importId !== '');
+  return partitions.some(({ leaderId }) => leaderId === 0) ? `a partition of ${name} has no leader` : undefined;
+}
+
+/** A batch has one leader, so a broker that does not respond fails only the lookups of its own partitions. */
+function batchesOf(topics: readonly TopicMetadata[]): PartitionRef[][] {
+  const all = topics.flatMap(({ name, partitions }) =>
+    partitions.map(({ partition, leaderId }) => ({ ref: { topic: name, partition }, leaderId })),
+  );
+  const batches: PartitionRef[][] = [];
+  for (const led of Map.groupBy(all, ({ leaderId }) => leaderId).values()) {
+    for (let start = 0; start < led.length; start += partitionsPerLookup)
+      batches.push(led.slice(start, start + partitionsPerLookup).map(({ ref }) => ref));
   }
-  const logs = await measureLogs(admin, topic, options, onFailure);
-  if (logs.length < topic.partitions.length) return { kind };
-  return {
-    kind,
-    records: logs.reduce((sum, { records }) => sum + records, 0),
-    sizeBytes: totalOf(logs, 'sizeBytes'),
-    remoteBytes: totalOf(logs, 'remoteBytes'),
-  };
+  return batches;
 }
 
 function kindOf(config: readonly ConfigEntry[]): NonNullable<TopicDetails['kind']> {
@@ -79,7 +95,10 @@ function kindOf(config: readonly ConfigEntry[]): NonNullable<TopicDetails['kind'
   return policy.includes('compact') ? 'table' : 'topic';
 }
 
-function totalOf(logs: readonly LogExtent[], field: 'sizeBytes' | 'remoteBytes'): number | undefined {
-  const total = logs.reduce((sum, log) => sum + (log[field] ?? Number.NaN), 0);
-  return Number.isNaN(total) ? undefined : total;
+function totalsOf(logs: readonly LogExtent[]): TopicDetails {
+  const total = (field: 'records' | 'sizeBytes' | 'remoteBytes'): number | undefined => {
+    const sum = logs.reduce((before, log) => before + (log[field] ?? Number.NaN), 0);
+    return Number.isNaN(sum) ? undefined : sum;
+  };
+  return { records: total('records'), sizeBytes: total('sizeBytes'), remoteBytes: total('remoteBytes') };
 }

@@ -1,6 +1,6 @@
 /** Measures the logs of a topic for display. A partition whose leader is down is left out, so that the rest can still be shown. */
 
-import type { Admin, PartitionListing } from '@fleetmq/client';
+import type { Admin, CallBounds, PartitionListing, PartitionRef } from '@fleetmq/client';
 import type { TopicMetadata } from '@fleetmq/gen/common/metadata';
 import { describeClosedTopic } from '@fleetmq/metadata/internal';
 import { DomainError } from '@fleetmq/shared';
@@ -30,32 +30,26 @@ export async function measureLogs(
   }
   const byLeader = Map.groupBy(topic.partitions, ({ leaderId }) => leaderId);
   byLeader.delete(0);
-  const measured = [...byLeader.values()].map((partitions) =>
-    ifAvailable(
-      options,
-      async (bounds) => {
-        const refs = partitions.map(({ partition }) => ({ topic: topic.name, partition }));
-        // The start is read first, so that it is never past the end.
-        const starts = await admin.listOffsets(refs, 'earliest', { ...bounds, sizes: true });
-        const ends = await admin.listOffsets(refs, 'latest', { ...bounds, sizes: true });
-        return ends.map(
-          ({ topic: _, partition, offset: endOffset, sizeBytes, markerCount: _count, ...tiering }, index) => {
-            const { offset: startOffset = 0, markerCount = 0 } = starts[index] ?? {};
-            return {
-              partition,
-              startOffset,
-              endOffset,
-              records: endOffset - startOffset - markerCount,
-              sizeBytes,
-              ...tiering,
-            };
-          },
-        );
-      },
-      onFailure,
-    ),
-  );
+  const measured = [...byLeader.values()].map((partitions) => {
+    const refs = partitions.map(({ partition }) => ({ topic: topic.name, partition }));
+    return ifAvailable(options, (bounds) => readExtents(admin, refs, bounds), onFailure);
+  });
   return (await Promise.all(measured)).flatMap((logs) => logs ?? []).sort((a, b) => a.partition - b.partition);
+}
+
+/** Returns the extents in the order of `refs`, and fails if any partition is unavailable. */
+export async function readExtents(
+  admin: Admin,
+  refs: readonly PartitionRef[],
+  bounds: CallBounds,
+): Promise<LogExtent[]> {
+  // The start is read first, so that it is never past the end.
+  const starts = await admin.listOffsets(refs, 'earliest', { ...bounds, sizes: true });
+  const ends = await admin.listOffsets(refs, 'latest', { ...bounds, sizes: true });
+  return ends.map(({ topic: _, partition, offset: endOffset, sizeBytes, markerCount: _count, ...tiering }, index) => {
+    const { offset: startOffset = 0, markerCount = 0 } = starts[index] ?? {};
+    return { partition, startOffset, endOffset, records: endOffset - startOffset - markerCount, sizeBytes, ...tiering };
+  });
 }
 
 export function isTiered(logs: readonly LogExtent[]): boolean {

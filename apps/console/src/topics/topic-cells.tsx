@@ -9,7 +9,7 @@ import { type Resource, useResource } from '../state/resource.ts';
 import { readTopicLogs } from './topic-stats.ts';
 
 const kindEveryMs = 60_000;
-const recordsEveryMs = 5_000;
+const recordsEveryMs = 10_000;
 
 export function KindCell({ topic }: { topic: string }) {
   const kind = useResource(topic, (client, signal) => readKind(client, topic, signal), kindEveryMs);
@@ -17,11 +17,8 @@ export function KindCell({ topic }: { topic: string }) {
 }
 
 export function RecordsCell({ topic }: { topic: string }) {
-  const read = async (client: Client, signal: AbortSignal): Promise<string> => {
-    const { records } = await readTopicLogs(client, topic, signal);
-    return formatCount(records);
-  };
-  return <Cell resource={useResource(topic, read, recordsEveryMs)} />;
+  const records = useResource(topic, (client, signal) => readRecords(client, topic, signal), recordsEveryMs);
+  return <Cell resource={records} />;
 }
 
 function Cell({ resource: { value, error } }: { resource: Resource<string> }) {
@@ -33,4 +30,13 @@ async function readKind({ admin }: Client, topic: string, signal: AbortSignal): 
   const policy = config.find(({ name }) => name === 'cleanup.policy')?.value ?? '';
   if (policy === 'queue') return 'Queue';
   return policy.includes('compact') ? 'Table' : 'Topic';
+}
+
+async function readRecords(client: Client, topic: string, signal: AbortSignal): Promise<string> {
+  const { partitions } = (await client.admin.describeTopic(topic, { signal })).topic;
+  // The retries for such a partition would take the browser's few connections from the other rows.
+  if (partitions.some(({ leaderId }) => leaderId === 0)) throw new Error('A partition has no leader.');
+  const refs = partitions.map(({ partition }) => ({ topic, partition }));
+  const { records } = await readTopicLogs(client, refs, signal);
+  return formatCount(records);
 }

@@ -41,7 +41,9 @@ export function TopicList() {
           {(list) => (list.length === 0 ? <FirstRecord /> : <TopicTable topics={list} />)}
         </Loaded>
       </Card>
-      <p class="muted">Records include a queue's finished jobs, and the values that a table has replaced.</p>
+      {topics.value?.[0] && (
+        <p class="muted">Records include a queue's finished jobs, and the values that a table has replaced.</p>
+      )}
       {dialog}
     </Page>
   );
@@ -89,7 +91,7 @@ function TopicTable({ topics }: { topics: readonly TopicSummary[] }) {
       cell: (row) => row.replicationFactor,
       sortBy: (row) => row.replicationFactor,
     },
-    { title: 'Records', kind: 'number', width: 7.5, cell: ({ name }) => <RecordsCell topic={name} /> },
+    { title: 'Records', kind: 'number', width: 7.5, isMinor: true, cell: ({ name }) => <RecordsCell topic={name} /> },
     measure(hasTiers ? 'Local' : 'Size', 'sizeBytes', formatBytes),
     ...(hasTiers ? [measure('Remote', 'remoteBytes', formatBytes)] : []),
     measure('Produced', 'recordsInPerSecond', formatRate),

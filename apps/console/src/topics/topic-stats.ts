@@ -1,5 +1,5 @@
 import { describeTieringProblems } from '@fleetmq/client/formats';
-import type { Client } from '@fleetmq/client/web';
+import type { Client, PartitionRef } from '@fleetmq/client/web';
 import { formatBytes, sum } from '../format.ts';
 
 export interface TopicShape {
@@ -40,11 +40,15 @@ export async function readTopicStats(client: Client, name: string, signal: Abort
   };
 }
 
-export async function readTopicLogs({ admin }: Client, name: string, signal: AbortSignal): Promise<TopicLogs> {
+export async function readTopicLogs(
+  { admin }: Client,
+  target: string | readonly PartitionRef[],
+  signal: AbortSignal,
+): Promise<TopicLogs> {
   // A partition without a leader is retried until the timeout.
   const options = { signal, timeoutMs: 3_000, sizes: true };
   // The starts are read first, so that none can be past its end.
-  const starts = await admin.listOffsets(name, 'earliest', options);
+  const starts = await admin.listOffsets(target, 'earliest', options);
   const refs = starts.map(({ topic, partition }) => ({ topic, partition }));
   const ends = await admin.listOffsets(refs, 'latest', options);
   const partitions = ends.map(({ offset, sizeBytes, remoteBytes }, index) => ({
