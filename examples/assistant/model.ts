@@ -6,7 +6,7 @@ export interface Prompt {
   readonly question: string;
   /** The conversation so far, oldest first. */
   readonly earlier: readonly Turn[];
-  /** Aborts when the job times out, or the worker loses it. */
+  /** Aborts when the user presses Stop, the job times out, or the worker loses it. */
   readonly signal: AbortSignal;
 }
 
@@ -20,9 +20,11 @@ const wordMs = 60;
 const script: [RegExp, string][] = [
   [
     /reload/i,
-    'Try it now, while I am still writing. Your question is a job in a queue, and a worker appends each word of my answer ' +
-      'to a topic. The page remembers only the question and its ID.\n\nAfter a reload, it reads the words that it has missed, ' +
-      'and then follows the new ones. The worker never notices that you were gone.',
+    'Try it now, while I am still writing, or open this address in a second tab. Your question is a job in a queue, and a ' +
+      'worker appends each word of my answer to a topic. The page itself stores nothing.\n\nAfter a reload, it finds the job ' +
+      'in your list of conversations, reads the words that it has missed, and then follows the new ones. The worker never ' +
+      'notices that you were gone.\n\nOnly Stop reaches the worker, from any of your tabs. It cancels the job, which aborts ' +
+      'the call of the model, and the words so far stay in the conversation.',
   ],
   [
     /restart|crash/i,

@@ -1,9 +1,11 @@
-/** What the page and the worker agree on. Each job and each turn has its conversation as the key. */
+/** What the page and the backend agree on. Every job and record has the key `USER/CONVERSATION`. */
 
-/** A queue with a job for each question. */
+/** A queue with a job for each question. The job's value is the question's text. */
 export const questionsQueue = 'assistant.questions';
-/** A topic with a record for each answered question. */
+/** A topic with a `Turn` for each question that was answered or stopped. Only workers write to it. */
 export const turnsTopic = 'assistant.turns';
+/** A table with a `Conversation` for each key. Pages write to it. */
+export const conversationsTopic = 'assistant.conversations';
 
 export interface Question {
   /** This is also the job's ID. */
@@ -13,4 +15,12 @@ export interface Question {
 
 export interface Turn extends Question {
   readonly answer: string;
+  readonly state: 'answered' | 'stopped';
+}
+
+export interface Conversation {
+  readonly title: string;
+  /** Until this question has a turn, any tab can follow its job. */
+  readonly latest: Question;
+  readonly askedAtMs: number;
 }

@@ -1,8 +1,8 @@
 /** Decides who may do what: the grants of a page's token, and the changes that a page must ask the backend for. */
 import { randomUUID } from 'node:crypto';
-import { codec, isDomainError } from '@fleetmq/client/node';
-import { hasAccount } from './accounts.ts';
-import { client, Refusal } from './service.ts';
+import { codec, isDomainError } from '@fleetmq/client';
+import { Refusal } from '../common/refusal.ts';
+import { accounts, client } from './service.ts';
 
 const members = await client.table('chat.members', { value: codec.json<string>() });
 const producer = client.producer({ value: codec.json<string | boolean>() });
@@ -34,7 +34,7 @@ export async function createRoom(user: string, name: string): Promise<string> {
 
 export async function invite(user: string, room: string, guest: string): Promise<void> {
   const name = await requireMember(user, room);
-  if (!(await hasAccount(guest))) throw new Refusal(404, `There is no user "${guest}".`);
+  if (!(await accounts.has(guest))) throw new Refusal(404, `There is no user "${guest}".`);
   await addMember(room, name, guest);
 }
 

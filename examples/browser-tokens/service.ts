@@ -1,15 +1,7 @@
 /** What the modules of the backend share. */
-import type { Client } from '@fleetmq/client/node';
-import { backendPassword, connectAs } from './cluster.ts';
+import type { Client } from '@fleetmq/client';
+import { type Accounts, openAccounts } from '../common/accounts.ts';
+import { backendPassword, connectAs } from '../common/cluster.ts';
 
 export const client: Client = await connectAs('backend', backendPassword());
-
-/** An error whose message is meant for the user. */
-export class Refusal extends Error {
-  readonly status: number;
-
-  constructor(status: number, message: string) {
-    super(message);
-    this.status = status;
-  }
-}
+export const accounts: Accounts = await openAccounts(client, 'chat');

@@ -1,9 +1,7 @@
 /** Run once by an administrator: creates the topics, and the user that the backend logs in as. */
-import { readFile } from 'node:fs/promises';
-import { backendPassword, connectAs } from './cluster.ts';
+import { backendPassword, connectAsAdmin } from '../common/cluster.ts';
 
-const password = await readFile(process.env.ADMIN_PASSWORD_FILE ?? '.fleetmq/security/admin.password', 'utf8');
-await using client = await connectAs('admin', password.trimEnd());
+await using client = await connectAsAdmin();
 const { admin } = client;
 
 const table = { 'cleanup.policy': 'compact', 'max.compaction.lag.ms': '10min' };

@@ -1,103 +1,145 @@
-/** Runs examples/assistant in Chromium: first with its command, and then with a model that writes only when the test tells it to. */
+/** Runs examples/assistant in Chromium: first with its commands, and then with a model that writes only when the test tells it to. */
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { after, before, describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
+import { type Client, connect } from '@fleetmq/client';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
-import type { Browser } from 'playwright-core';
-import { servePage } from '../../examples/assistant/serve.ts';
-import { createTopics, startWorker } from '../../examples/assistant/worker.ts';
+import type { Browser, BrowserContext } from 'playwright-core';
+import { startBackend } from '../../examples/assistant/backend.ts';
+import { startWorker } from '../../examples/assistant/worker.ts';
 import { launchChromium, needsChromium } from '../browser/testing/chromium.ts';
 import { newTab } from '../browser/testing/new-tab.ts';
 import { startProgram } from './testing/programs.ts';
 
 describe('the assistant', needsChromium, () => {
   const stack = new AsyncDisposableStack();
+  const password = 'a password for the test';
   let fleet: Fleet;
   let browser: Browser;
+  let env: Record<string, string>;
+  let backend: Client;
+  let url: string;
 
   before(async () => {
-    fleet = stack.use(await startFleet({ controllers: 1, brokers: 1 }));
+    fleet = stack.use(await startFleet({ controllers: 1, brokers: 1, secure: true }));
+    const { ca, caFile, passwordFile } = fleet.security;
+    env = { FLEETMQ_URL: fleet.url, FLEETMQ_TLS_CA: caFile, BACKEND_PASSWORD: password, PORT: '0' };
+    const setup = startProgram([process.execPath, 'assistant/setup.ts'], { ...env, ADMIN_PASSWORD_FILE: passwordFile });
+    assert.equal(await setup.exitCode, 0, setup.log);
+    backend = stack.use(await connect({ url: fleet.url, tls: { ca }, auth: { username: 'assistant', password } }));
+    ({ url } = stack.use(await startBackend(backend, fleet.url, 0)));
     browser = stack.use(await launchChromium());
   });
   after(() => stack.disposeAsync());
 
-  async function openTab(url: string) {
-    const tab = await newTab(browser);
+  async function openTab(profile: BrowserContext, address: string) {
+    const tab = await newTab(profile);
     tab.setDefaultTimeout(120_000);
-    await tab.goto(url);
+    await tab.goto(address);
     const button = (name: string) => tab.getByRole('button', { name });
     async function ask(question: string) {
       await tab.getByLabel('Question').fill(question);
       await button('Ask').click();
     }
-    /** Each turn is given as "STATE: QUESTION -> ANSWER". */
-    async function shows(...expected: string[]) {
-      let turns: string[];
-      const read = (items) =>
-        items.map(
-          (item) => `${item.className}: ${Array.from(item.querySelectorAll('p'), (p) => p.textContent).join(' -> ')}`,
-        );
+    async function has(selector: string, read, expected: string[]) {
+      let found: string[];
       await waitFor(
-        () => `[${expected}], and not [${turns}]`,
+        () => `[${expected}], and not [${found}]`,
         async () => {
-          turns = await tab.locator('li').evaluateAll(read);
-          return isDeepStrictEqual(turns, expected);
+          found = await tab.locator(selector).evaluateAll(read);
+          return isDeepStrictEqual(found, expected);
         },
       );
     }
-    return Object.assign(tab, { ask, button, shows });
+    const texts = (items) => items.map((item) => item.textContent);
+    const turns = (items) =>
+      items.map(
+        (item) => `${item.className}: ${Array.from(item.querySelectorAll('p'), (p) => p.textContent).join(' -> ')}`,
+      );
+    return Object.assign(tab, {
+      ask,
+      button,
+      /** Each turn is given as "STATE: QUESTION -> ANSWER". */
+      shows: (...expected: string[]) => has('ol li', turns, expected),
+      showsMessages: (...expected: string[]) => has('ol li', texts, expected),
+      lists: (...expected: string[]) => has('nav a', texts, expected),
+    });
   }
 
-  test('its command serves a page whose suggestions restart and fail as they promise', async () => {
-    using program = startProgram([process.execPath, 'assistant/main.ts'], { FLEETMQ_URL: fleet.url, PORT: '0' });
-    const [url] = await program.until('the page is served', () => /http:\S+/.exec(program.lines[0]));
-    const tab = await openTab(url);
+  async function logIn(t, user: string, address = url, options = {}) {
+    const profile = await browser.newContext({ ignoreHTTPSErrors: true, ...options });
+    t.after(() => profile.close());
+    const tab = await openTab(profile, address);
+    await tab.getByLabel('Name').fill(user);
+    await tab.getByLabel('Password').fill(password);
+    await tab.button('Log in').click();
+    await tab.getByLabel('Question').waitFor();
+    return tab;
+  }
+
+  /** Each run of the model is a stream that the test writes to. */
+  function startModel(t, concurrency = 4) {
+    const runs = [];
+    const all = [];
+    function model({ question, earlier, signal }) {
+      const output = new PassThrough({ objectMode: true, signal });
+      runs.push(Object.assign(output, { question, signal, earlier: earlier.map(({ answer }) => answer) }));
+      all.push(output);
+      return output;
+    }
+    const worker = startWorker(backend, model, concurrency);
+    t.after(() => {
+      for (const run of all) run.end();
+      return worker.close();
+    });
+    return { runs, nextRun: () => waitFor('a call of the model', () => runs.shift()) };
+  }
+
+  test('its command serves a page whose suggestions restart and fail as they promise', async (t) => {
+    using program = startProgram([process.execPath, 'assistant/main.ts'], env);
+    const [address] = await program.until('the page is served', () => /http:\S+/.exec(program.lines[0]));
+    const tab = await logIn(t, 'ann', address);
     await tab.button('restart').click();
     assert.match(await tab.locator('.answered .answer').textContent(), /^My first attempt .* crashes\.$/);
     assert.deepEqual(program.lines.slice(1), ['attempt 1 has failed: Error: the model is overloaded']);
 
-    await tab.getByText('New conversation').click();
+    await tab.button('New conversation').click();
     await tab.button('fails').click();
     await tab.shows('failed: What if every attempt fails? -> There is no answer. Error: the model is overloaded');
     await tab.ask('Why?');
     await tab.shows(
       'answered: Why? -> I am only a script, so I cannot answer "Why?". That was question 1 of this conversation.',
     );
+    await tab.lists('What if every attempt fails?', 'What if the job has to restart?');
+    await waitFor('the last job to complete', async () => {
+      const { running } = await fleet.client.admin.queues.describe('assistant.questions');
+      return running === 0;
+    });
     await program.stop();
   });
 
-  test('an answer grows, and survives a reload, a restart and a failure', async () => {
-    const runs = [];
-    function model({ earlier }) {
-      const output = new PassThrough({ objectMode: true });
-      runs.push(Object.assign(output, { earlier: earlier.map(({ answer }) => answer) }));
-      return output;
-    }
-    const nextRun = () => waitFor('a call of the model', () => runs.shift());
-    await createTopics(fleet.client);
-    stack.use(startWorker(fleet.client, model));
-    await using site = await servePage(fleet.url, 0);
-    const tab = await openTab(site.url);
-
+  test('an answer grows, and survives a reload, a restart and a failure', async (t) => {
+    const { runs, nextRun } = startModel(t);
+    const tab = await logIn(t, 'bob');
     await tab.ask('<b>first</b>');
     let run = await nextRun();
     run.write('<img src=x> ');
     await tab.shows('writing: <b>first</b> -> <img src=x> ');
+    await tab.waitForURL(/#./);
     const address = tab.url();
     await tab.goto('about:blank');
     run.write('missed ');
     await tab.goto(address);
     await tab.shows('writing: <b>first</b> -> <img src=x> missed ');
-    await tab.reload();
-    await tab.shows('writing: <b>first</b> -> <img src=x> missed ');
-    assert.ok(await tab.button('Ask').isDisabled());
+    await tab.lists('<b>first</b>');
+    await tab.getByLabel('Question').fill('too early');
+    await tab.keyboard.press('Enter');
     run.end('end');
     const first = 'answered: <b>first</b> -> <img src=x> missed end';
     await tab.shows(first);
 
-    // A conversation's jobs run in order, so a duplicate of the first question would come before this one.
     await tab.ask('second');
     for (const [state, text] of [
       ['writing', 'one'],
@@ -105,7 +147,7 @@ describe('the assistant', needsChromium, () => {
       ['restarted', 'three'],
     ]) {
       run = await nextRun();
-      assert.deepEqual(run.earlier, ['<img src=x> missed end']);
+      assert.deepEqual([run.question, run.earlier], ['second', ['<img src=x> missed end']]);
       run.write(text);
       await tab.shows(first, `${state}: second -> ${text}`);
       run.destroy(new Error('no model'));
@@ -115,7 +157,104 @@ describe('the assistant', needsChromium, () => {
     await tab.shows(first, 'failed: second -> There is no answer. Error: no model');
     await tab.button('Try again').click();
     (await nextRun()).end('at last');
-    for (const each of [tab, await openTab(address)]) await each.shows(first, 'answered: second -> at last');
+    await tab.shows(first, 'answered: second -> at last');
+    assert.deepEqual(runs, []);
+  });
+
+  test('a phone finds the running answer, and stops it for every tab', async (t) => {
+    const { nextRun } = startModel(t);
+    const tab = await logIn(t, 'cy');
+    await tab.ask('long');
+    const run = await nextRun();
+    run.write('so far');
+    const phone = await logIn(t, 'cy', url, { viewport: { width: 390, height: 800 } });
+    await phone.button('Conversations').click();
+    await phone.getByRole('link', { name: 'long' }).click();
+    await phone.shows('writing: long -> so far');
+    await phone.button('Stop').click();
+    await waitFor("the model's signal to abort", () => run.signal.aborted);
+    for (const each of [tab, phone]) await each.shows('stopped: long -> so far');
+
+    await phone.ask('more');
+    const next = await nextRun();
+    assert.deepEqual(next.earlier, ['so far']);
+    next.write('live');
+    await tab.shows('stopped: long -> so far', 'writing: more -> live');
+  });
+
+  test('a worker answers as many conversations at once as its concurrency, and a waiting question can be stopped', async (t) => {
+    const { runs, nextRun } = startModel(t, 2);
+    const tab = await logIn(t, 'dan');
+    async function askAnew(question: string) {
+      await tab.button('New conversation').click();
+      await tab.getByText('What would you like to know?').waitFor();
+      await tab.ask(question);
+      await tab.waitForURL(/#./);
+      await tab.shows(`writing: ${question} -> `);
+    }
+    for (const question of ['a', 'b', 'c']) await askAnew(question);
+    const running = [await nextRun(), await nextRun()];
+    await tab.button('Stop').click();
+    await tab.shows('stopped: c -> ');
+    await askAnew('d');
+    await tab.lists('d', 'c', 'b', 'a');
+    assert.deepEqual([running.map(({ question }) => question).sort(), runs], [['a', 'b'], []]);
+    running[0].end();
+    assert.equal((await nextRun()).question, 'd');
+  });
+
+  test("a user's token reaches only that user's conversations, and ends with the login", async (t) => {
+    const tab = await logIn(t, 'eve');
+    const headers = { 'x-requested-with': 'test' };
+    const token = await (await tab.request.post(`${url}token`, { headers })).text();
+    await using client = await connect({ url: fleet.url, tls: { ca: fleet.security.ca }, auth: { token } });
+    const read = (topic, key) => client.history({ topic, onlyKeys: [key] });
+    const denied = { code: 'UNAUTHORIZED' };
+    for (const topic of ['assistant.turns', 'assistant.conversations']) {
+      assert.deepEqual((await read(topic, 'eve/1')).records, []);
+      await assert.rejects(read(topic, 'bob/1'), denied);
+    }
+    await assert.rejects(client.queue('assistant.questions').add('text', { key: 'bob/1' }), denied);
+    await assert.rejects(client.producer().send('assistant.turns', '{}', { key: 'eve/1' }), denied);
+    await tab.button('Log out').click();
+    await tab.getByLabel('Password').waitFor();
+    assert.equal((await tab.request.post(`${url}token`, { headers })).status(), 401);
+  });
+
+  test('useChat streams, resumes, restarts, stops and fails through the transport', async (t) => {
+    const { runs, nextRun } = startModel(t);
+    const tab = await logIn(t, 'fay', `${url}use-chat.html`);
+    await tab.ask('first');
+    let run = await nextRun();
+    run.write('one ');
+    await tab.showsMessages('first', 'one ');
+    await tab.reload();
+    run.write('two');
+    await tab.showsMessages('first', 'one two');
+    // Opening another conversation unmounts the hook, which must not cancel the job.
+    await tab.evaluate(() => location.assign('#other'));
+    await tab.showsMessages();
+    await tab.goBack();
+    await tab.showsMessages('first', 'one two');
+    run.destroy(new Error('no model'));
+    (await nextRun()).end('again');
+    await tab.showsMessages('first', 'again');
+
+    await tab.ask('second');
+    run = await nextRun();
+    run.write('so far');
+    const stopped = ['first', 'again', 'second', 'so far'];
+    await tab.showsMessages(...stopped);
+    await tab.button('Stop').click();
+    await waitFor("the model's signal to abort", () => run.signal.aborted);
+    await tab.button('Ask').waitFor();
+    await tab.showsMessages(...stopped);
+    await tab.reload();
+    await tab.showsMessages(...stopped);
+
+    await tab.ask('third');
+    for (let attempt = 1; attempt <= 3; attempt++) (await nextRun()).destroy(new Error('no model'));
+    await tab.showsMessages(...stopped, 'third', '', 'Error: no model');
     assert.deepEqual(runs, []);
   });
 });

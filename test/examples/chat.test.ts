@@ -121,7 +121,7 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
   /** Calls the backend with the page's session, and returns the status. */
   function post(page: Page, path: string, fields: object): Promise<number> {
     const send = ([path, fields]) =>
-      fetch(path, { method: 'POST', headers: { 'x-chat': '1' }, body: new URLSearchParams(fields) }).then(
+      fetch(path, { method: 'POST', headers: { 'x-requested-with': '1' }, body: new URLSearchParams(fields) }).then(
         ({ status }) => status,
       );
     return page.evaluate(send, [path, fields]);
@@ -187,8 +187,8 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
 
       // A logout on another device revokes this page's token too, and the page continues with a new one.
       const body = new URLSearchParams({ user: hostName, password: `${hostName}'s password` });
-      const login = await fetch(`${backendUrl}/login`, { method: 'POST', headers: { 'x-chat': '1' }, body });
-      const headers = { 'x-chat': '1', cookie: login.headers.get('set-cookie') };
+      const login = await fetch(`${backendUrl}/login`, { method: 'POST', headers: { 'x-requested-with': '1' }, body });
+      const headers = { 'x-requested-with': '1', cookie: login.headers.get('set-cookie') };
       assert.equal((await fetch(`${backendUrl}/logout`, { method: 'POST', headers })).status, 200);
 
       // The removed user cannot come back, and keeps its other room.
@@ -203,7 +203,7 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
       await showsRooms(guest, ['lunch 1']);
 
       const token = await guest.evaluate(
-        "fetch('/token', { method: 'POST', headers: { 'x-chat': '1' } }).then((r) => r.text())",
+        "fetch('/token', { method: 'POST', headers: { 'x-requested-with': '1' } }).then((r) => r.text())",
       );
       await using client = await connect({ url: fleet.url, tls: { ca: fleet.security.ca }, auth: { token } });
       const denied = { code: 'UNAUTHORIZED' };

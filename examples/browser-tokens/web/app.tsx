@@ -1,27 +1,18 @@
-/** The login form, and the list of rooms with their unread counts. */
-import { type ReactNode, StrictMode, useEffect, useSyncExternalStore } from 'react';
-import { createRoot } from 'react-dom/client';
-import { client, post, showError, user } from './api.ts';
+/** The list of rooms with their unread counts. */
+import { type ReactNode, useEffect } from 'react';
+import { client, post, user } from '../../common/web/api.ts';
+import { useHash, useLive, useRows } from '../../common/web/hooks.ts';
+import { Prompt } from '../../common/web/prompt.tsx';
+import { CurrentUser, renderAfterLogin } from '../../common/web/session.tsx';
 import { Avatar } from './avatar.tsx';
-import { useLive, useRows } from './hooks.ts';
-import { Prompt } from './prompt.tsx';
 import { Room } from './room.tsx';
 
 /** Counting stops here, so that the list loads as quickly after a year away as after an hour. */
 const unreadMax = 9;
 const recent = client.view({ topic: 'chat.messages', onlyKeys: [], perKey: true, limit: unreadMax + 1 });
 
-const onConnection = (listener: () => void): (() => void) => client.on('connection', listener);
-const reload = (): void => location.reload();
-
-function onNavigation(listener: () => void): () => void {
-  addEventListener('hashchange', listener);
-  return () => removeEventListener('hashchange', listener);
-}
-
 function Chat(): ReactNode {
-  const connection = useSyncExternalStore(onConnection, () => client.connectionState);
-  const open = useSyncExternalStore(onNavigation, () => location.hash.slice(1));
+  const open = useHash();
   const [rooms] = useRows<string>('chat.rooms', `${user}/`);
   const [seen, hasMarkers] = useRows<number>('chat.read', `${user}/`);
   useEffect(() => recent.setKeys([...rooms.keys()]), [rooms]);
@@ -47,15 +38,7 @@ function Chat(): ReactNode {
       <nav>
         <header>
           <Avatar name={user} />
-          <div>
-            <h2>{user}</h2>
-            <small role="status" className={connection}>
-              {connection}
-            </small>
-          </div>
-          <button type="button" onClick={() => post('/logout').then(reload, showError)}>
-            Log out
-          </button>
+          <CurrentUser />
         </header>
         <h3>Rooms</h3>
         <ul>
@@ -80,18 +63,4 @@ function Chat(): ReactNode {
   );
 }
 
-function Login(): ReactNode {
-  const logIn = (form: FormData) =>
-    post('/login', Object.fromEntries(form) as Record<string, string>).then(reload, showError);
-  return (
-    <form className="login" action={logIn}>
-      <h1>Team chat</h1>
-      <p>The first login with a name creates its account.</p>
-      <input name="user" aria-label="Name" placeholder="Name" autoCapitalize="none" required />
-      <input name="password" aria-label="Password" placeholder="Password" type="password" required />
-      <button type="submit">Log in or sign up</button>
-    </form>
-  );
-}
-
-createRoot(document.querySelector('#app')!).render(<StrictMode>{user ? <Chat /> : <Login />}</StrictMode>);
+renderAfterLogin(<Chat />);

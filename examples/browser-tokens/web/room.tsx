@@ -1,10 +1,10 @@
 /** The open room: its messages, and its members. */
 import { codec, type ViewRecord } from '@fleetmq/client/page';
 import { type ReactNode, useEffect, useMemo, useState } from 'react';
-import { client, post, showError, user } from './api.ts';
+import { client, post, showError, user } from '../../common/web/api.ts';
+import { useLive, useRows } from '../../common/web/hooks.ts';
+import { Prompt } from '../../common/web/prompt.tsx';
 import { Avatar } from './avatar.tsx';
-import { useLive, useRows } from './hooks.ts';
-import { Prompt } from './prompt.tsx';
 
 const producer = client.producer();
 const times = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short' });

@@ -1,11 +1,15 @@
 /** The page's connections to the backend and to the gateway. */
 import { connect, isDomainError, type Page } from '@fleetmq/client/page';
 
-/** Set by backend.ts. */
+/** Set by site.ts. */
 declare const GATEWAY_URL: string;
 
 export async function post(path: string, fields: Record<string, string> = {}): Promise<string> {
-  const response = await fetch(path, { method: 'POST', headers: { 'x-chat': '1' }, body: new URLSearchParams(fields) });
+  const response = await fetch(path, {
+    method: 'POST',
+    headers: { 'x-requested-with': 'fetch' },
+    body: new URLSearchParams(fields),
+  });
   // The session has ended, so show the login form.
   if (response.status === 401) location.reload();
   if (!response.ok) throw new Error(await response.text());

@@ -6,13 +6,16 @@ interface Props {
   readonly button: string;
   readonly onSubmit: (text: string) => Promise<unknown>;
   readonly onInput?: () => void;
+  /** While this is set, the button is a Stop button, and the form cannot be submitted. */
+  readonly onStop?: (() => Promise<unknown>) | undefined;
 }
 
 /** A form with one field. It is cleared at once, and gets its text back if `onSubmit` fails. */
-export function Prompt({ label, button, onSubmit, onInput }: Props): ReactNode {
+export function Prompt({ label, button, onSubmit, onInput, onStop }: Props): ReactNode {
   const [text, setText] = useState('');
   function submit(event: { preventDefault(): void }): void {
     event.preventDefault();
+    if (onStop) return;
     setText('');
     onSubmit(text).catch((error) => {
       setText((typed) => typed || text);
@@ -30,7 +33,13 @@ export function Prompt({ label, button, onSubmit, onInput }: Props): ReactNode {
         autoComplete="off"
         required
       />
-      <button type="submit">{button}</button>
+      {onStop ? (
+        <button key="stop" type="button" onClick={() => onStop().catch(showError)}>
+          Stop
+        </button>
+      ) : (
+        <button type="submit">{button}</button>
+      )}
     </form>
   );
 }

@@ -1,4 +1,4 @@
-/** Keeps React in step with views and presence. However many are open, the client carries them on one stream. */
+/** Keeps React in step with views, presence and the address. However many views are open, the client carries them on one stream. */
 import { codec, type DomainError } from '@fleetmq/client/page';
 import { useEffect, useMemo, useSyncExternalStore } from 'react';
 import { client, showError } from './api.ts';
@@ -12,10 +12,20 @@ export function useLive<Snapshot extends { error?: DomainError | undefined }>(st
   const snapshot = useSyncExternalStore(store.subscribe, store.snapshot);
   const { error } = snapshot;
   useEffect(() => {
-    // A denial means that the user has lost a room, which is about to disappear from the page.
+    // A denial means that the user has lost something, such as a room, which is about to disappear from the page.
     if (error && error.code !== 'UNAUTHORIZED') showError(error);
   }, [error]);
   return snapshot;
+}
+
+function onNavigation(listener: () => void): () => void {
+  addEventListener('hashchange', listener);
+  return () => removeEventListener('hashchange', listener);
+}
+
+/** Returns the part of the address after `#`. */
+export function useHash(): string {
+  return useSyncExternalStore(onNavigation, () => location.hash.slice(1));
 }
 
 /**

@@ -1,0 +1,43 @@
+/** The login form, and the name of the user who has logged in. */
+import { type ReactNode, StrictMode, useSyncExternalStore } from 'react';
+import { createRoot } from 'react-dom/client';
+import { client, post, showError, user } from './api.ts';
+
+const onConnection = (listener: () => void): (() => void) => client.on('connection', listener);
+const reload = (): void => location.reload();
+
+/** Renders `app` if a user has logged in, and otherwise the login form. */
+export function renderAfterLogin(app: ReactNode): void {
+  createRoot(document.querySelector('#app')!).render(<StrictMode>{user ? app : <Login />}</StrictMode>);
+}
+
+export function CurrentUser(): ReactNode {
+  const connection = useSyncExternalStore(onConnection, () => client.connectionState);
+  return (
+    <>
+      <div>
+        <h2>{user}</h2>
+        <small role="status" className={connection}>
+          {connection}
+        </small>
+      </div>
+      <button type="button" onClick={() => post('/logout').then(reload, showError)}>
+        Log out
+      </button>
+    </>
+  );
+}
+
+function Login(): ReactNode {
+  const logIn = (form: FormData) =>
+    post('/login', Object.fromEntries(form) as Record<string, string>).then(reload, showError);
+  return (
+    <form className="login" action={logIn}>
+      <h1>{document.title}</h1>
+      <p>The first login with a name creates its account.</p>
+      <input name="user" aria-label="Name" placeholder="Name" autoCapitalize="none" required />
+      <input name="password" aria-label="Password" placeholder="Password" type="password" required />
+      <button type="submit">Log in or sign up</button>
+    </form>
+  );
+}
