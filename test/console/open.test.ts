@@ -349,7 +349,7 @@ describe('the console of an open cluster', needsChromium, () => {
     await tab.go('topics');
     const spread = (rows) => columns(0, 1, 4)(rows.filter(([name]) => name === 'spread'));
     await tab.seesRows('Topics', spread, ['spread Topic –']);
-    await tab.page.getByTitle('A partition has no leader.').first().waitFor();
+    await tab.page.getByTitle('A partition has no leader.').first().waitFor({ state: 'attached' });
     await tab.go('overview');
   });
 

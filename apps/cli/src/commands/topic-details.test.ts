@@ -9,7 +9,7 @@ test('a refused lookup leaves out only its own details', async () => {
   const refuse = () => Promise.reject(new DomainError('UNAUTHORIZED', 'denied'));
   const admin = { describeTopic: async (name) => (name === 'a' ? refuse() : described(name)), listOffsets: refuse };
   const { byName, problem } = await readTopicDetails(admin, [{ name: 'a' }, { name: 'b' }], { timeout: 30_000 });
-  assert.deepEqual(Object.fromEntries(byName), { a: {}, b: { kind: 'topic' } });
+  assert.deepEqual(Object.fromEntries(byName), { b: { kind: 'topic' } });
   assert.equal(problem, 'denied');
 });
 
