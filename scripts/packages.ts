@@ -76,6 +76,12 @@ export function npm(cwd: string, ...args: string[]): string {
   return execFileSync(...shimCommand('npm', args, { cwd, encoding: 'utf8' as const }));
 }
 
+/** No ECMAScript target has the types of `await using` yet, so a declaration that uses them must ask for them. */
+function withLibraries(declaration: string): string {
+  if (!/\b(Async)?Disposable(Stack)?\b|Symbol\.(asyncDispose|dispose)/.test(declaration)) return declaration;
+  return `/// <reference lib="esnext.disposable" />\n${declaration}`;
+}
+
 async function writePackage(entry: WorkspacePackage, target: string, client: ClientContents): Promise<void> {
   const { directory, manifest } = entry;
   const isDual = dualPackages.some((other) => other.directory === directory);
@@ -93,7 +99,10 @@ async function writePackage(entry: WorkspacePackage, target: string, client: Cli
         ...(format === 'cjs' && { format, platform: 'node', supported: { 'dynamic-import': false } }),
       });
       write(path.replace(/ts$/, extension), withExtension(code, extension));
-      write(path.replace(/ts$/, `d.${extension.replace('js', 'ts')}`), withExtension(declaration, extension));
+      write(
+        path.replace(/ts$/, `d.${extension.replace('js', 'ts')}`),
+        withExtension(withLibraries(declaration), extension),
+      );
     }
   };
 

@@ -10,8 +10,8 @@
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 
-/** An entry point's file, or one file for Node and one for every other platform. */
-export type ExportTarget = string | { readonly node: string; readonly default: string };
+/** An entry point's file, or one for Node and one for every other platform, whose portable `types` serve both. */
+export type ExportTarget = string | { readonly types: string; readonly node: string; readonly default: string };
 
 export interface Contents {
   readonly exports?: Readonly<Record<string, ExportTarget>>;

@@ -91,7 +91,7 @@ export const extendedTests: readonly string[] = [
  */
 export const preReleaseTests: readonly string[] = [
   // Older releases, and the ways to install that the README does not show.
-  'test/install/{archives,client,git,global,launcher,managers,nestjs,nestjs-versions,nextjs,outbox-recipes,release,vendored}',
+  'test/install/{archives,client,declarations,git,global,launcher,managers,nestjs,nestjs-versions,nextjs,outbox-recipes,release,vendored}',
   'test/releases/{errors,expiry,idle-workers-0.6.0,pages,prefix-0.{7,8}.0,upgrade-0.{1,2,3,4,5,6,7}.0}',
   // The longest fault and load tests.
   'services/broker/src/{catch-up,faults,minimum,named-cases}',

@@ -3,8 +3,15 @@
  * page's globals unchanged. test/browser/old-browsers.test.ts fails if the web client uses such a built-in directly.
  */
 
-export function deferred<Value = void>(): PromiseWithResolvers<Value> {
-  const result = {} as PromiseWithResolvers<Value>;
+/** The same as `PromiseWithResolvers`, which published declarations cannot use, because a user's target may be ES2022. */
+export interface Deferred<Value> {
+  promise: Promise<Value>;
+  resolve: (value: Value | PromiseLike<Value>) => void;
+  reject: (reason?: unknown) => void;
+}
+
+export function deferred<Value = void>(): Deferred<Value> {
+  const result = {} as Deferred<Value>;
   result.promise = new Promise((resolve, reject) => {
     result.resolve = resolve;
     result.reject = reject;

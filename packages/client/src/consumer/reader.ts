@@ -5,7 +5,7 @@
  * Reading ends when every partition has reached its end, after a record count, or with an error that `next` throws.
  */
 import { DomainError, formatTopicPartition, type Offset } from '@fleetmq/shared';
-import { deferred } from '@fleetmq/shared/internal';
+import { type Deferred, deferred } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { findOffsets, type Isolation, type PartitionRef } from '../rpc/offsets.ts';
@@ -64,7 +64,7 @@ export class RecordReader<Key, Value> {
   /** Set for a bounded read that has no partitions, because it selects no key. */
   isEmpty = false;
   /** Resolves if some partitions can be read before the source has started all of them. */
-  readonly partlyStarted: PromiseWithResolvers<void> = deferred();
+  readonly partlyStarted: Deferred<void> = deferred();
   readonly selection: Selection | undefined;
   /** Called with each heartbeat, if there is a selection. */
   onPartitionCount: (count: number) => void = () => undefined;

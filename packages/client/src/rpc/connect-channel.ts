@@ -7,17 +7,40 @@
  */
 import {
   create,
+  type DescMessage,
   type DescMethodServerStreaming,
+  type DescMethodStreaming,
   type DescMethodUnary,
   fromBinary,
   type Message,
+  type MessageInitShape,
+  type MessageShape,
   toBinary,
 } from '@bufbuild/protobuf';
 import { type Empty, EmptySchema } from '@bufbuild/protobuf/wkt';
-import type { Transport } from '@connectrpc/connect';
 import { concatBytes } from '@fleetmq/shared';
 import { type Channel, encodeRequest, headersOf, type RawMessage } from './channel.ts';
 import { toClientError } from './errors.ts';
+
+/** What the channel uses of Connect's `Transport`, whose own declarations compile only with TypeScript's DOM library. */
+interface Transport {
+  unary<Input extends DescMessage, Output extends DescMessage>(
+    method: DescMethodUnary<Input, Output>,
+    signal: AbortSignal | undefined,
+    timeoutMs: number | undefined,
+    headers: Record<string, string> | undefined,
+    input: MessageInitShape<Input>,
+    contextValues?: never,
+  ): Promise<{ readonly message: MessageShape<Output> }>;
+  stream<Input extends DescMessage, Output extends DescMessage>(
+    method: DescMethodStreaming<Input, Output>,
+    signal: AbortSignal | undefined,
+    timeoutMs: number | undefined,
+    headers: Record<string, string> | undefined,
+    input: AsyncIterable<MessageInitShape<Input>>,
+    contextValues?: never,
+  ): Promise<{ readonly message: AsyncIterable<MessageShape<Output>> }>;
+}
 
 export function createConnectChannel(address: string, transport: Transport): Channel {
   return {
