@@ -1,4 +1,4 @@
-/** Imports the code for dead letters on demand. */
+/** Imports the code of a group consumer's `run` on demand. */
 
 import type { Part } from '../rpc/parts.ts';
 import type * as code from './part.ts';

@@ -12,6 +12,7 @@ import { Producer } from '../../producer/producer.ts';
 import type { PartitionRef } from '../../rpc/offsets.ts';
 import { Consumer, endOfRecords } from '../consumer.ts';
 import { consumerPart } from '../on-demand.ts';
+import type * as RunCode from '../part.ts';
 import { RecordReader } from '../reader.ts';
 import type { ConsumedBatch, ConsumedRecord } from '../record.ts';
 import { checkNextOffsets, type GroupMemberRef, type PartitionOffset } from './calls.ts';
@@ -19,8 +20,8 @@ import type { DeadLetters } from './dead-letters.ts';
 import type { GroupEvents, GroupListener } from './events.ts';
 import { GroupPartitions } from './group-partitions.ts';
 import { checkCommitExtra, checkGroupOptions, type GroupConsumerOptions, groupSettingsOf } from './options.ts';
-import { RecordRunner } from './record-runner.ts';
-import { checkRunOptions, laneOf, type RunOptions, workOn } from './run.ts';
+import type { RecordRunner } from './record-runner.ts';
+import { checkRunOptions, type RunOptions } from './run.ts';
 import { historyOfMember } from './topic-history.ts';
 import type { TransactedPosition } from './transacted.ts';
 
@@ -39,6 +40,7 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
   readonly #group: string;
   readonly #commitsEach: boolean;
   readonly #isManual: boolean;
+  readonly #unavailableTimeoutMs: number | undefined;
   readonly #topics: readonly string[] | RegExp;
 
   /** @throws `INVALID_REQUEST` or `INVALID_CONFIG` for an option that is misspelled or invalid. */
@@ -54,6 +56,7 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
     this.#group = options.group;
     this.#commitsEach = settings.commit === 'each';
     this.#isManual = settings.commit === 'manual';
+    this.#unavailableTimeoutMs = options.unavailableTimeoutMs;
     this.#topics = options.topics instanceof RegExp ? options.topics : settings.topics;
   }
 
@@ -144,22 +147,23 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
     const eachRecord = this.#deps.ports.tracing?.handler(given.eachRecord, this.#group) ?? given.eachRecord;
     const checked = { ...given, eachRecord };
     this.#reader.claim();
+    const part = this.#deps.parts.loaded(consumerPart) ?? (await this.#loadRunCode());
+    if (part === undefined) return;
     const { deadLetterTopic } = checked;
     let deadLetters: DeadLetters | undefined;
     const openDeadLetters = async (signal: AbortSignal): Promise<void> => {
       if (deadLetterTopic === undefined) return;
-      const part = await this.#deps.parts.loadWhenOnline(consumerPart, signal);
       deadLetters = new part.DeadLetters(deadLetterTopic, {
         metadata: this.#deps.metadata,
         createProducer: (compression) => new Producer({ compression }, { ...this.#deps, onClosed: () => undefined }),
       });
       await deadLetters.check(signal);
     };
-    const runner = new RecordRunner<ConsumedRecord<Key, Value>>({
+    const runner = new part.RecordRunner<ConsumedRecord<Key, Value>>({
       concurrency: Math.floor(checked.concurrency ?? 1),
       signal: this.#reader.signal,
-      laneOf: (record) => laneOf(record, checked.byKey ?? true),
-      work: (record, progress) => workOn(record, checked, progress, this.#deps.ports, deadLetters),
+      laneOf: (record) => part.laneOf(record, checked.byKey ?? true),
+      work: (record, progress) => part.workOn(record, checked, progress, this.#deps.ports, deadLetters),
       onSettled: (progress) =>
         this.#commitsEach ? this.#partitions.commitProcessed([progress]) : this.#reader.yieldIfDue(),
       onFailed: () => {
@@ -182,6 +186,22 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
     } finally {
       await this.close();
       await deadLetters?.close();
+    }
+  }
+
+  /** Starts the consumer meanwhile, whose timeout limits an outage. Resolves with undefined if the consumer is closed first. */
+  async #loadRunCode(): Promise<typeof RunCode | undefined> {
+    const { signal } = this.#reader;
+    const loading = this.#deps.parts.loadWhenOnline(consumerPart, signal, this.#unavailableTimeoutMs);
+    try {
+      const [part] = await Promise.all([loading, this.begin()]);
+      return part;
+    } catch (error) {
+      const wasStopped = signal.aborted;
+      await this.close();
+      this.#reader.assertNotAborted();
+      if (wasStopped) return undefined;
+      throw error;
     }
   }
 
