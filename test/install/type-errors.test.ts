@@ -1,4 +1,4 @@
-/** The compiler's error for a mistaken option names that option, also where a method has several overloads. */
+/** The compiler's error for a mistaken option or field names it, also where a method has several overloads. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,27 @@ const mistakes = {
   wehre: "client.query({ topic: 't', select: ['key'], wehre: 'true' })",
   kye: "client.producer().send([{ topic: 't', value: 'v', kye: 'k' }])",
   header: "client.producer().send('t', 'v', { header: {} })",
+  itme: "orders.send('t', { itme: 'tea' })",
+  itemm: "orders.send('t', { itemm: 'tea' }, { key: 'k' })",
+  iten: "orders.send({ topic: 't', value: { iten: 'tea' } })",
+  iitem: "orders.send([{ topic: 't', value: { iitem: 'tea' } }])",
+  messages: "orders.send({ topic: 't', messages: [] })",
+  ittem:
+    "client.transactionalProducer({ transactionalId: 'i', value }).transaction((t) => t.send('t', { ittem: 'tea' }))",
+  tiem: "client.queue('q', { value }).add({ tiem: 'tea' })",
+  attemps: "client.queue('q', { value, attemps: 3 })",
+  kee: "client.queue('q', { kee: codec.string })",
+  ietm: "(await client.table('t', { value })).set('k', { ietm: 'tea' })",
+  partitons: "client.admin.topics.create('t', { partitons: 3 })",
+  stat: "client.admin.queues.jobs('q', { stat: 'dead' })",
+  subjekt: "client.admin.erase('t', { subjekt: 'ann' })",
 };
+
+const head = `import { type Client, codec } from '@fleetmq/client';
+declare const client: Client;
+const value = codec.json<{ item: string }>();
+const orders = client.producer({ value });
+`;
 
 const forwarding = `for await (const record of client.consumer({ topic: 't', value: codec.json<{ n: number }>() })) {
   record.value = { n: 1 };
@@ -23,7 +43,6 @@ const forwarding = `for await (const record of client.consumer({ topic: 't', val
 test('a type error names the mistaken key, and a forwarded record causes none', async (t) => {
   const folder = mkdtempSync(join(root, 'test/node_modules/.type-errors-'));
   t.after(() => rmSync(folder, { recursive: true }));
-  const head = "import { type Client, codec } from '@fleetmq/client';\ndeclare const client: Client;\n";
   writeFileSync(join(folder, 'program.mts'), head + [...Object.values(mistakes), forwarding].join(';\n'));
   const options =
     '--ignoreConfig --noEmit --strict --skipLibCheck --allowImportingTsExtensions --module nodenext --target esnext';

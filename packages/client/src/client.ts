@@ -41,7 +41,7 @@ import type { LoadOptions, LoadProgress } from './load/options.ts';
 import type { LoadSource } from './load/source.ts';
 import { type CallBounds, checkArgument, checkCloseBounds, checkReadBounds } from './options/call-bounds.ts';
 import { type CheckMode, checkOptions, is, lenient, show } from './options/check-options.ts';
-import { defaultsOf } from './options/defaults.ts';
+import { createAdviceOf, defaultsOf } from './options/defaults.ts';
 import { type AppendOptions, type AppendRecord, checkAppend } from './producer/append.ts';
 import type { AppendReceipt } from './producer/append-sender.ts';
 import { Appender } from './producer/appender.ts';
@@ -175,6 +175,7 @@ export class Client implements AsyncDisposable {
       ports: this.#ports,
       clientId,
       timeoutMs,
+      createAdvice: createAdviceOf(this.#mode),
       isEndUser: () => this.#session.isEndUser,
       subject: () => this.#session.subject,
     });
@@ -481,6 +482,15 @@ export class Client implements AsyncDisposable {
     name: string,
     options?: QueueOptions<Key, Uint8Array, Result, Chunk>,
   ): Queue<Key, Uint8Array, Plain, Result, Chunk>;
+  /** Returns a job queue with a codec for values. */
+  // The compiler reports a mistake against the last overload with two arguments, which therefore has to accept any codec.
+  queue<Key = string, Value = unknown, Result = unknown, Chunk = string>(
+    name: string,
+    options: QueueOptions<Key, Value, Result, Chunk> & { readonly value: Serde<Value> },
+  ): Queue<Key, Value, Value, Result, Chunk>;
+  /** Returns a job queue without options. */
+  // `ReturnType` takes the last overload, and programs rely on its having no codec.
+  queue<Key = string, Result = unknown, Chunk = string>(name: string): Queue<Key, Uint8Array, Plain, Result, Chunk>;
   queue(name: string, options: QueueOptions<unknown, unknown> = {}): Queue<unknown, unknown> {
     return new Queue(name, options, {
       ...this.#childDeps,

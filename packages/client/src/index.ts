@@ -13,7 +13,7 @@ export {
 } from '@fleetmq/shared';
 export type { HistoryCursor } from '@fleetmq/shared/internal';
 export type { Access, Acl, AclDecision, AclListing, Acls, ListAclsOptions } from './admin/acls.ts';
-export { Admin } from './admin/admin.ts';
+export { Admin, type AdminTopics } from './admin/admin.ts';
 export type { Backup } from './admin/backup.ts';
 export type {
   BackupProblem,

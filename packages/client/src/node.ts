@@ -11,12 +11,14 @@ import { nodeChecksum } from '@fleetmq/shared/runtime/checksum';
 import { Client, whenReached } from './client.ts';
 import { checkConnectOptions, modeOf } from './client-options.ts';
 import { allParts } from './node/all-parts.ts';
+import { explainClosed } from './node/closed-calls.ts';
 import { ClusterGuard } from './node/cluster-guard.ts';
 import { DiscoveredGateways } from './node/discovered-gateways.ts';
 import { DownGateways } from './node/down-gateways.ts';
 import { laneChannel } from './node/lane-channel.ts';
 import { TlsFailures } from './node/tls-failures.ts';
 import { checkTls, tlsRule } from './node/tls-options.ts';
+import { UnreachableWarning } from './node/unreachable-warning.ts';
 import type { NodeConnectOptions } from './node-options.ts';
 import { is } from './options/check-options.ts';
 import { parseAddresses } from './rpc/addresses.ts';
@@ -80,6 +82,8 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
   const limits = { receiveBufferBytes, callsMax: subscriptionsMax };
   const subscriptions = createRpcPool({ ...connecting, limits, spreadCalls: true });
   const tlsFailures = new TlsFailures(entrance.urls);
+  // Without `ping` or `defaults`, a program such as the CLI reports an unreachable cluster in its own way.
+  const unreachable = ping || checked.defaults !== undefined ? new UnreachableWarning(entrance.urls) : undefined;
   const channelTo = (baseUrl: string): Channel =>
     laneChannel(
       baseUrl,
@@ -90,9 +94,18 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
   const guard = hasOthers
     ? new ClusterGuard({ gateways: discovered ?? entrance, channelTo, connectionTo, connectTimeoutMs })
     : undefined;
+  let isClosed = false;
   const pool = createChannelPool(
-    (baseUrl) => intercept(channelTo(baseUrl), tlsFailures.watch(baseUrl), guard?.watch(baseUrl)),
+    (baseUrl) =>
+      intercept(
+        channelTo(baseUrl),
+        explainClosed(() => isClosed),
+        unreachable?.watch(baseUrl),
+        tlsFailures.watch(baseUrl),
+        guard?.watch(baseUrl),
+      ),
     async () => {
+      isClosed = true;
       discovered?.stop();
       await Promise.all([calls.close(), subscriptions.close()]);
     },

@@ -50,6 +50,22 @@ import type {
 } from './types.ts';
 import type { Users } from './users.ts';
 
+/** `admin.topics`, which has the topic methods of `Admin` under the names that `admin.queues` uses. */
+export interface AdminTopics {
+  /** Creates a topic. The same as `admin.createTopic`. */
+  readonly create: Admin['createTopic'];
+  /** Deletes a topic and its records. The same as `admin.deleteTopic`. */
+  readonly delete: Admin['deleteTopic'];
+  /** Sets or removes settings, as in `{ set: { 'retention.ms': '86400000' } }`. The same as `admin.alterTopicConfig`. */
+  readonly configure: Admin['alterTopicConfig'];
+  /** Lists the topics, including queues. The same as `admin.listTopics`. */
+  readonly list: Admin['listTopics'];
+  /** Returns a topic's partitions, settings and failed replicas. The same as `admin.describeTopic`. */
+  readonly describe: Admin['describeTopic'];
+  /** Grows a topic, which changes the partition of most keys. The same as `admin.addPartitions`. */
+  readonly addPartitions: Admin['addPartitions'];
+}
+
 /**
  * Manages a cluster; use it as `client.admin`. Every call throws INVALID_REQUEST for an invalid or unknown argument,
  * and UNAUTHORIZED if the ACLs do not allow it. It retries retriable errors until its `timeoutMs` expires. Kafka:
@@ -59,6 +75,15 @@ export class Admin {
   readonly #deps: AdminDeps;
   readonly #topics: Topics;
   readonly #nodes: Nodes;
+  /** Creates, lists, describes, configures and deletes topics. */
+  readonly topics: AdminTopics = {
+    create: (...args) => this.createTopic(...args),
+    delete: (...args) => this.deleteTopic(...args),
+    configure: (...args) => this.alterTopicConfig(...args),
+    list: (...args) => this.listTopics(...args),
+    describe: (...args) => this.describeTopic(...args),
+    addPartitions: (...args) => this.addPartitions(...args),
+  };
   /** Moves replicas between brokers. */
   declare readonly reassignments: Reassignments;
   /** Elects partition leaders. */

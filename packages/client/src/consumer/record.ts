@@ -17,6 +17,7 @@ import { isErasureMarker } from '@fleetmq/record/internal';
 import type { DomainError, Offset } from '@fleetmq/shared';
 import { recognizeAcrossCopies, subjectHeader } from '@fleetmq/shared/internal';
 import { original } from '../producer/forwarding.ts';
+import { decodeField } from '../values/decode-field.ts';
 import type { Serde } from '../values/serde.ts';
 import { headerText } from '../values/serde.ts';
 import type { PartitionProgress } from './progress.ts';
@@ -37,6 +38,8 @@ interface Origin<Key, Value> {
 
 /** https://nodejs.org/api/util.html#utilinspectcustom */
 const inspect = Symbol.for('nodejs.util.inspect.custom');
+
+const orInRun = ', or pass a deadLetterTopic to run()';
 
 /** The fields that were decoded or assigned. Undefined means neither. */
 interface Fields<Key, Value> {
@@ -95,12 +98,12 @@ export class ConsumedRecord<Key, Value> {
     return this.#offset as Offset;
   }
 
-  /** The decoded key, or null if the record has none. Throws whatever the `key` codec throws. */
+  /** The decoded key, or null if the record has none. Throws the `key` codec's error, with the record's position. */
   get key(): Key | null {
     const known = this.#fields?.key;
     if (known !== undefined) return known;
     const bytes = this.keyBytes;
-    const key = bytes === undefined ? null : this.#origin.serdes.key.decode(bytes);
+    const key = bytes === undefined ? null : decodeField(this, 'key', this.#origin.serdes.key, bytes, orInRun);
     if (isWorthKeeping(key, bytes)) this.key = key;
     return key;
   }
@@ -109,12 +112,12 @@ export class ConsumedRecord<Key, Value> {
     this.#changeable().key = key ?? null;
   }
 
-  /** The decoded value, or null for a tombstone. Throws whatever the `value` codec throws. */
+  /** The decoded value, or null for a tombstone. Throws the `value` codec's error, with the record's position. */
   get value(): Value | null {
     const known = this.#fields?.value;
     if (known !== undefined) return known;
     const bytes = this.valueBytes;
-    const value = bytes === undefined ? null : this.#origin.serdes.value.decode(bytes);
+    const value = bytes === undefined ? null : decodeField(this, 'value', this.#origin.serdes.value, bytes, orInRun);
     if (isWorthKeeping(value, bytes)) this.value = value;
     return value;
   }

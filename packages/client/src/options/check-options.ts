@@ -50,6 +50,10 @@ export interface CheckSettings {
    * that resembles the name, is ignored with a warning.
    */
   readonly added?: readonly string[];
+  /** Options that have a rule only when they are given, and that a strict client's advice should still name. */
+  readonly otherNames?: readonly string[];
+  /** Follows a strict client's list of the options, if an unknown key resembles none. */
+  readonly note?: string;
   /** Reports the keys that ask for a condition, a transaction, a later start or a time limit. */
   readonly demands?: DemandSettings;
 }
@@ -175,13 +179,13 @@ export function checkNoOptions(mode: CheckMode, call: string, given: unknown): v
   checkIfStrict(mode, call, given ?? {}, {});
 }
 
-function adviceFor(key: string, rules: object, { hints, warnings }: CheckSettings): string | undefined {
+function adviceFor(key: string, rules: object, { hints, warnings, otherNames = [], note = '' }: CheckSettings): string {
   const hint = new Map(Object.entries({ ...hints, ...warnings })).get(key);
   if (hint !== undefined) return hint;
-  const names = Object.keys(rules);
+  const names = [...new Set([...Object.keys(rules), ...otherNames])];
   if (names.length === 0) return 'it has no options';
   const similar = resemblanceOf(key, names)?.option;
-  return similar && `did you mean ${similar}?`;
+  return similar === undefined ? `expected one of ${names.join(', ')}${note}` : `did you mean ${similar}?`;
 }
 
 function checkKeys(

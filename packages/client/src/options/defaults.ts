@@ -26,3 +26,12 @@ export function withOutageDefault<Options extends { readonly unavailableTimeoutM
   if (hasEnd || !mode.defaults?.waitsThroughOutages) return options;
   return { unavailableTimeoutMs: Number.POSITIVE_INFINITY, ...options };
 }
+
+/**
+ * Continues the message for a missing topic. Only a client with `defaults` names the calls, because the CLI and the console
+ * have none, and show their client's messages to people who are not writing code.
+ */
+export function createAdviceOf({ defaults }: CheckMode): string {
+  if (defaults === undefined) return '';
+  return '; check the name, or create it with admin.topics.create(), or for jobs with admin.queues.create()';
+}

@@ -103,18 +103,6 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
   }
 
   /**
-   * Sends a record, and resolves with its partition and offset once it is acknowledged. It waits while the buffer is
-   * full. A record that the broker refuses fails alone, without the rest of its batch. `timeoutMs` and `signal` end the
-   * wait, but a record that was accepted is still sent.
-   *
-   * @throws INVALID_REQUEST, RECORD_TOO_LARGE, TOPIC_NOT_FOUND or PARTITION_NOT_FOUND if the record is refused.
-   * @throws LIMIT_EXCEEDED if the buffer stays full for `deliveryTimeoutMs`.
-   * @throws TIMEOUT with `outcomeUnknown` if the record may have been written.
-   * @example
-   * const { partition, offset } = await producer.send('orders', 'one coffee', { key: 'alice' });
-   */
-  send(topic: string, value: Value | null, options?: SendOptions<Key> & CallBounds): Promise<Receipt>;
-  /**
    * Sends a record that is given as one object, such as a consumed record that is forwarded.
    *
    * @example
@@ -129,6 +117,22 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
    * await producer.send(orders.map((order) => ({ topic: 'orders', key: order.customer, value: order })));
    */
   send(records: readonly RecordInput<Key, Value>[], bounds?: CallBounds): Promise<Receipt[]>;
+  /** Sends a record or a list of records, if only the running program knows which. */
+  // The compiler reports a mistake against the last overload that has the call's number of arguments. That is this one for
+  // one argument, and the next one otherwise.
+  send(records: RecordInput<Key, Value> | readonly RecordInput<Key, Value>[]): Promise<Receipt | Receipt[]>;
+  /**
+   * Sends a record, and resolves with its partition and offset once it is acknowledged. It waits while the buffer is
+   * full. A record that the broker refuses fails alone, without the rest of its batch. `timeoutMs` and `signal` end the
+   * wait, but a record that was accepted is still sent.
+   *
+   * @throws INVALID_REQUEST, RECORD_TOO_LARGE, TOPIC_NOT_FOUND or PARTITION_NOT_FOUND if the record is refused.
+   * @throws LIMIT_EXCEEDED if the buffer stays full for `deliveryTimeoutMs`.
+   * @throws TIMEOUT with `outcomeUnknown` if the record may have been written.
+   * @example
+   * const { partition, offset } = await producer.send('orders', 'one coffee', { key: 'alice' });
+   */
+  send(topic: string, value: Value | null, options?: SendOptions<Key> & CallBounds): Promise<Receipt>;
   send(
     target: string | RecordInput<Key, Value> | readonly RecordInput<Key, Value>[],
     value?: Value | null | CallBounds,

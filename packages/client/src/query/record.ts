@@ -7,6 +7,7 @@ import type { RecordHeader } from '@fleetmq/record';
 import { type Offset, toOffset } from '@fleetmq/shared';
 import { original } from '../producer/forwarding.ts';
 import { durationMs } from '../rpc/errors.ts';
+import { decodeField } from '../values/decode-field.ts';
 import { codec, type Serde } from '../values/serde.ts';
 import type { RecordSelection } from './options.ts';
 
@@ -42,9 +43,9 @@ export class QueryRecord<Key = Uint8Array, Value = Uint8Array> {
     this.#serdes = serdes;
   }
 
-  /** The decoded key, or null if the record has none. Throws whatever the `key` codec throws. */
+  /** The decoded key, or null if the record has none. Throws the `key` codec's error, with the record's position. */
   get key(): Key | null {
-    if (this.#key === undefined) this.#key = decode(this.keyBytes, this.#serdes.key);
+    if (this.#key === undefined) this.#key = decode(this, 'key', this.keyBytes, this.#serdes.key);
     return this.#key;
   }
 
@@ -52,9 +53,9 @@ export class QueryRecord<Key = Uint8Array, Value = Uint8Array> {
     this.#key = key;
   }
 
-  /** The decoded value, or null for a tombstone. Throws whatever the `value` codec throws. */
+  /** The decoded value, or null for a tombstone. Throws the `value` codec's error, with the record's position. */
   get value(): Value | null {
-    if (this.#value === undefined) this.#value = decode(this.valueBytes, this.#serdes.value);
+    if (this.#value === undefined) this.#value = decode(this, 'value', this.valueBytes, this.#serdes.value);
     return this.#value;
   }
 
@@ -69,6 +70,11 @@ export class QueryRecord<Key = Uint8Array, Value = Uint8Array> {
   }
 }
 
-function decode<Field>(bytes: Uint8Array | undefined, serde = codec.bytes as Serde<Field>): Field | null {
-  return bytes === undefined ? null : serde.decode(bytes);
+function decode<Field>(
+  record: QueryRecord<unknown, unknown>,
+  field: 'key' | 'value',
+  bytes: Uint8Array | undefined,
+  serde = codec.bytes as Serde<Field>,
+): Field | null {
+  return bytes === undefined ? null : decodeField(record, field, serde, bytes);
 }

@@ -106,10 +106,21 @@ const warnings = {
 };
 const added = ['ifPending', 'checkDuplicate', 'maxWaitMs'];
 const demands = { role: 'write', advice } as const;
-const oneJobSettings: CheckSettings = { code: 'INVALID_REQUEST', demands, hints, warnings, added };
+const nameAdvice = "it takes the job's value and then its options, but no name, so use add({ name, ...data }, options)";
+const oneJobSettings: CheckSettings = {
+  code: 'INVALID_REQUEST',
+  demands,
+  hints,
+  warnings,
+  added,
+  otherNames: Object.keys(laterRules),
+};
+/** A text may be BullMQ's job name, and the options may then be the job's data. */
+const textJobSettings: CheckSettings = { ...oneJobSettings, note: `; ${nameAdvice}` };
 const listedJobSettings: CheckSettings = {
   code: 'INVALID_REQUEST',
   demands: { role: 'record', advice },
+  otherNames: Object.keys(laterJobRules),
   hints: { ...hints, transaction: 'pass it in the second argument of addMany()' },
   warnings: { ...warnings, checkDuplicate: 'pass it in the second argument of addMany()' },
   added,
@@ -125,8 +136,13 @@ const listSettings: CheckSettings = {
   added,
 };
 
-export function checkOneJob<Key>(mode: CheckMode, options: JobOptions<Key> & AddOptions): JobOptions<Key> & AddOptions {
-  return checkOptions(mode, 'add()', options, withGiven(oneJobRules, laterRules, options), oneJobSettings);
+export function checkOneJob<Key>(
+  mode: CheckMode,
+  value: unknown,
+  options: JobOptions<Key> & AddOptions,
+): JobOptions<Key> & AddOptions {
+  const settings = typeof value === 'string' ? textJobSettings : oneJobSettings;
+  return checkOptions(mode, 'add()', options, withGiven(oneJobRules, laterRules, options), settings);
 }
 
 export function checkListedJob<Key, Value>(mode: CheckMode, job: NewJob<Key, Value>): NewJob<Key, Value> {
@@ -185,9 +201,8 @@ export function checkNameFirst(name: string, options: object, third: unknown): v
   const ignored = Object.keys(options).find(
     (key) => !Object.hasOwn(oneJobRules, key) && !Object.hasOwn(laterRules, key),
   );
-  const advice = "it takes the job's value and then its options, but no name, so use add({ name, ...data }, options)";
   if (typeof third === 'object' && third !== null && (ignored !== undefined || Object.keys(third).length > 0)) {
-    throw new DomainError('INVALID_REQUEST', `add() would store only ${show(name)}: ${advice}`);
+    throw new DomainError('INVALID_REQUEST', `add() would store only ${show(name)}: ${nameAdvice}`);
   }
-  if (ignored !== undefined) warnOfIgnored('add()', ignored, advice);
+  if (ignored !== undefined) warnOfIgnored('add()', ignored, nameAdvice);
 }

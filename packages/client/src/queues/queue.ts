@@ -144,7 +144,7 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    */
   add(value: Input, options: JobOptions<Key> & AddOptions = {}, none?: undefined): Promise<JobReceipt> {
     try {
-      const checked = checkOneJob(this.#deps, options);
+      const checked = checkOneJob(this.#deps, value, options);
       if (typeof value === 'string') checkNameFirst(value, options, none);
       const record = this.#recordOf(value, checked, checked);
       const ids = checked.jobId === undefined ? [] : [checked.jobId];

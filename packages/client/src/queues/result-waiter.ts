@@ -4,7 +4,7 @@
  */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { type AwaitJobsResponse, type Job as JobMessage, QueueService } from '@fleetmq/gen/client/queue';
-import { DomainError, jobsPerCallMax, pause, randomId } from '@fleetmq/shared';
+import { DomainError, isDomainError, jobsPerCallMax, pause, randomId } from '@fleetmq/shared';
 import { deferred } from '@fleetmq/shared/internal';
 import type { JobPosition } from '../admin/queue-types.ts';
 import { toWirePosition } from '../admin/queue-wire.ts';
@@ -78,6 +78,14 @@ class ResultWaiter {
     this.#schedule();
     try {
       return await withDeadline(wanted.promise, `job ${key}`, this.#deps.metadata.ports.timers, bounds);
+    } catch (error) {
+      if (!isDomainError(error) || error.code !== 'TIMEOUT' || bounds.signal?.aborted) throw error;
+      const text = `${error.message}: check that queue ${this.#queue} has a worker, or raise timeoutMs`;
+      throw new DomainError('TIMEOUT', text, {
+        cause: error,
+        retriable: error.retriable,
+        outcomeUnknown: error.outcomeUnknown,
+      });
     } finally {
       if (--wanted.callers === 0) this.#wanted.delete(key);
       this.#schedule();

@@ -44,15 +44,19 @@ export interface Task {
   readonly handler: (job: Job<unknown, unknown>) => unknown;
 }
 
-/** The events of `worker.on`, with the listener's arguments. All but `active` follow the cluster's confirmation. */
+/** The events of `worker.on`, with the listener's arguments. `completed`, `failed` and `dead` follow the cluster's confirmation. */
 export interface WorkerEvents<Key = string, Value = Uint8Array> {
   /** The handler is about to be called. */
   readonly active: [job: Job<Key, Value>];
+  /** The handler has called `job.updateProgress` with a valid value. */
+  readonly progress: [job: Job<Key, Value>, progress: unknown];
   readonly completed: [job: Job<Key, Value>, result: unknown];
   /** An attempt has failed. Postponing is not a failure. */
   readonly failed: [job: Job<Key, Value>, error: unknown];
   /** Follows `failed` if the job will not be retried. */
   readonly dead: [job: Job<Key, Value>, error: unknown];
+  /** A problem of the worker itself, as the option `onError` receives it. A handler's error is `failed` instead. */
+  readonly error: [error: DomainError];
 }
 
 interface RunOptions {
@@ -88,7 +92,9 @@ export function jobRunner(
     const { queue } = leased;
     const updateProgress = async (value: unknown): Promise<void> => {
       try {
-        await report(progressOf(value));
+        const progress = progressOf(value);
+        events.emit('progress', job, value).catch(onError);
+        await report(progress);
       } catch (thrown) {
         warn(leased, `has an invalid progress, which is ignored: ${describeThrown(thrown)}`);
       }

@@ -7,6 +7,7 @@ import { Emitter } from '../consumer/emitter.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkCloseBounds } from '../options/call-bounds.ts';
 import { type CheckSettings, checkOptions, is, type Rules, timerMsMax } from '../options/check-options.ts';
+import { createAdviceOf } from '../options/defaults.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
 import { Producer } from '../producer/producer.ts';
 import { cancelled } from '../rpc/errors.ts';
@@ -38,7 +39,7 @@ export interface WorkOptions {
   /**
    * Receives the worker's own problems: a `LeaseLostError`, a job that cannot be decoded, a cluster that has been
    * unreachable for a while, and the error that ends the worker. A handler's errors are stored with the job instead. If
-   * it throws, that is an uncaught exception. Default: `console.warn`.
+   * it throws, that is an uncaught exception. Default: `console.warn`, unless the worker has a listener for `error`.
    */
   readonly onError?: ((error: DomainError) => void) | undefined;
   /** Aborting it aborts the signals of the running jobs, and ends the worker within a second. */
@@ -81,11 +82,18 @@ const releaseMs = 1_000;
 export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
   /**
    * Resolves when the worker has been closed or aborted. It rejects if the worker cannot continue, for example with
-   * TOPIC_NOT_FOUND, INVALID_CONFIG (the topic is not a queue) or UNAUTHORIZED. Unless you handle that rejection, it
-   * ends a Node process, even if you have set `onError`.
+   * TOPIC_NOT_FOUND, INVALID_CONFIG (the topic is not a queue) or UNAUTHORIZED. Unless you handle that rejection or
+   * listen for `error`, it ends a Node process, even if you have set `onError`.
    */
   readonly done: Promise<void>;
-  readonly #events = new Emitter<WorkerEvents<unknown, unknown>>('active', 'completed', 'failed', 'dead');
+  readonly #events = new Emitter<WorkerEvents<unknown, unknown>>(
+    'active',
+    'progress',
+    'completed',
+    'failed',
+    'dead',
+    'error',
+  );
   readonly #name: string;
   readonly #deps: WorkerDeps;
   readonly #closeTimeoutMs: number;
@@ -98,10 +106,10 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
 
   constructor(task: Task | PrefixTask, options: WorkOptions, deps: WorkerDeps) {
     const checked = checkOptions(deps, 'work()', options, workRules, workSettings);
-    const { concurrency = 1, prefetch = 0, closeTimeoutMs = 30_000, jitter = 0, signal, onError = warn } = checked;
+    const { concurrency = 1, prefetch = 0, closeTimeoutMs = 30_000, jitter = 0, signal, onError } = checked;
     const timeoutMs = checked.timeoutMs ? Math.min(checked.timeoutMs, timerMsMax) : undefined;
     const { queue } = task;
-    const report = (error: DomainError): void => queueMicrotask(() => onError(error));
+    const report = (error: DomainError): void => queueMicrotask(() => this.#report(error, onError));
     const ending = sharedAbortController();
     const done = deferred();
     this.done = done.promise;
@@ -115,8 +123,11 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
       ending.abort();
       deps.onClosed?.();
       if (cause === undefined || cause === this.#interruption) return done.resolve();
-      const error = new DomainError(cause.code, `${this.#name} has stopped: ${cause.message}`, { cause });
+      const advice = cause.code === 'TOPIC_NOT_FOUND' ? createAdviceOf(deps) : '';
+      const error = new DomainError(cause.code, `${this.#name} has stopped: ${cause.message}${advice}`, { cause });
       report(error);
+      // As with Node's own emitters, an error that has a listener does not end the process.
+      if (this.#events.hasListeners('error')) this.done.catch(() => undefined);
       done.reject(error);
     };
     const start = (code: QueueCode): void => {
@@ -165,7 +176,8 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
   }
 
   /**
-   * Adds a listener, and returns a function that removes it. What a listener throws goes to `onError`.
+   * Adds a listener, and returns a function that removes it. What a listener throws is reported as an `error`, and
+   * what a listener for `error` throws is an unhandled rejection.
    *
    * @example
    * worker.on('dead', (job, error) => console.error(job.value, error));
@@ -201,6 +213,12 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
     return this.close();
   }
 
+  #report(error: DomainError, onError: WorkOptions['onError']): void {
+    if (this.#events.hasListeners('error')) void this.#events.emit('error', error);
+    else if (onError === undefined) console.warn(`fleetmq: ${error.message}`);
+    onError?.(error);
+  }
+
   #follow(signal: AbortSignal): void {
     const interrupt = (): void => void this.#interrupt(cancelled(signal.reason), releaseMs);
     if (signal.aborted) interrupt();
@@ -215,8 +233,4 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
     await this.#ended;
     timer.cancel();
   }
-}
-
-function warn(error: DomainError): void {
-  console.warn(`fleetmq: ${error.message}`);
 }

@@ -38,6 +38,8 @@ export interface MetadataOptions {
   readonly refreshPauseMs?: number;
   /** Default 10,000. */
   readonly topicsMax?: number;
+  /** Continues the message of TOPIC_NOT_FOUND. */
+  readonly createAdvice?: string;
   readonly isEndUser?: () => boolean;
   readonly subject?: () => string | undefined;
 }
@@ -329,7 +331,9 @@ export class Metadata {
     const error = result === undefined ? undefined : errorOfResult(result, `topic ${name}`);
     if (result?.topic === undefined || error !== undefined) {
       this.#topics.delete(name);
-      throw error ?? new DomainError('TOPIC_NOT_FOUND', `there is no topic ${name}`);
+      const { createAdvice = '' } = this.#options;
+      if (error !== undefined && (error.code !== 'TOPIC_NOT_FOUND' || createAdvice === '')) throw error;
+      throw new DomainError('TOPIC_NOT_FOUND', `there is no topic ${name}${createAdvice}`);
     }
     const view: TopicView = {
       name,

@@ -99,8 +99,11 @@ export function jsonSerde<Value>(): Serde<Value> {
   return { ...json } as Serde<Value>;
 }
 
+/** The results of `codec.protobuf()`, whose errors never come from the application's code. */
+export const protobufSerdes: WeakSet<object> = /* @__PURE__ */ new WeakSet();
+
 function protobuf<Schema extends DescMessage>(schema: Schema): Serde<MessageShape<Schema>> {
-  return {
+  const serde: Serde<MessageShape<Schema>> = {
     encode(value) {
       const { $typeName = schema.typeName } = value as Partial<MessageShape<Schema>>;
       if ($typeName === schema.typeName) return toBinary(schema, value);
@@ -108,6 +111,8 @@ function protobuf<Schema extends DescMessage>(schema: Schema): Serde<MessageShap
     },
     decode: (value) => fromBinary(schema, value),
   };
+  protobufSerdes.add(serde);
+  return serde;
 }
 
 /**

@@ -27,7 +27,7 @@ const findIntervalMs = 500;
 const outageReportMs = 10_000;
 
 const prefixRule = is.rule(
-  'the start of a queue\'s name, such as "exports.", without wildcards',
+  'the start of a queue\'s name, such as "exports.", without wildcards; for a single queue, use client.queue(name).work(handler)',
   (value) => typeof value === 'string' && value !== '' && isTopicName(`${value}x`),
 );
 const codecRule = is.objectWith('a codec, which has encode and decode', 'encode', 'decode');
