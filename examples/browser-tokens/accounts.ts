@@ -1,7 +1,7 @@
 /** Stands in for your own login. The chat needs only a user ID that has no `/` and is never given to anyone else. */
 import { hash, randomUUID, scrypt, timingSafeEqual } from 'node:crypto';
 import { promisify } from 'node:util';
-import { codec } from '@fleetmq/client/node';
+import { codec } from '@fleetmq/client';
 import { client, Refusal } from './service.ts';
 
 const accounts = await client.table('chat.accounts', { value: codec.json<{ salt: string; digest: string }>() });

@@ -1,12 +1,12 @@
 /** Connects to the cluster that `fleetmq dev --secure` runs in the current directory, unless the environment names another. */
 import { readFile } from 'node:fs/promises';
-import { type Client, connect } from '@fleetmq/client/node';
+import { type Client, connect } from '@fleetmq/client';
 
 export const url: string = process.env.FLEETMQ_URL ?? 'https://127.0.0.1:7600';
 
 export async function connectAs(username: string, password: string): Promise<Client> {
   const ca = await readFile(process.env.FLEETMQ_TLS_CA ?? '.fleetmq/security/ca.crt');
-  return connect({ url, tls: { ca }, auth: { username, password }, defaults: '0.8' });
+  return connect({ url, tls: { ca }, auth: { username, password } });
 }
 
 export function backendPassword(): string {

@@ -1,6 +1,6 @@
 /** Decides who may do what: the grants of a page's token, and the changes that a page must ask the backend for. */
 import { randomUUID } from 'node:crypto';
-import { codec, isDomainError } from '@fleetmq/client/node';
+import { codec, isDomainError } from '@fleetmq/client';
 import { hasAccount } from './accounts.ts';
 import { client, Refusal } from './service.ts';
 

@@ -1,5 +1,5 @@
 /** What the modules of the backend share. */
-import type { Client } from '@fleetmq/client/node';
+import type { Client } from '@fleetmq/client';
 import { backendPassword, connectAs } from './cluster.ts';
 
 export const client: Client = await connectAs('backend', backendPassword());

@@ -1,5 +1,5 @@
 /** A chat room on one topic: every tab produces to it and follows it live, over gRPC-Web. */
-import { type Client, type ConsumedRecord, codec, connect } from '@fleetmq/client/web';
+import { type Client, type ConsumedRecord, codec, connect } from '@fleetmq/client';
 
 /** Set by serve.ts. */
 declare const GATEWAY_URL: string;
@@ -47,7 +47,7 @@ function showStatus(state: 'live' | 'failed', message: string): void {
 }
 
 try {
-  const client = await connect({ url: GATEWAY_URL, protocol: 'grpc-web', defaults: '0.8' });
+  const client = await connect({ url: GATEWAY_URL, protocol: 'grpc-web' });
   // A single partition gives every tab the same order.
   await client.admin.createTopic(topic, { partitions: 1, ifNotExists: true });
   sendOnSubmit(client);

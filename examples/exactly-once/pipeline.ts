@@ -2,9 +2,9 @@
  * Writes exactly one invoice for each sale. With `--crash`, it kills itself at the worst moment: after it has written
  * the invoices, and before it has committed them.
  */
-import { codec, connect } from '@fleetmq/client/node';
+import { codec, connect } from '@fleetmq/client';
 
-await using client = await connect({ url: process.env.FLEETMQ_URL ?? 'http://127.0.0.1:7600', defaults: '0.8' });
+await using client = await connect({ url: process.env.FLEETMQ_URL });
 await client.admin.createTopic('invoices', { ifNotExists: true });
 
 // A restart with the same ID aborts the crashed process's transaction and takes over its partitions.

@@ -1,11 +1,11 @@
 /** Moves committed rows of the outbox table to their queues, until it is stopped. */
 import { once } from 'node:events';
-import { connect } from '@fleetmq/client/node';
+import { connect } from '@fleetmq/client';
 import { Outbox } from '@fleetmq/client/outbox';
 import pg from 'pg';
 
 const stopped = Promise.race([once(process, 'SIGINT'), once(process, 'SIGTERM')]);
-await using client = await connect({ url: process.env.FLEETMQ_URL ?? 'http://127.0.0.1:7600', defaults: '0.8' });
+await using client = await connect({ url: process.env.FLEETMQ_URL });
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, query_timeout: 60_000 });
 pool.on('error', (error) => console.error(`an idle connection has failed: ${error.message}`));
 

@@ -1,9 +1,9 @@
 /** The application. It schedules a heartbeat, sends two events to each endpoint, and prints their results. */
-import { connect, JobError } from '@fleetmq/client/node';
+import { connect, JobError } from '@fleetmq/client';
 import { openWebhooks } from './webhooks.ts';
 
 const receiver = process.env.RECEIVER_URL ?? 'http://127.0.0.1:8090';
-await using client = await connect({ url: process.env.FLEETMQ_URL ?? 'http://127.0.0.1:7600', defaults: '0.8' });
+await using client = await connect({ url: process.env.FLEETMQ_URL });
 const webhooks = await openWebhooks(client);
 
 // Setting a schedule again changes nothing, so every start can do it.

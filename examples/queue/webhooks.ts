@@ -1,5 +1,5 @@
 /** The queue that the application and its workers share. */
-import { type Client, codec, type Queue } from '@fleetmq/client/node';
+import { type Client, codec, type Queue } from '@fleetmq/client';
 
 export interface Webhook {
   readonly url: string;

@@ -1,5 +1,5 @@
 /** Delivers webhooks. Start any number of copies, and they share the jobs. */
-import { connect, type Job, NonRetriableError, PostponeError } from '@fleetmq/client/node';
+import { connect, type Job, NonRetriableError, PostponeError } from '@fleetmq/client';
 import { openWebhooks, type Webhook } from './webhooks.ts';
 
 const dayMs = 86_400_000;
@@ -24,7 +24,7 @@ async function deliver(job: Job<string, Webhook>): Promise<string> {
   throw new Error(`HTTP ${status}`); // This is retried after a backoff, as are timeouts and network errors.
 }
 
-await using client = await connect({ url: process.env.FLEETMQ_URL ?? 'http://127.0.0.1:7600', defaults: '0.8' });
+await using client = await connect({ url: process.env.FLEETMQ_URL });
 const webhooks = await openWebhooks(client);
 const worker = webhooks.work(deliver, { concurrency: 16, timeoutMs: 5000, jitter: 0.5 });
 worker.on('completed', ({ value }) => console.log(`delivered ${value.event} to ${value.url}`));

@@ -1,8 +1,8 @@
 /** Enqueues twenty jobs. Job 13 is invalid, to show retries and the dead-letter topic. */
-import { codec, connect } from '@fleetmq/client/node';
+import { codec, connect } from '@fleetmq/client';
 import type { Job } from './worker.ts';
 
-await using client = await connect({ url: process.env.FLEETMQ_URL ?? 'http://127.0.0.1:7600', defaults: '0.8' });
+await using client = await connect({ url: process.env.FLEETMQ_URL });
 await client.admin.createTopic('resize-jobs', { partitions: 6, ifNotExists: true });
 
 // Jobs with the same key go to the same partition, and are processed in order.

@@ -1,6 +1,6 @@
 /** A worker in a consumer group. Start several copies, and they share the topic's partitions. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { codec, connect } from '@fleetmq/client/node';
+import { codec, connect } from '@fleetmq/client';
 
 export interface Job {
   readonly photo: string;
@@ -13,7 +13,7 @@ async function resize({ photo, width }: Job): Promise<void> {
   console.log(`resized ${photo}`);
 }
 
-await using client = await connect({ url: process.env.FLEETMQ_URL ?? 'http://127.0.0.1:7600', defaults: '0.8' });
+await using client = await connect({ url: process.env.FLEETMQ_URL });
 await client.admin.createTopic('resize-jobs', { partitions: 6, ifNotExists: true });
 await client.admin.createTopic('failed-jobs', { ifNotExists: true });
 

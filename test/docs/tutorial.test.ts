@@ -86,7 +86,8 @@ test('the tutorial works as written', async (t) => {
   for (const [, file, language, text] of blocks) {
     if (file !== undefined) {
       mkdirSync(dirname(join(directory, file)), { recursive: true });
-      writeFileSync(join(directory, file), text.replaceAll('http://127.0.0.1:7600', server.url));
+      const explicit = text.replaceAll('connect()', "connect({ url: 'http://127.0.0.1:7600' })");
+      writeFileSync(join(directory, file), explicit.replaceAll('http://127.0.0.1:7600', server.url));
     } else if (language === 'console') {
       for (const [, command, output] of text.matchAll(/^\$ (.*)\n([^$]*)/gm)) await enter(command, output);
     } else if (language === 'text') {

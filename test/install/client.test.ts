@@ -31,8 +31,8 @@ before(async () => {
   assert.equal(code, 0, stderr);
   assert.doesNotMatch(stderr, /npm warn (EBADENGINE|ERESOLVE|deprecated)/);
   fleet = await startFleet({ controllers: 1, brokers: 1, topics: { texts: { partitions: 1 }, copies: {} } });
-  project.write('app.mjs', `import { codec, connect } from '@fleetmq/client/node';${program(fleet.url)}`);
-  project.write('app.cjs', `const { codec, connect } = require('@fleetmq/client/node');${program(fleet.url)}`);
+  project.write('app.mjs', `import { codec, connect } from '@fleetmq/client';${program(fleet.url)}`);
+  project.write('app.cjs', `const { codec, connect } = require('@fleetmq/client');${program(fleet.url)}`);
 });
 after(() => fleet[Symbol.asyncDispose]());
 
@@ -131,7 +131,9 @@ for (const format of ['esm', 'cjs']) {
 test('a browser bundle builds without the optional peer @opentelemetry/api, which only tracing needs', async () => {
   const bundleOf = (contents) =>
     build({ stdin: { contents, resolveDir: project.directory }, bundle: true, write: false, logLevel: 'silent' });
-  assert.deepEqual((await bundleOf("export * from '@fleetmq/client/web'")).warnings, []);
+  for (const entry of ['@fleetmq/client', '@fleetmq/client/web']) {
+    assert.deepEqual((await bundleOf(`export { connect } from '${entry}'`)).warnings, []);
+  }
   await assert.rejects(bundleOf("export * from '@fleetmq/client/tracing'"), /Could not resolve "@opentelemetry\/api"/);
   const { peerDependenciesMeta } = JSON.parse(
     readFileSync(join(project.directory, 'node_modules/@fleetmq/client/package.json'), 'utf8'),

@@ -11,7 +11,7 @@ import { launchChromium, needsChromium } from '../../browser/testing/chromium.ts
 import { newTab } from '../../browser/testing/new-tab.ts';
 import { blocksToRun, fragmentFunction, Guide, readyLineOf } from '../testing/guide.ts';
 
-const html = `<!doctype html><script type="importmap">{"imports": {"@fleetmq/client/web": "/web.js", "@fleetmq/client/page": "/page.js"}}</script>
+const html = `<!doctype html><script type="importmap">{"imports": {"@fleetmq/client": "/full.js", "@fleetmq/client/page": "/page.js"}}</script>
 <script>
   const [shown, hidden, rendered] = [[], [], []];
   const [show, hide, render] = [shown, hidden, rendered].map((list) => (value) => list.push(value));
@@ -22,10 +22,10 @@ const html = `<!doctype html><script type="importmap">{"imports": {"@fleetmq/cli
 </script><body><p id="banner" hidden></p><button id="olderButton"></button><input id="input"><p id="answer"></p>`;
 
 const bundles = new Map();
-for (const entry of ['web', 'page']) {
-  const stdin = { contents: `export * from '@fleetmq/client/${entry}'`, resolveDir: import.meta.dirname };
+for (const [name, entry] of Object.entries({ full: '@fleetmq/client', page: '@fleetmq/client/page' })) {
+  const stdin = { contents: `export * from '${entry}'`, resolveDir: import.meta.dirname };
   const { outputFiles } = await build({ stdin, bundle: true, format: 'esm', target: 'es2022', write: false });
-  bundles.set(`/${entry}.js`, outputFiles[0].text);
+  bundles.set(`/${name}.js`, outputFiles[0].text);
 }
 
 /** Opens a page that has the client, and whose backend responds to `/token` with the result of `issueToken`. */
