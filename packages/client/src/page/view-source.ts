@@ -35,7 +35,7 @@ interface KeyFeed {
   readonly stop: () => void;
 }
 
-const keysRule = is.rule('a list of keys (at most 256 KiB), or { prefix }', (keys) =>
+const keysRule = is.rule('a list of keys (at most 256 KiB), or a non-empty { prefix }', (keys) =>
   Array.isArray(keys)
     ? is.listOf(nameRule).accepts(keys) && keys.join('').length <= keysBytesMax
     : nameRule.accepts(Object(keys).prefix),
