@@ -58,3 +58,23 @@ test('without an address, the client calls the default port of this machine', as
   await using _client = await web.connect({ fetch: redirected });
   assert.deepEqual([...origins], ['http://127.0.0.1:7600']);
 });
+
+test("the web client's run, which first loads its code, can be closed or aborted meanwhile", async () => {
+  const values = [];
+  const eachRecord = ({ value }) => values.push(value);
+  const options = { topic: 't', group: 'loading', until: 'end', value: web.codec.string };
+  await using closing = await web.connect({ url });
+  const consumer = closing.consumer(options);
+  await Promise.all([consumer.run({ eachRecord }), consumer.close()]);
+
+  await using aborting = await web.connect({ url });
+  const stop = new AbortController();
+  const running = aborting.consumer({ ...options, signal: stop.signal }).run({ eachRecord });
+  stop.abort();
+  await assert.rejects(running, { code: 'CANCELLED' });
+  assert.deepEqual(values, []);
+
+  await using finishing = await web.connect({ url });
+  await finishing.consumer(options).run({ eachRecord });
+  assert.deepEqual(values, ['old']);
+});
