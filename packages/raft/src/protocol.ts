@@ -59,7 +59,10 @@ export class Protocol {
     }
     const { term, isVoter, log, applier, logger } = this.#node;
     const fields = { term, isVoter, applied: applier.applied, commit: log.commit };
-    logger.warn('no election is started, because only a voter with an up-to-date configuration may lead', fields);
+    const text = 'no election is started, because only a voter with an up-to-date configuration may lead';
+    // A voter that has just restarted has yet to apply its log, and then starts the election itself.
+    if (this.#isEligible) logger.info(text, fields);
+    else logger.warn(text, fields);
   }
 
   forgetLeader(): void {

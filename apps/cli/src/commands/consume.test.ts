@@ -91,6 +91,17 @@ test('on a terminal it says what it is waiting for, and Ctrl-C ends it with exit
   assert.match(terminal.err(), /^1 record$/m);
 });
 
+test('a wait for --until OFFSET names the partitions that are too short', async () => {
+  await fleet.client.admin.createTopic('uneven', { partitions: 2 });
+  await fleet.client.producer().send({ topic: 'uneven', partition: 0, value: 'x' });
+  const terminal = testTerminal({ url: fleet.url, isTty: true });
+  const running = run(terminal, ['consume', 'uneven', '--from', '0', '--until', '1']);
+  await waitFor('the notice', () => /^waiting for uneven-1 to reach offset 1; --until end/m.test(terminal.err()));
+  terminal.interrupt();
+  assert.equal(await running, 1);
+  assert.match(terminal.err(), /try: --until end stops/);
+});
+
 test('Ctrl-C before --until is a failure', async () => {
   const terminal = testTerminal({ url: fleet.url });
   const running = run(terminal, ['consume', 'shared', '--from', 'earliest', '--until', '99']);

@@ -3,11 +3,11 @@
  * the previous one is fully written, so a slow reader slows it down, and a group never commits a record that was not written.
  */
 import type { Client, Consumer, GroupConsumerOptions } from '@fleetmq/client';
-import { isDomainError } from '@fleetmq/shared';
+import { formatTopicPartition, isDomainError } from '@fleetmq/shared';
 import type { Position, parseEnd, Start } from '../arguments/parse.ts';
 import { Cancelled, CommandError, describeFailure, UsageError } from '../failure.ts';
 import { say, sayWhenIdle } from '../output/notices.ts';
-import { countOf, formatPosition } from '../output/words.ts';
+import { countOf, formatPosition, listOf } from '../output/words.ts';
 import { Decoding, type SchemaOption } from '../records/decoding.ts';
 import { startsOfLast } from '../records/last-records.ts';
 import { encoderOf, type PrintOptions, writeAll } from '../records/printing.ts';
@@ -52,7 +52,9 @@ export async function consume(terminal: Terminal, topic: string, options: Consum
       }
     } catch (error) {
       if (!terminal.interrupted.aborted || !isDomainError(error) || error.code !== 'CANCELLED') throw error;
-      if (until !== undefined) throw new Cancelled(`interrupted after ${countOf(count, 'record')}, before --until`);
+      const advice = typeof until === 'number' ? untilEndHint : undefined;
+      if (until !== undefined)
+        throw new Cancelled(`interrupted after ${countOf(count, 'record')}, before --until`, advice);
     }
   });
   const isEmptyByDefault = count === 0 && from === undefined && until !== undefined && group === undefined;
@@ -60,6 +62,7 @@ export async function consume(terminal: Terminal, topic: string, options: Consum
 }
 
 const earliestHint = 'add --from earliest to read existing records';
+const untilEndHint = '--until end stops after the records that exist now, but an offset waits for every partition';
 
 function checkCombination(topic: string, { group, from, until, count }: ConsumeOptions): void {
   if (typeof from === typeof until && Number(from) > Number(until)) throw new UsageError('--from is after --until');
@@ -135,11 +138,17 @@ async function sayIfResuming(
   );
 }
 
-function describeWait({ assignment }: Consumer, topic: string, { group, from = 'latest' }: ConsumeOptions): string {
+function describeWait(consumer: Consumer, topic: string, { group, from = 'latest', until }: ConsumeOptions): string {
+  const { assignment } = consumer;
   if (assignment.length === 0) {
     return group === undefined
       ? `waiting for the leaders of ${topic}`
       : `waiting for group ${group} to assign partitions`;
+  }
+  if (typeof until === 'number') {
+    const behind = assignment.filter(({ partition }) => (consumer.position(topic, partition) ?? 0) < until);
+    const names = behind.map(({ partition }) => formatTopicPartition(topic, partition));
+    if (names.length > 0) return `waiting for ${listOf(names)} to reach offset ${until}; ${untilEndHint}`;
   }
   const since = from instanceof Date ? ` since ${formatPosition(from)}` : '';
   const hint = from === 'latest' && group === undefined ? `, or ${earliestHint}` : '';

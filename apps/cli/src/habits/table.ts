@@ -138,6 +138,17 @@ export const optionHabits: readonly OptionHabit[] = [
     flags: ['--under-replicated-partitions', '--unavailable-partitions', '--under-min-isr-partitions'],
     means: { advice: 'fleetmq cluster health' },
   },
+  {
+    on: ['topic describe'],
+    flags: ['-p', '--print-partitions', '-a', '--print-all'],
+    means: { advice: 'leave it out, because the partitions and settings are always shown' },
+  },
+  {
+    on: ['queue retry', 'queue discard'],
+    flags: ['--all', '--failed'],
+    means: { advice: '--dead selects every dead job' },
+  },
+  { on: ['acl grant'], flags: ['--token'], means: { advice: '--resource token:NAME' } },
   { on: ['group describe'], flags: ['--all-groups'], means: { advice: "fleetmq group list shows every group's lag" } },
   { on: ['group seek'], flags: ['--topics'], means: { option: '--topic' } },
   {

@@ -2,6 +2,7 @@
  * Rewrites a command line that has spellings of other tools (table.ts) into our own, before commander parses it. A line without
  * any is returned as it is, and neither an option's value nor a word after `--` is ever taken for a spelling.
  */
+import { existsSync } from 'node:fs';
 import type { Command, Option } from 'commander';
 import { UsageError } from '../failure.ts';
 import { offsetAsOutputError } from './offsets.ts';
@@ -138,7 +139,7 @@ function applyMeaning(line: Line, flag: string, attached: string | undefined, me
     return;
   }
   if ('option' in means) {
-    const clash = name === 'consume' && flag === '-o' ? offsetAsOutputError(value) : undefined;
+    const clash = clashOf(name, flag, value);
     if (clash !== undefined) throw clash;
     line.options.push(means.option, means.convert?.(value) ?? value);
     return;
@@ -147,6 +148,15 @@ function applyMeaning(line: Line, flag: string, attached: string | undefined, me
   if (first !== value) throw new UsageError(`${flag} takes one value, but got "${first}" and "${value}"`);
   if (attached === undefined && value.startsWith('--')) throw new UsageError(`${flag} needs a value`);
   line.named.set(means.argument, value);
+}
+
+/** Returns an error if the value shows that one of our flags was meant as another tool's. */
+function clashOf(command: string, flag: string, value: string): UsageError | undefined {
+  if (command === 'consume' && flag === '-o') return offsetAsOutputError(value);
+  const isFormat = command === 'produce' && flag === '-f' && /%[kv]/.test(value) && !existsSync(value);
+  if (!isFormat) return undefined;
+  const advice = "--key-separator ' ' splits each line into a key and a value, and --ndjson reads JSON records";
+  return new UsageError(`-f is the file to read, but "${value}" is a format`, advice);
 }
 
 function wordsOf({ command, path, options, operands, named, startsAtEarliest }: Line): string[] {
