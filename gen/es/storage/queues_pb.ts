@@ -2,7 +2,8 @@
 // @generated from file storage/queues.proto (package fleetmq.storage.v1, syntax proto3)
 /* eslint-disable */
 
-// The records of the topic __queues, from metadata.version 11. No RPC carries these messages. Times are in milliseconds.
+// The records of the topic __queues~state, from metadata.version 11. No RPC carries these messages. Times are in
+// milliseconds.
 // packages/coordinator/src/queues/storage/record-codec.ts specifies the parts that are not protobuf.
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
