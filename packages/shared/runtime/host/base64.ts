@@ -2,7 +2,7 @@
  * Gives Node 24 the standard `Uint8Array.prototype.toBase64`, which the protobuf library uses for JSON if it exists when the library
  * loads. Its own encoder appends one character at a time, which takes over 40 bytes of heap for each byte of a large record.
  *
- * Only a server's entry point may import this, and before anything else.
+ * Only a server's entry point may import this, and before anything else. The package lists this file in `sideEffects`, or a bundler would drop it.
  */
 interface Base64Options {
   readonly alphabet?: 'base64' | 'base64url';
