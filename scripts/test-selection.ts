@@ -73,7 +73,7 @@ export const extendedTests: readonly string[] = [
   'test/erasure/{batches,erase,readers}',
   'test/groups/group-subscribe',
   'test/kafka/{append-time,closed-connections,fetch,import,protocol,security,topics,transactions}',
-  'test/large-records/{clients,level,storage}',
+  'test/large-records/{clients,level,storage,unread}',
   'test/load/{load,load-grpc,load-security}',
   'test/messages/{access,idle,work-access}',
   'test/metrics/{label-limits,usage}',

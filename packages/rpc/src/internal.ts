@@ -8,6 +8,7 @@ export { headerReader } from './call/routes.ts';
 export { piecesOf, sizeOf } from './lane/frames.ts';
 export { retireConnection, whenClosed } from './server/connection.ts';
 export { gatewayDirectoryRoutes } from './server/gateway-directory.ts';
+export { responseEndKey } from './server/held-answers.ts';
 export { conditionToProto, nodeConditionRoutes, reportedMax } from './server/node-conditions.ts';
 export { decodeRequest, onLane } from './server/on-lane.ts';
 export { isEndedByServer } from './server/server-ends.ts';

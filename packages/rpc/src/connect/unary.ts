@@ -16,6 +16,7 @@ import type { CallEnvironment } from '../call/environment.ts';
 import { isLargeRequest } from '../call/request-turns.ts';
 import { headerReader, methodPath, type RawRoute, type ServiceRoutes } from '../call/routes.ts';
 import { connectionKey, connectionOf } from '../server/connection.ts';
+import { type ResponseEnd, responseEndKey } from '../server/held-answers.ts';
 import type { NodeHandler } from '../server/rpc-server-limits.ts';
 import { BodyCodec } from './body-codec.ts';
 import { connectErrorOf, failureOf } from './connect-call.ts';
@@ -86,6 +87,7 @@ async function serve(
   const timeout = call.header('connect-timeout-ms');
   const isBinary = call.header('content-type')?.toLowerCase() === protoType;
   call.values.set(connectionKey, call.connection);
+  call.values.set(responseEndKey, () => endOf(call, response));
   call.admit(timeout === undefined ? undefined : Number(timeout));
   response.once('close', () => call.fail(cancelledByClient));
   try {
@@ -101,6 +103,17 @@ async function serve(
     request.resume();
     respond(response, codeToHttpStatus(error.code), jsonType, errorToJsonBytes(error, undefined));
   }
+}
+
+/** Until the handler returns, only a failure ends the call, and then the response is never sent. */
+function endOf(call: Call, response: Response): ResponseEnd {
+  return {
+    onClose(callback) {
+      if (call.isOver) callback(true);
+      else response.once('close', () => callback(!response.writableFinished));
+    },
+    giveUp: () => response.destroy(),
+  };
 }
 
 /** Rejects unless the whole body arrives. Node ends an HTTP/2 request that was reset like a complete one. */

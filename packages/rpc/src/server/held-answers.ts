@@ -1,5 +1,6 @@
 /** Ties a response's share of `AnswerMemory` to its call: it is held until the bytes are sent or the call is abandoned. */
 
+import { type ContextKey, createContextKey } from '@connectrpc/connect';
 import type { AnswerMemory, DomainError, HeldAnswer } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
@@ -21,8 +22,15 @@ export function notRead(stallMs: number): DomainError {
   });
 }
 
+export type ResponseEnd = Pick<RawContext, 'giveUp' | 'onClose'>;
+
+/** Set by Connect's unary fast path, whose calls have no `onClose`, for a handler that must account for a large response. */
+export const responseEndKey: ContextKey<(() => ResponseEnd) | undefined> = createContextKey<
+  (() => ResponseEnd) | undefined
+>(undefined, { description: 'responseEnd' });
+
 /** Holds a unary response's memory until its stream closes. A bridged call has already copied the bytes. */
-export function holdUntilLeft(held: HeldAnswer, call: Pick<RawContext, 'giveUp' | 'onClose'>): void {
+export function holdUntilLeft(held: HeldAnswer, call: ResponseEnd): void {
   if (call.onClose === undefined) {
     held.release();
     return;

@@ -4,7 +4,7 @@
  */
 
 import { holdUntilLeft, notTaken, type RawContext, type RawMessage } from '@fleetmq/rpc';
-import { type OnLeft, readAtKey, sizeOf } from '@fleetmq/rpc/internal';
+import { type OnLeft, readAtKey, responseEndKey, sizeOf } from '@fleetmq/rpc/internal';
 import { rightsOf } from '@fleetmq/security/gate';
 import { isScoped } from '@fleetmq/security/internal';
 import {
@@ -14,7 +14,7 @@ import {
   type HeldAnswer,
   type Timers,
 } from '@fleetmq/shared';
-import { type LimitLog, type Relay, relaying } from '@fleetmq/shared/internal';
+import { type LimitLog, ordinaryBufferBytesMax, type Relay, relaying } from '@fleetmq/shared/internal';
 import type { FetchBounds } from '../wire/fetch.ts';
 import { AnswerQueue } from './answer-queue.ts';
 
@@ -74,7 +74,9 @@ export async function heldAnswer(
   const { memory, noRoom } = budgets.budgetOf(call);
   if (memory.roomFor(connection) === 0) throw noRoom();
   const answer = await read({ ...bounds, bytesMax: Math.min(bounds.bytesMax, memory.trustIn(connection)) });
-  holdUntilLeft(hold(memory, call, answer) ?? refuse(answer, noRoom()), call);
+  // A few responses with a large record, waiting in their sockets, would otherwise fill a small process.
+  const end = sizeOf(answer) > ordinaryBufferBytesMax ? call.values.get(responseEndKey)?.() : undefined;
+  holdUntilLeft(hold(memory, call, answer) ?? refuse(answer, noRoom()), end ?? call);
   return answer;
 }
 
