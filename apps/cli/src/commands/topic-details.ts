@@ -6,6 +6,7 @@ import type { Admin, CallBounds, PartitionRef } from '@fleetmq/client';
 import type { TopicSummary } from '@fleetmq/gen/client/metadata';
 import type { ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
 import { describeClosedTopic } from '@fleetmq/metadata/internal';
+import { chunksOf } from '@fleetmq/shared';
 import { mapConcurrently } from '@fleetmq/shared/internal';
 import { type ConnectionOptions, ifAvailable } from '../session.ts';
 import { type LogExtent, readExtents } from './topic-logs.ts';
@@ -81,12 +82,9 @@ function batchesOf(topics: readonly TopicMetadata[]): PartitionRef[][] {
   const all = topics.flatMap(({ name, partitions }) =>
     partitions.map(({ partition, leaderId }) => ({ ref: { topic: name, partition }, leaderId })),
   );
-  const batches: PartitionRef[][] = [];
-  for (const led of Map.groupBy(all, ({ leaderId }) => leaderId).values()) {
-    for (let start = 0; start < led.length; start += partitionsPerLookup)
-      batches.push(led.slice(start, start + partitionsPerLookup).map(({ ref }) => ref));
-  }
-  return batches;
+  const byLeader = Map.groupBy(all, ({ leaderId }) => leaderId);
+  const batches = [...byLeader.values()].flatMap((led) => chunksOf(led, partitionsPerLookup));
+  return batches.map((batch) => batch.map(({ ref }) => ref));
 }
 
 function kindOf(config: readonly ConfigEntry[]): NonNullable<TopicDetails['kind']> {
