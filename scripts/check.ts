@@ -7,10 +7,9 @@
 import { existsSync, globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { conditionsPage, conditionsPagePath } from './conditions-page.ts';
 import { baselines, checkCompatibility } from './contract.ts';
-import { errorsPage, errorsPagePath } from './errors-page.ts';
 import { importRules, importRulesPath } from './import-rules.ts';
+import { referencePages } from './reference/pages.ts';
 import { serviceConfig, serviceConfigPath } from './service-config.ts';
 import { formatSeconds, refuse, root, runTool, type ToolResult } from './tools.ts';
 import { versionedFiles } from './version.ts';
@@ -30,7 +29,7 @@ const allChecks: readonly Check[] = [
   })),
   { name: 'contract: baseline', run: requireBaseline },
   { name: 'generated code', run: compareGenerated },
-  { name: 'page of errors', run: compareErrorsPage },
+  { name: 'reference pages', run: compareReferencePages },
   { name: 'service config', run: compareServiceConfig },
   { name: 'import rules', run: compareImportRules },
   { name: 'version', run: compareVersion },
@@ -67,14 +66,12 @@ function has(path: string, text: string): boolean {
   return existsSync(path) && readFileSync(path, 'utf8') === text;
 }
 
-/** The pages of errors and conditions are what their catalogues say. */
-async function compareErrorsPage(): Promise<ToolResult> {
-  const equal = has(errorsPagePath, errorsPage()) && has(conditionsPagePath, conditionsPage());
-  return {
-    code: equal ? 0 : 1,
-    output: equal ? '' : 'run `npm run generate` and commit docs/reference',
-    tookMs: 0,
-  };
+async function compareReferencePages(): Promise<ToolResult> {
+  const advice: string[] = [];
+  for (const [path, render] of Object.entries(referencePages)) {
+    if (!has(join(root, path), await render())) advice.push(`run \`npm run generate\` and commit ${path}`);
+  }
+  return { code: advice.length === 0 ? 0 : 1, output: advice.join('\n'), tookMs: 0 };
 }
 
 async function compareServiceConfig(): Promise<ToolResult> {
