@@ -103,9 +103,9 @@ test('a controller is added, leads, and is removed again', async () => {
   }
 });
 
-test('a permanently stopped broker is removed once it holds no replicas', async () => {
+function startThirdBroker(directory: string) {
   const entry = fileURLToPath(new URL('../../../services/broker/src/main.ts', import.meta.url));
-  const flags = ['--node.id=3', `--data.folder=${path.join(folder, 'leaver')}`, '--security.mode=open'];
+  const flags = ['--node.id=3', `--data.folder=${path.join(folder, directory)}`, '--security.mode=open'];
   const ports = ['--listen.client.port=0', '--listen.internal.port=0', '--listen.ops.port=0', '--log.level=error'];
   const quickly = '--broker.drain-ms=500';
   const controllers = `--controllers=${ready.controllers[0]?.internal}`;
@@ -117,6 +117,11 @@ test('a permanently stopped broker is removed once it holds no replicas', async 
       assert.equal(leaver.exitCode ?? 0, 0);
     }
   };
+  return { leaver, untilIn };
+}
+
+test('a permanently stopped broker is removed once it holds no replicas', async () => {
+  const { leaver, untilIn } = startThirdBroker('leaver');
   const refusal = async (): Promise<string> => {
     const { code, err } = await execute(['broker', 'remove', '3', '--yes']);
     assert.equal(code, 1);
@@ -139,6 +144,26 @@ test('a permanently stopped broker is removed once it holds no replicas', async 
     assert.deepEqual(JSON.parse(await succeed(['broker', 'remove', '3', '--yes', '-o', 'json'])), { brokerId: 3 });
     assert.match(await succeed(['cluster', 'health']), /^healthy/);
     assert.match(await refusal(), /^error BROKER_NOT_FOUND/);
+  } finally {
+    leaver.kill('SIGKILL');
+    if (leaver.exitCode === null && leaver.signalCode === null) await once(leaver, 'exit');
+  }
+});
+
+test('a drained broker can be removed right after it has stopped, but not while it runs', async () => {
+  const { leaver, untilIn } = startThirdBroker('drained');
+  try {
+    await untilIn('BROKER_STATE_ACTIVE');
+    await succeed(['broker', 'drain', '3']);
+    await untilIn('BROKER_STATE_DRAINING');
+    const refused = await execute(['broker', 'remove', '3', '--yes']);
+    assert.equal(refused.code, 1);
+    assert.match(
+      refused.err,
+      /^waiting for the session.*\nerror INVALID_REQUEST.* broker 3 is draining: stop it first/,
+    );
+    leaver.kill('SIGKILL');
+    assert.equal(await succeed(['broker', 'remove', '3', '--yes']), 'removed broker 3\n');
   } finally {
     leaver.kill('SIGKILL');
     if (leaver.exitCode === null && leaver.signalCode === null) await once(leaver, 'exit');

@@ -1,6 +1,6 @@
 /** `fleetmq broker`. */
 import type { Admin, DrainedBroker } from '@fleetmq/client';
-import { BrokerMetadataSchema, type PartitionMetadata } from '@fleetmq/gen/common/metadata';
+import { BrokerMetadataSchema, BrokerState, type PartitionMetadata } from '@fleetmq/gen/common/metadata';
 import { DomainError, formatTopicPartition, isDomainError } from '@fleetmq/shared';
 import { confirm, type DestructiveOptions, requireConfirmable } from '../confirm.ts';
 import { Cancelled, Unhealthy } from '../failure.ts';
@@ -144,7 +144,35 @@ export async function removeBroker(
       throw new DomainError('BROKER_NOT_FOUND', `broker ${id} is not registered`);
     }
     if (!(await confirm(terminal, options, { action, plain: { brokerId: id } }))) return;
-    await admin.unregisterBroker(id, { force: options.force ?? false });
+    const unregister = (): Promise<void> => admin.unregisterBroker(id, { force: options.force ?? false });
+    try {
+      await unregister();
+    } catch (error) {
+      if (!isDomainError(error) || error.code !== 'INVALID_REQUEST') throw error;
+      await whileDraining(terminal, options, admin, id);
+      await unregister();
+    }
     await printOne(terminal, options.output, { brokerId: id }, () => [`removed broker ${id}`]);
   });
+}
+
+/** This is over three times the default of `broker.session-timeout-ms`. */
+const sessionWaitMs = 10_000;
+
+/**
+ * A broker that was stopped a moment ago is still draining until the controllers miss its heartbeats, and cannot be removed before
+ * then. One that is still draining after the wait is probably running.
+ */
+async function whileDraining(terminal: Terminal, options: CommonOptions, admin: Admin, id: number): Promise<void> {
+  const isDraining = async (): Promise<boolean> => {
+    // Without the list, the controllers' refusal is the more useful error.
+    const brokers = await admin.brokers().catch(() => []);
+    return brokers.some(({ broker, state }) => broker?.id === `${id}` && state === BrokerState.DRAINING);
+  };
+  if (!(await isDraining())) return;
+  await say(terminal, options, `waiting for the session of broker ${id} to expire`);
+  const deadlineMs = performance.now() + sessionWaitMs;
+  do {
+    if (!(await pause(terminal, 250))) throw new Cancelled(`stopped waiting, and broker ${id} was not removed`);
+  } while (performance.now() < deadlineMs && (await isDraining()));
 }
