@@ -2,10 +2,10 @@
  * Builds a directory in which a release's tests find this checkout's product. The tests, and the manual and examples that they
  * run, come from git history. Everything else is a symbolic link into this checkout, which is never written to.
  */
-import { existsSync, globSync, readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, globSync, readdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { run } from './programs.ts';
-import { blackBoxTests, isLeftOut } from './release-tests.ts';
+import { blackBoxTests, isLeftOut, movedFiles } from './release-tests.ts';
 import { root } from './tools.ts';
 
 /** These get nothing from this checkout but their dependencies. */
@@ -19,6 +19,7 @@ export async function buildOverlay(commit: string, target: string): Promise<stri
   await hideNewRpcs(commit, target);
   // The links would add this checkout's tests to the list.
   const files = globSync(blackBoxTests, { cwd: target }).map((file) => file.replaceAll(sep, '/'));
+  for (const file of files) followMoves(join(target, file));
   linkMissing(target, '');
   return files.filter((file) => !isLeftOut(file)).sort();
 }
@@ -40,6 +41,12 @@ async function hideNewRpcs(commit: string, target: string): Promise<void> {
     export const methods = all.filter(({ parent, name }) => released.includes(parent.typeName + '.' + name));`;
   renameSync(join(directory, 'contract.ts'), join(directory, 'current-contract.ts'));
   writeFileSync(join(directory, 'contract.ts'), wrapper);
+}
+
+function followMoves(file: string): void {
+  let text = readFileSync(file, 'utf8');
+  for (const [from, to] of Object.entries(movedFiles)) text = text.replaceAll(from, to);
+  writeFileSync(file, text);
 }
 
 function linkMissing(target: string, directory: string): void {

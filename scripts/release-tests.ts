@@ -83,6 +83,13 @@ export const excuses: readonly Excuse[] = [
   },
 ];
 
+/** The internal files that the release's tests import, and that have moved since. */
+export const movedFiles: Readonly<Record<string, string>> = {
+  'shell/backup/identity.ts': 'shell/backup/continuity/identity.ts',
+  'shell/backup/restore-plans.ts': 'shell/backup/restoring/restore-plans.ts',
+  'shell/backup/restorer.ts': 'shell/backup/restoring/restorer.ts',
+};
+
 /** Tests that use the product from outside, as globs that git also understands. */
 export const blackBoxTests: readonly string[] = [
   'test/**/*.test.ts',

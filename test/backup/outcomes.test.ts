@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { DomainError } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { RestorePlans } from '../../services/broker/src/shell/backup/restore-plans.ts';
+import { RestorePlans } from '../../services/broker/src/shell/backup/restoring/restore-plans.ts';
 import { numbered, objectsOf, restore, startBackedUp, storeDirectory, valuesOf, write } from './cluster.ts';
 
 const values = numbered(0, 20, 800);

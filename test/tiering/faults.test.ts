@@ -4,7 +4,7 @@ import { cpSync, readdirSync, readFileSync, renameSync, rmSync, truncateSync, wr
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { Restorer } from '../../services/broker/src/shell/backup/restorer.ts';
+import { Restorer } from '../../services/broker/src/shell/backup/restoring/restorer.ts';
 import { DiskHeadroom } from '../../services/broker/src/shell/disk-headroom.ts';
 import { DirectoryStore } from '../../services/broker/src/stores/directory-store.ts';
 import { numbered, objectsOf, readAll, restore, storeDirectory, valuesOf, write } from '../backup/cluster.ts';

@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { DomainError } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { borrowingLevel } from '../../packages/metadata/src/features.ts';
-import { Identity } from '../../services/broker/src/shell/backup/identity.ts';
+import { Identity } from '../../services/broker/src/shell/backup/continuity/identity.ts';
 import { Archive } from '../../services/broker/src/shell/store/archive.ts';
 import { DirectoryStore } from '../../services/broker/src/stores/directory-store.ts';
 import { numbered, readAll, restore, storeDirectory, valuesOf, write } from '../backup/cluster.ts';

@@ -1,7 +1,7 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
 export { OffsetRuns } from './domain/backup/offset-runs.ts';
 export { RewritePass } from './domain/backup/rewrite.ts';
-export { QueueStates } from './shell/backup/queue-states.ts';
+export { QueueStates } from './shell/backup/planning/queue-states.ts';
 export { TrimmedRecords } from './shell/maintenance/trimmed-records.ts';
 export { JournalRemains } from './shell/partitions/journal-remains.ts';
 export { Acknowledgments } from './shell/produce/acknowledgments.ts';

@@ -8,7 +8,7 @@ import { durationToProto } from '@fleetmq/metadata/wire';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { type BrokerId, DomainError } from '@fleetmq/shared';
 import { chooseBackup, describeBackup, listStores, type Stores } from '../shell/backup/catalog.ts';
-import { planRestore } from '../shell/backup/planner.ts';
+import { planRestore } from '../shell/backup/planning/planner.ts';
 import { problemMessage } from '../shell/backup/problems.ts';
 import { verifyBackup } from '../shell/backup/verifier.ts';
 import { toPlain } from '../wire/backup/numbers.ts';

@@ -1,6 +1,6 @@
 /**
  * The backup coordinator's state machine. `step` takes the result of the last action and returns the next action, which
- * `shell/backup/rounds.ts` performs. The transcripts in `testdata/` show whole rounds. All times are monotonic.
+ * `shell/backup/rounds/rounds.ts` performs. The transcripts in `testdata/` show whole rounds. All times are monotonic.
  *
  *     started -> read-watermarks -> upload -> write-point -> end
  *

@@ -37,21 +37,21 @@ import { type MeteredStore, meteredStore } from '../store/metered-store.ts';
 import type { ObjectStore } from '../store/object-store.ts';
 import { BrokerFiles, planExpiryMs } from './broker-files.ts';
 import type { Stores } from './catalog.ts';
-import { CloneGuard } from './clone-guard.ts';
-import { Continuity } from './continuity.ts';
+import { CloneGuard } from './continuity/clone-guard.ts';
+import { Continuity } from './continuity/continuity.ts';
+import { Identity } from './continuity/identity.ts';
+import { Lease } from './continuity/lease.ts';
 import { BackupCoordinator } from './coordinator.ts';
-import { ExpirySchedule } from './expiry-schedule.ts';
-import { Identity } from './identity.ts';
-import { lastUpload } from './last-upload.ts';
-import { Lease } from './lease.ts';
-import { RestorePlans } from './restore-plans.ts';
-import { Restorer, type RestoreTiering } from './restorer.ts';
-import { Restores } from './restores.ts';
-import { Rewriter, type RewriterOptions } from './rewriter.ts';
-import { restoreOnStart } from './self-restore.ts';
-import { otherStoreText, StoreProof } from './store-proof.ts';
-import type { UploadResult } from './upload-batch.ts';
-import { type Upload, Uploader, type UploadRound } from './uploader.ts';
+import { ExpirySchedule } from './expiry/expiry-schedule.ts';
+import { RestorePlans } from './restoring/restore-plans.ts';
+import { Restorer, type RestoreTiering } from './restoring/restorer.ts';
+import { Restores } from './restoring/restores.ts';
+import { restoreOnStart } from './restoring/self-restore.ts';
+import { Rewriter, type RewriterOptions } from './rewriting/rewriter.ts';
+import { lastUpload } from './rounds/last-upload.ts';
+import { otherStoreText, StoreProof } from './rounds/store-proof.ts';
+import type { UploadResult } from './rounds/upload-batch.ts';
+import { type Upload, Uploader, type UploadRound } from './rounds/uploader.ts';
 
 export interface BackupPorts {
   /** The store that `backup.url` names. */

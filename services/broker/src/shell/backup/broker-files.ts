@@ -24,7 +24,7 @@ import type { SetAside } from '../../domain/erasure-status/disk-holders.ts';
 import { borrowedOffsets } from '../../domain/tiering/borrowing.ts';
 import { openEnvelope, sealEnvelope } from '../../wire/backup/envelope.ts';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
-import { withAllSkips } from './record-merge.ts';
+import { withAllSkips } from './restoring/record-merge.ts';
 
 export interface BrokerFilesOptions {
   readonly localId: number;

@@ -17,7 +17,7 @@ import type { PointName } from '../../domain/backup/names.ts';
 import { toPlain } from '../../wire/backup/numbers.ts';
 import type { Archive } from '../store/archive.ts';
 import { ObjectFailure } from '../store/object-store.ts';
-import { offsetCounts } from './term.ts';
+import { offsetCounts } from './rounds/term.ts';
 
 /** This cluster's directory in each configured store. Other clusters' backups are in the sibling directories. */
 export interface Stores {

@@ -11,10 +11,10 @@ import type { Hold } from '../../domain/backup/holds.ts';
 import type { Change } from '../../domain/backup/round-failures.ts';
 import type { Demand } from '../../domain/backup/round-state.ts';
 import { ignoreDomainError, withDeadline } from '../store/best-effort.ts';
-import type { CloneGuard } from './clone-guard.ts';
-import type { ExpirySchedule } from './expiry-schedule.ts';
+import type { CloneGuard } from './continuity/clone-guard.ts';
+import type { ExpirySchedule } from './expiry/expiry-schedule.ts';
 import type { Problem } from './problems.ts';
-import { type RoundResult, Rounds, type RoundsOptions } from './rounds.ts';
+import { type RoundResult, Rounds, type RoundsOptions } from './rounds/rounds.ts';
 import { damagedRanges } from './verifier.ts';
 
 export interface CoordinatorOptions extends RoundsOptions {

@@ -1,0 +1,76 @@
+/** Defines the inputs of the planner, and refuses a request that is invalid or that would overwrite a topic. */
+import { isInternalTopic, type MetadataImage, normalizeTopicConfig, type TopicImage } from '@fleetmq/metadata';
+import { DomainError, isTopicName, type Random } from '@fleetmq/shared';
+import type { Range } from '../../../domain/backup/position.ts';
+import type { Stores } from '../catalog.ts';
+
+export interface RestoreRequest {
+  /** The ID or name of the cluster whose backup to restore, or an empty string to let the planner choose. */
+  readonly clusterId: string;
+  /** The topic to restore, or an empty string to restore the whole cluster. */
+  readonly topic: string;
+  readonly newName: string;
+  readonly timeMs: number | undefined;
+  /** The replication factor of the restored topics, or 0 to let the planner choose. */
+  readonly replicationFactor: number;
+  readonly config: ReadonlyMap<string, string>;
+}
+
+export interface PlannerOptions extends Stores {
+  /**
+   * The total size up to which remote logs are restored to the disks, instead of being borrowed (read in place). A
+   * cluster whose own store is failing sets it, because that store may never accept the copies. The default is 0.
+   */
+  readonly localBytesMax?: number;
+  readonly image: MetadataImage;
+  readonly random: Random;
+  readonly nowMs: number;
+  readonly signal: AbortSignal;
+}
+
+/** A topic that the plan will create. */
+export interface TopicDraft {
+  /** The topic as it is in the backup. */
+  readonly source: TopicImage;
+  readonly name: string;
+  readonly config: ReadonlyMap<string, string>;
+  readonly replicationFactor: number;
+  readonly ranges: readonly Range[];
+}
+
+export function checkRequest(
+  { topic, newName, config, replicationFactor }: RestoreRequest,
+  image: MetadataImage,
+): void {
+  normalizeTopicConfig(config);
+  for (const name of [topic, newName]) {
+    if (name === '' || (isTopicName(name) && !isInternalTopic(name))) continue;
+    throw new DomainError(
+      'INVALID_REQUEST',
+      `${JSON.stringify(name.slice(0, 260))} is not a valid name for a topic to restore`,
+    );
+  }
+  if (topic === '' && newName !== '') throw new DomainError('INVALID_REQUEST', 'a new name needs the topic to restore');
+  if (replicationFactor > activeBrokers(image)) {
+    const text = `the replication factor ${replicationFactor} exceeds the ${activeBrokers(image)} active brokers`;
+    throw new DomainError('INVALID_REPLICATION_FACTOR', text);
+  }
+  const existing = image
+    .topics()
+    .filter(({ name, internal }) => (topic === '' ? !internal : name === (newName || topic)));
+  if (existing.length === 0) return;
+  const text =
+    topic === ''
+      ? `restoring a whole cluster needs one without topics, but this one has ${listed(existing.map(({ name }) => name))}: restore into an empty cluster, or restore single topics`
+      : `topic ${newName || topic} already exists, and a restore never overwrites it: restore under another name, or delete it first`;
+  throw new DomainError('TOPIC_ALREADY_EXISTS', text);
+}
+
+export function activeBrokers(image: MetadataImage): number {
+  return image.brokers().filter(({ state }) => state === 'active').length;
+}
+
+/** Joins the first ten names for a message, and counts the rest. */
+export function listed(names: readonly string[]): string {
+  return names.length > 10 ? `${names.slice(0, 10).join(', ')} and ${names.length - 10} more` : names.join(', ');
+}
