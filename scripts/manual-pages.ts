@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import Slugger from 'github-slugger';
+import highlighter from 'highlight.js';
 import { Marked, Renderer, type RendererObject, type Token } from 'marked';
 
 export interface Section {
@@ -104,7 +105,7 @@ export class ManualPages {
         if (target === undefined) return escapeHtml(text);
         return `<img src="${escapeHtml(target)}" alt="${escapeHtml(text)}">`;
       },
-      code: ({ text }) => codeBlock(text),
+      code: ({ text, lang }) => codeBlock(text, lang),
       table(token) {
         return `<div class="table" tabindex="0">${Renderer.prototype.table.call(this, token)}</div>\n`;
       },
@@ -137,7 +138,8 @@ export class ManualPages {
     const name = escapeHtml(posix.basename(source));
     const download = escapeHtml(relativeUrl(path, this.#addAsset(source, '.txt')));
     const link = `<p><a href="${download}" download="${name}">Download ${name}</a></p>`;
-    const html = `<h1>${escapeHtml(source)}</h1>\n${link}\n${codeBlock(this.#read(source).toString())}`;
+    const contents = codeBlock(this.#read(source).toString(), posix.extname(source).slice(1));
+    const html = `<h1>${escapeHtml(source)}</h1>\n${link}\n${contents}`;
     return { source, path, title: source, html, sections: [], links: [] };
   }
 
@@ -198,9 +200,11 @@ export function escapeHtml(text: string): string {
   return text.replace(/[&<>"]/g, (character) => `&#${character.charCodeAt(0)};`);
 }
 
-/** The block takes the focus, so that the keyboard can scroll it. */
-function codeBlock(code: string): string {
-  return `<pre tabindex="0"><code>${escapeHtml(code)}</code></pre>\n`;
+/** Code wraps at the edge of the page. Plain text may be a diagram, so it scrolls instead, and takes the focus for the keyboard. */
+function codeBlock(code: string, language = 'text'): string {
+  const isPlain = language === 'text' || highlighter.getLanguage(language) === undefined;
+  if (isPlain) return `<pre tabindex="0"><code>${escapeHtml(code)}</code></pre>\n`;
+  return `<pre class="highlighted"><code>${highlighter.highlight(code, { language }).value}</code></pre>\n`;
 }
 
 function passagesOf(token: Token): string[] {

@@ -136,9 +136,9 @@ async function writePackage(entry: WorkspacePackage, target: string, client: Cli
   for (const file of ['LICENSE', ...contract]) cpSync(join(root, file), join(target, file));
   const published = publishedManifest(entry, needs, isDual);
   write('package.json', `${JSON.stringify(published, null, 2)}\n`);
-  const readme = join(directory, 'README.md');
-  write(
-    'README.md',
-    existsSync(readme) ? readFileSync(readme, 'utf8') : `# ${manifest.name}\n\n${published.description}\n`,
-  );
+  // A README with another title describes the package's internals, and its links work only in the repository.
+  const title = `# ${manifest.name}\n`;
+  const path = join(directory, 'README.md');
+  const readme = existsSync(path) ? readFileSync(path, 'utf8') : '';
+  write('README.md', readme.startsWith(title) ? readme : `${title}\n${published.description}\n`);
 }

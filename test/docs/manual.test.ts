@@ -77,6 +77,7 @@ test("anchors are GitHub's, HTML is text, and a target that the manual cannot ho
   const lines = [
     "\ufeff# The `a.b_c<T>` option's [café](docs) & more",
     '## Twice\r\n## Twice',
+    '```html\n<script>alert(1)</script>\n```\n```"><img\n<img src=x>\n```',
     '<script>alert(1)</script><!-- hidden -->',
     'Press <kbd><img/src=x onerror=alert(1) </kbd>',
     '[gone](gone.md) [up](../) [code](javascript:alert(1)) ![remote](https://example.com/a.png) [file](a%20b.yml#L1)',
@@ -87,7 +88,7 @@ test("anchors are GitHub's, HTML is text, and a target that the manual cannot ho
   assert.deepEqual(html.match(/(?<=href=")[^#"]+/g), ['README.html', 'repository/a%20b.yml.html']);
   assert.doesNotMatch(html, /<script|<img|<kbd|hidden/);
   assert.match(html, /gone up code remote/);
-  assert.match(file.html, /download="a b.yml".*key: &#60;value&#62;/s);
+  assert.match(file.html, /download="a b.yml".*<span class="hljs-attr">key:<.*&lt;value&gt;/s);
 });
 
 /** Each question has the pages or sections that answer it, of which one must be among the first three results. */
