@@ -127,7 +127,7 @@ export const preReleaseTests: readonly string[] = [
   'packages/testkit/src/{processes,fleet/fleet}',
   'test/browser/{download,live,proxy}',
   'test/console/{backup,open,queues,records,secured}',
-  'test/docs/guides/{authentication,backup,browsers,data,deployment,erasing,kafka,other-languages,runbooks,runbooks-servers,security,servers,settings}',
+  'test/docs/guides/{authentication,backup,browsers,data,deployment,erasing,kafka,other-languages,runbooks,runbooks-servers,security,servers,settings,start-cluster}',
   'test/examples/{chat,languages,workers}',
   'test/{backup,security}/cli',
   // The slowest variants of features that have other end-to-end tests.

@@ -7,7 +7,10 @@ import { pages, readPage, root } from './testing/markdown.ts';
 
 /** These tests take their pages' blocks themselves, without the `Guide` class. */
 const otherFollowers = {
-  'docs/tutorial.md': 'test/docs/tutorial.test.ts',
+  'docs/tutorial.md': 'test/install/readme.test.ts',
+  'docs/start/events.md': 'test/docs/tutorial.test.ts',
+  'docs/start/jobs.md': 'test/docs/tutorial.test.ts',
+  'docs/start/live-page.md': 'test/docs/tutorial.test.ts',
   'docs/using/coming-from-kafka.md': 'test/conformance/suites/mirror-maker.ts',
   'docs/using/nestjs.md': 'test/install/testing/nest.ts',
   'docs/using/nextjs.md': 'test/install/nextjs.test.ts',
@@ -19,7 +22,7 @@ test('a test follows each guide that has blocks to run', () => {
     page in otherFollowers ? readPage(otherFollowers[page]).includes(page) : guideTests.includes(`'${page}'`);
   const guides = pages
     .map((page) => page.replaceAll('\\', '/'))
-    .filter((page) => /^docs\/(using\/|operating\/|install|tutorial)/.test(page));
+    .filter((page) => /^docs\/(start\/|using\/|operating\/|install|tutorial)/.test(page));
   assert.deepEqual(
     guides.filter((page) => blocksToRun(page).length > 0 && !isFollowed(page)),
     [],

@@ -1,5 +1,5 @@
 /**
- * Follows docs/tutorial.md block by block: it saves the files, runs the `console` blocks, and compares each `text` block with
+ * Follows the tutorial's first three pages block by block: it saves the files, runs the `console` blocks, and compares each `text` block with
  * the browser's page. The ports differ, and the workspace's packages stand in for the archives, which test/install covers.
  */
 import assert from 'node:assert/strict';
@@ -27,10 +27,14 @@ let server: { url: string; pid: number; closed: Promise<unknown> };
 const browser = needsChromium.skip ? undefined : await launchChromium();
 const tab = browser && (await newTab(browser));
 
+async function stopPrograms() {
+  for (const { child } of started) child.kill('SIGKILL');
+  await Promise.all(started.splice(0).map(({ closed }) => closed));
+  server = undefined;
+}
+
 after(async () => {
   await browser?.close();
-  for (const { child } of started) child.kill('SIGKILL');
-  await Promise.all(started.map(({ closed }) => closed));
   rmSync(directory, { recursive: true });
 });
 
@@ -81,8 +85,12 @@ async function enter(command, output) {
   }
 }
 
-test('the tutorial works as written', async (t) => {
-  const blocks = readPage('docs/tutorial.md').matchAll(/(?:this as `(\S+)`:\n\n)?```(\w+)\n(.*?)```/gs);
+async function follow(t, page) {
+  t.after(async () => {
+    await stopPrograms();
+    rmSync(join(directory, 'data'), { recursive: true, force: true });
+  });
+  const blocks = readPage(page).matchAll(/(?:this as `(\S+)`:\n\n)?```(\w+)\n(.*?)```/gs);
   for (const [, file, language, text] of blocks) {
     if (file !== undefined) {
       mkdirSync(dirname(join(directory, file)), { recursive: true });
@@ -90,16 +98,25 @@ test('the tutorial works as written', async (t) => {
       writeFileSync(join(directory, file), explicit.replaceAll('http://127.0.0.1:7600', server.url));
     } else if (language === 'console') {
       for (const [, command, output] of text.matchAll(/^\$ (.*)\n([^$]*)/gm)) await enter(command, output);
-    } else if (language === 'text') {
+    } else {
+      assert.equal(language, 'text');
       await t.test(`the page shows ${JSON.stringify(text)}`, needsChromium, async () => {
         await waitFor(text, async () => (await tab.textContent('pre')) === text.trim());
       });
-    } else {
-      assert.match(text, /^npm install /m, 'only the installation is left out');
     }
   }
+}
+
+test('events survive a crash', (t) => follow(t, 'docs/start/events.md'));
+
+test('a page is live, also after a crash', (t) => follow(t, 'docs/start/live-page.md'));
+
+test('a worker retries a job, serves later ones, and stops at Ctrl-C', async (t) => {
+  await follow(t, 'docs/start/jobs.md');
+  await enter('node request.mjs order-3 Ada cocoa', '');
   const kitchen = started.find(({ command }) => command === 'node kitchen.mjs');
-  await waitForProgram(kitchen, () => kitchen.stdout.includes('served cocoa to Linus'));
+  await waitForProgram(kitchen, () => kitchen.stdout.includes('served cocoa to Ada'));
+  assert.equal(kitchen.stdout.match(/latte/g).length, 1);
   // Windows cannot send Ctrl-C to a child process.
   if (process.platform === 'win32') return;
   kitchen.child.kill('SIGINT');
