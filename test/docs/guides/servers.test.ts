@@ -19,7 +19,8 @@ import { needsLinux } from './testing/machines.ts';
 
 const [first, invite, joinWith, wait] = blocksToRun('docs/operating/deployment.md')
   .find(({ text }) => text.includes('cluster invite'))
-  .text.split(/ *#.*\n/);
+  .text.replaceAll(' --security.mode open', '')
+  .split(/ *#.*\n/);
 
 describe('a cluster of servers', needsLinux, () => {
   const stack = new AsyncDisposableStack();
@@ -198,9 +199,9 @@ describe('a cluster of servers', needsLinux, () => {
   });
 });
 
-test("the README's commands, and the one that an invitation suggests, grow an open server", needsLinux, async () => {
-  await using guide = new Guide('README.md');
-  const block = blocksToRun('README.md').find(({ text }) => text.includes('cluster invite'));
+test("Deployment's commands, and the one that an invitation suggests, grow an open server", needsLinux, async () => {
+  await using guide = new Guide('docs/operating/deployment.md');
+  const block = blocksToRun('docs/operating/deployment.md').find(({ text }) => text.includes('cluster invite'));
   const [founding, inviting, joining] = block.text.replaceAll('10.0.0.', `${network}10`).split(/ *#.*\n/);
   const start = (command, machine) => readyLineOf(guide.start(`${command} --data.folder m${machine}`));
   const inviteAtFirst = () => guide.run(`FLEETMQ_URL=http://${network}101:7600 ${inviting} 2>advice; cat advice`);
