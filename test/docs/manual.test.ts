@@ -100,7 +100,7 @@ const questions = {
   'cron job': 'using/queues#schedules',
   'restore from backup': 'operating/backup',
   'upgrade without downtime': 'operating/upgrades',
-  'CORS error': 'operating/browser-access operating/configuration#node-and-network',
+  'CORS error': 'operating/browser-access reference/settings#network',
   'exactly once': 'using/transactions using/concepts#choosing-delivery-semantics',
   'how do I run it on Kubernetes': 'operating/containers#kubernetes',
   'renew an expiring certificate': 'operating/tls#renewing-certificates',
@@ -147,8 +147,8 @@ test('search finds words in code, but excerpts only prose', () => {
 });
 
 test('an excerpt of a table is one row', () => {
-  const result = manual.search('reflection.enabled').find(({ page }) => page === 'Configuration');
-  assert.match(result.excerpt, /^reflection.enabled · gateway · true · [^·]+$/);
+  const result = manual.search('reflection.enabled').find(({ page }) => page === 'Server settings');
+  assert.match(result.excerpt, /^reflection.enabled · gateway · true ·[ ·]+[^·]+$/);
 });
 
 test('search answers everyday questions', () => {

@@ -58,7 +58,7 @@ upgradeCheck:
 controller:
   # The first start fixes the quorum. To add controllers later, also set `config.quorum.join` to true.
   replicas: 3
-  # Settings from docs/operating/configuration.md, such as { log: { level: debug } }.
+  # Settings from docs/reference/settings.md, such as { log: { level: debug } }.
   config: {}
   # A Secret with `ca.crt`, `tls.crt` and `tls.key` for every pod of the role, such as one from cert-manager. Set it for
   # all three roles or for none. By default, an init container issues each pod's certificate from the CA.

@@ -9,8 +9,12 @@ import { z } from 'zod';
 /** The `tracing` section of every service's settings. */
 export const tracingSettings = z
   .strictObject({
-    /** The most spans that the node records per second. Traces that the node starts itself may use a tenth of them. */
-    'spans-per-second': setting.count({ default: 1_000, min: 10, max: 100_000 }),
+    'spans-per-second': setting
+      .count({ default: 1_000, min: 10, max: 100_000 })
+      .describe(
+        'The most [spans](docs/operating/tracing.md) that a node records per second. Traces that the node starts ' +
+          'itself may use a tenth of them.',
+      ),
   })
   .prefault({});
 

@@ -1,8 +1,8 @@
 /**
  * The controller's settings, with their types, ranges and defaults. `main.ts` loads them once; tests parse their own.
  */
-import { controllerSecuritySettings, listenAddress, logLevels, setting } from '@fleetmq/shared/node';
-import { memorySettings } from '@fleetmq/shared/runtime/internal';
+import { controllerSecuritySettings, listenAddress, setting } from '@fleetmq/shared/node';
+import { logSettings, memorySettings, schemaSettings } from '@fleetmq/shared/runtime/internal';
 import { tracingSettings } from '@fleetmq/telemetry';
 import { z } from 'zod';
 
@@ -10,82 +10,112 @@ const { count, duration, rate, size } = setting;
 
 export const controllerSchema = z.strictObject({
   node: z.strictObject({
-    /** Must appear in `quorum.peers`. */
-    id: setting.nodeId,
+    id: setting.nodeId.describe(
+      "The controller's ID, which is bound to its data directory. It must appear in `quorum.peers`.",
+    ),
   }),
   data: z.strictObject({
-    folder: z.string().min(1).default('./data/controller'),
+    folder: z.string().min(1).default('./data/controller').describe('Data directory.'),
   }),
   security: controllerSecuritySettings,
-  listen: z.strictObject({ internal: listenAddress(7621), ops: listenAddress(7629) }),
+  listen: z.strictObject({ internal: listenAddress(7621, 'internal'), ops: listenAddress(7629, 'ops') }),
   quorum: z.strictObject({
-    /**
-     * The initial voters, including this one, each as `id@host:port`. After the first membership change, the replicated
-     * membership replaces this list. With `quorum.join`, it lists the members of the quorum to join.
-     */
-    peers: setting.addresses,
-    /** With an empty data directory, waits to be added to an existing quorum. Later starts ignore it. */
-    join: z.boolean().default(false),
-    /** Makes this the only controller and exits. For use when most of the others are permanently lost. */
-    recover: z.boolean().default(false),
+    peers: setting.addresses.describe(
+      'The initial voters, including this one, as a list of `id@host:port`. Use the same list on each. After the ' +
+        'first membership change, the replicated membership replaces this list. With `quorum.join`, it lists the ' +
+        'members of the quorum to join.',
+    ),
+    join: z
+      .boolean()
+      .default(false)
+      .describe('With an empty data directory, waits to be added to an existing quorum. Later starts ignore it.'),
+    recover: z
+      .boolean()
+      .default(false)
+      .describe(
+        '[Makes this the only controller](docs/operating/runbooks.md#most-controllers-are-lost), then exits. Use it ' +
+          'when most of the others are permanently lost.',
+      ),
   }),
   raft: z.strictObject({
-    /** A follower starts an election after one to two timeouts, chosen at random, without a message from a leader. */
-    'election-timeout-ms': duration({ default: '1s', min: '50ms', max: '1min' }),
-    /** The leader's heartbeat interval, at most half the election timeout. */
-    'heartbeat-ms': duration({ default: '100ms', min: '5ms', max: '10s' }),
-    /** Log entries between metadata snapshots. */
-    'snapshot-entries': count({ default: 10_000, min: 10, max: 10_000_000 }),
-    /**
-     * Size at which a log file is rolled. Startup reads each file at once, including the write that overshot this size.
-     */
-    'segment-bytes': size({ default: '16 MiB', min: '4 KiB', max: '128 MiB' }),
-    /** Snapshot transfer rate to each peer. */
-    'snapshot-bytes-per-second': rate({ default: '64 MiB', min: '64 KiB', max: '1 TiB' }),
-    /** Largest snapshot accepted from a leader. Startup reads it at once, and one disk read is limited to 256 MiB. */
-    'snapshot-bytes-max': size({ default: '240 MiB', min: '1 MiB', max: '240 MiB' }),
+    'election-timeout-ms': duration({ default: '1s', min: '50ms', max: '1min' }).describe(
+      'A follower starts an election after one to two timeouts, chosen at random, without a message from a leader, ' +
+        "or sooner if the leader's address refuses connections.",
+    ),
+    'heartbeat-ms': duration({ default: '100ms', min: '5ms', max: '10s' }).describe(
+      "The leader's heartbeat interval, at most half the election timeout.",
+    ),
+    'snapshot-entries': count({ default: 10_000, min: 10, max: 10_000_000 }).describe(
+      'Log entries between metadata snapshots. A log that outgrows both 64 MiB and the last snapshot also triggers ' +
+        'one.',
+    ),
+    // Startup reads each file at once, including the write that overshot this size.
+    'segment-bytes': size({ default: '16 MiB', min: '4 KiB', max: '128 MiB' }).describe(
+      'Size at which a Raft log file is rolled.',
+    ),
+    'snapshot-bytes-per-second': rate({ default: '64 MiB', min: '64 KiB', max: '1 TiB' }).describe(
+      'Snapshot transfer rate to each peer.',
+    ),
+    // Startup reads it at once, and one disk read is limited to 256 MiB.
+    'snapshot-bytes-max': size({ default: '240 MiB', min: '1 MiB', max: '240 MiB' }).describe(
+      'Largest snapshot accepted from a leader.',
+    ),
   }),
   broker: z.strictObject({
-    /** A broker that sends no heartbeat for this long is fenced. */
-    'session-timeout-ms': duration({ default: '3s', min: '100ms', max: '10min' }),
-    /** The heartbeat interval that brokers are told to use. */
-    'heartbeat-ms': duration({ default: '500ms', min: '10ms', max: '1min' }),
-    /** A broker is demoted if its disk or network takes this long, and five times as long as its peers'. 0 turns that off. */
-    'slow-ms': duration({ default: '100ms', min: 0, max: '1min' }),
+    'session-timeout-ms': duration({ default: '3s', min: '100ms', max: '10min' }).describe(
+      'A broker that is silent this long is fenced, and its partitions fail over. If its connections have closed, it ' +
+        'is fenced sooner: after 22% of this time or 1.3 heartbeat intervals, whichever is longer. With ' +
+        '`cluster.address`, the default is 2.5 s unless `broker.heartbeat-ms` is set. A single node does not fence ' +
+        'its own broker.',
+    ),
+    'heartbeat-ms': duration({ default: '500ms', min: '10ms', max: '1min' }).describe(
+      'The heartbeat interval that brokers are told to use, at most half of `broker.session-timeout-ms`.',
+    ),
+    'slow-ms': duration({ default: '100ms', min: 0, max: '1min' }).describe(
+      'A broker is [demoted](docs/operating/runbooks.md#a-broker-is-slow) if its disk or network takes this long, ' +
+        "and five times as long as its peers'. 0 turns demotion off.",
+    ),
   }),
   balance: z.strictObject({
-    /** How often leadership returns to preferred replicas that are in sync. With 0, only an operator triggers it. */
-    'interval-ms': duration({ default: '5min', min: 0, max: '24h' }),
-    /** A broker is rebalanced only if it is missing more than this share of its preferred partitions. */
-    'imbalance-percent': count({ default: 10, min: 0, max: 100 }),
-    /** The rate at which each server copies replicas when servers join or leave. It rises while writes outrun it. */
-    'bytes-per-second': rate({ default: '32 MiB', min: '1 KiB', max: '1 TiB' }),
+    'interval-ms': duration({ default: '5min', min: 0, max: '24h' }).describe(
+      'How often leadership returns to preferred replicas that are in sync. With 0, only an operator triggers it.',
+    ),
+    'imbalance-percent': count({ default: 10, min: 0, max: 100 }).describe(
+      'A broker gets its preferred partitions back only once it has lost more than this percentage of them to other ' +
+        'leaders.',
+    ),
+    'bytes-per-second': rate({ default: '32 MiB', min: '1 KiB', max: '1 TiB' }).describe(
+      'The rate at which each server copies replicas when servers join or leave. While writes outrun a copy, its ' +
+        'rate doubles every 20 s, up to 16 times this value.',
+    ),
   }),
-  schemas: z
-    .strictObject({
-      /** Heap size of the process that checks schemas. */
-      'heap-bytes': size({ default: '512 MiB', shrinksTo: '64 MiB', fullFrom: '768 MiB', min: '64 MiB', max: '4 GiB' }),
-    })
-    .prefault({}),
+  schemas: schemaSettings,
   limits: z.strictObject({
-    'partitions-per-topic': count({ default: 10_000, min: 1, max: 100_000 }),
-    /** Partitions across all topics. Internal topics count toward neither this limit nor the next. */
-    partitions: count({ default: 200_000, min: 1, max: 2_000_000 }),
-    topics: count({ default: 20_000, min: 1, max: 1_000_000 }),
-    /** Metadata changes waiting for the quorum. */
-    proposals: count({ default: 1_000, min: 1, max: 100_000 }),
-    /** Open metadata watches. */
-    watches: count({ default: 1_000, min: 1, max: 100_000 }),
-    /** Events kept for watchers that reconnect. */
-    'watch-history-events': count({ default: 100_000, min: 100, max: 10_000_000 }),
-    /** Below this much free space, ordinary changes are rejected so that elections and failover keep working. */
-    'disk-reserve-bytes': size({ default: '64 MiB', min: 0 }),
+    'partitions-per-topic': count({ default: 10_000, min: 1, max: 100_000 }).describe(
+      'The most partitions of one topic.',
+    ),
+    partitions: count({ default: 200_000, min: 1, max: 2_000_000 }).describe(
+      'The most partitions across all topics. Internal topics do not count, so a full cluster can still start ' +
+        'groups, transactions and queues.',
+    ),
+    topics: count({ default: 20_000, min: 1, max: 1_000_000 }).describe(
+      'The most topics. Internal topics do not count.',
+    ),
+    proposals: count({ default: 1_000, min: 1, max: 100_000 }).describe(
+      'Metadata changes waiting for the quorum, counted separately for brokers and for other callers.',
+    ),
+    watches: count({ default: 1_000, min: 1, max: 100_000 }).describe('Open metadata watches.'),
+    'watch-history-events': count({ default: 100_000, min: 100, max: 10_000_000 }).describe(
+      'Events kept for watchers that reconnect. Older watchers receive a snapshot.',
+    ),
+    'disk-reserve-bytes': size({ default: '64 MiB', min: 0 }).describe(
+      'Free space below which ordinary changes, such as creating topics or partitions, fail with `DISK_FULL`, so ' +
+        'that elections and failover keep working.',
+    ),
   }),
   memory: memorySettings,
   tracing: tracingSettings,
-  log: z.strictObject({
-    level: z.enum(logLevels).default('info'),
-  }),
+  log: logSettings,
 });
 
 export type ControllerConfig = z.output<typeof controllerSchema>;

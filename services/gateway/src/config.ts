@@ -1,7 +1,7 @@
 /** The gateway's settings, with their types, ranges and defaults. `main.ts` loads them once; tests parse their own. */
 import { listenerSettings } from '@fleetmq/rpc';
-import { listenAddress, logLevels, securitySettings, setting } from '@fleetmq/shared/node';
-import { memorySettings } from '@fleetmq/shared/runtime/internal';
+import { listenAddress, securitySettings, setting } from '@fleetmq/shared/node';
+import { logSettings, memorySettings, schemaSettings } from '@fleetmq/shared/runtime/internal';
 import { tracingSettings } from '@fleetmq/telemetry';
 import { z } from 'zod';
 
@@ -23,198 +23,340 @@ const addressRange = z
     'expected an IP address or a CIDR range, such as 10.0.0.0/24',
   );
 
-const advertised = z.strictObject({ host: setting.host.optional(), port: setting.port.optional() }).prefault({});
+const advertised = z
+  .strictObject({
+    host: setting.host
+      .optional()
+      .describe(
+        "The host in the [address](docs/using/kafka.md#addresses) that this listener's Kafka clients are told to " +
+          'use. It defaults to the one that the client reached.',
+      ),
+    port: setting.port
+      .optional()
+      .describe(
+        "The port that this listener's Kafka clients are told to use. It defaults to the one that the client " +
+          'reached.',
+      ),
+  })
+  .prefault({});
 
 export const gatewaySchema = z.strictObject({
-  /** The controllers' internal listeners, each as `host:port` or `id@host:port`. */
-  controllers: setting.addresses,
+  controllers: setting.addresses.describe(
+    "The controllers' internal listeners, as a list of `host:port` or `id@host:port`.",
+  ),
   security: securitySettings,
   listen: z.strictObject({
-    client: listenAddress(7600).extend({
-      /** Further addresses to listen on, with the same port. */
-      'other-hosts': setting.list(setting.host).optional(),
-      /**
-       * PEM files; set both or neither. The listener then serves only TLS, with this certificate instead of the node's.
-       */
-      'tls-cert': z.string().min(1).optional(),
-      'tls-key': z.string().min(1).optional(),
-      /** Serves clients without TLS in secured mode, for a gateway behind an ingress that terminates TLS. */
-      plaintext: z.boolean().default(false),
-      /** The reverse proxies whose `X-Forwarded-For` header gives the client's address, as IP addresses or CIDR ranges. */
-      'trusted-proxies': setting.list(addressRange).default([]),
+    client: listenAddress(7600, 'client').extend({
+      'other-hosts': setting
+        .list(setting.host)
+        .optional()
+        .describe(
+          'Further addresses at which the client listener accepts connections, on the same port. ' +
+            '`limits.connections` applies to each.',
+        ),
+      'tls-cert': z
+        .string()
+        .min(1)
+        .optional()
+        .describe(
+          "PEM file with a certificate to show clients instead of the node's, such as one from a public CA. The " +
+            'listener then serves only TLS, even without `security.tls`. Set both `tls-cert` and `tls-key`, or ' +
+            'neither.',
+        ),
+      'tls-key': z.string().min(1).optional().describe('PEM file with the private key of `listen.client.tls-cert`.'),
+      plaintext: z
+        .boolean()
+        .default(false)
+        .describe(
+          'Serves clients without TLS in secured mode, behind an ingress that terminates TLS. Clients then cannot ' +
+            'log in with certificates.',
+        ),
+      'trusted-proxies': setting
+        .list(addressRange)
+        .default([])
+        .describe(
+          'IP addresses or CIDR ranges of [reverse proxies](docs/operating/deployment.md#behind-a-reverse-proxy). ' +
+            'For their calls, the login throttle, ACLs, the audit log and group members use the last address in ' +
+            '`X-Forwarded-For` that is not in this list.',
+        ),
     }),
-    /** A second listener for Kafka clients, with the same TLS as `client`. It is opened only if it has a port. */
-    kafka: z.strictObject({ host: setting.host.default('127.0.0.1'), port: setting.port.optional() }).prefault({}),
-    ops: listenAddress(7609),
+    kafka: z
+      .strictObject({
+        host: setting.host.default('127.0.0.1').describe('The address that the Kafka listener binds to.'),
+        port: setting.port
+          .optional()
+          .describe("Opens a second listener for Kafka clients on this port, with the client listener's TLS."),
+      })
+      .prefault({}),
+    ops: listenAddress(7609, 'ops'),
   }),
   kafka: z
     .strictObject({
-      /** Serves Kafka's protocol. */
-      enabled: z.boolean().default(true),
-      /** The address that Kafka clients are told to use, for each listener. Default: the one that they reached. */
+      enabled: z
+        .boolean()
+        .default(true)
+        .describe("Serves [Kafka's protocol](docs/using/kafka.md) on the client listener."),
       advertise: z
         .strictObject({
           client: advertised,
           kafka: advertised,
-          /** Shows Kafka clients every running gateway that sets this as a broker, so that they fail over among them. */
-          'all-gateways': z.boolean().default(false),
+          'all-gateways': z
+            .boolean()
+            .default(false)
+            .describe(
+              'Kafka clients see ' +
+                '[every running gateway](docs/using/kafka.md#several-gateways-without-a-load-balancer) that has this ' +
+                'setting as a separate Kafka broker, so that they fail over among them.',
+            ),
         })
         .prefault({}),
-      /** Creates a topic when a Kafka client asks for one that is missing. Default: only in open mode. */
-      'auto-create-topics': z.boolean().optional(),
-      /** Compresses the records of fetch responses, which saves bandwidth and costs CPU time for each consumer. */
-      'fetch-compression': z.enum(['none', 'gzip', 'snappy', 'lz4', 'zstd']).default('none'),
-      /** The partitions of a topic that a Kafka client creates without giving their number. Kafka: `num.partitions`. */
-      'num-partitions': count({ default: 1, min: 1, max: 10_000 }),
-      /** Size of one request. A larger one closes its connection. */
+      'auto-create-topics': z
+        .boolean()
+        .optional()
+        .describe(
+          'Creates a missing topic when a Kafka client asks for that. By default, this happens only in open mode.',
+        ),
+      'fetch-compression': z
+        .enum(['none', 'gzip', 'snappy', 'lz4', 'zstd'])
+        .default('none')
+        .describe(
+          'Compresses fetched records, which saves bandwidth and costs CPU time for each consumer. Every consumer ' +
+            'must have that codec.',
+        ),
+      'num-partitions': count({ default: 1, min: 1, max: 10_000 }).describe(
+        "Kafka's `num.partitions`: the partitions of a topic that is created automatically, or by CreateTopics with " +
+          '-1.',
+      ),
       'request-bytes': size({
         default: '100 MiB',
         shrinksTo: '8 MiB',
         fullFrom: '576 MiB',
         min: '1 MiB',
         max: '1 GiB',
-      }),
-      /** Memory for one decoded request and its response, apart from records. A request that needs more closes its connection. */
-      'decoded-bytes': size({ default: '64 MiB', shrinksTo: '4 MiB', fullFrom: '256 MiB', min: '1 MiB', max: '1 GiB' }),
-      /** Total memory for requests. While it is full, only small ones are read. */
-      'buffer-bytes': size({ default: '64 MiB', shrinksTo: '8 MiB', min: '1 MiB', max: '16 GiB' }),
+      }).describe('Size of one request. A larger one closes its connection.'),
+      'decoded-bytes': size({
+        default: '64 MiB',
+        shrinksTo: '4 MiB',
+        fullFrom: '256 MiB',
+        min: '1 MiB',
+        max: '1 GiB',
+      }).describe(
+        'Memory for one decoded request and its response, apart from records, at 128 bytes per entry. A request that ' +
+          'needs more closes its connection.',
+      ),
+      'buffer-bytes': size({ default: '64 MiB', shrinksTo: '8 MiB', min: '1 MiB', max: '16 GiB' }).describe(
+        'Total memory for requests. A single large request may exceed it. While it is full, only small ones are ' +
+          'read. Stalled requests may take as much again, beyond which their connections are closed.',
+      ),
     })
     .prefault({}),
   cors: z.strictObject({
-    /** Allowed browser origins, such as `https://console.example` or `http://localhost:*`. Defaults to localhost. */
-    origins: setting.list(origin).optional(),
-    /** Request headers that browsers may send in addition to the built-in ones. */
-    headers: setting.list(headerName).default([]),
+    origins: setting
+      .list(origin)
+      .optional()
+      .describe(
+        'Allowed [browser origins](docs/operating/browser-access.md#origins) (CORS), such as ' +
+          '`https://app.example,http://localhost:*`. Only the port can be a wildcard. By default, only localhost is ' +
+          'allowed.',
+      ),
+    headers: setting
+      .list(headerName)
+      .default([])
+      .describe(
+        "Extra request headers that browsers may send. The protocols' own, `authorization`, `fleetmq-strict`, " +
+          '`traceparent`, `tracestate` and `baggage` are always allowed.',
+      ),
   }),
   console: z
     .strictObject({
-      /** Serves the web console at `/`, and the manual at `/docs/`. */
-      enabled: z.boolean().default(true),
-      /**
-       * Origins that the console may call besides the gateway and the OIDC issuer, such as that of a token endpoint.
-       */
+      enabled: z
+        .boolean()
+        .default(true)
+        .describe('Serves the [web console](docs/using/console.md) at `/`, and the manual at `/docs/`.'),
       'connect-origins': setting
         .list(origin.regex(/^https:\/\/[a-z\d.-]+(:\d+)?$/, 'expected an origin, such as https://login.example.com'))
-        .default([]),
+        .default([])
+        .describe(
+          'HTTPS origins that the console may call besides the gateway and the OIDC issuer, such as that of the ' +
+            "provider's token endpoint.",
+        ),
     })
     .prefault({}),
   reflection: z.strictObject({
-    /** Serves gRPC reflection for tools such as grpcurl. */
-    enabled: z.boolean().default(true),
+    enabled: z.boolean().default(true).describe('Serves gRPC reflection for tools such as `grpcurl`.'),
   }),
   subscribe: z
     .strictObject({
-      /** Whether a group's Subscribe commits where it starts, unless its request sets `commit_start`. */
-      'commit-start': z.boolean().default(true),
+      'commit-start': z
+        .boolean()
+        .default(true)
+        .describe(
+          "Whether a group's `Subscribe` [commits where it starts](docs/reference/protocol.md#consumer-groups), " +
+            'unless the request sets `commit_start`.',
+        ),
     })
     .prefault({}),
-  schemas: z
+  schemas: schemaSettings,
+  limits: z
     .strictObject({
-      /** Heap size of the process that checks records. */
-      'heap-bytes': size({ default: '512 MiB', shrinksTo: '64 MiB', fullFrom: '768 MiB', min: '64 MiB', max: '4 GiB' }),
+      'message-bytes': size({ default: '4 MiB', min: '1 MiB', max: '64 MiB' }).describe(
+        'Size of one message, in either direction. Larger requests fail with `REQUEST_TOO_LARGE`.',
+      ),
+      'partitions-per-call': count({ default: 1_000, min: 1, max: 10_000 }).describe(
+        'Partitions per request. More fail with `INVALID_REQUEST`.',
+      ),
+      'fetch-bytes': size({
+        default: '3 MiB',
+        shrinksTo: '1 MiB',
+        fullFrom: '512 MiB',
+        min: '64 KiB',
+        max: '48 MiB',
+      }).describe(
+        'Caps the size of a fetch, and of each response of `Subscribe`. A larger requested size is reduced to this, ' +
+          'which must fit in a message.',
+      ),
+      'fetch-wait-ms': duration({ default: '30s', min: 0, max: '5min' }).describe(
+        'The longest that a fetch waits for `min_bytes`. A longer requested wait is reduced to this.',
+      ),
+      'stream-requests': count({ default: 1_024, min: 1, max: 16_384 }).describe(
+        'Unanswered requests on one `ProduceStream` before backpressure applies.',
+      ),
+      'stream-bytes': size({ default: '8 MiB', min: '64 KiB', max: '256 MiB' }).describe(
+        'Unanswered bytes on one `ProduceStream` before backpressure applies.',
+      ),
+      'subscription-buffer-bytes': size({ default: '256 KiB', min: '16 KiB', max: '64 MiB' }).describe(
+        'Read-ahead per subscription and broker, and how far a subscription may fall behind others that ' +
+          '[share its stream](docs/internals/data-path.md#subscriptions).',
+      ),
+      'http1-member-ms': duration({ default: '45s', min: '1s', max: '30min' }).describe(
+        'Lifetime of a group subscription over HTTP/1.1, which cannot detect a stalled consumer. A member that does ' +
+          'not resubscribe is removed when its session expires.',
+      ),
+      'idle-buffer-bytes': size({ default: '32 MiB', shrinksTo: '4 MiB', min: 0, max: '1 GiB' }).describe(
+        'Buffers of large responses kept for reuse, for up to two seconds. The rest are left to the garbage ' +
+          'collector.',
+      ),
+      'calls-per-broker': count({ default: 16_384, shrinksTo: 4_096, min: 1, max: 65_536 }).describe(
+        'Open calls to each broker, and as many subscription streams.',
+      ),
+      'calls-per-subject': count({ default: 128, min: 1, max: 1_000_000 }).describe(
+        "Open streams of one end user (a token's subject). The same limit applies separately to that user's other " +
+          'calls, and to their connections, of which one over HTTP/1.1 counts as half.',
+      ),
+      feeds: count({ default: 200_000, shrinksTo: 4_096, fullFrom: '2 GiB', min: 1, max: 10_000_000 }).describe(
+        'Subscriptions and waits for jobs on the shared streams of all scoped tokens.',
+      ),
+      'feeds-per-subject': count({ default: 4_096, min: 1, max: 1_000_000 }).describe(
+        'Subscriptions and waits for jobs on the shared streams of one subject, or of one connection if its token ' +
+          'has no subject.',
+      ),
+      connections: count({ default: 14_000, shrinksTo: 10_000, min: 1, max: 1_000_000 }).describe(
+        'Client connections. Further ones are closed.',
+      ),
+      'end-user-connections': count({
+        default: 12_000,
+        shrinksTo: 250,
+        fullFrom: '2 GiB',
+        min: 1,
+        max: 1_000_000,
+      }).describe('Connections of tokens with a subject or key grants. Each needs about 150 KB with TLS.'),
+      'streams-per-connection': count({ default: 128, min: 1, max: 10_000 }).describe(
+        'Concurrent calls per connection. Further ones wait.',
+      ),
+      ...listenerSettings,
+      'connection-age-ms': duration({ default: 0, min: 0, max: '7d' })
+        .refine((ms) => ms === 0 || ms >= 1_000, 'must be at least 1s, or 0 for no limit')
+        .describe(
+          'Asks the client of an older connection to [reconnect](docs/reference/grpc.md#maximum-connection-age), so ' +
+            'that a new gateway gets traffic. It must be at least 1 s, or 0 for no limit.',
+        ),
+      'connection-grace-ms': duration({ default: '10s', min: '1s', max: '1h' }).describe(
+        'How long a connection that has reached `limits.connection-age-ms` still accepts new calls.',
+      ),
+      'drain-ms': duration({ default: '10s', min: 0, max: '10min' }).describe(
+        'How long shutdown waits for open calls.',
+      ),
     })
-    .prefault({}),
-  limits: z.strictObject({
-    /** Size of one message, in either direction. */
-    'message-bytes': size({ default: '4 MiB', min: '1 MiB', max: '64 MiB' }),
-    /** Partitions per request. */
-    'partitions-per-call': count({ default: 1_000, min: 1, max: 10_000 }),
-    /** Size of one fetch response, which must fit in a message. */
-    'fetch-bytes': size({ default: '3 MiB', shrinksTo: '1 MiB', fullFrom: '512 MiB', min: '64 KiB', max: '48 MiB' }),
-    /** The longest that a fetch waits for `min_bytes`. */
-    'fetch-wait-ms': duration({ default: '30s', min: 0, max: '5min' }),
-    /** Requests in flight on one ProduceStream. */
-    'stream-requests': count({ default: 1_024, min: 1, max: 16_384 }),
-    /** Bytes in flight on one ProduceStream. */
-    'stream-bytes': size({ default: '8 MiB', min: '64 KiB', max: '256 MiB' }),
-    /**
-     * Read-ahead per subscription and broker, and how far a subscription may fall behind those that it shares a stream
-     * with.
-     */
-    'subscription-buffer-bytes': size({ default: '256 KiB', min: '16 KiB', max: '64 MiB' }),
-    /**
-     * Lifetime of a group subscription over HTTP/1.1, which cannot detect a stalled consumer. A member that does not
-     * resubscribe is removed when its session expires.
-     */
-    'http1-member-ms': duration({ default: '45s', min: '1s', max: '30min' }),
-    /** Buffers of large responses kept for reuse, for up to two seconds. The rest are left to the garbage collector. */
-    'idle-buffer-bytes': size({ default: '32 MiB', shrinksTo: '4 MiB', min: 0, max: '1 GiB' }),
-    /** Open calls to each broker, and as many subscription streams. A secured cluster reserves as many again for backends. */
-    'calls-per-broker': count({ default: 16_384, shrinksTo: 4_096, min: 1, max: 65_536 }),
-    /** Open streams of one token subject, and as many other calls and connections. */
-    'calls-per-subject': count({ default: 128, min: 1, max: 1_000_000 }),
-    /** Subscriptions and waits for jobs that scoped tokens have on shared streams. */
-    feeds: count({ default: 200_000, shrinksTo: 4_096, fullFrom: '2 GiB', min: 1, max: 10_000_000 }),
-    /** Those of one token subject, or of one connection if the token has no subject. */
-    'feeds-per-subject': count({ default: 4_096, min: 1, max: 1_000_000 }),
-    /** Client connections. A secured cluster reserves an eighth more for backends. */
-    connections: count({ default: 14_000, shrinksTo: 10_000, min: 1, max: 1_000_000 }),
-    /** Connections of tokens with a subject or key grants. Each needs about 150 KB with TLS. */
-    'end-user-connections': count({ default: 12_000, shrinksTo: 250, fullFrom: '2 GiB', min: 1, max: 1_000_000 }),
-    /** Concurrent calls per connection. */
-    'streams-per-connection': count({ default: 128, min: 1, max: 10_000 }),
-    ...listenerSettings,
-    /** Asks the client of an older connection to reconnect, so that a new gateway gets traffic. 0 turns this off. */
-    'connection-age-ms': duration({ default: 0, min: 0, max: '7d' }).refine(
-      (ms) => ms === 0 || ms >= 1_000,
-      'must be at least 1s, or 0 for no limit',
+    .describe(
+      'A secured cluster has a [reserve for backends](docs/operating/configuration.md#the-reserve-for-backends) ' +
+        'above some limits.',
     ),
-    /** How long such a connection still accepts new calls. */
-    'connection-grace-ms': duration({ default: '10s', min: '1s', max: '1h' }),
-    /** How long shutdown waits for open calls. */
-    'drain-ms': duration({ default: '10s', min: 0, max: '10min' }),
-  }),
   query: z
     .strictObject({
-      /** Open queries and StreamingService subscriptions. */
-      concurrent: count({ default: 128, min: 1, max: 10_000 }),
-      /** Open queries and subscriptions per principal, in secured mode. */
-      'per-user': count({ default: 64, min: 1, max: 10_000 }),
-      /** The default and maximum of `scan_bytes_max`. */
-      'scan-bytes': size({ default: '64 GiB', min: '1 MiB', max: '1024 TiB' }),
-      /** Total memory for the unsent matches and aggregate groups of all queries. */
+      concurrent: count({ default: 128, min: 1, max: 10_000 }).describe(
+        'Open queries and event subscriptions. Further ones fail with `LIMIT_EXCEEDED`.',
+      ),
+      'per-user': count({ default: 64, min: 1, max: 10_000 }).describe(
+        'Open queries and event subscriptions of each principal, in secured mode. Further ones fail with ' +
+          '`LIMIT_EXCEEDED`.',
+      ),
+      'scan-bytes': size({ default: '64 GiB', min: '1 MiB', max: '1024 TiB' }).describe(
+        'The most that one query may read: the default and maximum of `scan_bytes_max`.',
+      ),
       'buffer-bytes': size({
         default: '256 MiB',
         shrinksTo: '32 MiB',
         fullFrom: '512 MiB',
         min: '1 MiB',
         max: '16 GiB',
-      }),
-      /** How long an expression may run on one record. Other queries wait meanwhile. */
-      'evaluation-ms': duration({ default: '3s', min: '500ms', max: '1min' }),
-      /** Heap size of the process that evaluates expressions. */
-      'heap-bytes': size({ default: '256 MiB', shrinksTo: '64 MiB', fullFrom: '512 MiB', min: '64 MiB', max: '4 GiB' }),
+      }).describe(
+        'Total memory for the unsent matches and aggregate groups of all queries. A query that needs more fails with ' +
+          '`LIMIT_EXCEEDED`.',
+      ),
+      'evaluation-ms': duration({ default: '3s', min: '500ms', max: '1min' }).describe(
+        'How long an expression may run on one record before its query fails. Other queries wait meanwhile.',
+      ),
+      'heap-bytes': size({
+        default: '256 MiB',
+        shrinksTo: '64 MiB',
+        fullFrom: '512 MiB',
+        min: '64 MiB',
+        max: '4 GiB',
+      }).describe('Heap of the child process that evaluates expressions. A query that exhausts it fails.'),
     })
     .prefault({}),
   pull: z
     .strictObject({
-      /** Messages that were read ahead for the next calls of Pull. */
-      'cache-bytes': size({ default: '64 MiB', shrinksTo: '8 MiB', min: '8 MiB', max: '16 GiB' }),
+      'cache-bytes': size({ default: '64 MiB', shrinksTo: '8 MiB', min: '8 MiB', max: '16 GiB' }).describe(
+        'Memory for messages that are read ahead for later calls of `Pull`. Those calls can get a cached message for ' +
+          '10 s, even if it is deleted meanwhile.',
+      ),
     })
     .prefault({}),
   keys: z
     .strictObject({
-      /** The cache from which readers of some keys get recent records. */
-      'cache-bytes': size({ default: '256 MiB', shrinksTo: '8 MiB', min: '1 MiB', max: '16 GiB' }),
-      /** How many of a topic's newest records are searched for a reader's last ones, if its brokers have no key index. */
-      'search-records': count({ default: 2_000_000, shrinksTo: 60_000, min: 1, max: 1_000_000_000 }),
+      'cache-bytes': size({ default: '256 MiB', shrinksTo: '8 MiB', min: '1 MiB', max: '16 GiB' }).describe(
+        'The cache from which [readers with `onlyKeys`](docs/reference/end-users.md#the-key-index) get recent ' +
+          "records. The gateway's copies of [membership tables](docs/reference/end-users.md#membership) may take " +
+          'another quarter of this size.',
+      ),
+      'search-records': count({ default: 2_000_000, shrinksTo: 60_000, min: 1, max: 1_000_000_000 }).describe(
+        "How many of a topic's newest records `from: { last }` searches if the brokers have " +
+          '[no key index](docs/operating/upgrades.md#older-nodes-and-their-data).',
+      ),
     })
     .prefault({}),
   load: z
     .strictObject({
-      /** Bulk loads in progress. Each needs up to about 20 MiB. */
-      concurrent: count({ default: 16, shrinksTo: 2, fullFrom: '256 MiB', min: 1, max: 1_000 }),
-      /** Size of one row or batch of a load's input, and of the record that it becomes. */
-      'row-bytes': size({ default: '2 MiB', min: '1 KiB', max: '3 MiB' }),
-      /** How long a load may be silent before the gateway drops its unfinished row and ends its stream. */
-      'idle-ms': duration({ default: '60s', min: '100ms', max: '60min' }),
-      /** How long an interrupted write can be replayed. Brokers remember a producer for 24 hours. */
-      'replay-ms': duration({ default: '23h', min: 0, max: '23h' }),
+      concurrent: count({ default: 16, shrinksTo: 2, fullFrom: '256 MiB', min: 1, max: 1_000 }).describe(
+        '[Loads](docs/using/loading.md) in progress, each of which needs up to about 20 MiB. At this limit, a new ' +
+          'load evicts one that has been silent for 10 s between two calls.',
+      ),
+      'row-bytes': size({ default: '2 MiB', min: '1 KiB', max: '3 MiB' }).describe(
+        "Largest row or batch in a load's input, and largest record made from it.",
+      ),
+      'idle-ms': duration({ default: '60s', min: '100ms', max: '60min' }).describe(
+        'How long a load may be silent before the gateway drops its unfinished row and ends its `BulkLoad` stream.',
+      ),
+      'replay-ms': duration({ default: '23h', min: 0, max: '23h' }).describe(
+        'How long an interrupted write can be resumed. It must stay below the 24 hours for which brokers remember a ' +
+          'producer.',
+      ),
     })
     .prefault({}),
   memory: memorySettings,
   tracing: tracingSettings,
-  log: z.strictObject({ level: z.enum(logLevels).default('info') }),
+  log: logSettings,
 });
 
 export type GatewayConfig = z.output<typeof gatewaySchema>;

@@ -12,7 +12,11 @@ import { z } from 'zod';
 
 const ownCertificates = z
   .never('the server issues its own certificates: to show clients another, set listen.client.tls-cert and tls-key')
-  .optional();
+  .optional()
+  .describe(
+    'Refused, because the server issues its own certificates. To show clients another, set `listen.client.tls-cert` ' +
+      'and `tls-key`.',
+  );
 
 const clusterAddress = setting.host.refine(
   (host) => (isIPv6(host) || /^[\w.-]+$/.test(host)) && !/^[0.:]+$|%/.test(host),
@@ -20,28 +24,74 @@ const clusterAddress = setting.host.refine(
 );
 
 const ownSchema = z.strictObject({
-  /** With this, the server is one machine of a cluster, or can become the first. */
-  cluster: z.strictObject({ address: clusterAddress.optional() }).prefault({}),
-  /** The output of `fleetmq cluster invite`. It is not needed once the server has joined. */
-  'join-file': z.string().min(1).optional(),
-  /** Makes this the cluster's only server and exits. For use when most of the others are permanently lost. */
-  quorum: z.strictObject({ recover: z.boolean().default(false) }).prefault({}),
+  cluster: z
+    .strictObject({
+      address: clusterAddress
+        .optional()
+        .describe(
+          'Makes the server one machine of a [cluster](docs/operating/servers.md), or lets it become the first. It ' +
+            'is the IP address or DNS name at which the other servers reach this one.',
+        ),
+    })
+    .prefault({}),
+  'join-file': z
+    .string()
+    .min(1)
+    .optional()
+    .describe('The file with the output of `fleetmq cluster invite`. It is not needed once the server has joined.'),
+  quorum: z
+    .strictObject({
+      recover: z
+        .boolean()
+        .default(false)
+        .describe(
+          "[Makes this the cluster's only server](docs/operating/servers.md#two-of-three-servers-are-lost), then " +
+            'exits. Use it when most of the others are permanently lost.',
+        ),
+    })
+    .prefault({}),
   data: z.strictObject({
-    /** Holds `controller-ID`, `broker-ID`, in secured mode `security`, and in a cluster `cluster.json`. */
-    folder: z.string().min(1).default('./data/server'),
+    folder: z
+      .string()
+      .min(1)
+      .default('./data/server')
+      .describe(
+        'Holds the data directories `controller-ID` and `broker-ID`, in secured mode `security`, and in a cluster ' +
+          '`cluster.json`.',
+      ),
   }),
   listen: z.strictObject({
     client: gatewayService.schema.shape.listen.shape.client,
     kafka: gatewayService.schema.shape.listen.shape.kafka,
-    /** The gateway's ops listener. The broker's and the controller's use the same host, and ports 10 and 20 higher. */
-    ops: z.strictObject({ host: setting.host.default('127.0.0.1'), port: setting.port.optional() }),
+    ops: z.strictObject({
+      host: setting.host
+        .default('127.0.0.1')
+        .describe('The address that the ops listeners of all three services bind to.'),
+      port: setting.port
+        .optional()
+        .describe(
+          "The port of the gateway's ops listener. The broker's and the controller's are 10 and 20 higher. By " +
+            'default, it is 9 higher than `listen.client.port`.',
+        ),
+    }),
   }),
   security: z.strictObject({
-    /** See `securityOf` for when it may be omitted. */
-    mode: z.enum(['open', 'secured']).optional(),
+    mode: z
+      .enum(['open', 'secured'])
+      .optional()
+      .describe(
+        'Defaults to `open`, but is required if `listen.client.host` or `listen.kafka.host` is not loopback, or the ' +
+          'directory has ever run in secured mode. With `cluster.address`, it is required for an open cluster, and ' +
+          'for a first server that has not run in secured mode yet.',
+      ),
     tls: z.strictObject({
-      /** The DNS names and IP addresses that clients connect to, besides loopback and the hosts in other settings. */
-      hosts: setting.list(setting.host).default([]),
+      hosts: setting
+        .list(setting.host)
+        .default([])
+        .describe(
+          'The DNS names and IP addresses that clients connect to, besides loopback, `listen.client.host`, ' +
+            '`listen.kafka.host` and the hosts in `kafka.advertise`.',
+        ),
       ca: ownCertificates,
       cert: ownCertificates,
       key: ownCertificates,

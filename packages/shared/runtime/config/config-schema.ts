@@ -61,7 +61,7 @@ function* walk(schema: ConfigSchema, path: readonly string[], prefix: string): G
         variable: [prefix, ...here.map(toVariablePart)].join('_'),
         secret: isSecret(type as z.ZodType),
         isBoolean: inner instanceof z.ZodBoolean,
-        shrinks: shrinkingDefaults.get(type),
+        shrinks: type instanceof z.ZodDefault ? shrinkingDefaults.get(type.unwrap() as z.ZodType) : undefined,
         parse: (value) =>
           parseValue(inner, typeof value === 'string' && pathName.test(name) ? expandHome(value) : value),
       };

@@ -11,8 +11,10 @@ const limitBytes = optionalSize({ min: '128 MiB' });
 
 export const memorySettings = z
   .strictObject({
-    /** Replaces the limit that the process finds in its cgroups and its machine. */
-    'limit-bytes': limitBytes,
+    'limit-bytes': limitBytes.describe(
+      'The [memory limit](docs/operating/deployment.md#memory-limits) that the process sizes itself for. By default, ' +
+        'the process finds it in its cgroups and its machine.',
+    ),
   })
   .prefault({});
 

@@ -8,19 +8,30 @@ const url = z.url({ protocol: /^https?$/, error: 'expected a URL, such as https:
 const hostName = z.string().regex(/^(\*|[\w.-]+)$/, 'expected a host name without a scheme or port, or *');
 
 const common = {
-  /** Has no default, so that running without authentication is an explicit choice. */
-  mode: z.enum(['open', 'secured']),
-  /** Host names besides localhost under which browsers may reach an open listener on loopback. `*` allows any. */
-  'allowed-hosts': setting.list(hostName).optional(),
+  // It has no default, so that running without authentication is an explicit choice.
+  mode: z
+    .enum(['open', 'secured'])
+    .describe('[`secured`](docs/operating/security.md) or `open`, the same on all nodes.'),
+  'allowed-hosts': setting
+    .list(hostName)
+    .optional()
+    .describe(
+      'Host names besides localhost that the [DNS rebinding guard](docs/operating/browser-access.md#origins) ' +
+        'accepts. `*` allows any.',
+    ),
   tls: z
     .strictObject({
-      /** PEM file with the cluster's CA, or with several during a rotation. */
-      ca: text.optional(),
-      /** PEM file with this node's certificate, followed by any intermediate CAs. */
-      cert: text.optional(),
-      key: text.optional(),
-      /** How often certificate files are checked for changes. */
-      'reload-ms': setting.duration({ default: '10s', min: '10ms', max: '1h' }),
+      ca: text
+        .optional()
+        .describe(
+          "PEM file with the cluster's CA, or with several during a rotation. Secured mode requires `ca`, `cert` and " +
+            '`key`. In open mode, they enable [TLS](docs/operating/tls.md) without any login.',
+        ),
+      cert: text.optional().describe("PEM file with this node's certificate, followed by any intermediate CAs."),
+      key: text.optional().describe("PEM file with the private key of this node's certificate."),
+      'reload-ms': setting
+        .duration({ default: '10s', min: '10ms', max: '1h' })
+        .describe('How often certificate files are checked for changes.'),
     })
     .prefault({}),
 };
@@ -28,40 +39,61 @@ const common = {
 /** For gateways and brokers, which authenticate clients. */
 export const securitySettings = z.strictObject({
   ...common,
-  /** Lifetime of the token that a login returns. */
-  'session-ms': setting.duration({ default: '1h', min: '1s', max: '7d' }),
-  /** The longest lifetime that a caller can request for a token. */
-  'token-max-ms': setting.duration({ default: '24h', min: '1s', max: '7d' }),
+  'session-ms': setting
+    .duration({ default: '1h', min: '1s', max: '7d' })
+    .describe('Lifetime of the token that a login returns.'),
+  'token-max-ms': setting
+    .duration({ default: '24h', min: '1s', max: '7d' })
+    .describe('The longest lifetime that a caller can request for a token.'),
   oidc: z
     .strictObject({
-      /** Enables OIDC. Must equal the `iss` claim of tokens. */
-      issuer: url.optional(),
-      /** Must appear in the `aud` claim of tokens, or be the `client_id` of those without one. Required with `issuer`. */
-      audience: text.optional(),
-      /** Default: from the issuer's discovery document. */
-      'jwks-url': url.optional(),
-      /** PEM file with the CA of the provider's certificate. Default: the system's CAs and Node's bundled ones. */
-      ca: text.optional(),
-      /** File with a bearer token for fetching the provider's keys, as Kubernetes' API server requires. */
-      'token-file': text.optional(),
-      'principal-claim': text.default('sub'),
-      'groups-claim': text.default('groups'),
-      /** The OAuth client and scopes that ListLoginMethods offers to interactive clients. */
-      'client-id': text.optional(),
-      scopes: setting.list(text).default(['openid']),
+      issuer: url
+        .optional()
+        .describe(
+          'Accepts [OIDC](docs/operating/security.md#oidc) tokens with this `iss` claim. Set both `issuer` and ' +
+            '`audience`, or neither.',
+        ),
+      audience: text
+        .optional()
+        .describe('Must appear in the `aud` claim of tokens, or be the `client_id` of those without one.'),
+      'jwks-url': url
+        .optional()
+        .describe("Where the provider publishes its keys. By default, the issuer's discovery document says where."),
+      ca: text
+        .optional()
+        .describe(
+          "PEM file with the CA of the provider's certificate. By default, the system's and Node's CAs are trusted.",
+        ),
+      'token-file': text
+        .optional()
+        .describe(
+          "File with a bearer token, as Kubernetes' API server requires. It is read for each fetch of the provider's " +
+            'keys.',
+        ),
+      'principal-claim': text.default('sub').describe('The claim that names the user.'),
+      'groups-claim': text.default('groups').describe("The claim that names the user's groups."),
+      'client-id': text.optional().describe('The OAuth client that `ListLoginMethods` offers to interactive clients.'),
+      scopes: setting
+        .list(text)
+        .default(['openid'])
+        .describe('The OAuth scopes that `ListLoginMethods` offers to interactive clients.'),
     })
     .prefault({}),
 });
 
 export const controllerSecuritySettings = z.strictObject({
   ...common,
-  /** The first administrator, who is created if the cluster has no users. */
   bootstrap: z
     .strictObject({
-      user: text.default('admin'),
-      'password-file': text.optional(),
-      /** Restores this user's password and ACLs even if the cluster has users, when this controller first leads. */
-      reset: z.boolean().default(false),
+      user: text.default('admin').describe('The first administrator, who is created if the cluster has no users.'),
+      'password-file': text.optional().describe("File with the first administrator's password."),
+      reset: z
+        .boolean()
+        .default(false)
+        .describe(
+          "[Restores](docs/operating/runbooks.md#the-administrators-password-is-lost) the first administrator's " +
+            'password and ACLs when this controller first leads, even if the cluster has users.',
+        ),
     })
     .prefault({}),
 });

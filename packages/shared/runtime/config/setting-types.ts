@@ -54,7 +54,10 @@ export interface ShrinkingDefault {
   readonly holds: string | undefined;
 }
 
-/** The settings that have `shrinksTo`. Zod's own metadata would appear in the JSON Schema. */
+/**
+ * The settings that have `shrinksTo`. Zod's own metadata would appear in the JSON Schema. The key is the type inside the
+ * default, because `describe` replaces the outer one with a copy.
+ */
 export const shrinkingDefaults = new WeakMap<z.ZodType, ShrinkingDefault>();
 
 function withDefault(parse: (text: string) => number) {
@@ -63,7 +66,7 @@ function withDefault(parse: (text: string) => number) {
     const type = quantity(parse)(options).default(full);
     if (shrinksTo === undefined) return type;
     const fullFromBytes = fullFrom === undefined ? Number.POSITIVE_INFINITY : parseByteSize(fullFrom);
-    shrinkingDefaults.set(type, { full, floor: parse(String(shrinksTo)), fullFromBytes, holds });
+    shrinkingDefaults.set(type.unwrap(), { full, floor: parse(String(shrinksTo)), fullFromBytes, holds });
     return type;
   };
 }
@@ -108,7 +111,17 @@ export function optionalSize(range: Range) {
   return quantity(parseByteSize)(range).optional();
 }
 
+const listeners = {
+  client: 'which serves applications',
+  internal: 'which serves other nodes',
+  ops: 'which serves health checks and metrics',
+};
+
 /** The host and port of a listener. It binds to loopback by default. */
-export function listenAddress(defaultPort: number) {
-  return z.strictObject({ host: setting.host.default('127.0.0.1'), port: setting.port.default(defaultPort) });
+export function listenAddress(defaultPort: number, name: keyof typeof listeners = 'client') {
+  const listener = `[${name} listener](docs/operating/deployment.md#listeners)`;
+  return z.strictObject({
+    host: setting.host.default('127.0.0.1').describe(`The address that the ${listener} binds to.`),
+    port: setting.port.default(defaultPort).describe(`The port of the ${name} listener, ${listeners[name]}.`),
+  });
 }

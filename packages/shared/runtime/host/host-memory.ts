@@ -9,6 +9,9 @@ import { totalmem } from 'node:os';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { cgroupsOf, cgroupUsedBytes, numberIn, type ReadText } from './system-files.ts';
 
+/** The full sizes of buffers and caches fit this limit. */
+export const ampleBytes = 2 * 2 ** 30;
+
 export interface MemoryLimit {
   readonly bytes: number;
   /** Measures what all processes take of a limit that others share. Without it, the process has the limit to itself. */

@@ -1,8 +1,5 @@
 /** Scales sizes to fit the memory limit of this process, which host-memory.ts finds. */
-import { memoryLimit } from './host-memory.ts';
-
-/** The full sizes fit this limit. */
-const ampleBytes = 2 * 2 ** 30;
+import { ampleBytes, memoryLimit } from './host-memory.ts';
 
 /** Undefined without a limit. */
 export function memoryLimitBytes(): number | undefined {

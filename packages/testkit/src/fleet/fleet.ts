@@ -45,7 +45,7 @@ export interface FleetOptions {
    */
   readonly memoryBytesMax?: number;
   /**
-   * Additional settings for each role, by their names in docs/operating/configuration.md, such as
+   * Additional settings for each role, by their names in docs/reference/settings.md, such as
    * `{ broker: { 'limits.partitions': 100 } }`. Settings that the test kit assigns, such as `node.id`, cannot be
    * overridden. Default: none.
    */

@@ -6,7 +6,7 @@ import { DomainError } from '@fleetmq/shared';
 import { type ConfigSchema, loadConfig } from '@fleetmq/shared/node';
 import type { FleetRole } from '@fleetmq/shared/runtime/fleet';
 
-/** Settings by their names in docs/operating/configuration.md: `{ 'limits.partitions': 100, 'broker.drain-ms': '5s' }`. */
+/** Settings by their names in docs/reference/settings.md: `{ 'limits.partitions': 100, 'broker.drain-ms': '5s' }`. */
 export type Settings = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
 /**
