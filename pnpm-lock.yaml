@@ -858,6 +858,9 @@ importers:
       '@fleetmq/rpc':
         specifier: workspace:*
         version: link:../packages/rpc
+      '@fleetmq/security':
+        specifier: workspace:*
+        version: link:../packages/security
       '@fleetmq/shared':
         specifier: workspace:*
         version: link:../packages/shared

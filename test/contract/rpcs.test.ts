@@ -1,6 +1,6 @@
 /**
- * Checks docs/reference/rpcs.md: it lists every method of every service, and on each listener that it names, a running
- * cluster returns UNIMPLEMENTED for exactly the calls marked "Not implemented".
+ * Checks docs/reference/rpcs.md: it lists every method of every service, and a running cluster serves each on exactly the
+ * listeners that it names.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
@@ -11,26 +11,17 @@ import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import { namesIn, readPage, tableRows } from '../docs/testing/markdown.ts';
 import { listenersOf, methods } from './testing/contract.ts';
 
-interface Line {
-  readonly call: string;
-  readonly servedBy: readonly string[];
-  readonly works: boolean;
-}
-
-/** Maps `package.Service/Method` to what the page says about it. */
-function readTable(): Map<string, Line> {
-  const lines = new Map<string, Line>();
+/** Maps `package.Service/Method` to the listeners that the page names. */
+function readTable(): Map<string, string[]> {
+  const listeners = new Map<string, string[]>();
   for (const section of readPage('docs/reference/rpcs.md').split('\n## ')) {
     const [service] = section.split('\n');
-    for (const [calls = '', servedBy = '', description = ''] of tableRows(section, 'Call')) {
-      const works = !description.startsWith('Not implemented');
-      for (const name of namesIn(calls)) {
-        const call = `${service}/${name}`;
-        lines.set(call, { call, servedBy: servedBy.split(', '), works });
-      }
+    for (const [call = '', servedBy = ''] of tableRows(section, 'Call')) {
+      // The test cluster has no join listener.
+      if (servedBy !== 'join') listeners.set(`${service}/${namesIn(call)[0]}`, servedBy.split(', '));
     }
   }
-  return lines;
+  return listeners;
 }
 
 /** Whether a call with an empty message fails with UNIMPLEMENTED. */
@@ -83,14 +74,12 @@ describe('the running cluster matches the table', () => {
 
   const table = readTable();
   for (const method of methods) {
-    const line = table.get(nameOf(method));
-    if (line === undefined) continue;
-    test(`${line.call}: ${line.works ? 'works' : 'UNIMPLEMENTED'} on ${line.servedBy.join(', ')}`, async () => {
-      for (const place of line.servedBy) {
-        const transport = transports.get(place);
-        assert.ok(transport, `the page names an unknown listener: ${place}`);
-        assert.equal(await isUnimplemented(transport, method), !line.works, `${line.call} on ${place}`);
+    test(nameOf(method), async () => {
+      const serving: string[] = [];
+      for (const [listener, transport] of transports) {
+        if (!(await isUnimplemented(transport, method))) serving.push(listener);
       }
+      assert.deepEqual(serving, table.get(nameOf(method)));
     });
   }
 });

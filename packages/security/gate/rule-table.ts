@@ -1,6 +1,6 @@
 /**
  * The rule of every RPC. Operations follow Kafka's table of operations and resources wherever Kafka has an equivalent
- * call. A test keeps docs/reference/rpcs.md equal to this table.
+ * call. docs/reference/rpcs.md is generated from this table, and test/contract/permissions.test.ts pins each rule.
  */
 
 import type { DescMethod } from '@bufbuild/protobuf';
