@@ -1,6 +1,7 @@
 /** Renders the page of each service that applications call, with its calls and their fields, and the page of shared types. */
 import assert from 'node:assert/strict';
 import type { DescMessage, DescMethod } from '@bufbuild/protobuf';
+import { traitsOf } from '@fleetmq/rpc';
 import { code, page, table } from './markdown.ts';
 import { nodesOf, permissionOf } from './rpc-access.ts';
 import { loadContract, type ProtoType, servicePagePath, sharedPagePath } from './rpc-contract.ts';
@@ -21,7 +22,7 @@ export async function servicePage(typeName: string): Promise<string> {
     blocks.push(`## ${method.name}`, text.comment(method), summaryOf(method, text));
     for (const type of contract.typesOf(method)) blocks.push(`### ${type.name}`, ...typeBlocks(type, text));
   }
-  return checked(page(service.name, `${source} and packages/security/gate/rule-table.ts`, blocks));
+  return checked(page(service.name, `${source}, and the tables of rules, methods and listeners`, blocks));
 }
 
 export async function sharedTypesPage(): Promise<string> {
@@ -46,6 +47,7 @@ function summaryOf(method: DescMethod, text: PageText): string {
     `- **Permission:** ${permissionOf(method)}`,
   ];
   if (nodesOf(method) !== '') lines.push(`- **Nodes:** ${nodesOf(method)}`);
+  if (traitsOf(method).hasRetryPolicy) lines.push('- **Retried by:** the [service config](../grpc.md#retry-policies)');
   return lines.join('\n');
 }
 

@@ -838,7 +838,8 @@ export const BackupPeerService: GenService<{
     output: typeof RestoreQueueResponseSchema;
   },
   /**
-   * Returns a part of a file that the backup keeps on the receiver's disk. Requires metadata.version 14.
+   * Returns a part of a file that the backup keeps on the receiver's disk, such as a plan or a note. Requires
+   * metadata.version 14.
    *
    * @generated from rpc rustmq.broker.BackupPeerService.ReadBackupFile
    */

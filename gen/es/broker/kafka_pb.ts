@@ -1465,7 +1465,7 @@ export const TransactionPurposeSchema: GenEnum<TransactionPurpose> = /*@__PURE__
 /**
  * The groups of Kafka clients. In the classic protocol one member, the leader, computes the assignment, and with
  * group.protocol=consumer (KIP-848) the coordinator does. They share their IDs and offsets with other groups, but all
- * members of a group must use the same protocol.
+ * members of a group must use the same protocol. Gateways make these calls on the clients' behalf.
  *
  * @generated from service rustmq.broker.KafkaGroupService
  */
@@ -1581,7 +1581,8 @@ export const KafkaGroupService: GenService<{
 
 /**
  * Transactions of Kafka clients that keep one producer epoch across transactions, as all did before KIP-890. Each
- * transaction still has an epoch of its own in the logs, which these calls look up.
+ * transaction still has an epoch of its own in the logs, which these calls look up. Gateways make these calls on the
+ * clients' behalf.
  *
  * @generated from service rustmq.broker.KafkaTransactionService
  */

@@ -826,7 +826,8 @@ export const RepairReplicaResponseSchema: GenMessage<RepairReplicaResponse> = /*
  */
 export const PartitionManagementService: GenService<{
   /**
-   * Makes the broker a replica of a partition, or updates an existing replica's assignment.
+   * Waits until the broker has applied the metadata change that makes it a replica of a partition, or updates an
+   * existing replica's assignment.
    *
    * @generated from rpc rustmq.broker.PartitionManagementService.AssignPartition
    */
@@ -836,7 +837,7 @@ export const PartitionManagementService: GenService<{
     output: typeof AssignPartitionResponseSchema;
   },
   /**
-   * Removes a replica from the broker and deletes its log.
+   * Waits until the broker has applied the metadata change that removes a replica, and has deleted its log.
    *
    * @generated from rpc rustmq.broker.PartitionManagementService.RemovePartition
    */
@@ -867,7 +868,7 @@ export const PartitionManagementService: GenService<{
     output: typeof GetPartitionStateResponseSchema;
   },
   /**
-   * Updates the settings of a partition's log.
+   * Waits until the broker has applied the metadata change that updates the settings of a partition's log.
    *
    * @generated from rpc rustmq.broker.PartitionManagementService.UpdatePartitionConfig
    */

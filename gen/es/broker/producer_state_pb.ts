@@ -123,13 +123,14 @@ export const PartitionProducerSchema: GenMessage<PartitionProducer> = /*@__PURE_
   messageDesc(file_broker_producer_state, 2);
 
 /**
- * Serves Kafka's DescribeProducers.
+ * Serves Kafka's DescribeProducers. Gateways call it on a Kafka client's behalf.
  *
  * @generated from service rustmq.broker.ProducerStateService
  */
 export const ProducerStateService: GenService<{
   /**
-   * Lists the producers that a partition remembers. Fails with NOT_LEADER, TOPIC_NOT_FOUND or PARTITION_NOT_FOUND.
+   * Lists the producers that a partition remembers: at least the latest 10,000, and all with an open transaction. Fails
+   * with NOT_LEADER, TOPIC_NOT_FOUND or PARTITION_NOT_FOUND.
    *
    * @generated from rpc rustmq.broker.ProducerStateService.DescribeProducers
    */

@@ -129,7 +129,8 @@ export type Grant = Message<"rustmq.client.Grant"> & {
   keyPrefix?: string | undefined;
 
   /**
-   * With the resource type "key": a table whose row SUBJECT/KEY grants KEY for as long as it exists. Needs metadata.version 21.
+   * With the resource type "key": a table whose row SUBJECT/KEY grants KEY for as long as it exists. Needs
+   * metadata.version 21. The rules of fleetmq.v1.KeyGrant.keys_from apply.
    *
    * @generated from field: optional string keys_from = 8;
    */
@@ -618,15 +619,17 @@ export const OidcProviderSchema: GenMessage<OidcProvider> = /*@__PURE__*/
 
 /**
  * Served by gateways and on the client listener of brokers. Authenticate and ListLoginMethods need no credentials.
- * Every other call carries a token in the header "authorization: Bearer TOKEN", or uses a client certificate.
- * In open mode, Authenticate, Logout, CreateToken and RevokeTokens fail with INVALID_REQUEST.
+ * Every other call carries a token in the header "authorization: Bearer TOKEN", uses a client certificate, or sends a
+ * password in the header "authorization: Basic". In open mode, Authenticate, Logout, CreateToken and RevokeTokens fail
+ * with INVALID_REQUEST.
  *
  * @generated from service rustmq.client.AuthService
  */
 export const AuthService: GenService<{
   /**
-   * Performs one step of a login. SCRAM-SHA-256 (RFC 5802, RFC 7677) takes two steps, and PLAIN takes one.
-   * After repeated wrong passwords for one user from one address, it fails with LIMIT_EXCEEDED until retry_after.
+   * Performs one step of a login. SCRAM-SHA-256 (RFC 5802, RFC 7677) and SCRAM-SHA-512 take two steps, and PLAIN takes
+   * one. After repeated wrong passwords for one user from one address, it fails with LIMIT_EXCEEDED until retry_after.
+   * Do not retry SCRAM's last step: if its response is lost, start the login again.
    *
    * @generated from rpc rustmq.client.AuthService.Authenticate
    */
@@ -636,7 +639,8 @@ export const AuthService: GenService<{
     output: typeof AuthenticationResponseSchema;
   },
   /**
-   * Revokes the token that the call carries, on every node. Scoped tokens that were created with it stay valid.
+   * Revokes the token that the call carries, on every node. Scoped tokens that were created with it stay valid. If the
+   * first attempt has succeeded, a retry fails with UNAUTHENTICATED.
    *
    * @generated from rpc rustmq.client.AuthService.Logout
    */

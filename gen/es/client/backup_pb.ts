@@ -1291,7 +1291,8 @@ export const RestoreStateSchema: GenEnum<RestoreState> = /*@__PURE__*/
 /**
  * A gateway forwards these calls to the backup coordinator, which is the broker in service with the lowest ID. They use
  * the stores that the brokers' backup.url and backup.restore-url name. Without either, all but GetBackupStatus fail with
- * INVALID_CONFIG. They fail with BACKUP_STORE_FAILED if a store cannot be used. Requires metadata.version 10.
+ * INVALID_CONFIG. They fail with BACKUP_STORE_FAILED if a store cannot be used. Requires metadata.version 10. See
+ * docs/operating/backup.md.
  *
  * @generated from service rustmq.client.BackupService
  */

@@ -203,7 +203,7 @@ export const SeveritySchema: GenEnum<Severity> = /*@__PURE__*/
   enumDesc(file_client_conditions, 0);
 
 /**
- * Served by gateways.
+ * Served by gateways. docs/reference/conditions.md lists the conditions.
  *
  * @generated from service rustmq.client.ConditionService
  */

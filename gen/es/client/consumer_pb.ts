@@ -271,7 +271,7 @@ export type FetchPartitionResponse = Message<"rustmq.client.FetchPartitionRespon
   /**
    * Whole batches in offset order, as they are stored on disk. There may be none before the end of the partition, if the
    * response is full or they are being loaded from tiered storage. A group member's Subscribe may get uncompressed
-   * parts of a batch instead.
+   * parts of a batch instead. A batch can be empty.
    *
    * @generated from field: repeated rustmq.common.RecordBatch batches = 6;
    */
@@ -636,7 +636,8 @@ export type SubscribeRequest = Message<"rustmq.client.SubscribeRequest"> & {
    * With group_id: how long the member can still commit a revoked partition, counted from the response that revokes it.
    * While it has uncommitted records there, each commit restarts that time. Values above 30 s are reduced to 30 s.
    * Default: 1 s, and then until the member has committed what it was sent, within its rebalance_timeout. A member that
-   * has not committed on this stream gets 10 s for that, or 1 s without commit_start.
+   * has not committed on this stream gets 10 s for that, or 1 s without commit_start. A value that you set also applies
+   * only within the rebalance_timeout.
    *
    * @generated from field: google.protobuf.Duration release_delay = 14;
    */
@@ -671,7 +672,8 @@ export type SubscribeRequest = Message<"rustmq.client.SubscribeRequest"> & {
    * With group_id: the stream waits while the member has this many offsets uncommitted, over all its partitions. A
    * member that sets it keeps a revoked partition like one that has committed. 0 leaves the number to the member's
    * pace. Gateways before 0.8.0 ignore it. If the member also joined with a session_timeout, it is removed from the
-   * group once it has held up its stream for that long without a commit.
+   * group once it has held up its stream for that long without a commit. A member holds up its stream when it has
+   * reached this limit or stopped reading.
    *
    * @generated from field: uint32 max_uncommitted = 18;
    */
@@ -679,7 +681,10 @@ export type SubscribeRequest = Message<"rustmq.client.SubscribeRequest"> & {
 
   /**
    * With group_id: the member is removed from the group if it has uncommitted records and commits none of them for this
-   * long. It replaces the rule of max_uncommitted. 0 means no timeout, and gateways before 0.9.0 ignore it.
+   * long. It replaces the rule of max_uncommitted. 0 means no timeout, and gateways before 0.9.0 ignore it. Its stream
+   * then ends with UNKNOWN_MEMBER. The time continues when the member subscribes again, and starts over after the
+   * coordinator was unreachable. A commit in any one partition is progress, but one in a transaction counts only when
+   * that commits, so allow for your longest transaction.
    *
    * @generated from field: google.protobuf.Duration processing_timeout = 19;
    */
@@ -781,7 +786,7 @@ export type JoinGroupRequest = Message<"rustmq.client.JoinGroupRequest"> & {
   /**
    * An RE2 expression of at most 249 characters, which must compile to at most 250 instructions (about one per
    * character). Subscribes to every topic whose whole name matches, including those created later, in addition to
-   * topics. Internal topics never match.
+   * topics. Internal topics never match. To change it, join again.
    *
    * @generated from field: string topic_pattern = 7;
    */
@@ -796,7 +801,7 @@ export type JoinGroupRequest = Message<"rustmq.client.JoinGroupRequest"> & {
 
   /**
    * How long the member may take to release a revoked partition. Default: 60 s. It is adjusted to between 1 s and 10
-   * min.
+   * min. A member that takes longer is removed.
    *
    * @generated from field: google.protobuf.Duration rebalance_timeout = 9;
    */
@@ -2992,7 +2997,8 @@ export const EraseRecordsResponseSchema: GenMessage<EraseRecordsResponse> = /*@_
   messageDesc(file_client_consumer, 53);
 
 /**
- * Which transactional records a consumer sees.
+ * Which transactional records a consumer sees. A request that does not set it gets READ_UNCOMMITTED. With
+ * READ_COMMITTED, the caller needs no filtering logic, because brokers replace aborted records with empty batches.
  *
  * @generated from enum rustmq.client.IsolationLevel
  */
@@ -3013,7 +3019,8 @@ export const IsolationLevel = {
 } as const;
 
 /**
- * Which transactional records a consumer sees.
+ * Which transactional records a consumer sees. A request that does not set it gets READ_UNCOMMITTED. With
+ * READ_COMMITTED, the caller needs no filtering logic, because brokers replace aborted records with empty batches.
  *
  * @generated from enum rustmq.client.IsolationLevel
  */
@@ -3209,6 +3216,30 @@ export const ConsumerService: GenService<{
    * member's assigned partitions from exactly their committed offsets, keeps pace with the member's commits, and sends
    * the member's heartbeats.
    *
+   * Without a group, the first batch may start before the requested offset, as in Fetch. The stream ends with OK or
+   * UNAVAILABLE when a gateway restarts, after max_age, and at any maximum connection age. Call it again with the last
+   * cursor. It has also sent a cursor before it ends because the caller's credentials have expired or it has lost a
+   * permission.
+   *
+   * A member's stream limits how far it runs ahead of the member's commits, from which it estimates the member's speed.
+   * It sends about 1,000 uncommitted records or four seconds of work, whichever is more, but only 15 s of work to a
+   * slow member. If no commit arrives, it keeps raising that limit, so a member that never commits waits only for a few
+   * seconds, and not at all if commit_start is false. Set max_uncommitted for a fixed limit.
+   *
+   * What a member does when its stream ends:
+   *
+   * - After a cancellation or a lost connection, the member leaves unless stay_member is set, so commit before you
+   *   cancel. Connect clients must cancel through their signal. After a lost connection, subscribe again as the same
+   *   member.
+   * - If the server ends the stream, after max_age, just before the call's deadline or in a gateway shutdown, the
+   *   member stays in its group. Commit or discard the records that you have, then subscribe again, because the new
+   *   stream starts at the committed offsets.
+   * - After UNAUTHENTICATED, subscribe again with current credentials.
+   * - After UNKNOWN_MEMBER or STALE_EPOCH, join again. If a commit gets one of these, even for one partition, cancel
+   *   the stream and do the same.
+   *
+   * If a response has an error for one partition, subscribe again. Only NOT_AVAILABLE recovers on the same stream.
+   *
    * @generated from rpc rustmq.client.ConsumerService.Subscribe
    */
   subscribe: {
@@ -3217,7 +3248,9 @@ export const ConsumerService: GenService<{
     output: typeof FetchResponseSchema;
   },
   /**
-   * Adds the caller to a consumer group (KIP-848).
+   * Adds the caller to a consumer group (KIP-848). Choose a new random member_id each time you join, because a
+   * recreated group restarts its epochs. Without one, a retry adds a second member, and the first keeps its partitions
+   * until its session ends.
    *
    * @generated from rpc rustmq.client.ConsumerService.JoinGroup
    */
@@ -3227,7 +3260,7 @@ export const ConsumerService: GenService<{
     output: typeof JoinGroupResponseSchema;
   },
   /**
-   * Removes a member from its group.
+   * Removes a member from its group. If the first attempt has succeeded, a retry fails with UNKNOWN_MEMBER.
    *
    * @generated from rpc rustmq.client.ConsumerService.LeaveGroup
    */
@@ -3238,7 +3271,23 @@ export const ConsumerService: GenService<{
   },
   /**
    * Stores a group's offsets. Commits are fenced by member epoch.
-   * At a gateway, the header "fleetmq-strict: true" makes the call fail with a status if any offset is refused.
+   * At a gateway, the header "fleetmq-strict: true" makes the call fail with a status if any offset is refused. The
+   * other offsets are still stored then. With the header, the call also fails if it has a producer_id but no
+   * transactional_id, which otherwise commits outside the transaction.
+   *
+   * A commit also keeps its member alive, so a simple client can skip heartbeats, and join again when it gets
+   * UNKNOWN_MEMBER. STALE_EPOCH for one partition means that the member no longer owns it. A group without members can
+   * store offsets too: omit member_id, and the last commit to arrive wins.
+   *
+   * In a transaction, the coordinator guards against a member of Subscribe that has got records twice, and commits them
+   * with its newest epoch. Such a member cannot seek, so its offset is refused if it is before the group's, or repeats
+   * the first record of a stream. So that no response can hide a repeat among new records, a stream that may resume
+   * within a backlog sends each partition's first record alone. Members that send their own heartbeats are not checked.
+   * A commit names only where its records end, so the guard cannot tell these from correct commits:
+   *
+   * - A transaction has both copies, and calls CommitOffsets only once or with the same offset.
+   * - Another member has meanwhile committed some, but not all, of a response that the member had queued.
+   * - The member continues with its queue after a refusal, instead of joining again.
    *
    * @generated from rpc rustmq.client.ConsumerService.CommitOffsets
    */
@@ -3248,7 +3297,8 @@ export const ConsumerService: GenService<{
     output: typeof CommitOffsetsResponseSchema;
   },
   /**
-   * Keeps a member's session alive and returns changes to its assignment (KIP-848).
+   * Keeps a member's session alive and returns changes to its assignment (KIP-848). A member that has lost its
+   * permission for a topic gets STALE_EPOCH, and must join again.
    *
    * @generated from rpc rustmq.client.ConsumerService.GroupHeartbeat
    */
@@ -3268,7 +3318,7 @@ export const ConsumerService: GenService<{
     output: typeof FetchOffsetsResponseSchema;
   },
   /**
-   * Lists the cluster's groups, one page at a time.
+   * Lists the cluster's groups, one page at a time. It needs every coordinator, except corrupt ones with allow_missing.
    *
    * @generated from rpc rustmq.client.ConsumerService.ListGroups
    */
@@ -3288,7 +3338,8 @@ export const ConsumerService: GenService<{
     output: typeof DescribeGroupResponseSchema;
   },
   /**
-   * Deletes a group that has no members, along with its offsets.
+   * Deletes a group that has no members, along with its offsets. If the first attempt has succeeded, a retry fails with
+   * GROUP_NOT_FOUND.
    *
    * @generated from rpc rustmq.client.ConsumerService.DeleteGroup
    */
@@ -3298,7 +3349,8 @@ export const ConsumerService: GenService<{
     output: typeof DeleteGroupResponseSchema;
   },
   /**
-   * Removes any member, including a Kafka client, and frees its partitions. One that is still running joins again.
+   * Removes any member, including a Kafka client, and frees its partitions. One that is still running joins again. If
+   * the first attempt has succeeded, a retry fails with UNKNOWN_MEMBER.
    *
    * @generated from rpc rustmq.client.ConsumerService.RemoveMember
    */
@@ -3308,7 +3360,8 @@ export const ConsumerService: GenService<{
     output: typeof RemoveMemberResponseSchema;
   },
   /**
-   * Deletes a group's offsets for one topic, to which no member may be subscribed.
+   * Deletes a group's offsets for one topic, to which no member may be subscribed. If the first attempt has succeeded
+   * and left the group empty, a retry fails with GROUP_NOT_FOUND.
    *
    * @generated from rpc rustmq.client.ConsumerService.DeleteOffsets
    */
@@ -3328,7 +3381,8 @@ export const ConsumerService: GenService<{
     output: typeof ResetOffsetsResponseSchema;
   },
   /**
-   * Finds the earliest offset, the latest (the high watermark), or the first at or after a timestamp.
+   * Finds the earliest offset, the latest (the high watermark), or the first at or after a timestamp. It also reports
+   * the log's size.
    *
    * @generated from rpc rustmq.client.ConsumerService.ListOffsets
    */
@@ -3349,7 +3403,7 @@ export const ConsumerService: GenService<{
   },
   /**
    * Erases records of one key in one partition of a topic with erasable=true, and responds once the marker is committed.
-   * Send it to the partition's leader or a gateway. Safe to retry.
+   * Send it to the partition's leader or a gateway. Safe to retry. A retry writes another marker.
    *
    * @generated from rpc rustmq.client.ConsumerService.EraseRecords
    */

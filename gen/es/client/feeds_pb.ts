@@ -149,10 +149,11 @@ export const OpenFeedsResponseSchema: GenMessage<OpenFeedsResponse> = /*@__PURE_
  */
 export const FeedService: GenService<{
   /**
-   * Runs several calls, and streams their responses. Each is authenticated, authorized and metered as if it had been made on
-   * its own with this call's headers, and fails alone. To change the set, cancel the stream and open another.
-   * A response with ID 0 is a heartbeat, which is sent at once and then every 20 s. The stream ends with OK when all its
-   * calls have ended, or as a long poll. The caller then resumes the calls that have not ended.
+   * Runs several Subscribe, SubscribeKeys and AwaitJobs calls, and streams their responses. Each is authenticated,
+   * authorized and metered as if it had been made on its own with this call's headers, and fails alone. To change the
+   * set, cancel the stream and open another. A response with ID 0 is a heartbeat, which is sent at once and then every
+   * 20 s. The stream ends with OK when all its calls have ended, or as a long poll. The caller then resumes the calls
+   * that have not ended.
    *
    * @generated from rpc rustmq.client.FeedService.OpenFeeds
    */

@@ -473,7 +473,8 @@ export const UnfinishedPartitionSchema: GenMessage<UnfinishedPartition> = /*@__P
 export const KeyService: GenService<{
   /**
    * Streams the records with the selected keys, each in an uncompressed batch of its own. Responses have no cursor: resume
-   * each partition at its last next_offset. Heartbeats move that offset past other keys' records.
+   * each partition at its last next_offset. Heartbeats move that offset past other keys' records. A denied key or
+   * partition fails the whole call.
    *
    * @generated from rpc rustmq.client.KeyService.SubscribeKeys
    */

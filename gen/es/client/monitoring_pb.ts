@@ -340,7 +340,8 @@ export const MonitoringService: GenService<{
     output: typeof GetThroughputResponseSchema;
   },
   /**
-   * Lists the size and current rates of topics, one page at a time.
+   * Lists the size and current rates of topics, one page at a time. It has their local and remote sizes, and lasting
+   * failures of tiered storage.
    *
    * @generated from rpc rustmq.client.MonitoringService.ListTopicUsage
    */

@@ -111,7 +111,10 @@ export type ProduceRequest = Message<"rustmq.client.ProduceRequest"> & {
   /**
    * See RecordBatch.base_sequence. In a transaction it can stay 0, and the leader then numbers the records. Give each
    * such request an idempotency_key. Without one, a retry stores the records again, except that a request with the same
-   * records as the transaction's first in this partition counts as a retry of that one.
+   * records as the transaction's first in this partition counts as a retry of that one. The response to such a request
+   * has duplicate set, or an error. It is also refused if that first write has been deleted. So abort the transaction
+   * instead of retrying a write that has neither a key nor a number. If you number the writes yourself, the value is
+   * the number of records that the transaction has written to the partition. A prebuilt batch needs its base_sequence.
    *
    * @generated from field: uint32 base_sequence = 12;
    */
@@ -676,6 +679,12 @@ export const InitTransactionResponseSchema: GenMessage<InitTransactionResponse> 
 /**
  * Commits the open transaction. The response arrives once consumers can see its records. Fails with TRANSACTION_ABORTED
  * if the transaction timed out or was aborted by force; call AbortTransaction then to get the next epoch.
+ *
+ * A caller whose writes have no producer_id may commit and abort every transaction with the epoch that InitTransaction
+ * returned. If nothing was written since the last commit or abort, the call counts as a retry of that one, and fails if
+ * it asks for the other outcome. The caller must use each next epoch instead once it has ended a transaction with a
+ * later one, committed offsets in a transaction, or opened one with its epoch. A commit or abort with an old epoch then
+ * fails with PRODUCER_FENCED while later writes are open.
  *
  * @generated from message rustmq.client.CommitTransactionRequest
  */
@@ -1483,7 +1492,9 @@ export const AppendResponseSchema: GenMessage<AppendResponse> = /*@__PURE__*/
 export const ProducerService: GenService<{
   /**
    * Builds one batch from the given records and appends it to one partition. At a gateway, the header
-   * "fleetmq-strict: true" makes the call fail with a status instead of returning an error_code.
+   * "fleetmq-strict: true" makes the call fail with a status instead of returning an error_code. It does so whenever
+   * the response would have an error_message. A retry stores the records again, unless the request has an
+   * idempotency_key, or a producer_id and base_sequence.
    *
    * @generated from rpc rustmq.client.ProducerService.Produce
    */
@@ -1493,7 +1504,12 @@ export const ProducerService: GenService<{
     output: typeof ProduceResponseSchema;
   },
   /**
-   * Appends prebuilt batches to many partitions. Each batch has its own result, in request order.
+   * Appends prebuilt batches to many partitions. Each batch has its own result, in request order. Gateways also call it
+   * on their own behalf, to write the heartbeats of the tabs in a room.
+   *
+   * A retry stores a batch again, unless it has an idempotency_key, or a producer_id and base_sequence. A sequence
+   * number identifies only a partition's last five writes, so give the batches both a number and a key if the request
+   * names a partition more than five times.
    *
    * @generated from rpc rustmq.client.ProducerService.ProduceBatch
    */
@@ -1507,6 +1523,12 @@ export const ProducerService: GenService<{
    * correlation_id. Requests without one get their responses in request order, whatever their partitions. The server
    * stops reading the stream while 1,024 requests or 8 MiB are in flight.
    *
+   * Give each request both a base_sequence and an idempotency_key. Only the number keeps a retry ahead of the later
+   * requests for its partition, but it identifies only the partition's last five writes.
+   *
+   * When the caller's credentials expire or it loses a permission, the stream first responds to every request that it
+   * has accepted. A request without a response was then not written.
+   *
    * @generated from rpc rustmq.client.ProducerService.ProduceStream
    */
   produceStream: {
@@ -1515,7 +1537,8 @@ export const ProducerService: GenService<{
     output: typeof ProduceResponseSchema;
   },
   /**
-   * Issues a producer ID. Without a transactional ID, it enables idempotent producing only.
+   * Issues a producer ID. Without a transactional ID, it enables idempotent producing only. With a transactional_id and
+   * no producer_id, set a random incarnation_id, so that the call is safe to retry.
    *
    * @generated from rpc rustmq.client.ProducerService.InitTransaction
    */
@@ -1525,7 +1548,8 @@ export const ProducerService: GenService<{
     output: typeof InitTransactionResponseSchema;
   },
   /**
-   * Makes all records of the open transaction visible at once.
+   * Makes all records of the open transaction visible at once. If the call times out, retry it before you write again.
+   * The retry returns the same result, and cannot affect a later transaction whose writes have an epoch.
    *
    * @generated from rpc rustmq.client.ProducerService.CommitTransaction
    */
@@ -1535,7 +1559,9 @@ export const ProducerService: GenService<{
     output: typeof CommitTransactionResponseSchema;
   },
   /**
-   * Permanently hides the records of the open transaction from READ_COMMITTED consumers.
+   * Permanently hides the records of the open transaction from READ_COMMITTED consumers. If the call times out, retry
+   * it before you write again. The retry returns the same result, and cannot affect a later transaction whose writes
+   * have an epoch.
    *
    * @generated from rpc rustmq.client.ProducerService.AbortTransaction
    */
@@ -1576,10 +1602,11 @@ export const ProducerService: GenService<{
     output: typeof ForceAbortTransactionResponseSchema;
   },
   /**
-   * Appends records to one partition as one batch, only if the partition ends at the expected offset. It is
-   * acknowledged as ACK_ALL, and is never part of a transaction. It needs metadata.version 12.
-   * With an end user's token, the rules of Publish apply, each key must be in its default partition, timestamps are
-   * replaced by the server's, and producer_id is refused.
+   * Appends records to one partition as one batch, only if the partition ends at the expected offset, or if some keys
+   * are unchanged, which also needs READ. A retry without an idempotency_key or producer_id stores the records again,
+   * or conflicts with its first attempt. It is acknowledged as ACK_ALL, and is never part of a transaction. It needs
+   * metadata.version 12. With an end user's token, the rules of Publish apply, each key must be in its default
+   * partition, timestamps are replaced by the server's, and producer_id is refused.
    *
    * @generated from rpc rustmq.client.ProducerService.Append
    */

@@ -2596,7 +2596,8 @@ export const QueueService: GenService<{
     output: typeof DiscardJobsResponseSchema;
   },
   /**
-   * Removes the waiting jobs, and optionally the delayed ones. Call it again with `ends` until it is done. Requires metadata.version 17.
+   * Removes the waiting jobs, and optionally the delayed ones. Call it again with `ends` until it is done. Requires
+   * metadata.version 17. A retry without `ends` also removes the jobs that were added since the first attempt.
    *
    * @generated from rpc rustmq.client.QueueService.DrainQueue
    */
@@ -2678,7 +2679,8 @@ export const QueueService: GenService<{
   },
   /**
    * Lets the waiting PollJobs and AwaitJobs requests of many queues share one call to the broker that coordinates them. Each needs
-   * READ on its queue. Servers before release 0.7.0 lack this call.
+   * READ on its queue. Servers before release 0.7.0 lack this call. Do not retry it: if its response is lost, repeat
+   * its requests as ordinary calls.
    *
    * @generated from rpc rustmq.client.QueueService.ShareWaits
    */

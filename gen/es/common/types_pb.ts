@@ -154,7 +154,9 @@ export type Record = Message<"rustmq.common.Record"> & {
    * Makes the record part of this transaction, if its writer has initialized the ID. The writer is recognized by the
    * request's producer_id or, without one, by its user and client_id. All records of the batch must then have the same
    * ID, or the write fails with INVALID_REQUEST. Otherwise the field is only stored, as it also is in a compressed or
-   * transactional batch, in Append, and below metadata.version 23.
+   * transactional batch, in Append, and below metadata.version 23. It is also only stored once the ID has expired. A
+   * producer_id counts only with the current producer_epoch. The 15 callers that initialized the ID before the current
+   * one get PRODUCER_FENCED.
    *
    * @generated from field: bytes transactional_id = 6;
    */
@@ -287,7 +289,8 @@ export type RecordBatch = Message<"rustmq.common.RecordBatch"> & {
    * - CORRUPT_BATCH if the data is truncated or corrupt, a content size or checksum in the frame is wrong, or the
    *   records would be invalid in an uncompressed batch.
    *
-   * Content sizes and checksums in the frame are optional, and LZ4 blocks may be linked or independent.
+   * Content sizes and checksums in the frame are optional, and LZ4 blocks may be linked or independent. The batch stays
+   * compressed on disk, and for consumers that list its codec in accepted_codecs.
    *
    * @generated from field: bytes compressed_records = 9;
    */
@@ -318,7 +321,9 @@ export type RecordBatch = Message<"rustmq.common.RecordBatch"> & {
   /**
    * The sequence number of the first record. Sequences start at 0 for each producer and partition, and wrap at 2^31. An
    * unexpected value is OUT_OF_ORDER_SEQUENCE. The number of one of the producer's last five batches marks a retry if
-   * the keys, values and headers are the same, or if that batch has since been deleted.
+   * the keys, values and headers are the same, or if that batch has since been deleted. A request that reuses such a
+   * number for different records is refused. An older retry without an idempotency_key gets OUT_OF_ORDER_SEQUENCE,
+   * which names the number to continue from.
    *
    * @generated from field: uint32 base_sequence = 13;
    */

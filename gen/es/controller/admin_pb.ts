@@ -3880,7 +3880,7 @@ export const DeleteSchemaResponseSchema: GenMessage<DeleteSchemaResponse> = /*@_
  */
 export const AdminService: GenService<{
   /**
-   * Creates a topic.
+   * Creates a topic. Set a random request_id, so that the call is safe to retry.
    *
    * @generated from rpc rustmq.controller.AdminService.CreateTopic
    */
@@ -3890,7 +3890,7 @@ export const AdminService: GenService<{
     output: typeof CreateTopicResponseSchema;
   },
   /**
-   * Deletes a topic and all its records.
+   * Deletes a topic and all its records. If the first attempt has succeeded, a retry fails with TOPIC_NOT_FOUND.
    *
    * @generated from rpc rustmq.controller.AdminService.DeleteTopic
    */
@@ -3910,7 +3910,8 @@ export const AdminService: GenService<{
     output: typeof DescribeTopicResponseSchema;
   },
   /**
-   * Sets or resets individual settings of a topic.
+   * Sets or resets individual settings of a topic. The response always shows the resulting settings, whatever the rules
+   * for DESCRIBE_CONFIGS say.
    *
    * @generated from rpc rustmq.controller.AdminService.AlterTopicConfig
    */
@@ -3930,7 +3931,9 @@ export const AdminService: GenService<{
     output: typeof DescribeClusterConfigResponseSchema;
   },
   /**
-   * Sets or resets individual cluster-wide settings.
+   * Sets or resets individual cluster-wide settings. If the first attempt has succeeded with an expected_version, a
+   * retry fails with STALE_EPOCH. The response always shows the resulting settings, whatever the rules for
+   * DESCRIBE_CONFIGS say.
    *
    * @generated from rpc rustmq.controller.AdminService.AlterClusterConfig
    */
@@ -3940,7 +3943,7 @@ export const AdminService: GenService<{
     output: typeof AlterClusterConfigResponseSchema;
   },
   /**
-   * Adds partitions to a topic.
+   * Adds partitions to a topic. If the first attempt has succeeded, a retry fails with INVALID_REQUEST.
    *
    * @generated from rpc rustmq.controller.AdminService.AddPartitions
    */
@@ -3990,7 +3993,7 @@ export const AdminService: GenService<{
     output: typeof UpsertScramUserResponseSchema;
   },
   /**
-   * Removes a SCRAM user.
+   * Removes a SCRAM user. If the first attempt has succeeded, a retry fails with USER_NOT_FOUND.
    *
    * @generated from rpc rustmq.controller.AdminService.DeleteScramUser
    */
@@ -4110,7 +4113,8 @@ export const AdminService: GenService<{
     output: typeof CheckSchemaResponseSchema;
   },
   /**
-   * Deletes one version of a topic's schema, or all of them.
+   * Deletes one version of a topic's schema, or all of them. If the first attempt has succeeded, a retry fails with
+   * SCHEMA_NOT_FOUND.
    *
    * @generated from rpc rustmq.controller.AdminService.DeleteSchema
    */
@@ -4140,7 +4144,8 @@ export const AdminService: GenService<{
     output: typeof AddControllerResponseSchema;
   },
   /**
-   * Removes a controller. If it is the leader, it transfers its leadership first.
+   * Removes a controller. If it is the leader, it transfers its leadership first. If the first attempt has succeeded, a
+   * retry fails with INVALID_REQUEST.
    *
    * @generated from rpc rustmq.controller.AdminService.RemoveController
    */
@@ -4150,7 +4155,8 @@ export const AdminService: GenService<{
     output: typeof RemoveControllerResponseSchema;
   },
   /**
-   * Transfers the leadership of the controllers to another voter.
+   * Transfers the leadership of the controllers to another voter. Without a target_id, a retry transfers the leadership
+   * again.
    *
    * @generated from rpc rustmq.controller.AdminService.TransferController
    */
@@ -4172,7 +4178,8 @@ export const AdminService: GenService<{
   },
   /**
    * Starts moving replicas to other brokers, like ControllerBrokerService.ReassignPartitions, but responds as soon as
-   * the plan is committed.
+   * the plan is committed. If the first attempt has succeeded and the partitions are still moving, a retry fails with
+   * REASSIGNMENT_IN_PROGRESS.
    *
    * @generated from rpc rustmq.controller.AdminService.StartReassignment
    */
@@ -4222,7 +4229,8 @@ export const AdminService: GenService<{
     output: typeof ElectLeadersResponseSchema;
   },
   /**
-   * Permanently removes a broker that is stopped and holds no replicas.
+   * Permanently removes a broker that is stopped and holds no replicas. If the first attempt has succeeded, a retry
+   * fails with BROKER_NOT_FOUND.
    *
    * @generated from rpc rustmq.controller.AdminService.UnregisterBroker
    */
@@ -4232,7 +4240,8 @@ export const AdminService: GenService<{
     output: typeof AdminServiceUnregisterBrokerResponseSchema;
   },
   /**
-   * Creates an invitation for one machine. Requires a server with cluster.address, and metadata.version 22.
+   * Creates an invitation for one machine. Requires a server with cluster.address, and metadata.version 22. A scoped
+   * token cannot invite. A retry creates a second invitation, so revoke the one that you never received.
    *
    * @generated from rpc rustmq.controller.AdminService.InviteServer
    */
@@ -4242,7 +4251,8 @@ export const AdminService: GenService<{
     output: typeof InviteServerResponseSchema;
   },
   /**
-   * Returns the servers, and the progress of adding or removing them. Linearizable.
+   * Returns the servers, and the progress of adding or removing them. Linearizable. It also lists the invitations, and
+   * says whether the cluster can lose a server.
    *
    * @generated from rpc rustmq.controller.AdminService.ListServers
    */

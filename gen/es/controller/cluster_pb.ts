@@ -1934,7 +1934,7 @@ export const ControllerBrokerService: GenService<{
     output: typeof RevokeSubjectResponseSchema;
   },
   /**
-   * Adds a backup's metadata to the cluster. Safe to retry. Requires metadata.version 10.
+   * Adds a backup's topics, users, ACLs and quotas to the cluster. Safe to retry. Requires metadata.version 10.
    *
    * @generated from rpc rustmq.controller.ControllerBrokerService.RestoreMetadata
    */

@@ -166,7 +166,8 @@ export const AnnounceGatewayResponseSchema: GenMessage<AnnounceGatewayResponse> 
  */
 export const GatewayDirectoryService: GenService<{
   /**
-   * Lists a gateway for 30 s, and returns all that are listed. A gateway with kafka.advertise.all-gateways calls it every second.
+   * Lists a gateway's Kafka addresses for 30 s, and returns all that are listed. A gateway with
+   * kafka.advertise.all-gateways calls it every second.
    *
    * @generated from rpc rustmq.controller.GatewayDirectoryService.AnnounceGateway
    */

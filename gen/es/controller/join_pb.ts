@@ -163,8 +163,9 @@ export const GetTimeResponseSchema: GenMessage<GetTimeResponse> = /*@__PURE__*/
  */
 export const JoinService: GenService<{
   /**
-   * Uses an invitation. The same machine can repeat the call. Fails with NOT_LEADER unless this server's controller is the
-   * leader, and with UNAUTHENTICATED if the invitation is unknown, has expired or was used by another machine.
+   * Admits a new server, whose invitation is its only credential. The same machine can repeat the call. Fails with
+   * NOT_LEADER unless this server's controller is the leader, and with UNAUTHENTICATED if the invitation is unknown,
+   * has expired or was used by another machine.
    *
    * @generated from rpc rustmq.controller.JoinService.JoinCluster
    */
@@ -174,7 +175,8 @@ export const JoinService: GenService<{
     output: typeof JoinClusterResponseSchema;
   },
   /**
-   * Returns this server's time, from which another one learns why its certificates are refused.
+   * Returns this server's time, from which another one learns why its certificates are refused. It needs no
+   * credentials.
    *
    * @generated from rpc rustmq.controller.JoinService.GetTime
    */

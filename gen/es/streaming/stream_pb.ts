@@ -1550,7 +1550,8 @@ export const LoadChunkResponseSchema: GenMessage<LoadChunkResponse> = /*@__PURE_
 
 /**
  * Only gateways serve these calls, which keeps their cost off the brokers. A broker fails them with UNIMPLEMENTED and a
- * message that points to the gateway.
+ * message that points to the gateway. See docs/reference/query-language.md for queries, and docs/reference/loading.md
+ * for loads.
  *
  * @generated from service rustmq.streaming.StreamingService
  */
@@ -1598,7 +1599,8 @@ export const StreamingService: GenService<{
     output: typeof OpenQueryResponseSchema;
   },
   /**
-   * Pauses, resumes or extends an open query.
+   * Pauses, resumes or extends an open query. Send it to the gateway that runs the query. Without the next sequence, a
+   * retry adds `more` again.
    *
    * @generated from rpc rustmq.streaming.StreamingService.UpdateQuery
    */
@@ -1608,7 +1610,8 @@ export const StreamingService: GenService<{
     output: typeof UpdateQueryResponseSchema;
   },
   /**
-   * Ends an open query with the reason "closed". Canceling the query's stream also ends it.
+   * Ends an open query with the reason "closed". Canceling the query's stream also ends it. Send it to the gateway that
+   * runs the query. If the first attempt has succeeded, a retry fails with INVALID_REQUEST.
    *
    * @generated from rpc rustmq.streaming.StreamingService.CloseQuery
    */

@@ -166,16 +166,19 @@ test('the reads are declared free of side effects, in the contract or in the ser
   }
 });
 
-test('the manual names every field that a retry needs, and every error that means success', () => {
-  const page = readFileSync(`${protoDirectory}/../docs/reference/protocol.md`, 'utf8');
-  const lines = /^## Retrying calls$(.*?)^## /ms.exec(page)[1].split('\n');
+/** Returns the comment of a method in proto/, as one line. */
+function commentOf({ parent, name }: DescMethod): string {
+  const source = readFileSync(`${protoDirectory}/${parent.file.proto.name}`, 'utf8');
+  const [lines] = new RegExp(`(  //.*\n)+(?=  rpc ${name}\\()`).exec(source);
+  return lines.replace(/\s*\/\/\s*/g, ' ');
+}
+
+test("a call's comment names every field that a retry needs, and every error that means success", () => {
   for (const { method, needs, doneCode, isUnsafe } of rows) {
     if (!needs && !doneCode && !isUnsafe) continue;
-    const words = [unaryMethods.get(method).name, needs ?? doneCode ?? []].flat();
-    assert.ok(
-      lines.some((line) => words.every((word) => line.includes(`\`${word}\``))),
-      words.join(' '),
-    );
+    const comment = commentOf(unaryMethods.get(method));
+    for (const word of ['retry', needs ?? doneCode ?? []].flat())
+      assert.ok(comment.includes(word), `${method}: ${word}`);
   }
 });
 

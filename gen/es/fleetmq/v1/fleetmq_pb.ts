@@ -30,7 +30,7 @@ export type PublishRequest = Message$1<"fleetmq.v1.PublishRequest"> & {
   topic: string;
 
   /**
-   * 1 to 10,000 messages. Those with the same key are stored in this order.
+   * 1 to 10,000 messages. Those with the same key are stored in this order. Those without a key share one partition.
    *
    * @generated from field: repeated fleetmq.v1.Message messages = 2;
    */
@@ -39,6 +39,8 @@ export type PublishRequest = Message$1<"fleetmq.v1.PublishRequest"> & {
   /**
    * A unique ID of this request, such as a UUID, of at most 200 bytes. A retry with the same ID and messages stores only
    * what is missing, and returns the original receipts. The ID is remembered for 10 minutes, or 2 in a busy partition.
+   * A retry is not recognized if the topic's partition count or max.message.bytes has changed meanwhile. The ID also
+   * chooses the partition of the messages without a key, so the call waits for that partition even if it is offline.
    *
    * @generated from field: string idempotency_key = 3;
    */
@@ -75,7 +77,7 @@ export const PublishRequestSchema: GenMessage<PublishRequest> = /*@__PURE__*/
 export type Message = Message$1<"fleetmq.v1.Message"> & {
   /**
    * Messages with the same key go to the same partition, and so stay in order. Empty means no key, which a compacted
-   * topic refuses.
+   * topic refuses. The partition is the one that FleetMQ's own producers choose for the key.
    *
    * @generated from field: string key = 1;
    */
@@ -269,7 +271,9 @@ export type PullRequest = Message$1<"fleetmq.v1.PullRequest"> & {
   cursor: string;
 
   /**
-   * Where to start if neither the cursor nor the group has a position. A group stores it at once.
+   * Where to start if neither the cursor nor the group has a position. A group stores it at once. A group whose offsets
+   * have expired starts like a new one, except in the partitions of the request's cursor, which continue from that
+   * cursor.
    *
    * @generated from field: fleetmq.v1.Start start = 4;
    */
@@ -292,14 +296,16 @@ export type PullRequest = Message$1<"fleetmq.v1.PullRequest"> & {
 
   /**
    * In a group: how long the caller may take until its next call, after which its partitions go to other members.
-   * Default: 30 s. Range: 1 s to 1 hour. Exceeding it three times in a row fails with FAILED_PRECONDITION.
+   * Default: 30 s. Range: 1 s to 1 hour. Exceeding it three times in a row fails with FAILED_PRECONDITION. In that
+   * case, raise it or lower max_messages.
    *
    * @generated from field: google.protobuf.Duration processing_timeout = 7;
    */
   processingTimeout?: Duration | undefined;
 
   /**
-   * Commits the cursor and leaves the group, so that other members take over at once. It returns no messages.
+   * Commits the cursor and leaves the group, so that other members take over at once. It returns no messages. The
+   * partitions of a member that stops without it wait for its processing_timeout, or for "fleetmq group remove-member".
    *
    * @generated from field: bool leave = 8;
    */
@@ -329,7 +335,9 @@ export type PullRequest = Message$1<"fleetmq.v1.PullRequest"> & {
   /**
    * Keeps the cursor's messages for another processing_timeout, without committing them. It returns at once, with no
    * messages and the same cursor. Fails with FAILED_PRECONDITION if the member has already lost them. Needs a group, a
-   * cursor and metadata.version 21. The member keeps all its partitions until it commits, even if others have joined.
+   * cursor and metadata.version 21. The member keeps all its partitions until it commits, even if others have joined. A
+   * new member may therefore be idle until then. For slow messages, keep the timeout short, and send this from another
+   * thread each time a third of the timeout has passed.
    *
    * @generated from field: bool extend = 12;
    */
@@ -511,7 +519,8 @@ export type WorkRequest = Message$1<"fleetmq.v1.WorkRequest"> & {
 
   /**
    * The most jobs to lease. Default: 1. Maximum: 1,000; more fails with INVALID_ARGUMENT. A response ends earlier at
-   * about 1 MiB.
+   * about 1 MiB. A job that crashes its worker makes all the jobs of that call run again, and costs each of them an
+   * attempt.
    *
    * @generated from field: uint32 max_jobs = 3;
    */
@@ -796,7 +805,8 @@ export type WorkResponse = Message$1<"fleetmq.v1.WorkResponse"> & {
   /**
    * The jobs of the request's cursor that this worker no longer held, so that the call did nothing to them. Do not start
    * them, and stop those that are running if you can. After extend, they stay in the cursor and are listed again. If the
-   * cursor is older than a lease, a retry may also list jobs that its first try has settled.
+   * cursor is older than a lease, a retry may also list jobs that its first try has settled. A worker learns of a loss
+   * only from a response, so it can still start a job that was cancelled since its last call.
    *
    * @generated from field: repeated fleetmq.v1.LostJob lost = 4;
    */
@@ -929,7 +939,8 @@ export type Job = Message$1<"fleetmq.v1.Job"> & {
   run: bigint;
 
   /**
-   * If the queue sets queue.stream.topic: publish this run's chunks to this topic, one call at a time, before you complete it.
+   * If the queue sets queue.stream.topic: publish this run's chunks to this topic, one call at a time, before you
+   * complete it. Give each of those calls an idempotency_key.
    *
    * @generated from field: string stream_topic = 16;
    */
@@ -937,7 +948,9 @@ export type Job = Message$1<"fleetmq.v1.Job"> & {
 
   /**
    * The key for those chunks. A tombstone with it tells readers that the run has started, and is not a chunk. Publish adds the
-   * headers fleetmq-owner-key and fleetmq-subject, by which erasing the job's user finds the chunks.
+   * headers fleetmq-owner-key and fleetmq-subject, by which erasing the job's user finds the chunks. For that, the
+   * caller needs READ on the queue, and a job's first chunk waits for the queue's coordinator. Readers learn of a rerun
+   * with its first record, so publish the tombstone if the first chunk may take long.
    *
    * @generated from field: string stream_key = 17;
    */
@@ -1051,7 +1064,9 @@ export type KeyGrant = Message$1<"fleetmq.v1.KeyGrant"> & {
 
   /**
    * A table whose row SUBJECT/KEY grants KEY for as long as it exists. The subject must not contain "/", and the token
-   * must not be able to write that table. It needs metadata.version 21.
+   * must not be able to write that table. It needs metadata.version 21. The token's creator needs READ on the table.
+   * The token is tied to the table as it was when the token was created. If that table was missing, or is deleted or
+   * recreated, the token gets nothing from it.
    *
    * @generated from field: string keys_from = 5;
    */
@@ -1165,7 +1180,8 @@ export type WatchRequest = Message$1<"fleetmq.v1.WatchRequest"> & {
 
   /**
    * Reports a feed's failure in its last update, and continues with the other feeds. A feed also continues without the
-   * keys whose membership has ended. By default, either one fails the call.
+   * keys whose membership has ended. By default, either one fails the call. A withdrawn ACL always ends the whole call,
+   * and the next call shows which feed needed it.
    *
    * @generated from field: bool continue_on_error = 3;
    */
@@ -1358,7 +1374,8 @@ export type JobFeed = Message$1<"fleetmq.v1.JobFeed"> & {
 
   /**
    * Also sends the chunks that its worker writes: at once, but at most 20 times a second. The queue must set
-   * queue.stream.topic.
+   * queue.stream.topic. The gateway sends a chunk at once if the job has written nothing for about 50 ms, and otherwise
+   * gathers chunks. A backlog is not delayed.
    *
    * @generated from field: bool chunks = 3;
    */
@@ -1366,7 +1383,9 @@ export type JobFeed = Message$1<"fleetmq.v1.JobFeed"> & {
 
   /**
    * With chunks: sends only their values, in an update's chunks instead of its messages. The JSON of such an update omits
-   * the fields that have their default. Release 0.8.0 ignores this in protobuf, and refuses it in JSON.
+   * the fields that have their default. Release 0.8.0 ignores this in protobuf, and refuses it in JSON. It also refuses
+   * it in a URL. The whole call then fails with INVALID_ARGUMENT, so call again without the field. FleetMQ's clients
+   * handle both cases.
    *
    * @generated from field: bool compact = 4;
    */
@@ -1450,7 +1469,7 @@ export type FeedUpdate = Message$1<"fleetmq.v1.FeedUpdate"> & {
   lag: number;
 
   /**
-   * With continue_on_error: the keys that the caller may not read, or no longer.
+   * With continue_on_error: the keys that the caller may not read, or no longer. Leave them out when you call again.
    *
    * @generated from field: repeated string denied_keys = 7;
    */
@@ -2157,6 +2176,8 @@ export const MessageService: GenService<{
    * An end user's messages get the header fleetmq-subject, and cannot have other headers that begin with fleetmq or
    * dead-letter. Its idempotency keys and job IDs are separate from everyone else's.
    *
+   * The error of an invalid request names the message. A denied key or partition fails the whole call.
+   *
    * @generated from rpc fleetmq.v1.MessageService.Publish
    */
   publish: {
@@ -2168,6 +2189,11 @@ export const MessageService: GenService<{
    * Returns a topic's next messages. Call it, handle the messages, and call it again with the cursor. It reads only
    * committed transactions. A group needs metadata.version 20.
    *
+   * In a group, each loop is one member. Give its first call a random member_id, so that a retry adds no second member.
+   * Members share the partitions, also with the consumers of FleetMQ's client. A partition moves only between calls, so
+   * no message is delivered twice when a member joins or leaves. After a crash, the messages of the last response are
+   * delivered again.
+   *
    * @generated from rpc fleetmq.v1.MessageService.Pull
    */
   pull: {
@@ -2178,6 +2204,10 @@ export const MessageService: GenService<{
   /**
    * Leases a queue's next jobs. Call it, run the jobs, and call it again with the cursor, which completes all that the
    * request does not list as failed, postponed or released. An invalid request changes nothing.
+   *
+   * A retry returns the jobs that the first attempt leased, but only if the request has a cursor. Otherwise it leases
+   * other jobs, and the first ones wait for their lease to end and lose an attempt. So get a worker's first cursor from
+   * a call that has only queue and extend.
    *
    * @generated from rpc fleetmq.v1.MessageService.Work
    */
@@ -2199,7 +2229,9 @@ export const MessageService: GenService<{
   },
   /**
    * Ends the tokens that the calling user has created for a subject so far, at every gateway within 2 s. It needs the
-   * permission of CreateToken, and metadata.version 21.
+   * permission of CreateToken, and metadata.version 21. It also ends their open streams. Later tokens work. A user can
+   * revoke 500,000 subjects in 8 days. A gateway that is cut off from the controllers learns of a revocation only when
+   * it reaches them again, but stops serving keys_from grants within 10 s.
    *
    * @generated from rpc fleetmq.v1.MessageService.RevokeTokens
    */
@@ -2212,6 +2244,27 @@ export const MessageService: GenService<{
    * Streams a page's feeds: the messages of some keys, the members of a room, or a job's chunks and outcome. It reads only
    * committed transactions. When it fails with UNAVAILABLE, or with UNAUTHENTICATED because the token has expired, call it
    * again with each feed's last cursor. It ends with OK when all its feeds have ended, or as a long poll.
+   *
+   * A feed reads all partitions of its topic, so it is refused if the caller may not read one of them, whatever its
+   * cursor. The call also ends with PERMISSION_DENIED when the topic gains such a partition. Only entering a room needs
+   * WRITE.
+   *
+   * What to do when the call fails:
+   *
+   * - UNAVAILABLE, RESOURCE_EXHAUSTED, or a lost connection, which stubs may report as UNKNOWN, INTERNAL, ABORTED or
+   *   CANCELLED: wait briefly, and call again with the cursors, at any gateway. Also do that if nothing has arrived for
+   *   a minute.
+   * - UNAUTHENTICATED: the token has expired or was revoked. Call again with a new one.
+   * - OUT_OF_RANGE: retention has passed the cursor, so start without it. For a job, a chunk is gone, so use GetJob.
+   * - NOT_FOUND, for a feed with a cursor: the topic was restored or created again, so start without the cursor.
+   * - PERMISSION_DENIED, INVALID_ARGUMENT, FAILED_PRECONDITION, or any other NOT_FOUND: remove or correct the feed.
+   *
+   * The response has the headers "X-Accel-Buffering: no" and "Cache-Control: no-transform", so nginx and proxies that
+   * compress responses pass the stream on at once. Behind a proxy that still buffers it, set wait.
+   *
+   * The caller's quotas are also charged for what the gateway reads or writes for the call: a job's record, chunks that
+   * are not sent, the heartbeats from which a room is loaded, and the heartbeats that keep its tabs in a room. A tab
+   * whose user is far over the produce quota gets no heartbeats, and so leaves its room.
    *
    * @generated from rpc fleetmq.v1.MessageService.Watch
    */
@@ -2241,7 +2294,8 @@ export const MessageService: GenService<{
     output: typeof GetJobResponseSchema;
   },
   /**
-   * Removes a job, and aborts its handler if it is running. It needs READ and DELETE, or an end user's grant for the job's key.
+   * Removes a job, and aborts its handler if it is running. It needs READ and DELETE, or an end user's grant for the
+   * job's key. It does nothing for a job that is unknown, so call it only after the job's Publish has returned.
    *
    * @generated from rpc fleetmq.v1.MessageService.CancelJob
    */
@@ -2252,7 +2306,8 @@ export const MessageService: GenService<{
   },
   /**
    * Changes the state of a tab that a Watch keeps in a room. It needs WRITE on the room's key. Send one call at a time.
-   * A tab that no Watch keeps there enters the room for 50 s.
+   * A tab that no Watch keeps there enters the room for 50 s. A call may go to any gateway, and the gateways' clocks
+   * order the changes.
    *
    * @generated from rpc fleetmq.v1.MessageService.SetPresence
    */
