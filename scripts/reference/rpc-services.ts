@@ -70,7 +70,7 @@ function fieldBlocks({ fields, oneofs }: DescMessage, text: PageText): string[] 
 
 /** Links lead to a heading by its name, so two equal headings would send some readers to the wrong one. */
 function checked(markdown: string): string {
-  const headings = markdown.toLowerCase().match(/(?<=^#+ ).*/gm) ?? [];
+  const headings: string[] = markdown.toLowerCase().match(/(?<=^#+ ).*/gm) ?? [];
   const repeated = headings.filter((heading, index) => headings.indexOf(heading) !== index);
   assert.deepEqual(repeated, [], 'a page of the RPC reference has two headings with the same name');
   return markdown;
