@@ -861,6 +861,9 @@ importers:
       '@fleetmq/rpc':
         specifier: workspace:*
         version: link:../packages/rpc
+      '@fleetmq/security':
+        specifier: workspace:*
+        version: link:../packages/security
       '@fleetmq/shared':
         specifier: workspace:*
         version: link:../packages/shared
