@@ -45,6 +45,12 @@ export const excuses: readonly Excuse[] = [
     reason: 'From metadata.version 24, an ID may be longer. Every ID that was valid still is.',
   })),
   {
+    file: 'test/docs/manual.test.ts',
+    name: 'an excerpt of a table is one row',
+    error: /excerpt/,
+    reason: 'The table of settings has moved to another page of the manual.',
+  },
+  {
     file: 'test/kafka/kafkajs.test.ts',
     name: 'topics and their settings are managed, and a setting that FleetMQ lacks is refused',
     error: /Missing expected rejection/,

@@ -16,6 +16,7 @@ import { withReserve } from '@fleetmq/security/internal';
 import { type BufferPool, DomainError, type Logger } from '@fleetmq/shared';
 import { nearCapacity, ordinaryBufferBytesMax } from '@fleetmq/shared/internal';
 import { latencyBounds, type MetricsRegistry, type Readiness } from '@fleetmq/shared/node';
+import { ampleBytes } from '@fleetmq/shared/runtime/internal';
 import { memoryLimitBytes } from '@fleetmq/shared/runtime/memory-limit';
 import type { GatewayConfig } from './config.ts';
 import type { BrokerAddress } from './domain/kafka-brokers.ts';
@@ -25,8 +26,6 @@ import { createWeb } from './shell/http/web.ts';
 import type { Announcer, KafkaListener } from './shell/kafka/announcer.ts';
 import { KafkaServer } from './shell/kafka/server.ts';
 import type { GatewayNode } from './shell/node.ts';
-
-const ampleBytes = 2 * 2 ** 30;
 
 interface ListenerOptions {
   readonly config: GatewayConfig;
