@@ -183,5 +183,5 @@ export const searchTerms: Readonly<Record<string, string>> = {
   'reference/end-users#ending-a-token': 'revoke a leaked or stolen API token',
   'reference/queues#limits': 'maximum queue size, how many jobs',
   'reference/topic-settings': 'retention period, keep messages forever, TTL, maximum message size, message too large',
-  'reference/topic-settings#erasing': 'delete a single message, GDPR, right to be forgotten',
+  'reference/topics#erasing': 'delete a single message, GDPR, right to be forgotten',
 };

@@ -1,9 +1,14 @@
 /** The pages of the manual that are rendered from declarations. `generate` writes them, and `check` compares them. */
 import { conditionsPage } from './conditions.ts';
 import { errorsPage } from './errors.ts';
+import { queueOptionsModule } from './queue-options.ts';
+import { topicSettingsPage } from './topic-settings.ts';
 
 /** The keys are paths in the repository. */
 export const referencePages: Readonly<Record<string, () => string | Promise<string>>> = {
+  // This is a source file. It comes first, because pages are rendered from the client's TSDoc.
+  'packages/client/src/admin/queue-options.ts': queueOptionsModule,
   'docs/reference/conditions.md': conditionsPage,
   'docs/reference/errors.md': errorsPage,
+  'docs/reference/topic-settings.md': topicSettingsPage,
 };

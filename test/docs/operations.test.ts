@@ -1,4 +1,4 @@
-/** The manual's tables of settings, topic settings and metrics match what the services report. */
+/** The manual's tables of settings and metrics match what the services report. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { promisify } from 'node:util';
-import { connect } from '@fleetmq/client/node';
 import type { FleetRole } from '@fleetmq/shared/runtime/fleet';
 import { mainOf, startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import { namesIn, readPage, root, tableRows } from './testing/markdown.ts';
@@ -76,21 +75,6 @@ describe('the manual', () => {
       fleet = await startTestFleet({ controllers: 1, brokers: 1 });
     });
     after(() => fleet[Symbol.asyncDispose]());
-
-    test('has each topic setting, with its default', async () => {
-      const rows = tableRows(readPage('docs/reference/topic-settings.md'), 'Setting');
-      const documented = rows.map(([name = '', value = '']) => `${namesIn(name)} ${namesIn(value)}`);
-      await using client = await connect({ url: fleet.url });
-      const { config: defaults } = await client.admin.clusterConfig.describe();
-      // The settings of queues, backup.enable, erasable and schema.enforce have no cluster-wide defaults.
-      await client.admin.queues.create('jobs');
-      const { config: ofQueue } = await client.admin.describeTopic('jobs');
-      const config = [
-        ...defaults,
-        ...ofQueue.filter(({ name }) => /^(queue\.|backup\.enable|erasable|schema\.enforce)/.test(name)),
-      ];
-      assert.deepEqual(documented.sort(), config.map(({ name, value }) => `${name} ${value}`).sort());
-    });
 
     test('has each metric, with its type', async () => {
       const page = readPage('docs/operating/monitoring.md');

@@ -38,23 +38,20 @@ export * from './schemas.ts';
 export * from './security.ts';
 export type { SecurityView } from './security-image.ts';
 export { assertNoConflict } from './setting-conflicts.ts';
+export type { TopicSetting } from './setting-declaration.ts';
+export { isTopicSettingName, type TopicSettingName, topicSettingNames, topicSettings } from './setting-table.ts';
+export { unknownTopicSetting } from './setting-values.ts';
 export {
   describeClusterConfig,
   describeKafkaSettings,
   describeTopicConfig,
   effectiveTopicConfig,
   isQueue,
-  isTopicSettingName,
   normalizeTopicConfig,
   schemaCompatibilityOf,
   type TopicConfig,
   type TopicConfigEntry,
-  type TopicSetting,
-  type TopicSettingName,
   topicSettingLevel,
-  topicSettingNames,
-  topicSettings,
-  unknownTopicSetting,
   validateClusterConfig,
   validateTopicConfig,
 } from './settings.ts';

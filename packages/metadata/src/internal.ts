@@ -29,6 +29,8 @@ export {
 export { formerPasswordsMax, keptPassword, withFormerPasswords, withoutKeptPassword } from './former-passwords.ts';
 export * from './imports.ts';
 export { kafkaOperations } from './kafka-operations.ts';
+export { type SettingWithOption, settingsWithOptions, takesFalse } from './queue-options.ts';
+export { queueDeclarations } from './queue-settings.ts';
 export {
   granularityLevel,
   hasSegmentMarker,
@@ -39,6 +41,8 @@ export {
   segmentSettingAt,
 } from './retention-granularity.ts';
 export * from './servers.ts';
+export { amountInWords, fullDescription, rangeSentence, withoutLinks } from './setting-text.ts';
 export { isBackedUp, normalizeTopicConfigFor } from './settings.ts';
 export { isOfRevokedSubject } from './subject-revocations.ts';
+export { topicDeclarations } from './topic-settings.ts';
 export { authorityOf, copyOrigin } from './values.ts';

@@ -1,8 +1,22 @@
 /** The settings that only job queues have, as typed values. They have no cluster-wide defaults. */
-import { type TopicSettingName, topicSettings } from './settings.ts';
+import { settingsWithOptions } from './queue-options.ts';
+import { queueDeclarations } from './queue-settings.ts';
 import type { TopicImage } from './values.ts';
 
-export interface QueueConfig {
+type Declarations = typeof queueDeclarations;
+type WithField = Extract<Declarations[keyof Declarations], { readonly option: { readonly field: string } }>;
+
+/** The type of a value other than the default. */
+type ChangedValue<Setting extends WithField> = Setting extends { readonly namesTopic: true }
+  ? string
+  : Setting extends { readonly choices: readonly (infer Choice)[] }
+    ? Exclude<Choice, Setting['defaultValue']>
+    : number;
+
+/** The settings whose options declare a `field`, such as `keepDeadMs`. Each is absent while it has its default. */
+type OptionalSettings = { readonly [Setting in WithField as Setting['option']['name']]?: ChangedValue<Setting> };
+
+export interface QueueConfig extends OptionalSettings {
   readonly attempts: number;
   readonly backoffMs: number;
   readonly backoffMaxMs: number;
@@ -11,24 +25,12 @@ export interface QueueConfig {
   readonly rateLimit: { readonly max: number; readonly perMs: number } | undefined;
   readonly keepResultsMs: number;
   readonly isPaused: boolean;
-  /** These six are absent unless they are in use. */
-  readonly keepDeadMs?: number;
-  readonly keepDeadCount?: number;
-  readonly priorityLevels?: number;
-  readonly runningLimit?: number;
-  readonly order?: 'added';
-  readonly streamTopic?: string;
 }
 
 /** The `config` values must already have been validated. */
 export function effectiveQueueConfig({ config }: Pick<TopicImage, 'config'>): QueueConfig {
-  const text = (name: TopicSettingName): string => config.get(name) ?? topicSettings[name].defaultValue;
+  const text = (name: keyof Declarations): string => config.get(name) ?? queueDeclarations[name].defaultValue;
   const max = Number(text('queue.rate.max'));
-  const keepDeadMs = Number(text('queue.dead.ms'));
-  const keepDeadCount = Number(text('queue.dead.max'));
-  const priorityLevels = Number(text('queue.priority.levels'));
-  const runningLimit = Number(text('queue.running.max'));
-  const streamTopic = text('queue.stream.topic');
   return {
     attempts: Number(text('queue.attempts')),
     backoffMs: Number(text('queue.backoff.ms')),
@@ -38,11 +40,16 @@ export function effectiveQueueConfig({ config }: Pick<TopicImage, 'config'>): Qu
     rateLimit: max === 0 ? undefined : { max, perMs: Number(text('queue.rate.ms')) },
     keepResultsMs: Number(text('queue.results.ms')),
     isPaused: text('queue.paused') === 'true',
-    ...(keepDeadMs >= 0 && { keepDeadMs }),
-    ...(keepDeadCount >= 0 && { keepDeadCount }),
-    ...(priorityLevels > 1 && { priorityLevels }),
-    ...(runningLimit > 0 && { runningLimit }),
-    ...(text('queue.order') === 'added' && { order: 'added' }),
-    ...(streamTopic !== '' && { streamTopic }),
+    ...optionalSettingsIn(config),
   };
+}
+
+function optionalSettingsIn(config: TopicImage['config']): OptionalSettings {
+  const values: Record<string, string | number> = {};
+  for (const { name, kind, defaultValue, option } of settingsWithOptions) {
+    const text = config.get(name) ?? defaultValue;
+    if (option.field === undefined || text === defaultValue) continue;
+    values[option.name] = kind === 'choice' ? text : Number(text);
+  }
+  return values;
 }

@@ -1,374 +1,28 @@
 /**
- * The topic settings, as one table of kinds, defaults, ranges and descriptions. A value comes from the topic, then the
- * cluster-wide defaults, then this table. Controllers normalize and validate changes with it; brokers and describe
- * calls read through it. Names follow Kafka's topic configs where the meaning is the same, and kafka-settings.ts has
- * the rest of Kafka's.
+ * The rules of topic settings: which value applies, and which combinations a topic or the cluster may have. A value comes from
+ * the topic, then the cluster-wide defaults, then the setting's declaration. Controllers normalize and validate changes with
+ * these rules; brokers and describe calls read through them.
  *
  * Invariants: values are stored only in normal form (plain decimal numbers and exact choices), which every release can
  * read. A topic's own min.insync.replicas never exceeds its replication factor, and a cluster-wide one is capped at it,
  * so that a topic with one replica stays writable.
  */
 
-import {
-  DomainError,
-  isDomainError,
-  isTopicName,
-  jobDelayMaxMs,
-  parseByteSize,
-  parseCount,
-  parseDuration,
-  suggestion,
-} from '@fleetmq/shared';
-import { jobAttemptsMax, jobPriorityLevelsMax, longJobDelayMaxMs } from '@fleetmq/shared/internal';
-import {
-  applicationsLevel,
-  backupExclusionLevel,
-  erasureLevel,
-  hasLevel,
-  jobOptionsLevel,
-  jobOrderLevel,
-  jobStreamsLevel,
-  jobUpdatesLevel,
-  kafkaParityLevel,
-  largeRecordsLevel,
-  queuesLevel,
-  schemasLevel,
-} from './features.ts';
+import { hasLevel, kafkaParityLevel, largeRecordsLevel, queuesLevel } from './features.ts';
 import { safeInternalValue } from './internal-settings.ts';
 import { isInternalTopic } from './internal-topics.ts';
-import { flushDemandOf, kafkaSettings, localRetentionOf, longMax } from './kafka-settings.ts';
+import { flushDemandOf, kafkaSettings, localRetentionOf } from './kafka-settings.ts';
 import { isTiered } from './remote-log.ts';
-import { granularityLevel, hasSegmentMarker, keepsSegments, recordExpiryLevel } from './retention-granularity.ts';
+import { hasSegmentMarker, keepsSegments, recordExpiryLevel } from './retention-granularity.ts';
+import { dayMs, mib, safeMax } from './setting-declaration.ts';
+import { settingNamed, type TopicSettingName, topicSettingNames, topicSettings } from './setting-table.ts';
+import { invalid, normalizeValue } from './setting-values.ts';
 import type { ClusterImage, TopicImage } from './values.ts';
 
-const quantities = {
-  duration: { parse: parseDuration, unit: ' ms' },
-  size: { parse: parseByteSize, unit: ' bytes' },
-  count: { parse: parseCount, unit: '' },
-};
-
-interface IntegerSetting {
-  readonly kind: keyof typeof quantities;
-  readonly min: number;
-  readonly max: number;
-  /** The value that means "no limit", if the setting has one. */
-  readonly unlimited?: -1;
-  /** Whether a value above `max` is lowered to it instead of being refused. */
-  readonly isCapped?: boolean;
-}
-
-interface ChoiceSetting {
-  readonly kind: 'choice';
-  readonly choices: readonly string[];
-  /** Whether the name of any topic but an internal one is a choice too. */
-  readonly namesTopic?: boolean;
-}
-
-export type TopicSetting = (IntegerSetting | ChoiceSetting) & {
-  readonly defaultValue: string;
-  /** The effect, unit and range, as shown to users. */
-  readonly description: string;
-  /** The `metadata.version` that introduced it. Default: 1. */
-  readonly level?: number;
-};
-
-const kib = 1024;
-const mib = 1024 * kib;
 /** The highest `max.message.bytes` of a topic that cannot have large records. */
 const ordinaryMessageBytesMax = 3 * mib;
-const dayMs = 86_400_000;
-const safeMax = Number.MAX_SAFE_INTEGER;
 
-export const topicSettings = {
-  'cleanup.policy': {
-    kind: 'choice',
-    choices: ['delete', 'compact', 'compact,delete', 'queue'],
-    defaultValue: 'delete',
-    description:
-      'delete removes old segments by retention.ms and retention.bytes, compact keeps the newest record per key, and compact,delete does both. queue makes the topic a job queue, whose records are deleted once they are finished; it can only be set at creation.',
-  },
-  'delete.retention.ms': {
-    kind: 'duration',
-    min: 0,
-    max: safeMax,
-    defaultValue: String(dayMs),
-    description: 'How long compaction keeps a tombstone after the records it deletes are gone, in milliseconds.',
-  },
-  'min.compaction.lag.ms': {
-    kind: 'duration',
-    min: 0,
-    max: safeMax,
-    defaultValue: '0',
-    description: 'Minimum time between appending a record and compacting it, in milliseconds.',
-  },
-  'max.compaction.lag.ms': {
-    kind: 'duration',
-    min: 1,
-    max: safeMax,
-    unlimited: -1,
-    defaultValue: '-1',
-    level: kafkaParityLevel.level,
-    description:
-      'Compaction starts once a record has waited this many milliseconds for it, even in the active segment. It also limits how long erased records stay on disk. -1 is unlimited, or 1 day with erasable=true.',
-  },
-  erasable: {
-    kind: 'choice',
-    choices: ['false', 'true'],
-    defaultValue: 'false',
-    level: erasureLevel.level,
-    description:
-      'If true, records can be erased by key. It cannot be turned off again, and does not apply to queues or with tiered storage.',
-  },
-  'backup.enable': {
-    kind: 'choice',
-    choices: ['true', 'false'],
-    defaultValue: 'true',
-    level: backupExclusionLevel.level,
-    description:
-      "If false, the backup leaves out the topic's records, and a restore creates the topic empty. That is refused for queues and with tiered storage.",
-  },
-  'retention.ms': {
-    kind: 'duration',
-    min: 1,
-    max: safeMax,
-    unlimited: -1,
-    defaultValue: String(7 * dayMs),
-    description:
-      'Deletes a segment, even the active one, when its newest record is older than this many milliseconds. For compact,delete, see also retention.granularity. -1 is unlimited.',
-  },
-  'retention.granularity': {
-    kind: 'choice',
-    choices: ['record', 'segment'],
-    defaultValue: 'record',
-    level: granularityLevel.level,
-    description:
-      'Applies only to compact,delete. With record, each record expires retention.ms after its append. With segment, it stays until its whole segment has expired.',
-  },
-  'retention.bytes': {
-    kind: 'size',
-    min: 1,
-    max: safeMax,
-    unlimited: -1,
-    defaultValue: '-1',
-    description:
-      'Deletes the oldest sealed segments while a partition is larger than this many bytes. -1 is unlimited.',
-  },
-  'segment.bytes': {
-    kind: 'size',
-    min: 4 * kib,
-    max: 1024 * mib,
-    defaultValue: String(256 * mib),
-    description: 'Maximum size of a segment in bytes, from 4 KiB to 1 GiB.',
-  },
-  'segment.ms': {
-    kind: 'duration',
-    min: 1_000,
-    max: safeMax,
-    defaultValue: String(7 * dayMs),
-    description: 'Rolls a segment this many milliseconds after its first record. At least 1,000.',
-  },
-  'max.message.bytes': {
-    kind: 'size',
-    min: kib,
-    max: 15 * mib,
-    isCapped: true,
-    defaultValue: String(mib),
-    description:
-      'Largest accepted batch in bytes, after compression, from 1 KiB to 15 MiB. A larger value is lowered to that, or to 3 MiB for a queue and below metadata.version 24.',
-  },
-  'min.insync.replicas': {
-    kind: 'count',
-    min: 1,
-    max: 100,
-    defaultValue: '2',
-    description:
-      'With fewer in-sync replicas, ACK_MAJORITY, ACK_ALL and ACK_CUSTOM writes are rejected. From 1 to the replication factor.',
-  },
-  'flush.policy': {
-    kind: 'choice',
-    choices: ['fsync', 'unsafe-interval', 'unsafe-os-cache'],
-    defaultValue: 'fsync',
-    description:
-      'fsync syncs to disk before acknowledging. The others can lose acknowledged records in a power failure: unsafe-interval those of the last flush.interval.ms, and unsafe-os-cache any that the operating system has not written.',
-  },
-  'flush.interval.ms': {
-    kind: 'duration',
-    min: 10,
-    max: 3_600_000,
-    defaultValue: '1000',
-    description:
-      'Sync interval in milliseconds for flush.policy=unsafe-interval, from 10 to 3,600,000. Other policies ignore it.',
-  },
-  'message.timestamp.type': {
-    kind: 'choice',
-    choices: ['CreateTime', 'LogAppendTime'],
-    defaultValue: 'CreateTime',
-    level: kafkaParityLevel.level,
-    description:
-      "CreateTime keeps the timestamps that producers set. LogAppendTime gives new records the leader's time instead.",
-  },
-  'message.timestamp.before.max.ms': {
-    kind: 'duration',
-    min: 1_000,
-    max: safeMax,
-    unlimited: -1,
-    defaultValue: '-1',
-    description:
-      "Rejects a batch whose newest timestamp is this many milliseconds behind the broker's clock. -1 is unlimited.",
-  },
-  'message.timestamp.after.max.ms': {
-    kind: 'duration',
-    min: 1_000,
-    max: safeMax,
-    unlimited: -1,
-    defaultValue: String(60 * 60_000),
-    description:
-      "Rejects a batch whose newest timestamp is this many milliseconds ahead of the broker's clock. -1 is unlimited.",
-  },
-  'schema.compatibility': {
-    kind: 'choice',
-    choices: ['full', 'backward'],
-    defaultValue: 'full',
-    level: applicationsLevel.level,
-    description:
-      'With full, a new version of a JSON Schema may only add optional properties. With backward, it may also accept more, such as a new enum value.',
-  },
-  'schema.enforce': {
-    kind: 'choice',
-    choices: ['false', 'true'],
-    defaultValue: 'false',
-    level: schemasLevel.level,
-    description:
-      "If true, the leader refuses records that do not match the topic's schema, and all records while the topic has none.",
-  },
-  'queue.attempts': {
-    kind: 'count',
-    min: 1,
-    max: jobAttemptsMax,
-    defaultValue: '3',
-    level: queuesLevel.level,
-    description: 'How many times a job may fail before it is dead.',
-  },
-  'queue.backoff.ms': {
-    kind: 'duration',
-    min: 0,
-    max: jobDelayMaxMs,
-    defaultValue: '1000',
-    level: queuesLevel.level,
-    description: "The delay before a job's first retry, in milliseconds. It doubles with each further failure.",
-  },
-  'queue.backoff.max.ms': {
-    kind: 'duration',
-    min: 0,
-    max: jobDelayMaxMs,
-    defaultValue: String(60 * 60_000),
-    level: queuesLevel.level,
-    description: 'The backoff stops doubling at this many milliseconds. It is never shorter than queue.backoff.ms.',
-  },
-  'queue.lease.ms': {
-    kind: 'duration',
-    min: 1_000,
-    max: dayMs,
-    defaultValue: '20000',
-    level: queuesLevel.level,
-    description: 'A job is delivered again if its worker is silent for this many milliseconds. From 1 second to 1 day.',
-  },
-  'queue.deduplication.ms': {
-    kind: 'duration',
-    min: 0,
-    max: jobDelayMaxMs,
-    defaultValue: String(dayMs),
-    level: queuesLevel.level,
-    description: "How long a job's ID is remembered after the job has completed, in milliseconds.",
-  },
-  'queue.rate.max': {
-    kind: 'count',
-    min: 0,
-    max: 1_000_000_000,
-    defaultValue: '0',
-    level: applicationsLevel.level,
-    description: 'How many attempts all workers together may start within queue.rate.ms. 0 means no limit.',
-  },
-  'queue.rate.ms': {
-    kind: 'duration',
-    min: 1,
-    max: jobDelayMaxMs,
-    defaultValue: '1000',
-    level: applicationsLevel.level,
-    description: 'The sliding window of queue.rate.max, in milliseconds.',
-  },
-  'queue.results.ms': {
-    kind: 'duration',
-    min: 0,
-    max: jobDelayMaxMs,
-    defaultValue: '0',
-    level: applicationsLevel.level,
-    description: "How long a finished job's result is kept, in milliseconds. 0 keeps none.",
-  },
-  'queue.dead.ms': {
-    kind: 'duration',
-    min: 0,
-    max: longJobDelayMaxMs,
-    unlimited: -1,
-    defaultValue: '-1',
-    level: jobOptionsLevel.level,
-    description: 'A dead job is removed after this many milliseconds. -1 keeps it until it is retried or discarded.',
-  },
-  'queue.dead.max': {
-    kind: 'count',
-    min: 0,
-    max: 100_000_000,
-    unlimited: -1,
-    defaultValue: '-1',
-    level: jobUpdatesLevel.level,
-    description: 'Only this many dead jobs are kept, and the oldest are removed. -1 keeps any number.',
-  },
-  'queue.priority.levels': {
-    kind: 'count',
-    min: 1,
-    max: jobPriorityLevelsMax,
-    defaultValue: '1',
-    level: jobOptionsLevel.level,
-    description: 'How many priorities jobs can have, up to 8. Priority 1 runs first, and a job without one runs last.',
-  },
-  'queue.running.max': {
-    kind: 'count',
-    min: 0,
-    max: 100_000,
-    defaultValue: '0',
-    level: jobOptionsLevel.level,
-    description: 'How many jobs all workers together may run at once. 0 means no limit.',
-  },
-  'queue.order': {
-    kind: 'choice',
-    choices: ['due', 'added'],
-    defaultValue: 'due',
-    level: jobOrderLevel.level,
-    description:
-      'Whether due jobs start by their due times, or in the order of adding. Jobs that were already read keep their turns.',
-  },
-  'queue.stream.topic': {
-    kind: 'choice',
-    choices: [''],
-    namesTopic: true,
-    defaultValue: '',
-    level: jobStreamsLevel.level,
-    description: 'The topic to which running jobs write their output in chunks. Empty means none.',
-  },
-  'queue.paused': {
-    kind: 'choice',
-    choices: ['false', 'true'],
-    defaultValue: 'false',
-    level: queuesLevel.level,
-    description: 'While true, no job is leased. Jobs can still be added, and running ones finish.',
-  },
-} as const satisfies Record<string, TopicSetting>;
-
-export type TopicSettingName = keyof typeof topicSettings;
 type FlushPolicy = (typeof topicSettings)['flush.policy']['choices'][number];
-
-/** Every setting's name, sorted. */
-export const topicSettingNames: readonly TopicSettingName[] = (Object.keys(topicSettings) as TopicSettingName[]).sort();
 
 /** The settings as brokers use them. An absent limit means that there is none. */
 export interface TopicConfig {
@@ -419,10 +73,6 @@ export interface TopicConfigEntry<Name = TopicSettingName> {
   readonly note?: string;
 }
 
-export function isTopicSettingName(name: string): name is TopicSettingName {
-  return Object.hasOwn(topicSettings, name);
-}
-
 /** Whether a topic with these settings of its own is a job queue. */
 export function isQueue({ config }: Pick<TopicImage, 'config'>): boolean {
   return config.get('cleanup.policy') === 'queue';
@@ -435,7 +85,7 @@ export function isBackedUp({ config }: Pick<TopicImage, 'config'>): boolean {
 
 /** Whether a setting of ordinary topics has no cluster-wide default. */
 function isPerTopic(name: string): boolean {
-  return name === 'schema.enforce' || name === 'erasable' || name === 'backup.enable';
+  return settingNamed(name)?.isPerTopic === true;
 }
 
 /** Whether only a queue can have this setting. Such settings have no cluster-wide default. */
@@ -448,8 +98,7 @@ export function topicSettingLevel(name: string, value?: string): number {
   if (name === 'cleanup.policy' && value === 'queue') return queuesLevel.level;
   if (name === 'max.message.bytes' && Number(value) > ordinaryMessageBytesMax) return largeRecordsLevel.level;
   if (kafkaSettings.has(name)) return kafkaParityLevel.level;
-  const setting: TopicSetting | undefined = isTopicSettingName(name) ? topicSettings[name] : undefined;
-  return setting?.level ?? 1;
+  return settingNamed(name)?.level ?? 1;
 }
 
 /**
@@ -508,14 +157,6 @@ export function validateTopicConfig(config: ReadonlyMap<string, string>, replica
   if (minInsync !== undefined && Number(minInsync) > replicationFactor) {
     throw invalid('min.insync.replicas', minInsync, `is above the replication factor ${replicationFactor}`);
   }
-}
-
-export function unknownTopicSetting(name: string): DomainError {
-  const shown = name.slice(0, 100);
-  const hint =
-    suggestion(shown, [...topicSettingNames, ...kafkaSettings.keys()]) ||
-    `; expected one of ${topicSettingNames.join(', ')}`;
-  return new DomainError('INVALID_CONFIG', `there is no setting ${shown}${hint}`);
 }
 
 /** Returns all of a topic's settings as typed values. The `config` values must already have been validated. */
@@ -652,54 +293,7 @@ function impliedValue(name: TopicSettingName, config: TopicImage['config']): str
   return String(Number(difference) > safeMax ? -1 : Math.max(Number(difference), topicSettings[name].min));
 }
 
-function normalizeValue(name: string, value: string): string {
-  const ofKafka = kafkaSettings.get(name);
-  if (ofKafka !== undefined) {
-    const normal = ofKafka.normalize(value.trim());
-    if (normal === undefined) throw invalid(name, value, `must be ${ofKafka.expected}`);
-    return normal;
-  }
-  if (!isTopicSettingName(name)) throw unknownTopicSetting(name);
-  const setting: TopicSetting = topicSettings[name];
-  if (setting.kind !== 'choice') return String(parseInteger(name, value, setting));
-  return setting.namesTopic ? parseTopicName(name, value.trim()) : parseChoice(name, value, setting);
-}
-
-function parseTopicName(name: string, value: string): string {
-  if (isInternalTopic(value)) throw invalid(name, value, 'is an internal topic');
-  if (value === '' || isTopicName(value)) return value;
-  throw invalid(name, value, 'is not a valid topic name: use 1 to 249 characters from A-Z a-z 0-9 . _ -');
-}
-
-/** A choice of several words is a list, in any order and with or without the brackets that Kafka's tools require. */
-function parseChoice(name: string, value: string, { choices }: ChoiceSetting): string {
-  const words = value.toLowerCase().match(/[^\s,"'[\]]+/g) ?? [];
-  const wanted = words.sort().join(',');
-  const choice = choices.find((each) => each.toLowerCase() === wanted);
-  if (choice !== undefined) return choice;
-  throw invalid(name, value, `must be one of ${choices.map((each) => `"${each}"`).join(', ')}`);
-}
-
-function parseInteger(name: string, value: string, { kind, min, max, unlimited, isCapped }: IntegerSetting): number {
-  if (max === safeMax && value.trim() === longMax) return unlimited ?? max;
-  if (unlimited !== undefined && /^(-1|unlimited|infinite)$/i.test(value.trim())) return unlimited;
-  const { parse, unit } = quantities[kind];
-  try {
-    const number = value.trim().startsWith('-') ? Number.NaN : parse(value);
-    if (number >= min && (number <= max || isCapped)) return Math.min(number, max);
-  } catch (error) {
-    throw isDomainError(error) ? new DomainError('INVALID_CONFIG', `${name}: ${error.message}`) : error;
-  }
-  const range = max === safeMax ? `at least ${min}${unit}` : `between ${min} and ${max}${unit}`;
-  throw invalid(name, value, `must be ${range}${unlimited === undefined ? '' : `, or ${unlimited} for no limit`}`);
-}
-
 function limitOf(text: string): number | undefined {
   const value = Number(text);
   return value === -1 ? undefined : value;
-}
-
-function invalid(name: string, value: string, why: string): DomainError {
-  const shown = value.length > 100 ? `${value.slice(0, 100)}...` : value;
-  return new DomainError('INVALID_CONFIG', `${name} = ${JSON.stringify(shown)} ${why}`);
 }

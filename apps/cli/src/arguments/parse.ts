@@ -157,9 +157,8 @@ export function parseJobId(text: string): string {
   throw new UsageError(`invalid job ID: it must have 1 to ${units.jobIdBytesMax} bytes`);
 }
 
-/** `COUNT/DURATION`, such as `10/s` or `500/15m`, or false for `none`. The duration needs a unit. */
-export function parseRateLimit(text: string): { readonly max: number; readonly perMs: number } | false {
-  if (text === 'none') return false;
+/** `COUNT/DURATION`, such as `10/s` or `500/15m`, for a flag that also takes `none`. The duration needs a unit. */
+export function parseRateLimit(text: string): { readonly max: number; readonly perMs: number } {
   const [, count, per] = /^([^/]+?) *(?:\/|per) *([^/]*[a-z])$/i.exec(text) ?? [];
   if (count === undefined || per === undefined) {
     throw new UsageError(`invalid rate limit "${text}": expected COUNT/DURATION, such as 10/s or 500/15m, or none`);
@@ -167,26 +166,16 @@ export function parseRateLimit(text: string): { readonly max: number; readonly p
   return { max: parsePositive(count), perMs: atLeastOne(per, units.parseDuration(per.replace(/^(?=[a-z])/i, '1'))) };
 }
 
-/** Milliseconds, or 0 for `none`. */
-export function parseKeepResults(text: string): number {
-  return text === 'none' ? 0 : units.parseDuration(text);
-}
-
-/** Milliseconds, or false for `unlimited`. A bare number would remove dead jobs after that many milliseconds. */
-export function parseKeepDead(text: string): number | false {
-  if (text === 'unlimited') return false;
+/** Milliseconds, for a flag that also takes `unlimited`. A bare number would remove something after that many milliseconds. */
+export function parseLimitDuration(text: string): number {
   if (/^\d.*[a-z]$/i.test(text)) return units.parseDuration(text);
   throw new UsageError(`invalid duration "${text}": expected one with a unit, such as 7d, or unlimited`);
 }
 
-export function parseKeepDeadCount(text: string): number | false {
-  if (text === 'unlimited') return false;
+/** A count of 0 or more, for a flag that also takes `unlimited`. */
+export function parseLimitCount(text: string): number {
   if (/^\d/.test(text)) return text === '0' ? 0 : parsePositive(text);
   throw new UsageError(`invalid count "${text}": expected a whole number, or unlimited`);
-}
-
-export function parseRunningLimit(text: string): number | false {
-  return text === 'none' ? false : parsePositive(text);
 }
 
 export function parseScheduleInterval(text: string): number {

@@ -3,8 +3,10 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, test } from 'node:test';
 import { codec, NonRetriableError, PostponeError } from '@fleetmq/client';
+import { settingsWithOptions } from '@fleetmq/metadata/internal';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
+import { defaultTextOf } from '../arguments/queue-settings.ts';
 import { slowRelay } from '../testing/sockets.ts';
 import { commandsFor } from '../testing/terminal.ts';
 
@@ -319,4 +321,22 @@ test('--timeout limits the write of a job whose duplicates are checked', async (
   await admin.queues.describe('held');
   const flags = ['--id', 'a', '--check-duplicate', '--timeout', '3s', '--url', pair.url];
   await assertFails(['add', 'held', 'job', ...flags], 3, /in-sync/);
+});
+
+/** A value other than the default: the text of its flag, and the value of its option. */
+function otherValueOf({ kind, max, choices, namesTopic, option }) {
+  if (option.per !== undefined) return ['7/s', { max: 7, perMs: 1_000 }];
+  if (kind !== 'choice') return [kind === 'duration' ? `${max}ms` : String(max), max];
+  return namesTopic ? ['output', 'output'] : [choices[1], choices[1]];
+}
+
+test('every declared flag changes only its own setting, and its default undoes that', async () => {
+  await queue('create', 'declared');
+  const defaults = await json('config', 'declared');
+  for (const setting of settingsWithOptions) {
+    const { flag, name } = setting.option;
+    const [text, value] = otherValueOf(setting);
+    assert.deepEqual(await json('config', 'declared', flag, text), { ...defaults, [name]: value });
+    assert.deepEqual(await json('config', 'declared', flag, defaultTextOf(setting)), defaults);
+  }
 });

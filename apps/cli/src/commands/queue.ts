@@ -1,9 +1,18 @@
 /** The `fleetmq queue` commands that concern a whole queue. `queue-jobs.ts` has those about its jobs. */
 import type { Client, ConfigureQueueOptions, QueueDescription, QueueListing, RateLimit } from '@fleetmq/client';
-import { describeShortenedTimes, formatDuration, formatRateLimit, queueStateOf } from '@fleetmq/client/formats';
+import {
+  describeShortenedTimes,
+  formatBytes,
+  formatDuration,
+  formatRateLimit,
+  queueStateOf,
+} from '@fleetmq/client/formats';
 import { TopicMetadataSchema } from '@fleetmq/gen/common/metadata';
+import { type SettingWithOption, settingsWithOptions } from '@fleetmq/metadata/queue-options/internal';
 import { isDomainError } from '@fleetmq/shared';
+import { Option } from 'commander';
 import type { Pair } from '../arguments/parse.ts';
+import { defaultTextOf } from '../arguments/queue-settings.ts';
 import { confirm, type DestructiveOptions, requireConfirmable } from '../confirm.ts';
 import { CommandError, describeFailure, exitCode } from '../failure.ts';
 import { shellWord } from '../output/escape.ts';
@@ -40,41 +49,19 @@ export function jobsFailure(code: string, name: string, message: string): Comman
 }
 
 interface SettingOptions extends CommonOptions {
-  readonly attempts?: number;
-  readonly backoff?: number;
-  readonly maxBackoff?: number;
-  readonly lease?: number;
-  readonly deduplication?: number;
-  readonly rateLimit?: RateLimit | false;
-  readonly keepResults?: number;
-  readonly keepDead?: number | false;
-  readonly keepDeadCount?: number | false;
-  readonly order?: 'due' | 'added';
-  readonly priorityLevels?: number;
-  readonly runningLimit?: number | false;
-  readonly streamTopic?: string;
   readonly config?: readonly Pair[];
+  /** The flags of the settings, which `parseSetting` has converted to the client's values. */
+  readonly [flag: string]: unknown;
 }
 
 /** Holds only the settings that were given. */
 function settingsIn(options: SettingOptions): ConfigureQueueOptions {
-  const settings: ConfigureQueueOptions = {
-    attempts: options.attempts,
-    backoffMs: options.backoff,
-    maxBackoffMs: options.maxBackoff,
-    leaseMs: options.lease,
-    deduplicationMs: options.deduplication,
-    rateLimit: options.rateLimit,
-    keepResultsMs: options.keepResults,
-    keepDeadMs: options.keepDead,
-    keepDeadCount: options.keepDeadCount,
-    priorityLevels: options.priorityLevels,
-    runningLimit: options.runningLimit,
-    order: options.order,
-    streamTopic: options.streamTopic === 'none' ? false : options.streamTopic,
-    ...(options.config && { config: Object.fromEntries(options.config) }),
-  };
-  return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined));
+  const settings: Record<string, unknown> = {};
+  for (const { option } of settingsWithOptions) {
+    const value = options[new Option(option.flag).attributeName()];
+    if (value !== undefined) settings[option.name] = value;
+  }
+  return { ...settings, ...(options.config && { config: Object.fromEntries(options.config) }) };
 }
 
 interface CreateOptions extends SettingOptions {
@@ -135,23 +122,22 @@ export async function listQueues(terminal: Terminal, options: CommonOptions): Pr
   }
 }
 
-/** The settings have the names of their options. */
+/** `value` is undefined if the setting is not in use. */
+function formatSetting(setting: SettingWithOption, value: unknown): string {
+  if (value === undefined) return defaultTextOf(setting);
+  if (setting.option.per !== undefined) return formatRateLimit(value as RateLimit);
+  if (setting.kind === 'duration') return formatDuration(Number(value));
+  return setting.kind === 'size' ? formatBytes(Number(value)) : String(value);
+}
+
+/** The settings have the names of their flags. Newer ones come last, so that a released row keeps its position. */
 function settingsTable({ settings }: QueueDescription): Block {
-  const rows: Pair[] = [
-    ['attempts', String(settings.attempts)],
-    ['backoff', formatDuration(settings.backoffMs)],
-    ['max-backoff', formatDuration(settings.maxBackoffMs)],
-    ['lease', formatDuration(settings.leaseMs)],
-    ['deduplication', formatDuration(settings.deduplicationMs)],
-    ['rate-limit', settings.rateLimit === undefined ? 'none' : formatRateLimit(settings.rateLimit)],
-    ['keep-results', settings.keepResultsMs === undefined ? 'none' : formatDuration(settings.keepResultsMs)],
-    ['keep-dead', settings.keepDeadMs === undefined ? 'unlimited' : formatDuration(settings.keepDeadMs)],
-    ['priority-levels', String(settings.priorityLevels ?? 1)],
-    ['running-limit', String(settings.runningLimit ?? 'none')],
-    ['keep-dead-count', String(settings.keepDeadCount ?? 'unlimited')],
-    ['order', settings.order ?? 'due'],
-    ['stream-topic', settings.streamTopic ?? 'none'],
-  ];
+  const values: Readonly<Record<string, unknown>> = settings;
+  const rows = settingsWithOptions
+    .toSorted((left, right) => left.level - right.level)
+    .map(
+      (setting): Pair => [setting.option.flag.slice('--'.length), formatSetting(setting, values[setting.option.name])],
+    );
   return table(rows, [
     { title: 'SETTING', value: ([name]) => name },
     { title: 'VALUE', value: ([, value]) => value },

@@ -1,4 +1,5 @@
 /** The options and help of `fleetmq queue`. */
+import { settingsWithOptions } from '@fleetmq/metadata/queue-options/internal';
 import { parseDuration } from '@fleetmq/shared';
 import { type Command, Option } from 'commander';
 import {
@@ -8,15 +9,11 @@ import {
   parseJob,
   parseJobDelay,
   parseJobId,
-  parseKeepDead,
-  parseKeepDeadCount,
-  parseKeepResults,
   parsePositive,
   parsePriority,
-  parseRateLimit,
-  parseRunningLimit,
   parseScheduleInterval,
 } from '../arguments/parse.ts';
+import { defaultTextOf, parseSetting, placeholderOf } from '../arguments/queue-settings.ts';
 import type { Terminal } from '../terminal.ts';
 import { checked, clusterCommand, destructive, examples, lazyActions, repeatable } from './options.ts';
 
@@ -178,50 +175,13 @@ function withRunOptions(command: Command): Command {
 }
 
 function withSettings(command: Command, { showDefaults }: { readonly showDefaults: boolean }): Command {
-  const help = (text: string, standard: string): string => (showDefaults ? `${text} (default: ${standard})` : text);
-  const duration = checked(parseDuration);
-  return command
-    .option('--attempts <count>', help('how many times a job may fail before it is dead', '3'), checked(parsePositive))
-    .option('--backoff <duration>', help('the delay before the first retry, which then doubles', '1s'), duration)
-    .option('--max-backoff <duration>', help('the delay at which the backoff stops doubling', '1h'), duration)
-    .option('--lease <duration>', help('deliver a job again if its worker is silent for this long', '20s'), duration)
-    .option('--deduplication <duration>', help("how long a completed job's ID is remembered", '1d'), duration)
-    .option(
-      '--rate-limit <rate>',
-      help('how often all workers together start jobs: 10/s, 500/15m or none', 'none'),
-      checked(parseRateLimit),
-    )
-    .option(
-      '--keep-results <duration>',
-      help("how long a finished job's result is kept, or none", 'none'),
-      checked(parseKeepResults),
-    )
-    .option(
-      '--keep-dead <duration>',
-      help('how long a dead job is kept, or unlimited', 'unlimited'),
-      checked(parseKeepDead),
-    )
-    .option(
-      '--keep-dead-count <count>',
-      help('how many of the newest dead jobs are kept, or unlimited', 'unlimited'),
-      checked(parseKeepDeadCount),
-    )
-    .option(
-      '--priority-levels <count>',
-      help('how many priorities jobs can have, up to 8', '1'),
-      checked(parsePositive),
-    )
-    .option(
-      '--running-limit <count>',
-      help('how many jobs all workers together may run at once, or none', 'none'),
-      checked(parseRunningLimit),
-    )
-    .addOption(
-      new Option('--order <order>', help('start due jobs by due time, or as they were added', 'due')).choices([
-        'due',
-        'added',
-      ]),
-    )
-    .option('--stream-topic <topic>', help('the topic to which jobs write their output in chunks, or none', 'none'))
-    .option('-c, --config <name=value>', 'another topic setting (repeatable)', repeatable(collectSetting));
+  for (const setting of settingsWithOptions) {
+    const { flag, help } = setting.option;
+    const description = showDefaults ? `${help} (default: ${defaultTextOf(setting)})` : help;
+    const option = new Option(`${flag} <${placeholderOf(setting)}>`, description);
+    if (setting.kind === 'choice' && !setting.namesTopic) option.choices(setting.choices);
+    else option.argParser(checked((text) => parseSetting(setting, text)));
+    command.addOption(option);
+  }
+  return command.option('-c, --config <name=value>', 'another topic setting (repeatable)', repeatable(collectSetting));
 }

@@ -2,55 +2,16 @@
 import type { RecordHeader } from '@fleetmq/record';
 import type { DomainError, Offset } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
+import type { QueueFeatures, QueueFeaturesInUse, QueueSettings } from './queue-options.ts';
 import type { CreateTopicOptions } from './types.ts';
 
-/** How a queue retries and leases its jobs. Each of these is a topic setting whose name starts with `queue.`. */
-export interface QueueSettings {
-  /** How many times a job may fail before it is dead. Default 3. */
-  readonly attempts?: number | undefined;
-  /** The delay before a job's first retry, which doubles with each further failure. Default 1,000 ms. */
-  readonly backoffMs?: number | undefined;
-  /** The delay at which the backoff stops doubling. Default 1 hour. */
-  readonly maxBackoffMs?: number | undefined;
-  /** A job is delivered again if its worker is silent for this long. From 1 second to 1 day. Default 20,000 ms. */
-  readonly leaseMs?: number | undefined;
-  /** How long a job's ID is remembered after the job has completed. Default 1 day. */
-  readonly deduplicationMs?: number | undefined;
-}
-
-/** All workers together start at most `max` attempts in any `perMs` milliseconds. */
-export interface RateLimit {
-  readonly max: number;
-  readonly perMs: number;
-}
-
-/** What a queue does only on request. */
-interface QueueFeatures {
-  /** `false` removes the limit. */
-  readonly rateLimit?: RateLimit | false | undefined;
-  /** How long `queue.result` and `queue.job` know a finished job, up to 30 days. Default 0. */
-  readonly keepResultsMs?: number | undefined;
-  /** A dead job is removed after this time, up to 366 days. The default, `false`, keeps it until it is retried or discarded. */
-  readonly keepDeadMs?: number | false | undefined;
-  /** Only this many dead jobs are kept, and the oldest are removed. The default, `false`, keeps any number. */
-  readonly keepDeadCount?: number | false | undefined;
-  /** How many values a job's `priority` can have, up to 8. Default 1. */
-  readonly priorityLevels?: number | undefined;
-  /** How many jobs all workers together may run at once. `false` removes the limit. */
-  readonly runningLimit?: number | false | undefined;
-  /**
-   * Whether due jobs start by their due times, which is the default, or in the order of adding. After a change, the jobs that the
-   * queue has already read keep their turns.
-   */
-  readonly order?: 'due' | 'added' | undefined;
-  /** The topic to which `job.write` writes, which you create yourself. Queues may share one. `false` removes the setting. */
-  readonly streamTopic?: string | false | undefined;
-}
+export type { RateLimit } from './queue-option-types.ts';
+export type { QueueSettings } from './queue-options.ts';
 
 export interface CreateQueueOptions extends QueueSettings, QueueFeatures, CreateTopicOptions {}
 
 export interface ConfigureQueueOptions extends QueueSettings, QueueFeatures, CallBounds {
-  /** Other topic settings, such as `{ 'max.message.bytes': '4194304' }`. */
+  /** Other topic settings, such as `{ 'max.message.bytes': '2097152' }`. */
   readonly config?: Readonly<Record<string, string>>;
 }
 
@@ -101,16 +62,7 @@ export interface QueueDescription {
     readonly failedPerSecond: number;
   };
   /** The optional ones are absent unless they are in use. */
-  readonly settings: { readonly [Name in keyof QueueSettings]-?: number } & {
-    readonly rateLimit?: RateLimit;
-    readonly keepResultsMs?: number;
-    readonly keepDeadMs?: number;
-    readonly keepDeadCount?: number;
-    readonly priorityLevels?: number;
-    readonly runningLimit?: number;
-    readonly streamTopic?: string;
-    readonly order?: 'added';
-  };
+  readonly settings: { readonly [Name in keyof QueueSettings]-?: number } & QueueFeaturesInUse;
 }
 
 /** A listed queue: its description, or the `error` that kept it from being described. */

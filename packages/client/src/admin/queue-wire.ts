@@ -4,6 +4,7 @@ import { DomainError, toOffset } from '@fleetmq/shared';
 import { is, type Rule } from '../options/check-options.ts';
 import { durationMs } from '../rpc/errors.ts';
 import { idRule } from './arguments.ts';
+import { type QueueFeaturesInUse, queueOptions } from './queue-options.ts';
 import type { CompletedJob, JobDescription, JobPosition, JobState, QueueDescription } from './queue-types.ts';
 
 interface WirePosition {
@@ -73,14 +74,21 @@ export function queueOf(name: string, response: DescribeQueueResponse): QueueDes
       deduplicationMs: wholeMs(response.deduplication) ?? 0,
       ...(perMs && { rateLimit: { max: response.rateMax, perMs } }),
       ...(keepResultsMs && { keepResultsMs }),
-      ...(response.keepDead && { keepDeadMs: wholeMs(response.keepDead) ?? 0 }),
-      ...(response.deadMax !== undefined && { keepDeadCount: response.deadMax }),
-      ...(response.priorityLevels > 0 && { priorityLevels: response.priorityLevels }),
-      ...(response.runningMax > 0 && { runningLimit: response.runningMax }),
-      ...(response.startsInOrderAdded && { order: 'added' }),
-      ...(response.streamTopic !== '' && { streamTopic: response.streamTopic }),
+      ...optionalSettingsOf(response),
     },
   };
+}
+
+/** Reads the settings that the response has only if they differ from their defaults. */
+function optionalSettingsOf(response: DescribeQueueResponse): QueueFeaturesInUse {
+  const settings: Record<string, unknown> = {};
+  for (const { name, field, choices, reportsZero } of queueOptions) {
+    const value = field && response[field];
+    if (typeof value === 'object') settings[name] = wholeMs(value);
+    else if (value === true) settings[name] = choices?.[1];
+    else if (value || (value === 0 && reportsZero)) settings[name] = value;
+  }
+  return settings;
 }
 
 export function jobOf(job: Job): JobDescription {

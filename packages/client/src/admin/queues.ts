@@ -8,14 +8,15 @@ import type { TopicMetadata } from '@fleetmq/gen/common/metadata';
 import { DomainError, type ErrorName, isDomainError, isTopicName, jobsPerCallMax } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkBounds, checkCall, checkReadBounds, readSettings } from '../options/call-bounds.ts';
-import { type CheckMode, checkIfStrict, is, show } from '../options/check-options.ts';
+import { is } from '../options/check-options.ts';
 import { checkBody, toClientError } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
 import type { PartitionListing, PartitionRef } from '../rpc/offsets.ts';
-import { createTopicRules, objectRule, toSettings } from './arguments.ts';
+import { createTopicRules } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';
 import { readJobPage } from './job-pages.ts';
 import { type QueueCall, queueCalls } from './queue-calls.ts';
+import { added, configOf, newerOptions, settingRules } from './queue-settings.ts';
 import type {
   ChangedJobs,
   CompletedJob,
@@ -30,7 +31,6 @@ import type {
   ListJobsOptions,
   QueueDescription,
   QueueListing,
-  RateLimit,
 } from './queue-types.ts';
 import {
   finishedStates,
@@ -55,69 +55,6 @@ interface TopicCalls {
   deleteRecords(requests: readonly (PartitionRef & { beforeOffset: number })[], bounds: CallBounds): Promise<unknown>;
 }
 
-/** The settings that an older cluster may not know, each with a valid value. */
-const newerSettings = [
-  { setting: 'queue.dead.max', valid: '0', option: 'keepDeadCount', release: '0.6.0' },
-  { setting: 'queue.order', valid: 'due', option: 'order', release: '0.7.0' },
-  { setting: 'queue.stream.topic', valid: '', option: 'streamTopic', release: '0.8.0' },
-];
-
-/** Each topic setting, with the option that stands for it and its value. */
-function settingsOf(
-  options: ConfigureQueueOptions,
-): [name: string, option: string, value: number | string | undefined][] {
-  const { rateLimit, keepDeadMs, keepDeadCount, runningLimit, streamTopic } = options;
-  return [
-    ['queue.attempts', 'attempts', options.attempts],
-    ['queue.backoff.ms', 'backoffMs', options.backoffMs],
-    ['queue.backoff.max.ms', 'maxBackoffMs', options.maxBackoffMs],
-    ['queue.lease.ms', 'leaseMs', options.leaseMs],
-    ['queue.deduplication.ms', 'deduplicationMs', options.deduplicationMs],
-    ['queue.results.ms', 'keepResultsMs', options.keepResultsMs],
-    ['queue.dead.ms', 'keepDeadMs', keepDeadMs === false ? -1 : keepDeadMs],
-    ['queue.dead.max', 'keepDeadCount', keepDeadCount === false ? -1 : keepDeadCount],
-    ['queue.priority.levels', 'priorityLevels', options.priorityLevels],
-    ['queue.running.max', 'runningLimit', runningLimit === false ? 0 : runningLimit],
-    ['queue.order', 'order', options.order],
-    ['queue.stream.topic', 'streamTopic', streamTopic === false ? '' : streamTopic],
-    ['queue.rate.max', 'rateLimit', rateLimit === false ? 0 : rateLimit?.max],
-    ['queue.rate.ms', 'rateLimit', rateLimit === false ? undefined : rateLimit?.perMs],
-  ];
-}
-
-const keepRule = is.rule(
-  `${wholeRule.expected}, or false`,
-  (value) => value === false || value === -1 || wholeRule.accepts(value),
-);
-const settingRules = {
-  attempts: wholeRule,
-  backoffMs: wholeRule,
-  maxBackoffMs: wholeRule,
-  leaseMs: wholeRule,
-  deduplicationMs: wholeRule,
-  keepResultsMs: wholeRule,
-  keepDeadMs: keepRule,
-  keepDeadCount: keepRule,
-  priorityLevels: wholeRule,
-  order: is.oneOf('due', 'added'),
-  streamTopic: is.rule("a topic's name, or false", (value) => value === false || typeof value === 'string'),
-  runningLimit: is.rule(`${wholeRule.expected}, or false`, (value) => value === false || wholeRule.accepts(value)),
-  rateLimit: is.rule('{ max, perMs } with whole numbers above 0, or false', (value) => {
-    const { max, perMs } = value as RateLimit;
-    return value === false || [max, perMs].every(is.integer(1, Number.MAX_SAFE_INTEGER).accepts);
-  }),
-  config: objectRule,
-};
-const added = [
-  'rateLimit',
-  'keepResultsMs',
-  'keepDeadMs',
-  'keepDeadCount',
-  'priorityLevels',
-  'runningLimit',
-  'order',
-  'streamTopic',
-];
 const warnings = {
   limiter: 'use rateLimit',
   defaultJobOptions: 'use attempts, backoffMs, deduplicationMs, keepDeadMs and keepResultsMs',
@@ -206,10 +143,10 @@ export class Queues {
     }
     const bounds = this.#calls.bounds(options);
     const { config } = await this.#topicOf(name, bounds);
-    const unknown = newerSettings.find(
+    const unknown = newerOptions.find(
       ({ setting }) => setting in set && !config.some((entry) => entry.name === setting),
     );
-    if (unknown !== undefined) throw needsRelease(unknown.option, undefined, unknown.release);
+    if (unknown !== undefined) throw needsRelease(unknown.name, undefined, unknown.release);
     await this.#topics.alterTopicConfig(name, { set }, bounds);
   }
 
@@ -457,8 +394,10 @@ export class Queues {
 
   /** An older cluster refuses a setting that it does not know in the same way as an invalid value. */
   async #checkNewerSettings(name: string, given: object, bounds: CallBounds): Promise<void> {
-    for (const { setting, valid, option, release } of newerSettings.filter((each) => each.setting in given)) {
-      const config = { 'cleanup.policy': 'queue', [setting]: valid };
+    for (const { name: option, setting, defaultValue, release } of newerOptions.filter(
+      (each) => each.setting in given,
+    )) {
+      const config = { 'cleanup.policy': 'queue', [setting]: defaultValue };
       await this.#topics.createTopic(name, { ...bounds, config, validateOnly: true }).catch((error: unknown) => {
         if (hasCode(error, 'INVALID_CONFIG')) throw needsRelease(option, undefined, release);
       });
@@ -507,19 +446,6 @@ function explainOlderServer(error: unknown): unknown {
   if (!isDomainError(error) || error.code !== 'INVALID_REQUEST') return error;
   const text = 'skipping running jobs needs release 0.5.0 or later: upgrade the brokers and gateways';
   return new DomainError('UNSUPPORTED_VERSION', text, { cause: error });
-}
-
-/** The topic settings that the options stand for. */
-function configOf(mode: CheckMode, options: ConfigureQueueOptions): Record<string, string> {
-  checkIfStrict(mode, 'rateLimit', options.rateLimit || {}, { max: is.anything, perMs: is.anything });
-  const config = toSettings(options.config);
-  for (const [name, option, value] of settingsOf(options)) {
-    if (value === undefined) continue;
-    if (name in config)
-      throw new DomainError('INVALID_REQUEST', `${option} and the setting ${show(name)} are both given`);
-    config[name] = String(value);
-  }
-  return config;
 }
 
 function pick<Options extends object>(

@@ -25,6 +25,7 @@ import {
   PollQueuesResponseField,
 } from '@fleetmq/gen/internal';
 import type { QueueConfig } from '@fleetmq/metadata';
+import { settingsWithOptions } from '@fleetmq/metadata/internal';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import {
   DomainError,
@@ -233,19 +234,28 @@ export function descriptionToProto(description: QueueDescription): DescribeQueue
     keepResults: durationToProto(settings.keepResultsMs),
     schedules: description.scheduleCount,
     rateLimited: description.isRateLimited,
-    ...(settings.keepDeadMs !== undefined && { keepDead: durationToProto(settings.keepDeadMs) }),
-    ...(settings.keepDeadCount !== undefined && { deadMax: settings.keepDeadCount }),
-    startsInOrderAdded: settings.order === 'added',
+    ...optionalSettingsToProto(settings),
     ...(description.heldUntilMs !== undefined && { heldUntil: timestampFromMs(description.heldUntilMs) }),
     ...(description.keptIdsMs !== undefined && { keptIds: durationToProto(description.keptIdsMs) }),
     ...(description.keptResultsMs !== undefined && { keptResults: durationToProto(description.keptResultsMs) }),
-    streamTopic: settings.streamTopic ?? '',
-    priorityLevels: settings.priorityLevels ?? 0,
-    runningMax: settings.runningLimit ?? 0,
     completedJobs: BigInt(description.completedCount),
     completedPerSecond: description.completedPerSecond,
     failedPerSecond: description.failedPerSecond,
   });
+}
+
+/** Puts each setting that differs from its default into the field that its declaration names. */
+function optionalSettingsToProto(settings: QueueConfig): object {
+  const fields: Record<string, unknown> = {};
+  for (const setting of settingsWithOptions) {
+    const { name, field } = setting.option;
+    const value = settings[name as keyof QueueConfig];
+    if (field === undefined || value === undefined) continue;
+    if (setting.kind === 'duration') fields[field] = durationToProto(Number(value));
+    else if (setting.kind === 'choice' && !setting.namesTopic) fields[field] = true;
+    else fields[field] = value;
+  }
+  return fields;
 }
 
 /** Encodes a PollJobsResponse. */
