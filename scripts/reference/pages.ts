@@ -3,11 +3,16 @@ import { conditionsPage } from './conditions.ts';
 import { errorsPage } from './errors.ts';
 import { rpcPages } from './rpcs.ts';
 import { settingsPage } from './settings.ts';
+import { queueOptionsModule } from './queue-options.ts';
+import { topicSettingsPage } from './topic-settings.ts';
 
 /** The keys are paths in the repository. */
 export const referencePages: Readonly<Record<string, () => string | Promise<string>>> = {
+  // This is a source file. It comes first, because pages are rendered from the client's TSDoc.
+  'packages/client/src/admin/queue-options.ts': queueOptionsModule,
   'docs/reference/conditions.md': conditionsPage,
   'docs/reference/errors.md': errorsPage,
   'docs/reference/settings.md': settingsPage,
   ...rpcPages,
+  'docs/reference/topic-settings.md': topicSettingsPage,
 };
