@@ -179,7 +179,7 @@ export const searchTerms: Readonly<Record<string, string>> = {
   'reference/cli#topics-groups-and-transactions': 'create, list, describe or delete a topic, topic size',
   'reference/cli#users-acls-quotas-and-tokens': 'create or delete a user, revoke access',
   'reference/cli#development-cluster': 'run locally, local development',
-  'reference/client-api#admin': 'create or delete a topic programmatically',
+  'reference/client/admin#admintopics': 'create or delete a topic programmatically',
   'reference/end-users#ending-a-token': 'revoke a leaked or stolen API token',
   'reference/queues#limits': 'maximum queue size, how many jobs',
   'reference/topic-settings': 'retention period, keep messages forever, TTL, maximum message size, message too large',

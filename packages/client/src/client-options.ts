@@ -31,14 +31,18 @@ export interface ClientOptions {
    */
   readonly tracing?: { readonly hooks: TracingHooks } | undefined;
   /**
-   * Selects the defaults that are recommended for new programs. With `'0.8'`, `strict` is true, and a new group starts at
-   * `'earliest'`. In Node, `unavailableTimeoutMs` is Infinity for an event feed, a query with `follow` and a consumer without
-   * `until`. An option that you set yourself takes precedence. Later releases do not change what `'0.8'` means.
+   * Selects the defaults that are recommended for new programs. With `'0.8'`, `strict` is true, and a new group starts
+   * at `'earliest'`. In Node, `unavailableTimeoutMs` is Infinity for an event feed, a query with `follow` and a
+   * consumer without `until`. An option that you set yourself takes precedence. Later releases do not change what
+   * `'0.8'` means. It is the only version so far. An unknown version is ignored with a warning, unless the client is
+   * strict.
    */
   readonly defaults?: '0.8' | undefined;
   /**
    * Makes every call of this client refuse an unknown or malformed option, or an unknown field of a record. Default true
    * with `defaults`. Otherwise it is false, which ignores the keys that may be the application's own.
+   *
+   * @see docs/reference/client-api.md#unknown-options
    */
   readonly strict?: boolean | undefined;
   /** Cancels `connect` itself. It has no effect on the client afterwards. */

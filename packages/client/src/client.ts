@@ -203,8 +203,6 @@ export class Client implements AsyncDisposable {
   /**
    * `connecting` until a server has responded, and `reconnecting` while none responds any more. The state follows the
    * client's calls and a browser's `offline` and `online` events, so an idle client does not notice a server's outage.
-   * A page reports a failed call only if a further one fails too, or takes 2.5 s, because following a link fails calls too.
-   * A page also reports `reconnecting` while its token is revoked, or while its feeds keep getting no response.
    */
   get connectionState(): ConnectionState {
     return this.#reported.state;
@@ -229,8 +227,9 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Calls the token function now, or logs in again, and uses the new token for later calls. Open streams keep their token
-   * until they reconnect. If the renewal fails, the old token stays in use.
+   * Calls the token function now, or logs in again, and uses the new token for later calls. Consumers and tables
+   * continue with the new token. Queries and event feeds keep theirs until it expires. If the renewal fails, the old
+   * token stays in use.
    *
    * @throws INVALID_REQUEST if the client has neither a token function nor a password.
    */
@@ -321,7 +320,7 @@ export class Client implements AsyncDisposable {
 
   /**
    * Revokes this client's current token on every node, and makes the client forget its `auth`. `close` does not log
-   * out. Views and presences are closed first.
+   * out. Views and presences are closed first. Its feeds end.
    *
    * @throws UNAUTHENTICATED if the token has already expired or been revoked.
    * @throws INVALID_REQUEST for a certificate or an OIDC token, which the cluster cannot revoke.
@@ -359,6 +358,9 @@ export class Client implements AsyncDisposable {
   /**
    * Writes records as one atomic batch, only if the partition ends at `expectedOffset`, and waits for all in-sync
    * replicas. Retries never write them twice. One client's appends to a partition run in the order of the calls.
+   *
+   * After an error with `outcomeUnknown`, the records may have been written, or may still be. Repeating the call cannot
+   * duplicate them, but it conflicts if they were, so read the record at that offset to find out.
    *
    * @throws OffsetConflictError if another record has that offset. The records were not written, and never will be.
    * @throws OFFSET_OUT_OF_RANGE if the offset is past the end of the partition.
@@ -428,6 +430,7 @@ export class Client implements AsyncDisposable {
    * Returns the newest records with these keys, or the page before an earlier one. It costs what it returns, however long the
    * topic is.
    *
+   * @see docs/reference/end-users.md#history
    * @throws INVALID_REQUEST for an invalid or misspelled option.
    * @throws TOPIC_NOT_FOUND if `before` belongs to a topic that has since been deleted.
    * @example
@@ -455,6 +458,10 @@ export class Client implements AsyncDisposable {
   /**
    * Returns a live list of the users in a room, which this client enters with `set`. The room is a key in a topic that has no other use.
    *
+   * It needs READ on the key `room`, and `set` also needs WRITE. The topic must keep records for at least 150 s, and
+   * must not be compacted, because all users of a room share the key.
+   *
+   * @see docs/reference/views.md#presence
    * @example
    * const presence = client.presence('presence', 'lobby');
    * presence.subscribe(({ members }) => console.log(members));
@@ -505,6 +512,7 @@ export class Client implements AsyncDisposable {
    * `concurrency`: a free slot goes to the queue that is running the fewest jobs here, so one queue's backlog does not delay the
    * others. The handler and the options are those of `queue.work()`, without `prefetch`.
    *
+   * @see docs/using/queues.md#fairness-between-tenants
    * @throws INVALID_CONFIG for an invalid or misspelled option. In a browser, `worker.done` may report that instead.
    * @example
    * await using worker = client.work({ queuePrefix: 'exports.' }, (job) => run(job.queue, job.value), { concurrency: 16 });
@@ -602,6 +610,7 @@ export class Client implements AsyncDisposable {
    * Loads an NDJSON or CSV file, or record batches, into a topic through a gateway, and stores each record once. It
    * retries and fails over between gateways. After a crash, call it again with the same `loadId` and input to resume.
    *
+   * @see docs/using/loading.md
    * @throws LoadError with the progress so far, and with the line number if a row is invalid. An error of the source
    *   itself is thrown unchanged.
    * @example

@@ -20,6 +20,7 @@ export interface OutboxOptions {
 export interface RelayOptions {
   /** The relay uses up to four of its connections. */
   readonly pool: Pool;
+  /** The client that adds the jobs to their queues. */
   readonly client: Client;
   /** How often it looks for new rows. Default 200 ms. */
   readonly pollMs?: number | undefined;
@@ -41,8 +42,10 @@ const relayRules = {
 const timeoutMs = 10_000;
 
 /**
- * A table of jobs that have not reached their queues yet.
+ * A table of jobs that have not reached their queues yet. It adds jobs from a PostgreSQL transaction. Import it from
+ * `@fleetmq/client/outbox`.
  *
+ * @see docs/using/outbox.md
  * @example
  * const outbox = new Outbox();
  * await outbox.add(transaction, 'receipts', { order: 7 }, { delayMs: 60_000 });
@@ -51,6 +54,7 @@ const timeoutMs = 10_000;
 export class Outbox {
   readonly #table: OutboxTable;
 
+  /** Names the table, without calling the database. */
   constructor(options: OutboxOptions = {}) {
     const { table = 'outbox' } = checkOptions(strict, 'Outbox', options, { table: is.string });
     this.#table = new OutboxTable(table);

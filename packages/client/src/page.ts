@@ -19,7 +19,10 @@ export function connect(options: PageOptions): Promise<Page> {
   return Page.connect(options);
 }
 
-/** The built-in codecs, as in the other clients. For protobuf, pass your own object with `encode` and `decode`. */
+/**
+ * The built-in codecs `bytes`, `string` and `json()`, as in the other clients. For protobuf, pass your own object with
+ * `encode` and `decode`.
+ */
 export const codec = { bytes: bytesSerde, string: stringSerde, json: jsonSerde } as const;
 
 export { DomainError, type ErrorName, isDomainError } from '@fleetmq/shared';

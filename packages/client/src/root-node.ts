@@ -9,6 +9,9 @@ import { type ConnectOptions, withRootDefaults } from './root-options.ts';
  * The client has the recommended defaults: it refuses unknown options, a new group starts at `'earliest'`, and a consumer
  * without an end waits through an outage.
  *
+ * In Node, it warns once if it cannot reach any of its addresses, and retries until `timeoutMs`.
+ *
+ * @see docs/reference/client-api.md#entry-points-and-defaults
  * @throws INVALID_CONFIG for an invalid or misspelled option.
  * @throws NOT_AVAILABLE or TIMEOUT if the cluster does not respond within `timeoutMs`.
  * @throws UNAUTHENTICATED if the cluster is secured and the credentials are missing or wrong.

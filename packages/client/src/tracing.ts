@@ -58,8 +58,10 @@ const recordsRule = is.rule(
 const producerKind = { kind: SpanKind.PRODUCER };
 
 /**
- * Creates the tracing for one or more clients.
+ * Creates the tracing for one or more clients. Import it from `@fleetmq/client/tracing`, and pass its result to
+ * `connect` as `tracing`.
  *
+ * @see docs/operating/tracing.md
  * @throws INVALID_CONFIG for an invalid or unknown option.
  * @example
  * const tracing = openTelemetry();

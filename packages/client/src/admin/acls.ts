@@ -33,8 +33,11 @@ export type AclListing = Complete<Acl>;
 
 /** Each field that is given must equal the ACL's. To find the rule that applies to a resource, use `check`. */
 export interface ListAclsOptions extends CallBounds {
+  /** Lists only the ACLs of this principal, such as `User:billing`. */
   readonly principal?: string | undefined;
+  /** Lists only the ACLs for this type of resource. */
   readonly resourceType?: ResourceType | undefined;
+  /** Lists only the ACLs that have exactly this name or prefix. */
   readonly resourceName?: string | undefined;
 }
 
@@ -67,7 +70,12 @@ const accessRules: Rules<Access> = {
   partitions: grantRules.partitions,
 };
 
-/** A change is in force at this client's gateway when its call resolves, and at the other nodes a moment later. */
+/**
+ * `admin.acls`, which creates, lists, tests and deletes access rules. A change is in force at this client's gateway
+ * when its call resolves, and at the other nodes a moment later.
+ *
+ * @see docs/reference/permissions.md
+ */
 export class Acls {
   readonly #calls: AdminCalls;
 

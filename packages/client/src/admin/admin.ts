@@ -69,7 +69,7 @@ export interface AdminTopics {
 /**
  * Manages a cluster; use it as `client.admin`. Every call throws INVALID_REQUEST for an invalid or unknown argument,
  * and UNAUTHORIZED if the ACLs do not allow it. It retries retriable errors until its `timeoutMs` expires. Kafka:
- * `AdminClient`.
+ * `AdminClient`. Most calls need a client that connects with `url`.
  */
 export class Admin {
   readonly #deps: AdminDeps;
@@ -158,6 +158,7 @@ export class Admin {
    * Sets or removes individual settings of a topic, and returns all its settings. With `validateOnly`, nothing changes.
    * Kafka: `incrementalAlterConfigs`.
    *
+   * @see docs/reference/topic-settings.md
    * @throws INVALID_CONFIG or TOPIC_NOT_FOUND.
    */
   alterTopicConfig(
@@ -191,6 +192,7 @@ export class Admin {
    * Returns what is wrong with the cluster now, errors first, as far as the caller may describe the subjects. A node that does
    * not respond is itself a condition, so this works without a controller quorum.
    *
+   * @see docs/operating/monitoring.md#conditions
    * @throws UNIMPLEMENTED if the gateway is older than 0.5.0.
    * @example
    * for (const { severity, message, remedy } of await client.admin.conditions()) console.log(severity, message, remedy);
@@ -317,6 +319,7 @@ export class Admin {
    * topic, the values that the record has replaced are erased with it. In a queue, it erases the key's jobs.
    * `timeoutMs` applies to each request.
    *
+   * @see docs/using/erasing.md
    * @throws INVALID_REQUEST if the key has no record at `offset`, if `ifSubject` did not write it, or if `partition` is needed to tell which is meant.
    * @throws INVALID_CONFIG if the topic is not erasable.
    * @example
@@ -327,6 +330,29 @@ export class Admin {
    * Searches an erasable topic or any queue, and erases all that an end user wrote, or all that has a key prefix. Jobs go with their
    * errors, saved values and results. It can be repeated after any failure. `timeoutMs` applies to each request.
    *
+   * A queue's jobs are selected by their key, a prefix of it, or the end user who added them. That needs DELETE on the
+   * queue, but not `erasable`. The coordinator reads the queue's records and results once, while the queue keeps
+   * running. Jobs that are added meanwhile may stay, so revoke the user's tokens first.
+   *
+   * - A waiting, delayed or dead job is removed with its error and saved value, and leaves no result.
+   * - A running job's handler is aborted as for a cancellation, and nothing that it reports afterward is stored. Other
+   *   jobs with its key wait until its lease ends.
+   * - A job in the unread backlog never runs. Beyond 50,000 of these, the queue reads its backlog. If one of its limits
+   *   prevents that, the remaining jobs are reported as not erased.
+   * - A result is removed. For this purpose, a queue that keeps results stores each job's subject and key.
+   * - A job's output is erased if its topic is erasable, and counted in `chunkCount`. That reads the stream topic
+   *   twice, and waits up to 2 s for running handlers to stop.
+   * - A schedule is removed, if its jobs would be selected.
+   *
+   * A result cannot be matched if its job was read before the queue kept results, or if the key and the subject were
+   * too long to keep (833 bytes together). Such results stay, and the erasure reports how many there are and when they
+   * expire.
+   *
+   * Do not put personal data into job IDs. A completed job that had an ID keeps that ID and its key for
+   * `queue.deduplication.ms`, or the ID for up to twice that once it has moved to disk. An erased job keeps its ID
+   * until the backlog has been read.
+   *
+   * @see docs/using/erasing.md
    * @example
    * const { count, goneByMs, notErased } = await client.admin.erase('messages', { subject: 'ann' });
    */
@@ -335,7 +361,11 @@ export class Admin {
     return this.#topics.erase(topic, options);
   }
 
-  /** Says what may still hold the data that was erased, deleted or finished in a topic or queue by `erasedAtMs`, which defaults to now. */
+  /**
+   * Says what may still hold the data that was erased, deleted or finished in a topic or queue by `erasedAtMs`, which defaults to now.
+   *
+   * @see docs/using/erasing.md#when-the-data-is-gone
+   */
   erasureStatus(topic: string, options?: CallBounds & { readonly erasedAtMs?: number }): Promise<ErasureStatus> {
     return this.#topics.erasureStatus(topic, options);
   }
@@ -344,6 +374,7 @@ export class Admin {
    * Verifies a partition on every replica, and replaces each corrupt batch with a copy from another replica or the backup.
    * Without a copy, the batch stays corrupt unless `unsafeLoseRecords` is set. `timeoutMs` applies to each 64 MiB of the log.
    *
+   * @see docs/operating/runbooks.md#a-batch-is-corrupt
    * @example
    * const { ranges } = await client.admin.repairPartition({ topic: 'orders', partition: 0 }, { dryRun: true });
    * for (const { startOffset, endOffset, outcome } of ranges) console.log(startOffset, endOffset, outcome);

@@ -86,6 +86,7 @@ export interface ClusterBackup {
 export interface VerifyOptions extends CallBounds {
   /** A cluster's ID or `backup.name`. Default: this cluster if its backup has topics, and otherwise as in `plan`. */
   readonly clusterId?: string | undefined;
+  /** Receives the totals so far while the backup is read. */
   readonly onProgress?: ((progress: VerifyProgress) => void) | undefined;
 }
 
@@ -153,6 +154,7 @@ export interface RestorePlan {
 export interface RestoreOptions extends CallBounds {
   /** Skips whatever is missing or corrupt, and leaves those offsets without records. Default false. */
   readonly partial?: boolean | undefined;
+  /** Receives the restore's progress while the call waits. */
   readonly onProgress?: ((progress: RestoreProgress) => void) | undefined;
 }
 

@@ -41,8 +41,11 @@ const states: Readonly<Record<number, RestoreProgress['state']>> = {
 };
 
 /**
- * All methods but `status` and `unfinishedRestores` need ALTER on the cluster. They throw INVALID_CONFIG if the brokers
- * have no store, and BACKUP_STORE_FAILED if the store cannot be used.
+ * `admin.backup`, which reports on the backup, verifies it and restores from it. All methods but `status` and
+ * `unfinishedRestores` need ALTER on the cluster. They throw INVALID_CONFIG if the brokers have no store, and
+ * BACKUP_STORE_FAILED if the store cannot be used.
+ *
+ * @see docs/operating/backup.md
  */
 export class Backup {
   readonly #calls: AdminCalls;
@@ -77,7 +80,10 @@ export class Backup {
     };
   }
 
-  /** Returns their IDs, or undefined if the brokers have neither `backup.url` nor `backup.restore-url`. */
+  /**
+   * Returns the IDs of the unfinished restores, or undefined if the brokers have neither `backup.url` nor
+   * `backup.restore-url`.
+   */
   async unfinishedRestores(options: CallBounds = {}): Promise<readonly string[] | undefined> {
     const { url, restoreUrl, restoreIds } = await this.#status(
       checkReadBounds(this.#calls, 'backup.unfinishedRestores()', options),

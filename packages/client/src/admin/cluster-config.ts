@@ -20,6 +20,7 @@ export type ClusterConfigDescription = Pick<DescribeClusterConfigResponse, 'conf
 
 const versionRule = is.rule('a metadataVersion', (value) => typeof value === 'bigint' || Number.isInteger(value));
 
+/** `admin.clusterConfig`, which reads and changes the cluster-wide defaults for topic settings. */
 export class ClusterConfig {
   readonly #calls: AdminCalls;
 

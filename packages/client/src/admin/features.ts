@@ -14,6 +14,11 @@ export interface UpdateFeaturesOptions extends CallBounds {
   readonly validateOnly?: boolean;
 }
 
+/**
+ * `admin.features`, which lists and raises the cluster's feature levels, such as `metadata.version`.
+ *
+ * @see docs/operating/upgrades.md#feature-levels
+ */
 export class Features {
   readonly #calls: AdminCalls;
 

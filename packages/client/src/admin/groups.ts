@@ -54,6 +54,7 @@ export interface ResetOptions extends CallBounds {
 
 const pageSize = 1000;
 
+/** `admin.groups`, which lists, describes, resets and deletes consumer groups. */
 export class Groups {
   readonly #calls: AdminCalls;
   readonly #metadata: Metadata;

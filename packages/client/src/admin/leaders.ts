@@ -19,6 +19,7 @@ export interface WantedLeader extends PartitionRef {
   readonly unsafeLoseRecords?: boolean;
 }
 
+/** `admin.leaders`, which elects partition leaders. */
 export class Leaders {
   readonly #calls: AdminCalls;
 

@@ -59,6 +59,7 @@ export interface TopicUsageList {
 
 const pageSize = 10_000;
 
+/** `admin.metrics`, which reports recent throughput, and the size and rates of topics. */
 export class Metrics {
   readonly #calls: AdminCalls;
 

@@ -200,7 +200,9 @@ export interface ListJobsOptions extends CallBounds {
 
 /** Like `ListJobsOptions`, for callers that may list completed jobs. Those start at the newest by default. */
 export interface ListAnyJobsOptions extends Omit<ListJobsOptions, 'state' | 'from'> {
+  /** Lists only the jobs in this state. Default: all unfinished jobs. */
   readonly state?: JobState | 'completed' | undefined;
+  /** Where the list starts, such as the `next` of the previous page. */
   readonly from?: JobCursor | undefined;
 }
 

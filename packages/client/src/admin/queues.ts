@@ -143,6 +143,7 @@ const segmentBytes = 32 * 1024 * 1024;
 const listConcurrency = 16;
 const listedTimeoutMs = 5_000;
 
+/** `admin.queues`, which creates and describes job queues, and lists, retries and discards their jobs. */
 export class Queues {
   readonly #calls: AdminCalls;
   readonly #metadata: Metadata;
@@ -156,7 +157,8 @@ export class Queues {
   }
 
   /**
-   * Creates a queue, and returns its topic. One partition is enough for any number of workers.
+   * Creates a queue, and returns its topic. One partition is enough for any number of workers. With `ifNotExists`, an
+   * existing queue keeps its settings.
    *
    * @throws TOPIC_ALREADY_EXISTS if the name is taken. With `ifNotExists`, only if that topic is not a queue.
    * @throws INVALID_CONFIG or INVALID_REPLICATION_FACTOR.
@@ -193,7 +195,8 @@ export class Queues {
   }
 
   /**
-   * Changes the given settings of a queue, and leaves the others as they are.
+   * Changes the given settings of a queue, and leaves the others as they are. If you change `priorityLevels` or
+   * `order`, the jobs that the coordinator has already read keep their priority and their position.
    *
    * @throws INVALID_CONFIG for an invalid value or a topic that is not a queue; TOPIC_NOT_FOUND.
    */
@@ -241,8 +244,9 @@ export class Queues {
   }
 
   /**
-   * Removes all unfinished and dead jobs of a queue, and frees the IDs of completed jobs. Kept results stay until they expire, and
-   * handlers that have already started are not undone. If the coordinator is down, the jobs are still removed, and a warning says that IDs may remain.
+   * Removes all unfinished and dead jobs of a queue, and frees the IDs of completed jobs. Kept results stay until they
+   * expire, and handlers that have already started are not undone. If the coordinator is down, the jobs are still
+   * removed, and a warning says that IDs may remain. It frees all IDs and keys at once, even those of running jobs.
    *
    * @throws INVALID_CONFIG for a topic that is not a queue; TOPIC_NOT_FOUND.
    */
@@ -270,8 +274,9 @@ export class Queues {
   }
 
   /**
-   * Removes the waiting jobs, and with `delayed` also the delayed ones. Running and dead jobs stay, and so do those that are added
-   * meanwhile. `count` omits the jobs that were removed by an attempt whose response was lost.
+   * Removes the waiting jobs, and with `delayed` also the delayed ones. Running and dead jobs stay, and so do those
+   * that are added meanwhile. `count` omits the jobs that were removed by an attempt whose response was lost. No
+   * results are stored for the removed jobs.
    *
    * @throws UNSUPPORTED_VERSION if a server is older than release 0.6.0.
    * @example
@@ -403,8 +408,9 @@ export class Queues {
   }
 
   /**
-   * Makes dead jobs wait again with all their attempts, and makes delayed jobs due now, ahead of the backlog of their priority but
-   * not of their own key's earlier jobs. Other jobs are skipped, and so is a dead job that a newer one has replaced.
+   * Makes dead jobs wait again with all their attempts, and makes delayed jobs due now, ahead of the backlog of their
+   * priority but not of their own key's earlier jobs. Other jobs are skipped, and so is a dead job that a newer one has
+   * replaced. A job whose backoff this ends goes ahead of the other jobs that are due for another attempt.
    *
    * @example
    * const { count } = await client.admin.queues.retry('emails', 'dead');

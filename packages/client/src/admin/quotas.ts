@@ -41,6 +41,7 @@ const quotaRules: Rules<Quota> = {
   requestMsPerSecond: limitRule,
 };
 
+/** `admin.quotas`, which limits the throughput of users and clients. */
 export class Quotas {
   readonly #calls: AdminCalls;
 

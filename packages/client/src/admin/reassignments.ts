@@ -44,6 +44,7 @@ export type CancelledReassignment = MessageShape<typeof CancelReassignmentRespon
 /** The polling interval of `watch`, unless a poll takes longer than this. */
 const lookEveryMs = 200;
 
+/** `admin.reassignments`, which moves replicas between brokers. */
 export class Reassignments {
   readonly #calls: AdminCalls;
 

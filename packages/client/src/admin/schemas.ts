@@ -95,6 +95,11 @@ interface TopicLister {
 
 type VersionOptions = CallBounds & { readonly version?: number | undefined };
 
+/**
+ * `admin.schemas`, which sets, checks, reads and deletes the schemas of topics.
+ *
+ * @see docs/using/schemas.md
+ */
 export class Schemas {
   readonly #calls: AdminCalls;
   readonly #metadata: Metadata;

@@ -70,6 +70,7 @@ export interface ServerListing {
   readonly invitations: readonly InvitationStatus[];
 }
 
+/** `admin.servers`, which invites, lists and removes the machines of a cluster of `fleetmq server` processes. */
 export class Servers {
   readonly #calls: AdminCalls;
 

@@ -23,6 +23,7 @@ export interface ListTransactionsOptions extends CallBounds {
 
 const pageSize = 1_000;
 
+/** `admin.transactions`, which lists, describes and aborts transactions. */
 export class Transactions {
   readonly #calls: AdminCalls;
   readonly #metadata: Metadata;

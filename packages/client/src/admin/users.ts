@@ -35,6 +35,7 @@ export interface UserListing {
 
 const keepMaxMs = 30 * 86_400_000;
 
+/** `admin.users`, which creates, lists and deletes the users who log in with a password. */
 export class Users {
   readonly #calls: AdminCalls;
 

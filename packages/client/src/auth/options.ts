@@ -27,6 +27,11 @@ export type PasswordProvider = TokenProvider;
  *
  * A new secret rarely reaches the application on time. Once a login has succeeded, a result that is empty, malformed or
  * refused is therefore retriable for two minutes, during which the client keeps calling the function.
+ *
+ * After UNAUTHORIZED, the client asks for a new token, and retries the call once. Concurrent calls share the renewal.
+ * After three renewals that did not help, the client renews at most once every 5 seconds, and calls that are denied in
+ * between fail at once. That limit does not apply to `renewToken()`. If only some partitions of a write were denied, a
+ * producer retries those partitions. Any other call that was denied in part is not retried.
  */
 export type TokenProvider = (context: { readonly signal: AbortSignal }) => string | Promise<string>;
 

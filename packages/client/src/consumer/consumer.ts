@@ -85,8 +85,9 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   }
 
   /**
-   * Whether `from: { last }` may have missed older records, because a partition was offline or the search reached the gateway's
-   * `keys.search-records`. It is known once the consumer has started.
+   * Whether `from: { last }` may have missed older records, because a partition was offline or the search reached the
+   * gateway's `keys.search-records`. It is known once the consumer has started. If it started without an offline
+   * partition, that partition's own last records follow when it returns.
    */
   get isHistoryPartial(): boolean {
     return this.#source.isHistoryPartial ?? false;
@@ -156,6 +157,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
 
   /**
    * Continues a partition at another position and discards its prefetched records. An end set by `until` still applies.
+   * After a backward `seek`, a group's commits follow the new position.
    *
    * @throws `INVALID_REQUEST` if the partition is not assigned to this consumer.
    * @throws `TOPIC_NOT_FOUND` in a group, if the offset belongs to a topic that has since been deleted and recreated.
@@ -254,6 +256,8 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
    *
    * `close` waits for the body of a `for await` loop only if you pass `timeoutMs`, so that the body itself can await
    * `close()`. Do not await it inside a handler or a transaction, where it would wait for itself until the timeout.
+   *
+   * In an outage, committing and leaving the group each take up to 5 s more.
    *
    * @example
    * process.once('SIGTERM', () => consumer.close({ timeoutMs: 20_000 }));

@@ -58,19 +58,22 @@ export interface ReaderOptions<Key, Value> {
   readonly outOfRange?: 'earliest' | 'latest' | 'error';
   /**
    * What to do with a stored batch that cannot be decoded, because it is corrupt or exceeds the decompression limits.
-   * This includes the batches of a missing or corrupt object in tiered storage.
+   * This includes the batches of a missing or corrupt object in tiered storage. Default `'fail'`.
    *
-   * - `'fail'` (default) delivers the records before it, then throws an error with the properties `topic`, `partition`,
-   *   `offset` and `resumeOffset`.
+   * - `'fail'` delivers the records before it, then throws an `UnreadableBatchError`.
    * - `'skip'` reports the batch with `console.warn` and continues after it. A group commits past it.
    * - A function receives the error instead. It returns or resolves to skip the batch, and throws to fail.
    *
-   * With `onlyKeys`, it also applies to an end user's record that the codecs refuse, for which the default is `'skip'`.
+   * With `onlyKeys`, it also applies to an end user's record that the codecs refuse. The default for those is `'skip'`,
+   * so that one member cannot end the feeds of a room.
    */
   readonly onUnreadable?: OnUnreadable;
   /**
-   * Called for each erasure by `admin.erase`, after the partition's earlier records have been processed and before its later
-   * ones are delivered. The consumer awaits its result, and fails if it throws.
+   * Called for each erasure by `admin.erase`, after the partition's earlier records have been processed and before its
+   * later ones are delivered. The consumer awaits its result, and fails if it throws. Remove whatever you have kept of
+   * the erasure's key from `fromOffset` up to, but not including, `toOffset`.
+   *
+   * @see docs/using/erasing.md
    */
   onErase?(erasure: ConsumedErasure<NoInfer<Key>>): unknown;
   /**
@@ -84,6 +87,8 @@ export interface ReaderOptions<Key, Value> {
    * leaders itself, this limits how long no gateway is reachable. An outage of tiered storage does not count.
    * It may be Infinity. Default 120,000 ms, which in the web client does not run while the client is offline.
    * In Node, `connect({ defaults: '0.8' })` makes Infinity the default of a consumer without `until`.
+   *
+   * @see docs/reference/consumers.md#offline
    */
   readonly unavailableTimeoutMs?: number;
   /**

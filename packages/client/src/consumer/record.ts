@@ -52,6 +52,10 @@ interface Fields<Key, Value> {
  * A record that a consumer delivered. Its fields are getters that decode on first access, because a fast consumer
  * creates millions of records a second. You can change its key, value and headers, and forward it with
  * `producer.send({ ...record, topic })`. For any other copy, use `toJSON()`. Kafka: `ConsumerRecord`.
+ *
+ * Reading `key` or `value` throws if the codec does. The error keeps its class, such as `SyntaxError` for invalid JSON,
+ * and has the record's `topic`, `partition` and `offset` in its property `fleetmqRecord`. The message of a
+ * `SyntaxError`, or of an error of `codec.protobuf`, has them too.
  */
 export class ConsumedRecord<Key, Value> {
   /** The only property that spread syntax copies. */

@@ -14,6 +14,15 @@ import type { BufferedBatch, ConsumedRecord } from './record.ts';
  * A stored batch cannot be decoded. `code` is `CORRUPT_BATCH`, `RECORD_TOO_LARGE` or `UNSUPPORTED_CODEC`, or
  * `CORRUPT_LOG` for corruption on a broker's disk that no in-sync replica can replace, or `BACKUP_CORRUPT` for the batches
  * of a missing or corrupt object in tiered storage, or `INVALID_REQUEST` for an end user's record that the codecs refuse.
+ *
+ * The option `onUnreadable` lets a consumer continue after the batch. An operator can repair a batch that has the code
+ * `CORRUPT_LOG`.
+ *
+ * Before it throws, a consumer delivers what it has already fetched from other partitions. If it has no group and
+ * `until` names an end, it first reads those partitions to that end. A group commits nothing past the batch, so the
+ * partition's next owner fails at the same offset until you skip the batch or move the group with `fleetmq group seek`.
+ *
+ * @see docs/operating/runbooks.md#a-batch-is-corrupt
  */
 export class UnreadableBatchError extends DomainError {
   readonly topic: string;

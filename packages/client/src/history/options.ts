@@ -11,6 +11,7 @@ import { is } from '../options/check-options.ts';
 export interface HistoryOptions<Key, Value>
   extends CallBounds,
     Pick<ReaderOptions<Key, Value>, 'key' | 'value' | 'onUnreadable'> {
+  /** The topic to read. */
   readonly topic: string;
   /** The keys whose records to return. */
   readonly onlyKeys: OnlyKeys<NoInfer<Key>>;

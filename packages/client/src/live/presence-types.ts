@@ -4,12 +4,15 @@ import type { LiveStatus } from './run.ts';
 export interface PresenceMember<State> {
   /** The end user, as the gateway has recorded it. */
   readonly subject: string;
-  /** The state that any of the user's tabs has set last, and that has not expired. The user can have chosen any JSON. */
+  /**
+   * The most recent state that any of the user's tabs still has. Up to 32 tabs of a user count. The user can have
+   * chosen any JSON, so check it.
+   */
   readonly state: State | undefined;
 }
 
 export interface PresenceSnapshot<State> extends LiveStatus {
-  /** One for each user, including this one, sorted by subject. */
+  /** One for each user who has entered, including this one, sorted by subject. */
   readonly members: readonly PresenceMember<State>[];
 }
 

@@ -5,6 +5,12 @@ import type { Run } from './run.ts';
 import type { LiveDeps, PresenceRunner, Runners } from './runners.ts';
 import { LiveStore } from './store.ts';
 
+/**
+ * A live list of the users in a room. Create one with `client.presence()` or `page.presence()`. Subscribing watches the
+ * room without entering it. The gateway records an end user's subject, so no page can enter or leave as another user.
+ *
+ * @see docs/reference/views.md#presence
+ */
 export class Presence<State> extends LiveStore<PresenceSnapshot<State>> {
   readonly #target: PresenceTarget;
   readonly #deps: LiveDeps;
@@ -18,8 +24,15 @@ export class Presence<State> extends LiveStore<PresenceSnapshot<State>> {
   }
 
   /**
-   * Enters the room, or changes this tab's state, which is up to 1,000 characters of JSON. The tab stays until the last subscriber has gone.
-   * With `forMs`, the state ends after that time, as suits typing. Call it as often as you like: it writes only what others need to know.
+   * Enters the room, or changes this tab's state, which is up to 1,000 characters of JSON. Without a state, it clears
+   * this tab's state. The tab stays until the last subscriber has gone. Call it as often as you like: changes within
+   * 250 ms share a write, and repeating a state writes nothing.
+   *
+   * With `forMs`, as suits typing, the state becomes undefined after that time, and the user stays. Repeating the call
+   * extends it, with one write in each half of `forMs`.
+   *
+   * It also starts a new presence that has no subscriber, which then runs until it is closed. Once a presence has
+   * stopped, only a subscriber starts it again.
    */
   set(state?: State, options: OwnState['options'] = {}): void {
     const { subject, ports } = this.#deps;

@@ -7,6 +7,19 @@ import { toDomainError } from '../rpc/errors.ts';
 import type { LiveStatus, Run } from './run.ts';
 import type { LiveDeps, Runners } from './runners.ts';
 
+/**
+ * What a view and a presence have in common. Both work in the page's client and in the full one, through a gateway.
+ * `snapshot`, `subscribe` and `reload` are bound, so you can pass them as callbacks.
+ *
+ * Creating a store makes no call, so it is safe in a rendering that is discarded or runs on a server. It starts with
+ * its first subscriber, and stops after its last one, with `close()`, or when the client closes or logs out. A
+ * subscriber that returns synchronously, as in React's strict mode, does not interrupt it.
+ *
+ * Errors appear in the snapshot, even those of invalid arguments, which never affect another view or presence. Only
+ * `view.load()` rejects with them.
+ *
+ * @see docs/reference/views.md#errors
+ */
 export abstract class LiveStore<Snapshot extends LiveStatus> implements AsyncDisposable {
   readonly #deps: LiveDeps;
   readonly #listeners = new Set<() => void>();
@@ -21,10 +34,10 @@ export abstract class LiveStore<Snapshot extends LiveStatus> implements AsyncDis
     this.#snapshot = snapshot;
   }
 
-  /** Returns the same object until something changes. */
+  /** Returns the same object until something changes. Treat it as read-only. */
   readonly snapshot = (): Snapshot => this.#snapshot;
 
-  /** Calls the listener now and after each change. Returns the function that unsubscribes it. */
+  /** Calls the listener with the snapshot, now and after each change. Returns the function that unsubscribes it. */
   readonly subscribe = (listener: (snapshot: Snapshot) => void): (() => void) => {
     // An async function makes one listener's error an unhandled rejection, instead of stopping the others.
     const notify = async (): Promise<void> => listener(this.#snapshot);
@@ -45,7 +58,7 @@ export abstract class LiveStore<Snapshot extends LiveStatus> implements AsyncDis
     this.start();
   };
 
-  /** Stops at once. Without this, it stops after its last subscriber or with the client. A new subscriber starts it again. */
+  /** Stops at once, even if there are subscribers. A new subscriber starts it again. */
   async close(): Promise<void> {
     this.#stop({ status: 'error', error: new DomainError('CANCELLED', 'closed') });
     await this.#ended;

@@ -8,6 +8,10 @@ import type { ViewKeys, ViewOptions, ViewRecord, ViewSnapshot } from './view-typ
 
 const empty = { records: [], hasOlder: false, isLoadingOlder: false, deniedKeys: [], invalidCount: 0 };
 
+/**
+ * A live list of the newest records with some keys. Create one with `client.view()` or `page.view()`. A tombstone
+ * deletes nothing from a view, so use a table for rows that come and go.
+ */
 export class View<Value> extends LiveStore<ViewSnapshot<Value>> {
   #options: ViewOptions<Value>;
   #run: ViewRun<Value> | undefined;
@@ -17,13 +21,23 @@ export class View<Value> extends LiveStore<ViewSnapshot<Value>> {
     this.#options = { ...options, onlyKeys: copyOf(options.onlyKeys) };
   }
 
-  /** Adds `limit` older records. Concurrent calls share one page. It never rejects, because the snapshot has any error. */
+  /**
+   * Adds `limit` older records. Concurrent calls share one page. It never rejects, because the snapshot has any error.
+   * It is bound, so you can pass it as a callback.
+   *
+   * After each call, the next 1,000 new records lengthen the list, so that the rows that a user has scrolled back to
+   * stay. This does not apply with `perKey`.
+   */
   readonly loadOlder = async (): Promise<void> => {
     await this.download?.catch(() => undefined);
     await this.#run?.loadOlder();
   };
 
-  /** Follows other keys. The records of those that stay remain visible meanwhile. The same keys again change nothing. */
+  /**
+   * Follows other keys. It drops the records of the former keys at once, and the remaining records stay visible while
+   * the status is `loading`. With `perKey` and lists of keys, it loads only the added keys, and the others stay live.
+   * Otherwise it loads the list again. The same keys in the same order change nothing.
+   */
   setKeys(onlyKeys: ViewKeys): void {
     if (JSON.stringify(onlyKeys) === JSON.stringify(this.#options.onlyKeys)) return;
     this.#options = { ...this.#options, onlyKeys: copyOf(onlyKeys) };

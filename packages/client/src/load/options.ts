@@ -17,10 +17,12 @@ export interface ReadOptions {
   readonly format: 'ndjson' | 'csv' | 'records' | 'batches';
   /** The encoding of a text format, as a label that `TextDecoder` knows, such as `windows-1252`. Default: UTF-8. */
   readonly encoding?: string | undefined;
+  /** How to read the format `csv`. */
   readonly csv?: CsvOptions | undefined;
 }
 
 export interface PreviewOptions extends ReadOptions {
+  /** The input's format, as in a load. */
   readonly format: 'ndjson' | 'csv' | 'records';
   /** How many records to return. The whole input is checked regardless. Default 10. */
   readonly limit?: number | undefined;
@@ -29,6 +31,7 @@ export interface PreviewOptions extends ReadOptions {
    * checked.
    */
   readonly schema?: TopicSchema | undefined;
+  /** Cancels the preview. */
   readonly signal?: AbortSignal | undefined;
 }
 

@@ -16,10 +16,12 @@ import { type Failure, type OutboxTable, plannerSettings, type Queryable } from 
 
 /** A pool of the `pg` package, or anything else with these methods. */
 export interface Pool extends Queryable {
+  /** Takes a connection from the pool. */
   connect(): Promise<PooledConnection>;
 }
 
 export interface PooledConnection extends Queryable {
+  /** Returns the connection to its pool. */
   release(isBroken?: boolean): void;
   on?(event: 'error', listener: () => void): unknown;
   off?(event: 'error', listener: () => void): unknown;

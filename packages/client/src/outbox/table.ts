@@ -12,11 +12,13 @@ import { highestId, type NewRow, type Row, type RowAddress } from './row.ts';
 
 /** A client or a pool of the `pg` package, or anything else with this method. */
 export interface Queryable {
+  /** Runs one statement, and resolves with its rows. */
   query(text: string, values?: unknown[]): Promise<{ readonly rows: unknown[] }>;
 }
 
 /** Runs one statement, which has `$1`, `$2` and so on once each and in order. The values are strings or null, and the result is ignored. */
 export interface Executor {
+  /** Runs the statement in your transaction. */
   query(text: string, values: unknown[]): PromiseLike<unknown>;
 }
 

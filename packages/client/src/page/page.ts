@@ -27,6 +27,7 @@ import { Watch } from './watch.ts';
 export interface PageOptions {
   /** The gateway, as an `http://` or `https://` URL such as `location.origin`. A path is put before the path of every call. */
   readonly url: string;
+  /** The token for a secured cluster, or a function that returns it. */
   readonly auth?: TokenAuth | undefined;
   /** Whether `connect` waits until the gateway responds. Default true. */
   readonly ping?: boolean | undefined;
@@ -57,7 +58,10 @@ const rules = {
   strict: is.boolean,
 };
 
-/** A page's connection to a gateway. Create one with `connect`, and share it within the page. */
+/**
+ * A page's connection to a gateway. Create one with `connect`, and share it within the page. Its calls mean what they
+ * do in `Client`, but it has only text keys, and refuses every unknown option.
+ */
 export class Page implements AsyncDisposable {
   readonly #calls: Calls;
   readonly #watch: Watch;

@@ -12,7 +12,9 @@ import type { PageReceipt, Sender } from './sender.ts';
 
 /** `timeoutMs` and `signal` end only your wait. The client keeps trying to write for up to 90 s. */
 export interface PageSendOptions extends CallBounds {
+  /** Messages with equal keys go to the same partition, in order. Default: no key. */
   readonly key?: string | null | undefined;
+  /** The message's headers, in any of their forms. */
   readonly headers?: HeaderInput | undefined;
 }
 
@@ -26,6 +28,7 @@ export const sendRules: Rules<PageSendOptions> = {
   ),
 };
 
+/** Sends a page's messages. Create one with `page.producer()`. */
 export class PageProducer<Value> {
   readonly #serde: Serde<Value>;
   readonly #sender: Sender;
@@ -38,8 +41,8 @@ export class PageProducer<Value> {
   }
 
   /**
-   * Sends a message, or a tombstone for `null`, and resolves once it is stored. A page's messages to one topic stay in order, and
-   * retries never duplicate them.
+   * Sends a message, or a tombstone for `null`, and resolves once it is stored. A page's messages to one topic stay in
+   * order, and retries never duplicate them. A tombstone needs a key. Up to 16 MiB may be unconfirmed.
    *
    * @throws Any error with `outcomeUnknown` if the message may have been stored.
    */

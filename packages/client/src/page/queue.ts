@@ -37,6 +37,7 @@ export interface PageQueueOptions<Value, Result, Chunk> {
 export interface PageJobOptions extends PageSendOptions {
   /** The queue drops this job if it knows another with this ID. After a reload, `result` and `stream` can find the job by it. */
   readonly jobId?: string | undefined;
+  /** Runs the job after this many milliseconds, at most 366 days. Default 0. */
   readonly delayMs?: number | undefined;
   /** With `jobId`: only a job that has not started counts, and it is kept or replaced. */
   readonly ifPending?: 'keep' | 'replace' | undefined;
@@ -58,6 +59,7 @@ const valueRule = is.rule("a value for the queue's codec", (value) => value !== 
 const resultTimeoutMs = 300_000;
 const progressMs = 500;
 
+/** Adds jobs from a page, and follows them. Create one with `page.queue()`. */
 export class PageQueue<Value, Result, Chunk> {
   readonly name: string;
   readonly #serdes: { readonly value: Serde<Value>; readonly result: Serde<Result>; readonly chunk: Serde<Chunk> };
@@ -133,7 +135,10 @@ export class PageQueue<Value, Result, Chunk> {
     yield* eventsOf(this.#updates(job, true, signal), this.#serdes);
   }
 
-  /** Removes a job, and aborts its signal if it is running. Returns false if it has completed, or is unknown. */
+  /**
+   * Removes a job, by its receipt or its `jobId`, and aborts its signal if it is running. Returns false if it has
+   * completed, or is unknown. Unlike the full client, it returns true for a job that was already cancelled.
+   */
   async cancel(job: WatchedJob, options: CallBounds = {}): Promise<boolean> {
     const bounds = checkStrictly('cancel()', options, boundsRules, invalid);
     const request = { queue: this.name, ...queryOf(job) };

@@ -38,7 +38,8 @@ export type AppendRecord<Key = Plain, Value = Plain> = Pick<
 export interface AppendOptions<Key = Plain, Value = Plain> extends CallBounds {
   /**
    * The offset that the first record must get: 0 for a new partition, and otherwise the `nextOffset` of the last append
-   * or conflict. Transaction markers occupy offsets too, so it can be more than one past the last record.
+   * or conflict. Transaction markers and aborted records occupy offsets too, so it can be more than one past the last
+   * record.
    */
   readonly expectedOffset: number;
   /**
@@ -48,7 +49,8 @@ export interface AppendOptions<Key = Plain, Value = Plain> extends CallBounds {
   readonly topicId?: string | undefined;
   /**
    * The offset of the oldest record that the new ones were derived from. The append then fails with OFFSET_OUT_OF_RANGE
-   * if retention or `deleteRecords` has removed that record.
+   * if retention or `deleteRecords` has removed that record. `expectedOffset` alone cannot detect that, because
+   * deleting records does not move the end.
    */
   readonly retainedOffset?: number | undefined;
   /** Encodes keys. By default, a key is a string or bytes. */

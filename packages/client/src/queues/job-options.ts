@@ -20,23 +20,44 @@ import { delayRules, type JobDelay } from './job.ts';
 import { type RunOptions, runRules } from './run-options.ts';
 
 export interface JobOptions<Key = string> extends JobDelay, RunOptions {
-  /** Jobs with the same key run one at a time and in order. Default: no key. */
+  /**
+   * Jobs with the same key run one at a time and in order. Default: no key. A shared key does not make one job depend
+   * on the success of another.
+   *
+   * @see docs/using/queues.md#order
+   */
   readonly key?: Key | null | undefined;
   /**
    * 1 to 200 bytes. The queue drops the job if an unfinished one has the same ID, or one that completed within
-   * `queue.deduplication.ms`. `add` still resolves, and `checkDuplicate` tells you.
+   * `queue.deduplication.ms`. `add` still resolves, and `checkDuplicate` tells you. IDs that start with
+   * `fleetmq-schedule:` are reserved.
+   *
+   * If the queue has `keepResultsMs`, you can use a duplicate's receipt to look up the original job and its result.
+   *
+   * When a job is cancelled, drained or discarded, or expires, its ID becomes free only for jobs that are added
+   * afterward. A duplicate that is already in the backlog never runs, unless you delete the original's record yourself
+   * or lower `deduplicationMs`.
    */
   readonly jobId?: string | undefined;
   /**
-   * With a `jobId`: only a waiting or delayed job with that ID conflicts with this one. `keep` drops this job, and `replace`
-   * cancels that one, which together with a delay debounces.
+   * With a `jobId`: only a job with that ID that is waiting, delayed or in its backoff conflicts with this one. `keep`
+   * drops this job, and `replace` cancels that one, which together with a delay debounces.
+   *
+   * - If the ID belongs to a running, dead or completed job, the new job is added and takes over the ID. The old job
+   *   stays, and you can still find it by its receipt.
+   * - A job that has been replaced counts as cancelled. If it was running, it may finish, but is cancelled instead of
+   *   being retried. If it was dead, `admin.queues.retry` skips it.
+   * - In a queue with several partitions, jobs that share an ID keep their order if they have the same key, or no key.
+   *   A Kafka producer must give them a key.
    */
   readonly ifPending?: 'keep' | 'replace' | undefined;
   /**
-   * With `ifPending: 'replace'`: the job is due at most this long after the first of the jobs that it replaces was added, so that
-   * steady updates cannot delay it forever.
+   * With `ifPending: 'replace'`: the job is due at most this long after the first of the jobs that it replaces was
+   * added, so that steady updates cannot delay it forever. Without `'replace'`, a strict client and the outbox refuse
+   * this option, and other clients ignore it with a warning.
    */
   readonly maxWaitMs?: number | undefined;
+  /** The job's own headers, as for any record. */
   readonly headers?: HeaderInput | undefined;
 }
 
@@ -46,11 +67,18 @@ export interface NewJob<Key = string, Value = unknown> extends JobOptions<Key> {
 }
 
 export interface AddOptions {
-  /** Adds the job if this transaction commits. The queue's codecs apply, not those of the transaction's producer. */
+  /**
+   * Adds the job if this transaction commits. The queue's codecs apply, not those of the transaction's producer. A
+   * delay counts from the append, not from the commit. While the transaction is open, the later jobs in its partition
+   * cannot start, and count as waiting.
+   */
   readonly transaction?: Pick<Transaction<never, never>, 'send'> | undefined;
   /** Makes the call reject with CANCELLED. Unless it had aborted before the call, the job may still be added. */
   readonly signal?: AbortSignal | undefined;
-  /** Sets the receipt's `isDuplicate`. It takes another call for each job with a `jobId`, and needs READ on the queue. */
+  /**
+   * Sets the receipt's `isDuplicate`. It takes another call for each job with a `jobId`, and needs READ on the queue.
+   * If only that call fails, the error says that the job was added. You cannot use this option in a transaction.
+   */
   readonly checkDuplicate?: boolean | undefined;
 }
 

@@ -17,7 +17,15 @@ interface Outcome {
   readonly addedAtMs: number;
 }
 
-/** What `queue.stream` yields. After `restart`, the job runs again, so discard the earlier chunks. `result` is the last event. */
+/**
+ * What `queue.stream` yields.
+ *
+ * - `chunk` has the next chunk. They begin at the start, however late you call.
+ * - `restart` means that the job runs again, so discard the earlier chunks. Whatever an older run still writes is
+ *   ignored.
+ * - `result` is the last event. The job has completed, and you have all chunks of that run. Any other end throws
+ *   `JobError`, as in `queue.result`.
+ */
 export type JobStreamEvent<Chunk = string, Result = unknown> =
   | { readonly type: 'chunk'; readonly chunk: Chunk }
   | { readonly type: 'restart' }

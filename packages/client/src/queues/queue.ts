@@ -136,6 +136,10 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    * Adds a job, and resolves with its partition and offset once all in-sync replicas have it. Retries never duplicate
    * it.
    *
+   * It rejects a value that is `null` or exceeds `max.message.bytes`. BullMQ's form `add('name', data, options)` is
+   * refused. Without the third argument, the call adds a job whose value is the text `'name'`, and the first such call
+   * prints a warning.
+   *
    * @throws INVALID_REQUEST or RECORD_TOO_LARGE for an invalid job.
    * @throws TOPIC_NOT_FOUND if there is no such queue, and INVALID_CONFIG if the topic is not a queue.
    * @throws TIMEOUT with `outcomeUnknown` if the job may have been added. With a `jobId`, it is safe to add it again.
@@ -190,6 +194,9 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    * `NonRetriableError` to fail it permanently, `RetryLaterError` to choose the time of the retry, or `PostponeError`
    * to do so without using an attempt. A job can run more than once, so the handler should be idempotent.
    *
+   * With tracing, each attempt runs in a span that continues the trace that added the job.
+   *
+   * @see docs/using/queues.md#failures
    * @throws INVALID_CONFIG for an invalid or misspelled option. `worker.done` reports later failures.
    * @example
    * await using worker = emails.work((job) => send(job.value, job.signal), { concurrency: 64 });
@@ -209,8 +216,14 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
   }
 
   /**
-   * Looks up a job by its receipt or its `jobId`. Returns undefined if it is unknown, which a finished job is unless the
-   * queue keeps its result or remembers its ID.
+   * Looks up a job by its receipt or its `jobId`. Returns undefined if it is unknown, which a finished job is unless
+   * the queue keeps its result or remembers its ID. If several jobs have had an ID, it refers to the newest one that
+   * was not dropped as a duplicate.
+   *
+   * A queue forgets a finished job after `keepResultsMs`, or possibly at once if that is not set. It also does so
+   * sooner if it has too many results.
+   *
+   * @see docs/reference/queues.md#limits
    */
   job(job: JobRef, options: CallBounds = {}): Promise<JobStatus<Key, Value, Result> | undefined> {
     const after = this.#deps.order.changesOf(this.name, job);
@@ -220,6 +233,11 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
   /**
    * Removes a job by its receipt or its `jobId`, and aborts its signal if it is running. It is never leased again. Returns
    * false if it had already finished, or is unknown. It waits for this client's earlier `add` with that `jobId`.
+   *
+   * The worker of a running job learns of the cancellation at once if it has a free slot, and otherwise within a third
+   * of the lease. The job keeps its key and its slot until the handler returns or the lease ends.
+   *
+   * @see docs/using/queues.md#following-a-job
    */
   cancel(job: JobRef, options: CallBounds = {}): Promise<boolean> {
     const { order, parts } = this.#deps;
@@ -234,6 +252,13 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
   /**
    * Waits for a job, by its receipt or its `jobId`, and returns what its handler returned. `timeoutMs` defaults to 5 minutes.
    *
+   * If a result exceeds 64 KiB or cannot be encoded, the job still completes, and this throws a `JobError` whose
+   * `state` is `completed`.
+   *
+   * So that it can report a dead job's error, a queue with `keepResultsMs` keeps the job for up to a minute, even if
+   * `keepDeadMs` is shorter or `keepDeadCount` is exceeded. The job's ID stays taken meanwhile, unless `keepDeadMs` has
+   * passed.
+   *
    * @throws JobError if the job is dead, was cancelled or has no result.
    * @throws INVALID_CONFIG unless the queue has `keepResultsMs`. TIMEOUT and CANCELLED end only the wait.
    * @example
@@ -245,9 +270,16 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
   }
 
   /**
-   * Yields what a job's handler passes to `job.write`, from the start, and then its result. It continues through any outage, and
-   * needs a gateway.
+   * Yields what a job's handler passes to `job.write`, from the start, and then its result. It continues through any
+   * outage, and needs a gateway. Whoever may read the job's result may call it. Chunks arrive in up to 20 batches a
+   * second, and each keeps its boundaries. `job` is a receipt or a `jobId`.
    *
+   * If some chunks of the completed run have expired or were erased, the loop throws OFFSET_OUT_OF_RANGE instead of
+   * yielding the result. If all have, it yields only the result. So keep the chunks for `keepResultsMs` plus the
+   * longest run. If you add partitions to the stream topic during a run, the rest of its chunks may arrive only when
+   * the job ends.
+   *
+   * @see docs/reference/watch.md#job-streams
    * @throws What `result` throws, and INVALID_CONFIG unless the queue has a `streamTopic`.
    * @example
    * for await (const event of answers.stream(job)) {
@@ -269,6 +301,12 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
   /**
    * Makes the cluster add a job at each occurrence, and one for all that an outage missed. It replaces the schedule with
    * this ID, which keeps its next time unless its timing changes, so every deployment can call it.
+   *
+   * - If the queue is paused or has no workers, the jobs accumulate, unless the schedule has `skipIfPending`. A handler
+   *   can skip old ones by `job.schedule.atMs`.
+   * - If the job is refused, for example by a schema or a full disk, the schedule retries, and `schedules` and
+   *   `admin.queues.describe` report it as `problem`.
+   * - If the queue is purged, or restored from a backup, its schedules continue.
    *
    * @example
    * await reports.schedule('daily', { cron: '30 6 * * *', timeZone: 'Europe/Berlin' }, { kind: 'sales' });

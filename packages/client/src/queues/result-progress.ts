@@ -7,8 +7,8 @@ import { withSignal } from '../rpc/signals.ts';
 /** The options of `queue.result`. */
 export interface ResultOptions extends CallBounds {
   /**
-   * Receives what the handler has passed to `job.updateProgress`, whenever that has changed. It is checked twice a second, so values in
-   * between are skipped. If this throws, `result` rejects with its error.
+   * Receives what the handler has passed to `job.updateProgress`, whenever that has changed. It is checked twice a
+   * second, so it can miss values, including the last one. If this throws, `result` rejects with its error.
    */
   onProgress?(progress: unknown): unknown;
 }

@@ -44,12 +44,16 @@ export interface Task {
   readonly handler: (job: Job<unknown, unknown>) => unknown;
 }
 
-/** The events of `worker.on`, with the listener's arguments. `completed`, `failed` and `dead` follow the cluster's confirmation. */
+/**
+ * The events of `worker.on`, with the listener's arguments. They cover only this worker's handlers. `completed`,
+ * `failed` and `dead` are emitted once the cluster has stored the outcome.
+ */
 export interface WorkerEvents<Key = string, Value = Uint8Array> {
   /** The handler is about to be called. */
   readonly active: [job: Job<Key, Value>];
   /** The handler has called `job.updateProgress` with a valid value. */
   readonly progress: [job: Job<Key, Value>, progress: unknown];
+  /** The handler has returned, and the job is completed. */
   readonly completed: [job: Job<Key, Value>, result: unknown];
   /** An attempt has failed. Postponing is not a failure. */
   readonly failed: [job: Job<Key, Value>, error: unknown];

@@ -20,8 +20,8 @@ export interface RunOptions {
   /** How many times the job may fail before it is dead. Default: the queue's `attempts`. */
   readonly attempts?: number | undefined;
   /**
-   * The delay before a retry. A number is a fixed delay in milliseconds, and an exponential one doubles up to the queue's
-   * `maxBackoffMs`. Default: the queue's `backoffMs`.
+   * The delay before a retry. A number is a fixed delay in milliseconds, and `{ type: 'exponential', delayMs }` doubles
+   * up to the queue's `maxBackoffMs`. Default: the queue's `backoffMs`.
    */
   readonly backoff?: number | Backoff | undefined;
 }

@@ -12,17 +12,28 @@ import type { RunOptions } from './run-options.ts';
 
 /** When a schedule adds jobs. Give either `cron` or `everyMs`. */
 export interface ScheduleTiming {
-  /** Five fields, or six with the seconds first, or a name such as `@daily`. */
+  /**
+   * Five fields, or six with the seconds first, or a name such as `@daily`, in [Croner's
+   * syntax](https://croner.56k.guru/usage/pattern/).
+   *
+   * If daylight saving time skips or repeats a fixed time, such as `30 2 * * *`, the job is added once. A skipped time
+   * runs when the clocks change, and a repeated one at its first occurrence. If the minute or hour has a `*`, jobs are
+   * added whenever the clock matches, so `0 * * * *` stays hourly.
+   */
   readonly cron?: string | undefined;
   /** The IANA time zone of `cron`, such as `Europe/Berlin`. Default: UTC. */
   readonly timeZone?: string | undefined;
-  /** From 100 ms to 366 days. The first job is added after one interval. */
+  /**
+   * From 100 ms to 366 days. It counts from when the schedule was created, so the first job is added after one
+   * interval.
+   */
   readonly everyMs?: number | undefined;
 }
 
 export interface ScheduleOptions<Key = string> extends CallBounds, RunOptions {
   /** With a key, the schedule's jobs never overlap. */
   readonly key?: Key | null | undefined;
+  /** The headers of each job. */
   readonly headers?: HeaderInput | undefined;
   /** Skips an occurrence while the schedule's last job is still waiting or delayed, so that jobs do not pile up. */
   readonly skipIfPending?: boolean | undefined;

@@ -27,19 +27,28 @@ export interface WorkOptions {
    * How many more jobs the worker leases than it runs, so that the next one starts without a round trip. That speeds up
    * short jobs, but no other worker can run them meanwhile. It has no effect while the queue is paused or on hold, or has a
    * `rateLimit` or a `runningLimit`. Default 0, at most 10,000.
+   *
+   * A job that has been leased in advance counts as running, although its handler has not started:
+   *
+   * - A job with a higher priority cannot overtake it, and `ifPending` does not replace it.
+   * - It may still start for a few seconds after `cancel`, `purge`, `pause` or another worker's `holdQueue`.
+   * - Closing the worker returns the job to the queue. If the worker crashes, the lease expires, and any finished job
+   *   whose outcome was not stored yet runs again too.
    */
   readonly prefetch?: number | undefined;
   /**
-   * An attempt that takes longer fails, and its `job.signal` aborts. The worker does not wait for a handler that ignores
-   * the signal. Default: no limit.
+   * An attempt that takes longer fails, and its `job.signal` aborts. That cannot interrupt synchronous code. The worker
+   * does not wait for a handler that ignores the signal, which may therefore overlap with the retry, and with later
+   * jobs of its key. Default: no limit.
    */
   readonly timeoutMs?: number | undefined;
   /** Shortens each backoff by a random fraction of up to this, from 0 to 1, so that retries spread out. Default 0. */
   readonly jitter?: number | undefined;
   /**
-   * Receives the worker's own problems: a `LeaseLostError`, a job that cannot be decoded, a cluster that has been
-   * unreachable for a while, and the error that ends the worker. A handler's errors are stored with the job instead. If
-   * it throws, that is an uncaught exception. Default: `console.warn`, unless the worker has a listener for `error`.
+   * Receives the worker's own problems: a `LeaseLostError`, a job that cannot be decoded, a result that cannot be kept,
+   * an invalid delay or progress, a listener's error, a cluster that has been unreachable for a while, and the error
+   * that ends the worker. A handler's errors are stored with the job instead. If it throws, that is an uncaught
+   * exception. Default: `console.warn`, unless the worker has a listener for `error`.
    */
   readonly onError?: ((error: DomainError) => void) | undefined;
   /** Aborting it aborts the signals of the running jobs, and ends the worker within a second. */
@@ -83,7 +92,8 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
   /**
    * Resolves when the worker has been closed or aborted. It rejects if the worker cannot continue, for example with
    * TOPIC_NOT_FOUND, INVALID_CONFIG (the topic is not a queue) or UNAUTHORIZED. Unless you handle that rejection or
-   * listen for `error`, it ends a Node process, even if you have set `onError`.
+   * listen for `error`, it ends a Node process, even if you have set `onError`. It rejects with such a listener too, so
+   * await it if the process should end with its worker.
    */
   readonly done: Promise<void>;
   readonly #events = new Emitter<WorkerEvents<unknown, unknown>>(
@@ -193,6 +203,9 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
    * Stops leasing jobs, and waits until the running ones have finished and are reported. When `timeoutMs` expires or
    * `signal` aborts, it aborts their signals, and briefly waits for the handlers to stop so that it can return their
    * jobs. To close the worker from a handler, call this without `await`, because it waits for that handler too.
+   *
+   * A job whose handler stops promptly after that abort returns to the queue without using an attempt. Any other job
+   * returns when its lease expires.
    *
    * @throws TIMEOUT or CANCELLED if it stops waiting for a job. The worker is closed regardless.
    */

@@ -56,14 +56,17 @@ export interface ServerStreamCall extends CallCredentials {
   readonly isDenial?: ((response: Uint8Array) => boolean) | undefined;
 }
 
+/** A connection to one server. Implement it only to give the constructor of `Client` a transport of your own. */
 export interface Channel {
   /** The server's base URL, used in error messages and as a key. */
   readonly address: string;
+  /** Makes a call with one request and one response. */
   unary<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
     call: UnaryCall,
   ): Promise<MessageShape<O>>;
+  /** Makes such a call with a request that is already encoded, and returns the encoded response. */
   rawUnary(method: DescMethodUnary, request: RawMessage, call: UnaryCall): Promise<Uint8Array>;
   /** Unread messages stay in the transport's window. The server, `signal` or `return()` ends the stream. */
   rawServerStream(
@@ -91,7 +94,9 @@ export interface BidiCall {
 
 /** Keeps one channel per base URL, and closes them together. */
 export interface ChannelPool {
+  /** Returns the channel to a server, and opens it on first use. */
   channel(address: string): Channel;
+  /** Closes all channels. */
   close(): Promise<void>;
 }
 

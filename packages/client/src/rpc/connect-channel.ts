@@ -42,6 +42,7 @@ interface Transport {
   ): Promise<{ readonly message: AsyncIterable<MessageShape<Output>> }>;
 }
 
+/** Adapts a Connect transport of your own, for `createChannelPool` and the constructor of `Client`. */
 export function createConnectChannel(address: string, transport: Transport): Channel {
   return {
     address,

@@ -8,6 +8,26 @@ import { toClientError } from './errors.ts';
 import { ForeignResponses } from './foreign-responses.ts';
 import type { Interceptor } from './interceptor.ts';
 
+/**
+ * The state of a client's connection to its cluster.
+ *
+ * - `connecting`: No server has responded yet, as after `ping: false`.
+ * - `connected`: A server responds.
+ * - `reconnecting`: No server responds any more, or the browser has gone offline.
+ * - `closed`: The client is closed.
+ *
+ * The client learns its state only from its calls, so an idle client notices neither the start nor the end of a
+ * server's outage. In a browser, navigating to another page also makes calls fail, so the client confirms a failure
+ * with a second call. It reports `reconnecting` after 0.5 to 3 s.
+ *
+ * In two cases, a web client reports `reconnecting` although the gateway responds:
+ *
+ * - Its token has expired or was revoked, and it cannot get another. The state lasts until a call succeeds, so with a
+ *   fixed token it is permanent.
+ * - Its streams have been lost twice in a row without a response, although other calls succeed, as behind a proxy that
+ *   blocks them. The state lasts until a stream gets a response, or none has failed for a minute. By default, an end
+ *   user's stream counts as lost after 35 s of silence.
+ */
 export type ConnectionState = 'connecting' | 'connected' | 'reconnecting' | 'closed';
 
 export class Connection {

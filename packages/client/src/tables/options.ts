@@ -15,26 +15,51 @@ export interface TableOptions<Key, Value> {
   readonly key?: Serde<Key> | undefined;
   /** Encodes and decodes values. By default, values are bytes. */
   readonly value?: Serde<Value> | undefined;
-  /** Limits the table to these keys. A gateway filters them, and a key grant requires this. */
+  /**
+   * Limits the table to these keys. A gateway filters them, and a key grant requires this.
+   *
+   * @see docs/reference/end-users.md#the-key-index
+   */
   readonly onlyKeys?: OnlyKeys<NoInfer<Key>> | undefined;
   /**
    * Chooses the partition that a key is written to. It must agree with the topic's other writers. Default: the
    * producer's.
+   *
+   * `set` and `update` refuse a key that is stored in another partition than the partitioner chooses. A key that has
+   * values in two partitions is invalid, and a tombstone covers only its own partition. To repair it, `delete` the key,
+   * which covers every partition, and `set` it again.
+   *
+   * After partitions are added, the first write to a moved key can fail with PARTITIONS_CHANGED, and writes nothing.
+   * Before you add partitions, make every table and producer keep using the old count, here 4:
+   *
+   * @example
+   * partitioner: ({ key }) => key && partitionOfKey(key, 4)
    */
   readonly partitioner?: Partitioner | undefined;
   /**
-   * The table fails with LIMIT_EXCEEDED above this size, which counts the encoded keys and values and 128 bytes per
-   * entry. The entries can take several times as much memory, and a reload holds a second copy. Default 256 MiB, at
-   * most 2 GiB.
+   * The limit of the table's size, which counts the encoded keys and values and 128 bytes per entry. The entries can
+   * take several times as much memory, and a reload holds a second copy. Default 256 MiB, at most 2 GiB.
+   *
+   * The table refuses its own writes past the limit. It stops with LIMIT_EXCEEDED if other writes, or older values that
+   * are not yet compacted, exceed it.
    */
   readonly maxBytes?: number | undefined;
   /**
-   * Called for a record that the table cannot use. If it returns, the table continues, and a key that has an
-   * undecodable value or is in two partitions counts as absent. If it throws, the table fails. By default the table
-   * continues with a warning on the console, and refuses to `update` a key whose value it cannot decode.
+   * Called for a record that has no key, cannot be decoded, or has a key that is also in another partition. If it
+   * returns, the record is skipped and its key counts as absent. If it throws, the table stops. Default: a warning with
+   * `console.warn`.
+   *
+   * A load ignores undecodable records that were overwritten, for up to 1,000 keys at once.
+   *
+   * Without this option, `update` refuses a key with an undecodable value until you `set` or `delete` it. A load then
+   * fails if it finds several such keys and no value that it can decode, unless the table has `onlyKeys` or is an end
+   * user's.
    */
   readonly onInvalid?: ((error: InvalidRecordError) => void) | undefined;
-  /** How long the first load may take. Default 120,000 ms. */
+  /**
+   * How long the first load may take. Default 120,000 ms. The table's methods take their own, which default to the
+   * client's timeout.
+   */
   readonly timeoutMs?: number | undefined;
   /** Cancels the first load. It has no effect on the table afterwards. */
   readonly signal?: AbortSignal | undefined;

@@ -32,6 +32,11 @@ const valueRule = is.rule('a value (use delete() to remove a key)', isPresent);
  * A live map of a compacted topic. Open it with `client.table()`. Reads are synchronous and may lag the topic slightly,
  * except that they include this table's own finished writes. Treat the keys and values that it returns as read-only.
  * Kafka Streams: `GlobalKTable`.
+ *
+ * A table needs READ on its topic, and WRITE to change it. It holds at most 100,000 pending writes, or 64 MiB. In a
+ * browser, it shares the page's one stream.
+ *
+ * @see docs/reference/tables.md#edge-cases
  */
 export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, Value]>, AsyncDisposable {
   readonly #settings: TableSettings<Key, Value>;
@@ -89,19 +94,25 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
     return this.#entries.find(key)?.value;
   }
 
+  /** Returns whether the key has a value. */
   has(key: Key): boolean {
     return this.#entries.find(key) !== undefined;
   }
 
-  /** Iterates over the keys and values, in no particular order. A loop that awaits can see later changes. */
+  /**
+   * Iterates over the keys and values, in no particular order. A loop that awaits can see later changes. A `for...of`
+   * loop over the table does the same.
+   */
   *entries(): IterableIterator<[Key, Value]> {
     for (const { key, value } of this.#entries.byId.values()) yield [key, value];
   }
 
+  /** Iterates over the keys, in no particular order. */
   *keys(): IterableIterator<Key> {
     for (const { key } of this.#entries.byId.values()) yield key;
   }
 
+  /** Iterates over the values, in no particular order. */
   *values(): IterableIterator<Value> {
     for (const { value } of this.#entries.byId.values()) yield value;
   }
@@ -127,8 +138,8 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
   }
 
   /**
-   * Resolves when the table shows every write that was acknowledged by all replicas before the call. It also waits for
-   * the transactions that are open in the topic.
+   * Resolves when the table shows every write that was acknowledged with `acks: 'all'` before the call. It also waits
+   * for the transactions that are open in the topic.
    */
   async sync(bounds: CallBounds = {}): Promise<void> {
     const { timeoutMs = this.#settings.callTimeoutMs, signal } = checkReadBounds(this.#deps, 'sync()', bounds);

@@ -124,6 +124,7 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
    * transaction that also commits their offsets. If a rebalance, a timeout or an outage aborts that, it logs a warning and
    * continues, and the records are delivered again. The consumer needs `commit: 'manual'`.
    *
+   * @see docs/using/transactions.md#handling-failures
    * @throws Any other error of `transaction` or of the consumer, which is then closed.
    * @example
    * await producer.run(consumer, async (transaction, sales) => {

@@ -12,7 +12,9 @@ import { findJsonFault } from './json-check.ts';
 
 /** A codec for keys or values. An error from `decode` is thrown when the record's field is read. Kafka: `Serde`. */
 export interface Serde<Value> {
+  /** Returns the bytes to store for a key or a value. */
   encode(value: Value): Uint8Array;
+  /** Returns the key or value that the bytes hold, and throws if they are invalid. */
   decode(bytes: Uint8Array): Value;
 }
 

@@ -29,6 +29,12 @@ import type { TransactedPosition } from './transacted.ts';
  * A member of a consumer group. It shares the partitions of its topics with the other members and resumes from the
  * group's committed offsets. Create it with `client.consumer({ group, ... })`, and read it with a loop or with `run`.
  *
+ * If a loop ends with `break` or an exception, the current record is not marked as processed. A browser tab that is
+ * closed or reloaded leaves its groups, but has no time to commit.
+ *
+ * If a topic is deleted, or the consumer loses permission to read a topic that its pattern matches, it continues with
+ * its other topics. If a topic is recreated, it continues at the new topic's start.
+ *
  * @example
  * const consumer = client.consumer({ group: 'workers', topic: 'jobs', from: 'earliest', value: codec.string });
  * for await (const { value } of consumer) await handle(value);
@@ -43,7 +49,10 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
   readonly #unavailableTimeoutMs: number | undefined;
   readonly #topics: readonly string[] | RegExp;
 
-  /** @throws `INVALID_REQUEST` or `INVALID_CONFIG` for an option that is misspelled or invalid. */
+  /**
+   * @throws `INVALID_REQUEST` or `INVALID_CONFIG` for an option that is misspelled or invalid.
+   * @internal
+   */
   constructor(given: GroupConsumerOptions<Key, Value>, deps: ProducerDeps) {
     const options = checkGroupOptions(deps, given);
     const settings = groupSettingsOf(options);
@@ -99,6 +108,7 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
    * Called by `producer.transaction(work, { consumer })`. Applications do not call it themselves.
    *
    * @throws `INVALID_REQUEST` unless the consumer has `commit: 'manual'` and is read by a loop.
+   * @internal
    */
   beginTransaction(): TransactedPosition {
     if (!this.#isManual || this.#partitions.running !== undefined) {
@@ -111,11 +121,13 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
     return transacted;
   }
 
+  /** Yields one partition's batch at a time. Requesting the next batch marks the previous one as processed. */
   override batches(none?: undefined): AsyncGenerator<ConsumedBatch<Key, Value>, void, undefined> {
     const batches = super.batches(none);
     return this.#commitsEach ? this.#committing(batches) : batches;
   }
 
+  /** Yields every batch that has arrived, from any partition. Requesting the next ones marks these as processed. */
   override polls(none?: undefined): AsyncGenerator<readonly ConsumedBatch<Key, Value>[], void, undefined> {
     const polls = super.polls(none);
     return this.#commitsEach ? this.#committing(polls) : polls;

@@ -47,25 +47,29 @@ export interface GroupConsumerOptions<Key, Value> extends ReaderOptions<Key, Val
   readonly commitIntervalMs?: number;
   /**
    * Makes the member static: if it restarts with the same ID before its session expires, it keeps its partitions
-   * without a rebalance. The ID must be unique in the group. A static member does not leave on close. Kafka:
-   * `group.instance.id`.
+   * without a rebalance. A static member does not leave on close. The ID must be unique in the group: if two processes
+   * use it, the older fails with UNKNOWN_MEMBER. Kafka: `group.instance.id`.
    */
   readonly instanceId?: string;
   /**
-   * This program's rack or zone. The group prefers to assign it partitions led by brokers with the same `node.rack`.
-   * Default: none. Kafka: `client.rack`.
+   * This program's rack or zone. The group prefers to assign it partitions led by brokers with the same `node.rack`, as
+   * far as balance allows. Default: none. Kafka: `client.rack`.
    */
   readonly rackId?: string;
   /**
    * How the group assigns partitions. `'uniform'` (default) balances them and moves as few as possible. `'range'` gives
-   * a member the same partition numbers of equally sized topics. If members disagree, the majority decides. Kafka:
-   * `group.remote.assignor`.
+   * a member the same partition numbers of equally sized topics, which suits joins. If members disagree, the majority
+   * decides. Kafka: `group.remote.assignor`.
    */
   readonly assignor?: 'uniform' | 'range';
   /**
-   * How long the application may take to finish its work on a revoked partition. After that, the member aborts the
-   * handler's signal, releases the partition, emits `stale`, and keeps its other partitions. The new owner receives the
-   * unfinished records. Default 60,000 ms, from 1,000 to 600,000. The closest Kafka setting is `max.poll.interval.ms`.
+   * How long the application may take to finish its work on a revoked partition. Default 60,000 ms, from 1,000 to
+   * 600,000. The closest Kafka setting is `max.poll.interval.ms`.
+   *
+   * After that time, the member aborts the handler's signal, commits what was finished, releases the partition, emits
+   * `stale`, and keeps its other partitions. The new owner receives the unfinished records, and may overlap with that
+   * handler. The group evicts a member that takes 20 s longer, so keep the brokers' `groups.rebalance-timeout-max-ms`
+   * at least 20 s higher. The two times together are at most 600,000 ms, so a value above 580,000 counts as 580,000.
    */
   readonly rebalanceTimeoutMs?: number;
   /**

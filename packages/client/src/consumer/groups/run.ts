@@ -55,11 +55,28 @@ export interface RunOptions<Key, Value> {
   /**
    * The topic that receives records whose last attempt has failed. `run` warns at its start if the topic is missing.
    * This consumer must not read it. Without one, the failure ends `run` and the record is redelivered.
+   *
+   * If writing the dead letter fails, `run` rejects, and the record is redelivered later.
+   *
+   * A dead letter has the key, value and headers that were received. Its timestamp is the time of the failure, so it is
+   * kept for the topic's full retention. These headers replace any earlier `dead-letter.*` headers:
+   *
+   * - `dead-letter.topic`, `dead-letter.partition` and `dead-letter.offset` say where the record was read.
+   * - `dead-letter.timestamp` is its original timestamp, in Unix milliseconds.
+   * - `dead-letter.error` is the error's text, with its `cause` and `errors`, or a thrown object as JSON. It has up to
+   *   1,000 characters, or 60 if the record would not fit otherwise.
+   * - `dead-letter.part`, such as `2/3`, is set if the record exceeds the topic's `max.message.bytes` even when
+   *   compressed. Concatenate the values of its parts.
+   * - `dead-letter.omitted` is `key`, `headers` or both, if the key or some headers left no room for the value.
+   *
+   * A dead letter that fails again keeps `dead-letter.omitted`. A part also keeps `dead-letter.part` and the position
+   * and timestamp of the whole record, so the parts can still be matched. If it is split again, `2/3` becomes `2/3,1/2`
+   * and `2/3,2/2`. Remove `dead-letter.part` when you resend a record that you have reassembled.
    */
   readonly deadLetterTopic?: string;
   /**
    * Called and awaited after each failed attempt, for logs and metrics. If it throws, `run` rejects and the record is
-   * redelivered.
+   * redelivered, even if its dead letter has been written.
    */
   readonly onFailure?: (failure: RecordFailure<Key, Value>) => unknown;
 }

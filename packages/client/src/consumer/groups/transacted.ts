@@ -18,6 +18,7 @@ export type TransactionOutcome = 'committed' | 'aborted' | 'unknown';
 
 type Reader = Pick<RecordReader<unknown, unknown>, 'abort' | 'move' | 'pulls'>;
 
+/** @internal */
 export class TransactedPosition {
   readonly #calls: Pick<GroupCalls, 'commit'>;
   readonly #member: Pick<GroupMember, 'ref' | 'beat'>;
