@@ -60,12 +60,12 @@ test('a class shows its overloads, and hides what users do not call', () => {
 
 test('options include those of a base that is not exported, and link to those of one that is', () => {
   const source = `
-    export interface Bounds { timeoutMs?: number; signal?: object }
+    export interface Bounds { timeoutMs?: number }
     interface Shared {
       /** Default 1. */
       readonly size?: number | false | undefined;
     }
-    export interface BoxOptions extends Shared, Omit<Bounds, 'signal'> {}`;
+    export interface BoxOptions extends Shared, Bounds {}`;
   const expected = [
     '## BoxOptions',
     '| Option | Type | Description |',

@@ -38,8 +38,9 @@ export interface ProducerOptions<Key, Value> {
   /** Which replicas must have a record before it is acknowledged. Default `all`. Kafka: `acks`. */
   readonly acks?: Acks;
   /**
-   * Default `none`. Node compresses batches of 32 KiB or more on another thread. Browsers use the page's thread, and
-   * cannot compress with zstd. Kafka: `compression.type`.
+   * `'lz4'`, `'zstd'` or `'snappy'`, applied to the batches that it shrinks. Default `'none'`. Node compresses batches
+   * of 32 KiB or more on another thread. Browsers use the page's thread, and cannot compress with zstd. Kafka:
+   * `compression.type`.
    */
   readonly compression?: CompressionName;
   /**
