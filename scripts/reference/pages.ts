@@ -1,4 +1,5 @@
 /** The pages of the manual that are rendered from declarations. `generate` writes them, and `check` compares them. */
+import { clientPages } from './client.ts';
 import { conditionsPage } from './conditions.ts';
 import { errorsPage } from './errors.ts';
 import { rpcPages } from './rpcs.ts';
@@ -15,4 +16,5 @@ export const referencePages: Readonly<Record<string, () => string | Promise<stri
   'docs/reference/settings.md': settingsPage,
   ...rpcPages,
   'docs/reference/topic-settings.md': topicSettingsPage,
+  ...clientPages,
 };
