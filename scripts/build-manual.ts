@@ -18,8 +18,8 @@ type SharedAssets = Record<string, string>;
 
 export async function buildManual(): Promise<void> {
   const inputs = await writeManual(join(dist, 'manual'));
-  const scripts = ['scripts/build-manual.ts', 'scripts/manual-pages.ts', 'scripts/manual-terms.ts', 'pnpm-lock.yaml'];
-  writeFileSync(join(dist, 'manual-inputs.json'), JSON.stringify([...inputs, ...scripts]));
+  const scripts = ['build-manual', 'manual-moves', 'manual-pages', 'manual-terms'].map((name) => `scripts/${name}.ts`);
+  writeFileSync(join(dist, 'manual-inputs.json'), JSON.stringify([...inputs, ...scripts, 'pnpm-lock.yaml']));
 }
 
 /** Replaces `target`, and returns the sources that were read. */

@@ -6,9 +6,10 @@ import { fileURLToPath } from 'node:url';
 export const root: string = fileURLToPath(new URL('../../../', import.meta.url));
 
 /** Every Markdown page, relative to the repository root. */
-export const pages: readonly string[] = globSync(['*.md', 'bench/*.md', 'docs/**/*.md', 'examples/{,*/}*.md'], {
-  cwd: root,
-}).sort();
+export const pages: readonly string[] = globSync(
+  ['*.md', '{bench,docs,packages,proto,services}/**/*.md', 'examples/{,*/}*.md'],
+  { cwd: root, exclude: ['**/node_modules', '**/dist', 'packages/{client,nestjs}'] },
+).sort();
 
 export function readPage(path: string): string {
   return readFileSync(join(root, path), 'utf8');
