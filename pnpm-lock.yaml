@@ -876,6 +876,9 @@ importers:
       typescript:
         specifier: 7.0.2
         version: 7.0.2
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
 
   services/broker:
     dependencies:

@@ -99,6 +99,7 @@ const leftOut = [
   'test/contract/{method-table,permissions,rpcs}.test.ts',
   'test/docs/{client-api,operations}.test.ts',
   'test/stubs/claims/guard.test.ts',
+  'test/metrics/reference.test.ts',
   // These only start this checkout's own fault tests.
   'test/chaos/**',
   // No program depends on the console's screens.

@@ -1,12 +1,12 @@
 # Alerts for FleetMQ. They expect one scrape job per cluster, with "fleetmq" in its name, or a shared Kubernetes job that
 # copies each pod's namespace and labels.
-# docs/operating/monitoring.md describes them, and alerts.test.yml tests them.
+# alerts.test.yml tests them. docs/reference/alerts.md is generated from the rules, and from the comments above them.
 # Each runbook_url starts with the external label fleetmq_manual, such as https://mq.example.com/docs.
 groups:
   # The nodes decide what is wrong. These rules only choose how long a condition may last before someone is told.
   - name: fleetmq-conditions
     rules:
-      # The first two cover every code that has no alert of its own, including those of later releases.
+      # Any error that has no alert of its own, including those of later releases.
       - alert: FleetMQError
         expr: |
           max by (job, namespace, app_kubernetes_io_instance, code, subject, setting) (
@@ -19,6 +19,7 @@ groups:
           runbook: docs/reference/conditions.md
           runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/reference/conditions.html'
 
+      # Any warning that has no alert of its own, including those of later releases, except BROKER_DRAINING.
       - alert: FleetMQWarning
         expr: |
           max by (job, namespace, app_kubernetes_io_instance, code, subject, setting) (
@@ -49,6 +50,7 @@ groups:
           runbook: docs/reference/conditions.md
           runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/reference/conditions.html'
 
+      # It fires even if the broker is no longer a scrape target.
       - alert: FleetMQBrokerFenced
         expr: max by (job, namespace, app_kubernetes_io_instance, subject) (fleetmq_conditions{code="BROKER_FENCED"})
         for: 5m
@@ -165,6 +167,7 @@ groups:
           runbook: docs/reference/conditions.md
           runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#free-disk-space'
 
+      # It fires only for the open-file limit.
       - alert: FleetMQOpenFilesHigh
         expr: fleetmq_conditions{code="NEAR_CAPACITY",setting="LimitNOFILE"}
         for: 5m
@@ -183,7 +186,7 @@ groups:
           runbook: docs/reference/conditions.md
           runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#a-certificate-is-expiring'
 
-      # The series has a gap at every crash, so this cannot wait for it to last.
+      # The series has a gap at every crash, so this fires even if only some scrapes reach the node.
       - alert: FleetMQNodeCrashing
         expr: max by (job, namespace, app_kubernetes_io_instance, subject) (max_over_time(fleetmq_conditions{code="NODE_CRASHING"}[5m]))
         labels: { severity: warning }
@@ -195,6 +198,7 @@ groups:
   # A node cannot report its own absence.
   - name: fleetmq-availability
     rules:
+      # Scrapes of a node fail. Restart or [replace it](docs/operating/runbooks.md#replace-a-lost-broker).
       - alert: FleetMQNodeDown
         expr: up{job=~".*fleetmq.*"} == 0 or up{app_kubernetes_io_name="fleetmq"} == 0
         for: 2m
@@ -202,6 +206,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot be scraped.'
 
+      # [No controller is the leader](docs/operating/runbooks.md#most-controllers-are-lost).
       - alert: FleetMQNoControllerLeader
         # The second part covers a cluster in which no controller can be scraped.
         expr: |
@@ -216,6 +221,7 @@ groups:
   # Only you know what is normal for your applications, so adjust these thresholds.
   - name: fleetmq-load
     rules:
+      # Over 5% of a node's [writes fail](docs/operating/runbooks.md#writes-are-failing), through no fault of the client.
       - alert: FleetMQWritesFailing
         # Errors that are the client's fault, such as UNAUTHORIZED, do not count.
         expr: |
@@ -229,6 +235,7 @@ groups:
         annotations:
           summary: '{{ $value | humanizePercentage }} of the writes at {{ $labels.instance }} are failing.'
 
+      # A [group's lag](docs/operating/runbooks.md#a-group-is-lagging) exceeds 5 min.
       - alert: FleetMQConsumerLag
         expr: max by (job, namespace, app_kubernetes_io_instance, group, topic) (fleetmq_group_lag_seconds) > 300
         for: 10m
@@ -236,6 +243,7 @@ groups:
         annotations:
           summary: 'Group {{ $labels.group }} lags by {{ $value | humanizeDuration }} on {{ $labels.topic }}.'
 
+      # A queue's longest wait exceeds 5 min. Raise the threshold if a backlog is intended.
       - alert: FleetMQQueueLongWait
         expr: max by (job, namespace, app_kubernetes_io_instance, queue) (fleetmq_queue_longest_wait_seconds) > 300
         for: 10m
@@ -245,6 +253,7 @@ groups:
           runbook: docs/operating/runbooks.md#jobs-are-dead-or-late
           runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#jobs-are-dead-or-late'
 
+      # The 99th percentile of event-loop delay exceeds 250 ms. Add CPU or nodes.
       - alert: FleetMQEventLoopLag
         expr: fleetmq_event_loop_lag_seconds{quantile="0.99"} > 0.25
         for: 10m
@@ -252,6 +261,7 @@ groups:
         annotations:
           summary: 'The event loop of {{ $labels.instance }} is delayed by {{ $value | humanizeDuration }}.'
 
+      # A node rejects over one credential per second. [The audit log](docs/operating/security.md#the-audit-log) names the client.
       - alert: FleetMQAuthenticationFailures
         expr: rate(fleetmq_authentication_failures_total[5m]) > 1
         for: 10m

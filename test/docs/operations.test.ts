@@ -1,4 +1,4 @@
-/** The manual's tables of settings, topic settings and metrics match what the services report. */
+/** The manual's tables of settings and topic settings match what the services report. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -90,38 +90,6 @@ describe('the manual', () => {
         ...ofQueue.filter(({ name }) => /^(queue\.|backup\.enable|erasable|schema\.enforce)/.test(name)),
       ];
       assert.deepEqual(documented.sort(), config.map(({ name, value }) => `${name} ${value}`).sort());
-    });
-
-    test('has each metric, with its type', async () => {
-      const page = readPage('docs/operating/monitoring.md');
-      const metrics = page.slice(page.search(/^## Metrics$/m));
-      const [shared, controller, broker, topics, gateway] = metrics.split(/^### .*$/m);
-      const rowsOf = (role, section) => tableRows(section, 'Metric').map(([name, type]) => [name, role, type]);
-      const rows = [
-        ...tableRows(shared, 'Metric'),
-        ...rowsOf('controller', controller),
-        ...rowsOf('broker', broker + topics),
-        ...rowsOf('gateway', gateway),
-      ];
-      const documented = rows.flatMap(([name = '', of = '', type = '']) =>
-        (of === 'all' ? roles : of.split(', ')).flatMap((role) =>
-          namesIn(name).map((each) => `${role} ${each} ${type}`),
-        ),
-      );
-      const { ports } = fleet.processes;
-      const places = {
-        controller: ports.controllers[0]?.ops,
-        broker: ports.brokers[0]?.ops,
-        gateway: ports.gateway.ops,
-      };
-      const known: string[] = [];
-      for (const role of roles) {
-        for (const path of ['/metrics', '/metrics/detail']) {
-          const text = await (await fetch(`http://127.0.0.1:${places[role]}${path}`)).text();
-          known.push(...[...text.matchAll(/^# TYPE (.*)$/gm)].map(([, metric]) => `${role} ${metric}`));
-        }
-      }
-      assert.deepEqual(documented.sort(), known.sort());
     });
   });
 });

@@ -7,7 +7,6 @@ import { after, before, describe, test } from 'node:test';
 import { ApiVersions } from '@fleetmq/kafka/messages';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
-import { namesIn, readPage, tableRows } from '../docs/testing/markdown.ts';
 import { connectWire } from '../kafka/testing/wire-client.ts';
 import { needsPrometheus, promtool, startPrometheus } from './testing/prometheus.ts';
 import { scrape } from './testing/scrape.ts';
@@ -22,11 +21,9 @@ test('the configuration is valid, and the alerts pass their tests', needsPrometh
   promtool(['test', 'rules', pathOf('prometheus/alerts.test.yml')]);
 });
 
-test('every alert fires in a test and is in the manual', () => {
+test('every alert fires in a test', () => {
   const names = distinct(alerts, /FleetMQ\w+/g);
   assert.deepEqual(distinct(readDeployed('prometheus/alerts.test.yml'), /FleetMQ\w+/g), names);
-  const rows = tableRows(readPage('docs/operating/monitoring.md'), 'Alert');
-  assert.deepEqual(rows.flatMap(([name]) => namesIn(name)).sort(), names);
 });
 
 describe('a cluster under load', { ...needsPrometheus }, () => {

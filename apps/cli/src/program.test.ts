@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
@@ -12,7 +12,7 @@ import { execute, testTerminal } from './testing/terminal.ts';
 
 const pathOf = (command) => (command.parent ? [...pathOf(command.parent), command.name()] : []);
 const commands = everyCommand(createProgram(testTerminal())).filter(
-  (each) => each.commands.length === 0 && each.description(),
+  (each) => each.commands.length === 0 && each.summary(),
 );
 
 test('help and version succeed', async () => {
@@ -37,13 +37,18 @@ test('every command has examples, and every example parses', async () => {
   }
 });
 
-test('the reference page mentions every command and option', () => {
-  const page = readFileSync(new URL('../../../docs/reference/cli.md', import.meta.url), 'utf8');
-  for (const command of commands) {
-    assert.ok(page.includes(pathOf(command).join(' ')), pathOf(command).join(' '));
-    for (const { short, long } of command.options.filter(({ hidden }) => !hidden))
-      assert.ok(page.includes(long) || page.includes(`${short} `), long);
+test('help fits 80 columns, except for its examples, and shows no Markdown links', async () => {
+  for (const command of everyCommand(createProgram(testTerminal()))) {
+    const [text] = (await execute([...pathOf(command), '--help'])).out.split('Examples:\n');
+    const faulty = text.split('\n').filter((line) => line.length > 80 || line.includes(']('));
+    assert.deepEqual(faulty, [], pathOf(command).join(' '));
   }
+});
+
+test("a command's help has its description and the pages that it links to, and the list has only its summary", async () => {
+  const { out } = await execute(['topic', 'erase', '--help']);
+  assert.match(out, /\n\nErase one record.*\.\n\nSee Erasing\.\n\n.*\n {2}reference\/topic-settings\.html#erasing\n/);
+  assert.doesNotMatch((await execute(['topic', '--help'])).out, /See Erasing/);
 });
 
 test('a usage error exits with code 2 and names the value', async () => {

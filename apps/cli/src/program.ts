@@ -2,7 +2,7 @@
  * Builds the command tree and runs one command line. Each command group has a file in `grammar/` for its options, help and examples,
  * and one in `commands/` for its actions. Actions are imported when they run, so `--help` and usage errors do not load the client.
  *
- * To add a group, write those two files and list it in `groups`.
+ * To add a group, write those two files and list it in `groups`. `npm run generate` writes docs/reference/commands.md from the tree.
  */
 import { releaseVersion } from '@fleetmq/shared';
 import { Command, CommanderError } from 'commander';
@@ -20,6 +20,7 @@ import { addController } from './grammar/controller.ts';
 import { addDev } from './grammar/dev.ts';
 import { addErase } from './grammar/erase.ts';
 import { addGroup } from './grammar/group.ts';
+import { helpFormat } from './grammar/help.ts';
 import { addImport } from './grammar/import.ts';
 import { addLoad } from './grammar/load.ts';
 import { addLogin } from './grammar/login.ts';
@@ -79,10 +80,12 @@ Getting started:
   echo hello | fleetmq produce greetings
   fleetmq consume greetings --from earliest
 
-Many spellings of Kafka's tools, kcat and rpk work too, such as --bootstrap-server and --from-beginning.
+Many spellings of Kafka's tools, kcat and rpk work too, such as
+--bootstrap-server and --from-beginning.
 Gateways serve the manual at /docs/, such as http://127.0.0.1:7600/docs/.
 
-Exit codes: 0 success, 1 failure, 2 usage error, 3 cluster unavailable, 4 permission denied.`;
+Exit codes: 0 success, 1 failure, 2 usage error, 3 cluster unavailable,
+4 permission denied.`;
 
 /** Runs the arguments that follow `fleetmq`, and returns the exit code. It never throws or exits. */
 export async function run(terminal: Terminal, args: readonly string[]): Promise<number> {
@@ -120,6 +123,7 @@ export function createProgram(terminal: Terminal): Command {
   const program = new Command('fleetmq')
     .description('Produce and consume records, and manage a FleetMQ cluster.')
     .version(releaseVersion)
+    .configureHelp(helpFormat)
     // Otherwise a value such as `--key -V` would print the version and exit with 0.
     .enablePositionalOptions()
     .showSuggestionAfterError()

@@ -7,9 +7,15 @@ interface Gauges {
 }
 
 export function addMetadataMetrics(metrics: Gauges, watch: Pick<MetadataWatch, 'version' | 'ageMs'>): void {
-  metrics.observed({ name: 'fleetmq_metadata_version', help: 'Version of the local copy of the metadata.' }, () => {
-    return watch.version;
-  });
+  metrics.observed(
+    {
+      name: 'fleetmq_metadata_version',
+      help: "Version of this node's copy of the metadata, which is not the feature level.",
+    },
+    () => {
+      return watch.version;
+    },
+  );
   metrics.observed(
     {
       name: 'fleetmq_metadata_age_seconds',

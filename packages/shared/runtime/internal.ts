@@ -12,4 +12,5 @@ export { addBudgetMetric } from './host/process-budget.ts';
 export { startupEnvironment, startupNodeFlags } from './host/service-options.ts';
 export { recentFileShortage } from './host/shortage-log.ts';
 export { startThread } from './host/start-thread.ts';
+export type { MetricDeclaration } from './ops/metrics.ts';
 export { afterAccepting, noteAccepted } from './ports/accept-priority.ts';

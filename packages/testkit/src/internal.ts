@@ -1,4 +1,5 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
+export { declaredMetrics } from './fleet/fleet.ts';
 export { StubHistory, type StubRecord } from './stub-caller/history.ts';
 export { consume } from './stub-caller/member.ts';
 export { StubProducer } from './stub-caller/producer.ts';

@@ -100,6 +100,7 @@ interface Listeners {
 
 export interface Broker extends AsyncDisposable {
   readonly listeners: Listeners & { readonly ops: ListenerAddress };
+  readonly metrics: Pick<MetricsRegistry, 'declarations'>;
   readonly brokerEpoch: number;
   readonly partitions: Partitions;
   /** For `fleetmq server` with `backup.restore-on-start`. */
@@ -168,7 +169,6 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
   opened.use(observeProcess(conditions, { metrics: watching.registry, logger, dataPath, run }));
   const servers = await openListeners(config, ports, security, watching, node, opened);
   const listeners = { client: placeOf(servers.client), internal: placeOf(servers.internal) };
-
   const endpoints = advertisedEndpoints(config, listeners);
   ports.localLanes?.set(internalUrlOf(endpoints), servers.internal.lane);
 
@@ -187,6 +187,7 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
   let stopped: Promise<void> | undefined;
   const broker: Broker = {
     listeners: { ...listeners, ops: watching.ops },
+    metrics: watching.registry,
     get brokerEpoch() {
       return node.link.brokerEpoch;
     },

@@ -80,6 +80,7 @@ export interface ListenerAddress {
 
 export interface Controller extends AsyncDisposable {
   readonly listeners: { readonly internal: ListenerAddress; readonly ops: ListenerAddress };
+  readonly metrics: Pick<MetricsRegistry, 'declarations'>;
   readonly node: ControllerNode;
   /** Whether a leader is known. */
   readonly isReady: boolean;
@@ -172,6 +173,7 @@ export async function createController(
   };
   return {
     listeners: { internal: { host, port }, ops: { host: ops.host, port: ops.port } },
+    metrics,
     node,
     get isReady() {
       return readiness.ready;
@@ -306,14 +308,21 @@ function addRaftMetrics(metrics: MetricsRegistry, node: ControllerNode): void {
     () => driver.lastSnapshot?.bytes ?? 0,
   );
   metrics.observed(
-    { name: 'fleetmq_raft_snapshot_seconds', help: 'Time taken to create the latest snapshot.', labels: ['step'] },
+    {
+      name: 'fleetmq_raft_snapshot_seconds',
+      help: 'Time taken to create the latest snapshot, by step: encode or write.',
+      labels: ['step'],
+    },
     () => [
       { labels: ['encode'], value: (driver.lastSnapshot?.encodeMs ?? 0) / 1_000 },
       { labels: ['write'], value: (driver.lastSnapshot?.writeMs ?? 0) / 1_000 },
     ],
   );
   metrics.observed(
-    { name: 'fleetmq_metadata_version', help: 'Metadata version on this controller.' },
+    {
+      name: 'fleetmq_metadata_version',
+      help: "Version of this node's copy of the metadata, which is not the feature level.",
+    },
     () => stateMachine.view.version,
   );
   metrics.observed({ name: 'fleetmq_metadata_watchers', help: 'Open metadata watches.' }, () => feed.watchers);
@@ -324,6 +333,7 @@ function addRaftMetrics(metrics: MetricsRegistry, node: ControllerNode): void {
  * an isolated node's is stale.
  */
 function addClusterMetrics(metrics: MetricsRegistry, { loaded }: ControllerNode): void {
+  const untilLoaded = 'A controller that starts reports no value until it has caught up with the quorum.';
   let known: (PartitionHealth & { readonly version: number }) | undefined;
   /** Scans the partitions only once per metadata version, because there may be hundreds of thousands. */
   const health = (): PartitionHealth => {
@@ -331,19 +341,30 @@ function addClusterMetrics(metrics: MetricsRegistry, { loaded }: ControllerNode)
     if (known?.version !== view.version) known = { ...partitionHealth(view), version: view.version };
     return known;
   };
-  metrics.observed({ name: 'fleetmq_cluster_offline_partitions', help: 'Partitions without a leader.' }, () =>
-    loaded.isLoaded ? health().offline : [],
+  metrics.observed(
+    { name: 'fleetmq_cluster_offline_partitions', help: `Partitions without a leader. ${untilLoaded}` },
+    () => (loaded.isLoaded ? health().offline : []),
   );
   metrics.observed(
-    { name: 'fleetmq_cluster_under_replicated_partitions', help: 'Partitions with at least one replica out of sync.' },
+    {
+      name: 'fleetmq_cluster_under_replicated_partitions',
+      help: `Partitions with at least one replica out of sync. New replicas of a reassignment do not count. ${untilLoaded}`,
+    },
     () => (loaded.isLoaded ? health().underReplicated : []),
   );
-  metrics.observed({ name: 'fleetmq_cluster_brokers', help: 'Registered brokers by state.', labels: ['state'] }, () => {
-    if (!loaded.isLoaded) return [];
-    const states = loaded.image.brokers().map(({ state }) => state);
-    return (['active', 'draining', 'fenced'] as const).map((state) => ({
-      labels: [state],
-      value: states.filter((each) => each === state).length,
-    }));
-  });
+  metrics.observed(
+    {
+      name: 'fleetmq_cluster_brokers',
+      help: `Registered brokers, by state: active, draining or fenced. ${untilLoaded}`,
+      labels: ['state'],
+    },
+    () => {
+      if (!loaded.isLoaded) return [];
+      const states = loaded.image.brokers().map(({ state }) => state);
+      return (['active', 'draining', 'fenced'] as const).map((state) => ({
+        labels: [state],
+        value: states.filter((each) => each === state).length,
+      }));
+    },
+  );
 }

@@ -93,11 +93,13 @@ export interface Gateway extends AsyncDisposable {
     /** Present if `listen.kafka.port` is set. */
     readonly kafka?: Listener;
   };
+  readonly metrics: Pick<MetricsRegistry, 'declarations'>;
   /** Resolves when the first metadata has arrived. Rejects with the signal's reason if the signal aborts. */
   whenReady(signal: AbortSignal): Promise<void>;
   stop(): Promise<void>;
 }
 
+const writesNote = "The code is the one that the client got, so the gateway's own retries do not count.";
 const metadataKnown = 'metadata known';
 const metadataSupported = 'metadata supported';
 
@@ -137,7 +139,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
       schemaChecker: stack.use(
         processChecker({ owner: 'gateway', heapBytes: config.schemas['heap-bytes'], timers: nodeTimers, logger }),
       ),
-      onWrite: countWrites(metrics, 'fleetmq_gateway'),
+      onWrite: countWrites(metrics, 'fleetmq_gateway', writesNote),
       transportAt: preferLocal(pool, ports.localLanes, calls),
       subscriptionTransportAt: preferLocal(subscriptionPool, ports.localLanes, calls),
       later: afterAccepting,
@@ -175,6 +177,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
   const stop = (): Promise<void> => opened.disposeAsync();
   return {
     listeners: { ...listeners, ops: { host: ops.host, port: ops.port } },
+    metrics,
     async whenReady(signal) {
       await node.whenReady(signal);
       watchOpenMode(config, node, logger);
@@ -255,7 +258,7 @@ function addQueryMetrics(metrics: MetricsRegistry, queries: Queries, evaluator: 
 
 function addKeyMetrics(metrics: MetricsRegistry, keys: KeyFeeds): void {
   metrics.observed(
-    { name: 'fleetmq_gateway_key_subscriptions', help: 'Open subscriptions to some keys of a topic.' },
+    { name: 'fleetmq_gateway_key_subscriptions', help: 'Open subscriptions to some keys of a topic (onlyKeys).' },
     () => keys.subscriberCount,
   );
   metrics.observed(
@@ -263,7 +266,10 @@ function addKeyMetrics(metrics: MetricsRegistry, keys: KeyFeeds): void {
     () => keys.blocks.cache.bytes,
   );
   metrics.observedCounter(
-    { name: 'fleetmq_gateway_key_loaded_bytes', help: 'Bytes fetched because that cache did not have them.' },
+    {
+      name: 'fleetmq_gateway_key_loaded_bytes',
+      help: 'Bytes that readers of keys got from brokers, because their cache did not have them.',
+    },
     () => keys.blocks.loadedBytes,
   );
 }

@@ -7,12 +7,12 @@ export const connectionSettings = {
   url: {
     flag: '--url <list>',
     variable: 'FLEETMQ_URL',
-    help: 'one gateway, or several separated by commas',
+    help: 'one gateway, or several separated by commas, of which the next is used if one is down',
   },
   brokers: {
     flag: '--brokers <list>',
     variable: undefined,
-    help: 'connect directly to these brokers (HOST:PORT,...) instead of a gateway',
+    help: 'connect directly to these brokers (HOST:PORT,...) instead of a gateway, which administrative changes need',
   },
   tlsCa: {
     flag: '--tls-ca <file>',
@@ -37,7 +37,7 @@ export const connectionSettings = {
   passwordFile: {
     flag: '--password-file <file>',
     variable: 'FLEETMQ_PASSWORD_FILE',
-    help: "read the user's password from this file instead of a prompt",
+    help: "read the user's password from this file, or from stdin for -, instead of a prompt",
   },
   tokenFile: {
     flag: '--token-file <file>',

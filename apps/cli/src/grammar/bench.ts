@@ -8,18 +8,29 @@ import { checked, clusterCommand, durationOption, examples, lazyActions, onlyWit
 
 const phases = ['produce', 'consume', 'latency'];
 
-const phasesHelp = `
-Phases:
-  produce  writes as fast as the cluster acknowledges
-  consume  reads those records back
-  latency  writes at a fixed rate, and times each record to its acknowledgment and to a consumer
+const benchHelp = `
+The command uses one client, and loads the cluster as heavily as it can, so other clients will notice. It runs three
+phases:
 
-The records go to a temporary topic, which is deleted afterwards.`;
+- \`produce\` writes as fast as the cluster acknowledges. In bulk, the latency is mostly time in the producer's 8
+  MiB buffer, and only every 16th record is timed if no value exceeds 4 KiB.
+- \`consume\` reads those records back. Its time includes opening the streams.
+- \`latency\` writes at a fixed --rate. Its row \`acknowledgment\` is the time until a record is acknowledged, and
+  \`end-to-end\` the time until a consumer receives it. A warm-up of up to 1 s is not counted. If the command sends
+  a record more than 2 ms late, the rest of that delay counts as latency, so a stall is not hidden (coordinated
+  omission).
+
+Values are random, so to measure compression, give a --file, whose first 4 MiB or 100,000 lines are used in
+rotation. Byte counts are those before compression.
+
+By default the records go to a new topic named \`fleetmq-bench-\` plus a random suffix, which needs a gateway and
+the \`create\`, \`write\`, \`read\` and \`delete\` permissions on \`'fleetmq-bench-*'\`. The command deletes that
+topic when it ends. If the process is killed, the topic stays, and its records expire after an hour.`;
 
 export function addBench(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/bench.ts'));
   clusterCommand(program, 'bench', "measure a cluster's throughput and latency from this machine")
-    .option('--only <phases>', 'run only these phases, separated by commas (see below)', repeatable(collectPhases))
+    .option('--only <phases>', 'run only these phases, separated by commas (see above)', repeatable(collectPhases))
     .addOption(durationOption('-d, --duration', 'the longest time that a phase runs', '5s'))
     .option(
       '-n, --records <count>',
@@ -63,7 +74,7 @@ export function addBench(program: Command, terminal: Terminal): void {
     .option('--dry-run', 'show what would be written to an existing topic, and write nothing')
     .hook('preAction', onlyWith('--yes', '--topic'))
     .hook('preAction', onlyWith('--dry-run', '--topic'))
-    .addHelpText('after', phasesHelp)
+    .description(benchHelp)
     .addHelpText(
       'after',
       examples(

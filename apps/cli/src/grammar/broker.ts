@@ -8,6 +8,7 @@ import {
   destructive,
   examples,
   lazyActions,
+  nodeDryRunHelp,
   onlyWith,
   stallTimeoutOption,
   throttleOption,
@@ -15,7 +16,7 @@ import {
 
 export function addBroker(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/broker.ts'));
-  const broker = program.command('broker').description('list, drain and remove brokers');
+  const broker = program.command('broker').summary('list, drain and remove brokers');
   clusterCommand(broker, 'list', 'list brokers and their states')
     .addHelpText('after', examples('fleetmq broker list'))
     .action(action((m) => m.listBrokers));
@@ -35,6 +36,7 @@ export function addBroker(program: Command, terminal: Terminal): void {
   destructive(clusterCommand(broker, 'remove', 'unregister a broker that has stopped permanently'))
     .argument('<id>', "the broker's id", checked(parseNodeId))
     .option('--force', 'remove it even if it still holds replicas')
+    .description(nodeDryRunHelp)
     .addHelpText('after', examples('fleetmq broker remove 3'))
     .action(action((m) => m.removeBroker));
 }

@@ -8,10 +8,14 @@ import { checked, examples, lazyActions, repeatable } from './options.ts';
 
 export function addCerts(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/certs.ts'));
-  const certs = program.command('certs').description('create a CA, issue certificates and check their expiry');
+  const certs = program
+    .command('certs')
+    .summary('create a CA, issue certificates and check their expiry')
+    .description('These commands need no cluster. Keys have mode 0600, and a certificate never outlives its CA.');
   localCommand(certs, 'ca', "create the cluster's certificate authority as ca.crt and ca.key")
     .option('--name <text>', "the CA's common name", 'FleetMQ CA')
     .addOption(validForOption('3650d'))
+    .description('The command never replaces a CA.')
     .addHelpText('after', examples('fleetmq certs ca', 'fleetmq certs ca --dir new-certs --name orders-ca-2'))
     .action(action((m) => m.createCa));
   issuing(localCommand(certs, 'node', "issue a node's certificate as ROLE-ID.crt and ROLE-ID.key"))
@@ -26,6 +30,7 @@ export function addCerts(program: Command, terminal: Terminal): void {
       'the DNS names and IP addresses that others connect to (repeatable)',
       repeatable(collectNames),
     )
+    .description('See [Node certificates](docs/operating/tls.md#node-certificates).')
     .addHelpText(
       'after',
       examples(
@@ -39,16 +44,16 @@ export function addCerts(program: Command, terminal: Terminal): void {
   )
     .addHelpText('after', examples('fleetmq certs client billing --valid-for 90d'))
     .action(action((m) => m.issueClient));
-  localCommand(certs, 'show [files...]', 'show who certificates identify and when they expire')
+  localCommand(certs, 'show [files...]', 'show the identities, hosts and expiry dates of certificates')
     .option('--expires-within <duration>', 'exit with 1 if any certificate expires this soon', checked(parseDuration))
     .addHelpText('after', examples('fleetmq certs show', 'fleetmq certs show broker-1.crt --expires-within 30d'))
     .action(action((m) => m.showCertificates));
 }
 
-function localCommand(parent: Command, usage: string, description: string): Command {
+function localCommand(parent: Command, usage: string, summary: string): Command {
   return parent
     .command(usage)
-    .description(description)
+    .summary(summary)
     .option('--dir <directory>', 'the directory of the CA and its certificates', 'certs')
     .addOption(
       new Option('-o, --output <format>', 'the output format').choices(['table', 'json', 'ndjson']).default('table'),

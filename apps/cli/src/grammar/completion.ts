@@ -7,10 +7,9 @@ export function addCompletion(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/completion.ts'));
   program
     .command('completion')
-    .description(
-      'print a script that completes commands, options, topics, queues, groups, users and contexts in a shell',
-    )
+    .summary('print a script that completes commands, options, topics, queues, groups, users and contexts in a shell')
     .addArgument(new Argument('<shell>', 'the shell').choices(['bash', 'zsh', 'fish']))
+    .description('Add the example for your shell to its startup file, such as `~/.bashrc`.')
     .addHelpText(
       'after',
       examples(

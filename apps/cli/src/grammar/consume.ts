@@ -3,15 +3,25 @@ import { parseCount } from '@fleetmq/shared';
 import { type Command, Option } from 'commander';
 import { parseEnd, parseStart } from '../arguments/parse.ts';
 import type { Terminal } from '../terminal.ts';
-import { checked, clusterCommand, examples, lazyActions, partitionsOption } from './options.ts';
+import { checked, clusterCommand, examples, lazyActions, partitionsOption, timeHelp } from './options.ts';
 
-const formats = `
-Format:
-  %t topic, %p partition, %o offset, %T timestamp in Unix milliseconds
-  %k key, %s value, %h headers, %K key size, %S value size
-  %% percent sign, and the escapes \\n \\t \\r \\0 \\\\
+const consumeHelp = `
+By default the command prints each value on a line, and escapes control characters on a terminal. It
+[decodes protobuf](docs/reference/cli.md#protobuf-values), and skips a
+[registry's prefix](docs/using/schemas.md#values-from-a-schema-registry). With \`-o ndjson\` or \`-o json\`, it
+prints one [JSON record](docs/reference/cli.md#json-records) per line. --format has these fields:
 
-TIME is ISO 8601 (2026-01-31T09:00:00Z), Unix seconds or milliseconds, or an age (-2h).`;
+- \`%t\` topic, \`%p\` partition, \`%o\` offset, \`%T\` timestamp in Unix milliseconds
+- \`%k\` key, \`%s\` value, \`%h\` headers, \`%K\` key size, \`%S\` value size
+- \`%%\` percent sign, and the escapes \`\\n\`, \`\\t\`, \`\\r\`, \`\\0\` and \`\\\\\`
+
+${timeHelp} With an offset as --until, the command waits for every partition to reach that offset. An offset that is
+not in the log, or a batch that cannot be decoded, is an error unless you pass --out-of-range or --skip-unreadable.
+
+With --group, committed offsets take precedence over --from. A group commits a batch only after the operating system
+has accepted all of its output; it does not call fsync. If the disk fills up, the command fails and the next run
+repeats that batch. Prefer -n to piping into \`head\`: records that reach the pipe are committed even if \`head\`
+never prints them, and the command notices the closed pipe only at its next write.`;
 
 export function addConsume(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/consume.ts'));
@@ -30,7 +40,7 @@ export function addConsume(program: Command, terminal: Terminal): void {
       'join this consumer group and resume from its offsets; the topic can then be a /pattern/',
     )
     .addOption(partitionsOption().conflicts('group'))
-    .option('-f, --format <format>', 'print each record in this format (see below)')
+    .option('-f, --format <format>', 'print each record in this format (see above)')
     .option('--raw', 'print the exact bytes, without decoding protobuf or escaping control characters')
     .option('--no-schema', 'do not decode protobuf or registry-prefixed values')
     .addOption(
@@ -39,7 +49,7 @@ export function addConsume(program: Command, terminal: Terminal): void {
         .default('error'),
     )
     .option('--skip-unreadable', 'report a corrupt batch on stderr and continue after it')
-    .addHelpText('after', formats)
+    .description(consumeHelp)
     .addHelpText(
       'after',
       examples(

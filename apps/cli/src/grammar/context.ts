@@ -6,7 +6,12 @@ import { connectionOptions, destructive, examples, lazyActions, localCommand, re
 
 export function addContext(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/context.ts'));
-  const context = program.command('context').description('save and switch between clusters and credentials');
+  const context = program
+    .command('context')
+    .summary('save and switch between clusters and credentials')
+    .description(
+      'These commands do not contact the cluster. See [Contexts](docs/reference/cli.md#logins-and-contexts).',
+    );
   localCommand(context, 'list', 'list contexts, and mark the current one')
     .addHelpText('after', examples('fleetmq context list'))
     .action(action((m) => m.listContexts));
@@ -17,6 +22,7 @@ export function addContext(program: Command, terminal: Terminal): void {
   for (const option of connectionOptions({ showVariables: false })) set.addOption(option);
   set
     .option('--remove <setting>', 'remove a setting, such as tls-ca (repeatable)', repeatable(collectNames))
+    .description('A context stores the paths of files, not their contents.')
     .addHelpText(
       'after',
       examples(

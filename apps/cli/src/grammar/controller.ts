@@ -2,7 +2,15 @@
 import type { Command } from 'commander';
 import { parseAddress, parseNodeId } from '../arguments/parse.ts';
 import type { Terminal } from '../terminal.ts';
-import { checked, clusterCommand, destructive, examples, lazyActions, stallTimeoutOption } from './options.ts';
+import {
+  checked,
+  clusterCommand,
+  destructive,
+  examples,
+  lazyActions,
+  nodeDryRunHelp,
+  stallTimeoutOption,
+} from './options.ts';
 
 /** The argument and options that name a new controller. */
 function joining(command: Command): Command {
@@ -20,7 +28,7 @@ function joining(command: Command): Command {
 
 export function addController(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/controller.ts'));
-  const controller = program.command('controller').description("inspect and change the controllers' Raft quorum");
+  const controller = program.command('controller').summary("inspect and change the controllers' Raft quorum");
   clusterCommand(controller, 'status', 'show the leader, voters and learners, and how far each has replicated')
     .addHelpText('after', examples('fleetmq controller status'))
     .action(action((m) => m.listControllers));
@@ -34,11 +42,13 @@ export function addController(program: Command, terminal: Terminal): void {
     'replace a voter with a new controller, and wait until that is done',
   );
   destructive(joining(replace.argument('<id>', 'the controller to replace', checked(parseNodeId))))
+    .description(nodeDryRunHelp)
     .addHelpText('after', examples('fleetmq controller replace 2 controller-4:7701'))
     .action(action((m) => m.replaceController));
   destructive(clusterCommand(controller, 'remove', 'remove a controller; its data directory can never rejoin'))
     .argument('<id>', "the controller's id", checked(parseNodeId))
     .option('--force', 'remove it even if the remaining voters have no active majority')
+    .description(nodeDryRunHelp)
     .addHelpText('after', examples('fleetmq controller remove 2'))
     .action(action((m) => m.removeController));
   clusterCommand(controller, 'transfer', 'transfer Raft leadership to another controller')

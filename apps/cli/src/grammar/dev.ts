@@ -5,11 +5,20 @@ import { UsageError } from '../failure.ts';
 import type { Terminal } from '../terminal.ts';
 import { checked, durationOption, examples, lazyActions } from './options.ts';
 
+const devHelp = `
+The cluster has controllers, brokers and one gateway. When they are ready, the command prints their addresses as one
+line of JSON, in which \`kafka\` is for [Kafka clients](docs/using/kafka.md). An existing data directory needs the
+same number of controllers and at least as many brokers as before.
+
+With --secure, the CA and the password of the user \`admin\` are kept in \`security\` in the data directory, and the
+line of JSON gains \`"security": { "caFile", "user", "passwordFile" }\`. You can restart the same directory with or
+without the option.`;
+
 export function addDev(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/dev.ts'));
   program
     .command('dev')
-    .description('run a multi-node cluster as local processes until Ctrl-C')
+    .summary('run a multi-node cluster as local processes until Ctrl-C')
     .option('--secure', 'require TLS and logins, with a CA and an administrator that are kept in the data directory')
     .option('--controllers <count>', 'the number of controllers', checked(parsePositive), 3)
     .option('--brokers <count>', 'the number of brokers', checked(parsePositive), 3)
@@ -32,6 +41,7 @@ export function addDev(program: Command, terminal: Terminal): void {
       }
       command.setOptionValue('port', 0);
     })
+    .description(devHelp)
     .addHelpText(
       'after',
       examples(

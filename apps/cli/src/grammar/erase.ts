@@ -5,6 +5,17 @@ import { UsageError } from '../failure.ts';
 import type { Terminal } from '../terminal.ts';
 import { checked, clusterCommand, destructive, examples, lazyActions, onlyWith, repeatable } from './options.ts';
 
+const eraseHelp = `
+The command erases the records and jobs that match --subject, --key or --key-prefix, and searches once for every
+1,000 of those. See [Deleting a user's data](docs/using/erasing.md).
+
+A --subjects-file can have up to 8 MiB, in UTF-8 or in UTF-16 with a byte order mark. Blank lines and surrounding
+spaces are ignored.
+
+--status succeeds whether or not the data is gone, so a script checks \`isGone\` in its JSON. It counts from
+--erased-at. The default for that time comes from the table \`fleetmq-erasures\`, for which the command needs
+CREATE, READ and WRITE.`;
+
 export function addErase(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/erase.ts'));
   const texts = repeatable(collectText);
@@ -22,6 +33,7 @@ export function addErase(program: Command, terminal: Terminal): void {
       checked(parseErasureTime),
     )
     .hook('preAction', onlyWith('--erased-at', '--status'))
+    .description(eraseHelp)
     .addHelpText(
       'after',
       examples(

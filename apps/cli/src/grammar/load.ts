@@ -5,6 +5,18 @@ import { parseEncoding, parseId } from '../arguments/parse.ts';
 import type { Terminal } from '../terminal.ts';
 import { checked, clusterCommand, durationOption, examples, lazyActions, repeatable } from './options.ts';
 
+const loadHelp = `
+The command stores each row once, and resumes when you run it again. The file \`-\` is stdin. The input is
+[decompressed and converted](docs/reference/cli.md#input-files). See [Loading files](docs/using/loading.md), and the
+[CSV options](docs/reference/loading.md#csv).
+
+The load ID defaults to the file's name without its directory, so a different file with the same name is refused
+until you give it an --id. A pipe gets a random ID, which an error message shows.
+
+--format takes one of the [formats](docs/reference/loading.md#formats), or \`json\` for an array or indented values.
+An [export](docs/reference/loading.md#exports) is recognized as \`records\`. Otherwise the format defaults to the
+file's extension, or else its first characters. A file with one JSON array on each line is \`ndjson\`.`;
+
 export function addLoad(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/load.ts'));
   const list = repeatable((name: string, before: string[] = []) => [...before, name]);
@@ -45,6 +57,7 @@ export function addLoad(program: Command, terminal: Terminal): void {
     .option('--null <text>', 'store cells with this text as null (repeatable)', list)
     .option('--pad-rows', 'fill rows that have too few cells with nulls')
     .option('--text-column <name>', 'keep the values of this column as text (repeatable)', list)
+    .description(loadHelp)
     .addHelpText(
       'after',
       examples(

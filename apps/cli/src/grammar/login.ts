@@ -6,6 +6,9 @@ import { clusterCommand, examples, lazyActions } from './options.ts';
 export function addLogin(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/login.ts'));
   clusterCommand(program, 'login', 'log in to a cluster, and make it the current context')
+    .description(`The command creates or updates a [context](docs/reference/cli.md#logins-and-contexts), and stores a session
+      token in it. Without options, it renews the current context's session. A new context without --context is
+      named after its address.`)
     .addHelpText(
       'after',
       examples(
@@ -18,7 +21,11 @@ export function addLogin(program: Command, terminal: Terminal): void {
   clusterCommand(program, 'logout', "revoke the context's session and delete its token")
     .addHelpText('after', examples('fleetmq logout', 'fleetmq logout --context prod'))
     .action(action((m) => m.logout));
-  clusterCommand(program, 'whoami', 'show the principal that the cluster takes you for')
+  clusterCommand(
+    program,
+    'whoami',
+    'show your principal, groups, login method and expiry, and the cluster and context in use',
+  )
     .addHelpText(
       'after',
       examples('fleetmq whoami', 'fleetmq whoami --tls-cert client-shop.crt --tls-key client-shop.key'),

@@ -60,15 +60,20 @@ export function stallTimeoutOption(): Option {
   return new Option('--stall-timeout <duration>', description).argParser(checked(parseDelay));
 }
 
-export function partitionsOption(): Option {
-  const option = new Option('-p, --partition <list>', 'only these partitions, such as 3, 0,2 or 0-5');
+export function partitionsOption(description = 'only these partitions, such as 3, 0,2 or 0-5'): Option {
+  const option = new Option('-p, --partition <list>', description);
   return option.argParser(repeatable(collectPartitions));
 }
 
 export function throttleOption(): Option {
-  const description = 'the rate at which each broker sends replica data, such as 100MiB/s, or none (default: 16MiB/s)';
+  const description =
+    'the rate at which each broker sends replica data, such as 100MiB/s, or none; units are always powers of 1,024 (default: 16MiB/s)';
   return new Option('--throttle <rate>', description).argParser(checked(parseThrottle));
 }
+
+export const nodeDryRunHelp = '--dry-run only checks that the node exists.';
+
+export const timeHelp = 'TIME is ISO 8601 (2026-01-31T09:00:00Z), Unix seconds or milliseconds, or an age (-2h).';
 
 interface CommonSettings {
   /** The values of `--output`. The first is the default. */
@@ -80,12 +85,12 @@ interface CommonSettings {
 export function clusterCommand(
   parent: Command,
   usage: string,
-  description: string,
+  summary: string,
   { outputs, timeout = durationOption('--timeout', 'the deadline for each request', '30s') }: CommonSettings = {},
 ): Command {
   const command: Command = parent
     .command(usage)
-    .description(description)
+    .summary(summary)
     .optionsGroup('Connection options:')
     .option('--context <name>', 'use this context instead of the current one ($FLEETMQ_CONTEXT)')
     .on('option:timeout', () => command.setOptionValue('isTimeoutExplicit', true));
@@ -94,8 +99,8 @@ export function clusterCommand(
 }
 
 /** Adds a subcommand that needs no cluster. Its action receives `OutputOptions`. */
-export function localCommand(parent: Command, usage: string, description: string): Command {
-  return commonOptions(parent.command(usage).description(description).optionsGroup('Common options:'));
+export function localCommand(parent: Command, usage: string, summary: string): Command {
+  return commonOptions(parent.command(usage).summary(summary).optionsGroup('Common options:'));
 }
 
 function commonOptions(command: Command, outputs: readonly string[] = ['table', 'json', 'ndjson']): Command {
@@ -116,7 +121,7 @@ export function connectionOptions({ showVariables }: { readonly showVariables: b
 export function destructive(command: Command): Command {
   return command
     .option('--dry-run', 'show what would happen, and change nothing')
-    .option('--yes', 'do not ask for confirmation');
+    .option('--yes', 'do not ask for confirmation; required without a terminal');
 }
 
 /** Adds the options of a command that changes topic settings. `inherited` names the value that a removed setting returns to. */

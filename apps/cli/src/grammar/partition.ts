@@ -14,6 +14,14 @@ import {
   throttleOption,
 } from './options.ts';
 
+const repairHelp = `
+The command needs ALTER on the cluster, and its --timeout applies to each 64 MiB of a log. Except in a dry run, it
+exits with code 1 if a batch stays corrupt. See [the runbook](docs/operating/runbooks.md#a-batch-is-corrupt).
+
+It prints a row for each corrupt range of each replica. In JSON, a row has \`topic\`, \`partition\`, \`brokerId\`,
+\`startOffset\`, \`endOffset\` (exclusive), \`source\`, \`keptPath\`, \`unreadableSources\` and an \`outcome\`:
+\`repaired\`, \`given-up\`, \`repairable\` (in a dry run), \`no-copy\` or \`source-down\`.`;
+
 function collectSources(text: string, before: readonly string[] = []): string[] {
   return [...before, ...collectNames(text).map((name) => (name === 'backup' ? name : `broker ${parseNodeId(name)}`))];
 }
@@ -22,7 +30,7 @@ export function addPartition(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/partition.ts'));
   const leaders = lazyActions(terminal, () => import('../commands/leaders.ts'));
   const repair = lazyActions(terminal, () => import('../commands/partition-repair.ts'));
-  const partition = program.command('partition').description('reassign replicas, transfer leadership and repair logs');
+  const partition = program.command('partition').summary('reassign replicas, transfer leadership and repair logs');
   clusterCommand(partition, 'move <topic>', "reassign a topic's replicas, by default to balance the brokers")
     .addOption(partitionsOption())
     .option('--to <ids>', 'the target brokers, preferred leader first, such as 4,5,6', checked(parseBrokerIds))
@@ -35,6 +43,7 @@ export function addPartition(program: Command, terminal: Terminal): void {
     .option('--dry-run', 'show the plan without starting it')
     .option('--no-wait', 'start the reassignment and return')
     .addOption(stallTimeoutOption())
+    .description('See [the runbook](docs/operating/runbooks.md#reassign-partitions).')
     .addHelpText(
       'after',
       examples('fleetmq partition move orders -r 3 --dry-run', 'fleetmq partition move orders -p 0-5 --to 4,5,6'),
@@ -62,6 +71,7 @@ export function addPartition(program: Command, terminal: Terminal): void {
       'do not wait for these unreadable sources: broker IDs or "backup" (repeatable)',
       repeatable(collectSources),
     )
+    .description(repairHelp)
     .addHelpText(
       'after',
       examples(

@@ -5,6 +5,17 @@ import { collectPair, parseAcks, parseEncoding, parseId } from '../arguments/par
 import type { Terminal } from '../terminal.ts';
 import { checked, clusterCommand, durationOption, examples, lazyActions, repeatable } from './options.ts';
 
+const produceHelp = `
+Unless you pass --raw, the input is [decompressed and converted](docs/reference/cli.md#input-files), and LF, CRLF
+and CR all end a line. Other bytes are stored as they are. Blank lines are skipped and counted. On a topic with a
+protobuf schema, each value is [encoded from JSON](docs/reference/cli.md#protobuf-values).
+
+--ndjson reads the [JSON records](docs/reference/cli.md#json-records) that \`consume -o ndjson\` writes: one per
+line, indented, or in an array. To store whole objects, omit --ndjson or use --json-values.
+
+At a bad line, the command writes the records before it, and its error has the --skip value that resumes there. If
+the cluster fails in the middle of the input, later records may already have been written.`;
+
 export function addProduce(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/produce.ts'));
   clusterCommand(program, 'produce <topic>', 'write each line of stdin or a file as a record', {
@@ -15,13 +26,13 @@ export function addProduce(program: Command, terminal: Terminal): void {
     .addOption(
       new Option(
         '-K, --key-separator <text>',
-        'split each line into key and value at this text; \\t is a tab',
+        'split each line into key and value at the first occurrence of this text, without interpreting CSV quoting; \\t is a tab',
       ).conflicts('key'),
     )
     .option('-H, --header <name=value>', 'add a header to every record (repeatable)', repeatable(collectPair))
     .option('-p, --partition <number>', 'write every record to this partition', checked(parseId))
     .option('--create', 'create the topic, with default settings, if it does not exist')
-    .option('--tombstones', 'write empty values as tombstones')
+    .option('--tombstones', 'write empty values as tombstones; without -K, that includes empty lines')
     .option('-a, --acks <level>', 'all, majority, leader, none or a replica count (default: all)', checked(parseAcks))
     .addOption(new Option('-z, --compression <codec>', 'compress batches').choices(['none', 'lz4', 'zstd', 'snappy']))
     .optionsGroup('Input options:')
@@ -51,7 +62,7 @@ export function addProduce(program: Command, terminal: Terminal): void {
       ]),
     )
     .addOption(
-      new Option('--raw', 'split the input at LF and keep every other byte as it is').conflicts([
+      new Option('--raw', 'split the input at LF and keep every other byte as it is; implies --no-schema').conflicts([
         'ndjson',
         'jsonValues',
         'encoding',
@@ -59,6 +70,7 @@ export function addProduce(program: Command, terminal: Terminal): void {
     )
     .option('--no-schema', 'do not encode JSON values for a protobuf topic')
     .option('--skip <count>', 'skip this many records of the input, to resume after an error', checked(parseCount))
+    .description(produceHelp)
     .addHelpText(
       'after',
       examples(

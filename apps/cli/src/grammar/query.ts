@@ -4,11 +4,40 @@ import { type Command, Option } from 'commander';
 import { collectNames, parseDelay, parseEnd, parsePosition, parsePositive } from '../arguments/parse.ts';
 import { collectExpressions, parseWindow } from '../query/arguments.ts';
 import type { Terminal } from '../terminal.ts';
-import { checked, clusterCommand, examples, lazyActions, partitionsOption, repeatable } from './options.ts';
+import { checked, clusterCommand, examples, lazyActions, partitionsOption, repeatable, timeHelp } from './options.ts';
 
-const expressions = `
-Expressions are CEL, over value (the parsed JSON), text, bytes, key, headers, timestamp, offset, partition and topic.
-TIME is ISO 8601 (2026-01-31T09:00:00Z), Unix seconds or milliseconds, or an age (-2h).`;
+const expressionsHelp = `
+[Expressions](docs/reference/query-language.md) are CEL, over \`value\` (the parsed JSON), \`text\`, \`bytes\`,
+\`key\`, \`headers\`, \`timestamp\`, \`offset\`, \`partition\` and \`topic\`. ${timeHelp}`;
+
+const queryHelp = `
+The [query](docs/using/querying.md) runs at the gateway, by default over everything that is stored when it starts.
+With --follow, an aggregate updates in place on a terminal. Elsewhere, each changed row is printed again. With
+--limit, an aggregate still covers its whole range.
+
+${expressionsHelp}
+
+Integers are written as numbers with all their digits, in every format. These are the formats of --output:
+
+- \`table\` shortens text to fit a terminal, and rounds numbers that have more than 9 decimals. Null is \`-\`.
+- \`ndjson\` has one object per row, or one [JSON record](docs/reference/cli.md#json-records) per line.
+- \`json\` is one object with \`results\`, \`complete\`, \`stopReason\`, \`pageToken\` and the totals. With
+  --follow, it is the same as \`ndjson\`.
+- \`csv\` has a header, and then one line per result. Null is an empty field. Text that begins like a formula
+  (\`=\`, \`+\`, \`-\` or \`@\`) gets a leading apostrophe, unless it is a number or you pass --no-formula-guard.
+
+If --scan-max, --time-max or Ctrl-C stops a query before the end of its history, the command prints what it has,
+says what share that covers, and exits with 1. Continue with the printed --page-token. An interrupted aggregate
+prints no rows.
+
+Records for which an expression failed are counted on stderr, in total and for each aggregate, even with --quiet.
+They do not change the exit code.`;
+
+const eventsHelp = `
+The command prints new records of the topics. Without a topic, or with --cluster, it prints
+[changes in the cluster](docs/reference/query-language.md#cluster-events).
+
+${expressionsHelp}`;
 
 export function addQuery(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/query.ts'));
@@ -39,6 +68,7 @@ export function addQuery(program: Command, terminal: Terminal): void {
     .option('--page-token <token>', 'continue where the same query stopped')
     .option('--no-formula-guard', 'with -o csv, do not put an apostrophe before text that begins like a formula')
     .option('--validate', 'check the query and print its columns, without reading records')
+    .description(queryHelp)
     .addHelpText(
       'after',
       examples(
@@ -67,6 +97,7 @@ export function addEvents(program: Command, terminal: Terminal): void {
     .option('--cursor <cursor>', 'continue where an earlier run stopped')
     .option('--rate <count>', 'skip records above this many per second (default: 1,000)', checked(parsePositive))
     .option('-n, --count <count>', 'stop after this many records and cluster events', checked(parsePositive))
+    .description(eventsHelp)
     .addHelpText(
       'after',
       examples(
@@ -82,6 +113,5 @@ function filtering(command: Command): Command {
   return command
     .option('-w, --where <expression>', 'only records for which this is true')
     .option('--no-schema', 'print whole records without decoding protobuf or registry-prefixed values')
-    .option('--uncommitted', 'also read open and aborted transactions')
-    .addHelpText('after', expressions);
+    .option('--uncommitted', 'also read open and aborted transactions');
 }

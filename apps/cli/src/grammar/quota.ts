@@ -6,12 +6,13 @@ import { checked, clusterCommand, destructive, examples, lazyActions } from './o
 
 export function addQuota(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/quota.ts'));
-  const quota = program.command('quota').description('limit the throughput of users and clients');
+  const quota = program.command('quota').summary('limit the throughput of users and clients');
   withSubject(clusterCommand(quota, 'set [user]', 'set some limits of a quota, and keep the others'))
     .option('--produce <rate>', 'bytes produced per second, such as 10MiB/s, or none', checked(parseQuotaRate))
     .option('--consume <rate>', 'bytes consumed per second, or none', checked(parseQuotaRate))
     .option('--request-time <duration>', 'request time per second, such as 200ms, or none', checked(parseQuotaTime))
     .option('--dry-run', 'show the resulting quota without setting it')
+    .description('The value `none` removes a limit. Give --default in place of a user for the default quota.')
     .addHelpText(
       'after',
       examples(

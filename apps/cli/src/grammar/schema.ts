@@ -4,13 +4,16 @@ import { parseEncoding, parsePositive } from '../arguments/parse.ts';
 import type { Terminal } from '../terminal.ts';
 import { checked, clusterCommand, destructive, examples, lazyActions } from './options.ts';
 
-const files = `
-The file is a JSON Schema, or the binary output of buf build. It may be compressed with gzip or zstd, and - is stdin.
-To allow new enum values, variants and wider bounds: fleetmq topic alter TOPIC -c schema.compatibility=backward`;
+const fileHelp = `
+The file is a JSON Schema, or the binary output of \`buf build\`, and \`-\` is stdin. It is
+[decompressed and converted](docs/reference/cli.md#input-files) like other input.
+
+To allow new enum values, variants and wider bounds, run
+\`fleetmq topic alter TOPIC -c schema.compatibility=backward\`. See [Schemas](docs/using/schemas.md).`;
 
 export function addSchema(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/schema.ts'));
-  const schema = program.command('schema').description('manage the protobuf and JSON schemas of topics');
+  const schema = program.command('schema').summary('manage the protobuf and JSON schemas of topics');
   withFile(clusterCommand(schema, 'set <topic> <file>', "add a version of a topic's schema"))
     .option('--force', 'add the version even if it breaks or equals an earlier one')
     .addHelpText(
@@ -21,11 +24,17 @@ export function addSchema(program: Command, terminal: Terminal): void {
       ),
     )
     .action(action((m) => m.setSchema));
-  withFile(clusterCommand(schema, 'check <topic> <file>', 'list what a new version would break, and fail if anything'))
+  withFile(
+    clusterCommand(
+      schema,
+      'check <topic> <file>',
+      'list the findings that would stop a new version, and exit with 1 if there are any',
+    ),
+  )
     .option('--reject-superseded', 'also fail for an earlier version that breaks a later one')
     .addHelpText('after', examples('buf build -o - | fleetmq schema check orders -'))
     .action(action((m) => m.checkSchema));
-  clusterCommand(schema, 'get <topic>', "show a topic's schema")
+  clusterCommand(schema, 'get <topic>', "show the fields of a topic's schema, or its JSON Schema")
     .option('--version <number>', 'show this version instead of the newest', checked(parsePositive))
     .option('--out <file>', 'write the stored descriptor set or JSON Schema to this file, or to stdout for -')
     .addHelpText(
@@ -46,5 +55,5 @@ function withFile(command: Command): Command {
   return command
     .option('-m, --message <name>', "the protobuf message, such as shop.Order (default: the newest version's)")
     .option('--encoding <name>', 'the encoding of a JSON Schema, such as latin1', checked(parseEncoding))
-    .addHelpText('after', files);
+    .description(fileHelp);
 }

@@ -7,9 +7,10 @@ import { permissionOptions } from './permissions.ts';
 
 export function addToken(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/token.ts'));
-  const token = program.command('token').description('create and revoke short-lived, limited tokens');
+  const token = program.command('token').summary('create and revoke short-lived, limited tokens');
   permissionOptions(clusterCommand(token, 'create', 'print a token that has only some of your permissions'))
     .option('--lifetime <duration>', 'how long the token is valid (default: 15m)', checked(parseDelay))
+    .description('See [Tokens for browsers](docs/using/authentication.md#tokens-for-browsers).')
     .addHelpText(
       'after',
       examples(

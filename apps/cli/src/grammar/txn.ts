@@ -5,7 +5,7 @@ import { clusterCommand, destructive, examples, lazyActions } from './options.ts
 
 export function addTransactions(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/txn.ts'));
-  const txn = program.command('txn').description('inspect and abort transactions');
+  const txn = program.command('txn').summary('inspect and abort transactions');
   clusterCommand(txn, 'list', 'list transactional ids and their states')
     .option('--open', 'only ids with a transaction that is open, committing or aborting')
     .option('--prefix <text>', 'only ids that start with this')

@@ -6,7 +6,10 @@ import { checked, clusterCommand, destructive, examples, lazyActions } from './o
 
 export function addUser(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/user.ts'));
-  const user = program.command('user').description('manage the users who log in with a password');
+  const user = program
+    .command('user')
+    .summary('manage the users who log in with a password')
+    .description('See [Security](docs/operating/security.md).');
   withNewPassword(clusterCommand(user, 'create <name>', 'create a user, who has no permissions at first'))
     .addHelpText('after', examples('fleetmq user create alice', 'fleetmq user create shop --generate-password'))
     .action(action((m) => m.createUser));
@@ -17,6 +20,7 @@ export function addUser(program: Command, terminal: Terminal): void {
       'accept the previous password and its sessions for this long',
       checked(parseDelay),
     )
+    .description('Use --keep-previous to [rotate a password](docs/using/authentication.md#rotating-a-password).')
     .addHelpText(
       'after',
       examples(
@@ -32,6 +36,7 @@ export function addUser(program: Command, terminal: Terminal): void {
     .addHelpText('after', examples('fleetmq user list'))
     .action(action((m) => m.listUsers));
   destructive(clusterCommand(user, 'delete <user>', 'delete a user and end their sessions'))
+    .description("The user's ACLs and quotas remain.")
     .addHelpText('after', examples('fleetmq user delete alice'))
     .action(action((m) => m.deleteUser));
 }

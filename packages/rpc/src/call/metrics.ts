@@ -7,7 +7,7 @@ import type { CallObservation } from './environment.ts';
 export function observeCalls(registry: MetricsRegistry): (observation: CallObservation) => void {
   const durations = registry.histograms({
     name: 'fleetmq_request_duration_seconds',
-    help: 'Call duration from the request to the end of the response, by service, method and code.',
+    help: 'Call duration from the request to the end of the response. An error in the response body counts as OK here, but not in the counters of writes.',
     labels: ['service', 'method', 'code'],
     bounds: latencyBounds,
   });

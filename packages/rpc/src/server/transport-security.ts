@@ -100,10 +100,16 @@ export class TransportSecurity implements Disposable {
 
   /** Adds the metrics of the listeners, and of the certificates that are in use. */
   addMetrics(metrics: MetricsRegistry): void {
-    metrics.observed({ name: 'fleetmq_connections', help: 'Open incoming connections.', labels: ['listener'] }, () =>
-      [...this.#servers].map(([server, listener]) => ({ labels: [listener], value: server.openConnections })),
+    metrics.observed(
+      {
+        name: 'fleetmq_connections',
+        help: 'Open incoming connections, by listener: client or internal.',
+        labels: ['listener'],
+      },
+      () => [...this.#servers].map(([server, listener]) => ({ labels: [listener], value: server.openConnections })),
     );
-    const help = 'When a certificate expires, in Unix time.';
+    const help =
+      'When a certificate (node, ca or client_listener) expires, in Unix time. For a file with several certificates, it is the earliest expiry.';
     metrics.sampled({ name: 'fleetmq_certificate_expiry_time_seconds', help, labels: ['certificate'] }, () => {
       return this.#chains.map(({ name, chain }) => ({
         labels: [name],

@@ -82,7 +82,7 @@ export function observeProcess(conditions: Conditions, { metrics, logger, dataPa
 }
 
 function addConditionsMetric(conditions: Conditions, metrics: MetricsRegistry): void {
-  const help = 'The conditions that this node reports.';
+  const help = `The conditions that this node reports. It has at most ${seriesMax} series, errors first.`;
   const labels = ['code', 'severity', 'subject', 'setting'] as const;
   metrics.sampled({ name: 'fleetmq_conditions', help, labels, seriesMax }, () => {
     const rows = conditions.list().map((condition) => labels.map((label) => condition[label]));

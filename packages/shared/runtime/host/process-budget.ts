@@ -48,7 +48,8 @@ export function startProcessBudget(isExplicit: (setting: string) => boolean): Me
 }
 
 export function addBudgetMetric(metrics: MetricsRegistry, budget: MemoryBudget | undefined): void {
-  const help = "The estimated memory of each use of the process's budget.";
+  const help =
+    "The estimated memory of each use of the process's budget, by kind: needed or cached. On a single node, both services report all uses.";
   metrics.sampled({ name: 'fleetmq_memory_budget_bytes', help, labels: ['use', 'kind'], seriesMax: 32 }, () =>
     (budget?.usage() ?? []).map(({ name, kind, bytes }) => ({ labels: [name, kind], value: bytes })),
   );

@@ -26,7 +26,7 @@ export function observeEventLoop(metrics: MetricsRegistry): Disposable {
   }, intervalMs).unref();
 
   let sum = 0;
-  const help = 'Event loop delay in the worst 10 seconds of the last minute.';
+  const help = `Event loop delay in the worst 10 seconds of the last minute, by quantile: ${quantiles.join(', ')}. A stall is underreported by up to ${resolutionMs} ms.`;
   metrics.observedSummary({ name: 'fleetmq_event_loop_lag_seconds', help }, () => {
     const current = summarize(delay);
     const worst = (quantile: number): number => {

@@ -211,8 +211,10 @@ describe('failures after startup', () => {
 
 describe('printing the configuration', () => {
   test('ignores every variable in the reference of the CLI', async () => {
-    const page = readFileSync(new URL('../../../../docs/reference/cli.md', import.meta.url), 'utf8');
-    const names = page.match(/FLEETMQ_[A-Z_]+/g).filter((name) => name !== 'FLEETMQ_CONFIG');
+    const read = (page) => readFileSync(new URL(`../../../../docs/reference/${page}`, import.meta.url), 'utf8');
+    // The section of `fleetmq server` has the services' own variables.
+    const text = read('cli.md') + read('commands.md').replace(/^## `server`.*?^## /ms, '');
+    const names = text.match(/FLEETMQ_[A-Z_]+/g);
     const ended = await run(['--print-config'], {}, Object.fromEntries(names.map((name) => [name, 'x'])));
     assert.deepEqual([ended.code, ended.stderr], [0, '']);
   });

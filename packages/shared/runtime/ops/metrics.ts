@@ -12,6 +12,7 @@ import { prometheusText } from './prometheus-text.ts';
 
 export interface FamilyOptions {
   readonly name: string;
+  /** Plain text, which is also the metric's description in docs/reference/metrics.md. */
   readonly help: string;
   /** Label names, in the order in which `series()` takes their values. Default none. */
   readonly labels?: readonly string[];
@@ -43,8 +44,14 @@ export interface SummaryReading {
 
 type Part = 'summary' | 'detail';
 
-interface RegisteredFamily {
+/** What is known about a family even while it has no series. */
+export interface MetricDeclaration extends Pick<CollectedFamily, 'name' | 'help' | 'type'> {
+  readonly labels: readonly string[];
   readonly part: Part;
+}
+
+interface RegisteredFamily {
+  readonly declaration: MetricDeclaration;
   readonly read: () => CollectedFamily;
   /** Set for a family that only `collect` reads. */
   readonly sample?: () => Promise<CollectedFamily>;
@@ -132,7 +139,7 @@ export class MetricsRegistry {
     const rising = bounds.every((bound, i) => i === 0 || bound > (bounds[i - 1] as number));
     assert(bounds.length > 0 && rising, `the bounds of ${name} rise: ${bounds.join(', ')}`);
     const family = new SeriesFamily(options, () => new Histogram(bounds));
-    this.#register(options, {
+    this.#register(options, 'histogram', {
       read: () => ({ name, help, type: 'histogram', bounds, series: family.collect(histogramValues) }),
     });
     return family;
@@ -150,7 +157,7 @@ export class MetricsRegistry {
 
   observedSummary(options: Omit<FamilyOptions, 'labels'>, read: () => SummaryReading): void {
     const { name, help } = options;
-    this.#register(options, {
+    this.#register({ ...options, labels: ['quantile'] }, 'summary', {
       read() {
         const { quantiles, sum, count } = read();
         const series = [...quantiles].map(([quantile, value]) => ({ labels: { quantile: String(quantile) }, value }));
@@ -189,13 +196,17 @@ export class MetricsRegistry {
     return prometheusText(this.snapshot(part));
   }
 
+  declarations(): MetricDeclaration[] {
+    return Array.from(this.#families.values(), ({ declaration }) => declaration);
+  }
+
   #familiesOf(part: Part): RegisteredFamily[] {
-    return [...this.#families.values()].filter((family) => family.part === part);
+    return [...this.#families.values()].filter(({ declaration }) => declaration.part === part);
   }
 
   #add(options: FamilyOptions, type: 'counter' | 'gauge', read: () => ValueSeries[]): void {
     const { name, help } = options;
-    this.#register(options, { read: () => ({ name, help, type, series: read() }) });
+    this.#register(options, type, { read: () => ({ name, help, type, series: read() }) });
   }
 
   #addSampled(options: FamilyOptions, type: 'counter' | 'gauge', read: () => Readings | Promise<Readings>): void {
@@ -210,13 +221,19 @@ export class MetricsRegistry {
         });
       return unlessLate(pending, empty);
     };
-    this.#register(options, { read: () => empty, sample });
+    this.#register(options, type, { read: () => empty, sample });
   }
 
-  #register({ name, detail }: FamilyOptions, family: Omit<RegisteredFamily, 'part'>): void {
+  #register(
+    options: FamilyOptions,
+    type: CollectedFamily['type'],
+    readers: Omit<RegisteredFamily, 'declaration'>,
+  ): void {
+    const { name, help, labels = [], detail } = options;
     assert(/^fleetmq_[a-z0-9_]*[a-z0-9]$/.test(name), `a metric's name begins with fleetmq_: ${name}`);
     assert(!this.#families.has(name), `the metric ${name} is there already`);
-    this.#families.set(name, { ...family, part: detail === true ? 'detail' : 'summary' });
+    const part = detail === true ? 'detail' : 'summary';
+    this.#families.set(name, { ...readers, declaration: { name, help, type, labels, part } });
   }
 }
 

@@ -19,17 +19,28 @@ export function addProcessMetrics(
     Math.round(Date.now() / 1000 - process.uptime()),
   );
   metrics.observed(
-    { name: 'fleetmq_memory_bytes', help: 'Memory of the process by kind.', labels: ['kind'] },
+    {
+      name: 'fleetmq_memory_bytes',
+      help: 'Memory of the process, by kind: rss, heapUsed, external or arrayBuffers.',
+      labels: ['kind'],
+    },
     memoryReadings,
   );
   metrics.observedCounter(
-    { name: 'fleetmq_cpu_seconds', help: 'CPU time of all threads of the process, by mode.', labels: ['mode'] },
+    {
+      name: 'fleetmq_cpu_seconds',
+      help: 'CPU time of all threads of the process, by mode: user or system.',
+      labels: ['mode'],
+    },
     () => Object.entries(process.cpuUsage()).map(([mode, micros]) => ({ labels: [mode], value: micros / 1e6 })),
   );
   // These have no series where there is no /proc.
-  metrics.sampled({ name: 'fleetmq_open_files', help: 'Open file descriptors, including sockets.' }, countOpenFiles);
   metrics.sampled(
-    { name: 'fleetmq_open_files_limit', help: 'The most file descriptors that the process may open.' },
+    { name: 'fleetmq_open_files', help: 'Open file descriptors, including sockets. Linux only.' },
+    countOpenFiles,
+  );
+  metrics.sampled(
+    { name: 'fleetmq_open_files_limit', help: 'The most file descriptors that the process may open. Linux only.' },
     async () => (await openFilesLimit()) ?? [],
   );
   return observeEventLoop(metrics);

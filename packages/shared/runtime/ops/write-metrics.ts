@@ -15,11 +15,12 @@ const initialCodes = [
   'TIMEOUT',
 ] as const satisfies readonly (ErrorName | 'OK')[];
 
-export function countWrites(registry: MetricsRegistry, prefix: string): OnWrite {
+/** `note` is added to the help text, and says what this service counts. */
+export function countWrites(registry: MetricsRegistry, prefix: string, note = ''): OnWrite {
+  const help = `Writes of one batch to one partition, by result code, including OK. ${note}`.trim();
   const counts = new Map<string, number>(initialCodes.map((code) => [code, 0]));
-  registry.observedCounter(
-    { name: `${prefix}_writes`, help: 'Writes of one batch to one partition, by result code.', labels: ['code'] },
-    () => [...counts].map(([code, value]) => ({ labels: [code], value })),
+  registry.observedCounter({ name: `${prefix}_writes`, help, labels: ['code'] }, () =>
+    [...counts].map(([code, value]) => ({ labels: [code], value })),
   );
   return (code) => counts.set(code, (counts.get(code) ?? 0) + 1);
 }

@@ -56,7 +56,10 @@ function resourceOf({ role, config, version }: TelemetryOptions): Resource {
 function spanExporter({ metrics, logger, conditions }: TelemetryOptions): SpanExporter {
   const otlp = new OTLPTraceExporter();
   const health = new ExportHealth('traces', logger, conditions);
-  const exported = metrics.counter({ name: 'fleetmq_spans_exported', help: 'Spans that the collector has accepted.' });
+  const exported = metrics.counter({
+    name: 'fleetmq_spans_exported',
+    help: 'Spans that the collector has accepted. Only a node that exports traces has it.',
+  });
   return {
     export: (spans, done) =>
       otlp.export(spans, (result) => {

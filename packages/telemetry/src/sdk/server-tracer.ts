@@ -42,10 +42,13 @@ export class ServerTracer {
   constructor(tracer: Tracer, spansPerSecond: number, metrics: MetricsRegistry) {
     this.#tracer = tracer;
     this.#spansPerSecond = spansPerSecond;
-    this.#recorded = metrics.counter({ name: 'fleetmq_spans_recorded', help: 'Spans that this node has started.' });
+    this.#recorded = metrics.counter({
+      name: 'fleetmq_spans_recorded',
+      help: 'Spans that this node has started. Only a node that exports traces has it.',
+    });
     this.#limited = metrics.counter({
       name: 'fleetmq_spans_rate_limited',
-      help: 'Sampled requests that got no span because of tracing.spans-per-second.',
+      help: 'Sampled requests that got no span because of tracing.spans-per-second. Only a node that exports traces has it.',
     });
   }
 

@@ -10,6 +10,7 @@ import type { Controller } from '@fleetmq/controller';
 import type { Gateway } from '@fleetmq/gateway';
 import { type Disk, DomainError, type Logger, silentLogger } from '@fleetmq/shared';
 import { checkDataFolder, FleetPlan, type FleetRole, fleetSize, freePorts } from '@fleetmq/shared/runtime/fleet';
+import type { MetricDeclaration } from '@fleetmq/shared/runtime/internal';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { connectAdministrator, type FleetSecurity, fleetSecurityOf, type Secured } from '../security.ts';
 import { temporaryFolder } from '../temporary-folder.ts';
@@ -156,6 +157,11 @@ export async function startFleet(options: FleetOptions = {}): Promise<Fleet> {
   }
 }
 
+/** Returns the metrics that each role has declared in a cluster from `startFleet`. */
+export function declaredMetrics(fleet: Fleet): Record<FleetRole, readonly MetricDeclaration[]> {
+  return (fleet as FleetInProcess).declaredMetrics();
+}
+
 async function planFleet(options: FleetOptions): Promise<FleetInProcess> {
   const { storage = 'memory', secure = false } = options;
   const size = fleetSize(options);
@@ -259,6 +265,14 @@ class FleetInProcess implements Fleet {
     };
     // The first call is outside the wait, so that a wrong name fails at once.
     if (!(await isIdle())) await waitFor(`the queue ${queue} still has waiting or running jobs`, isIdle, { timeoutMs });
+  }
+
+  declaredMetrics(): Record<FleetRole, readonly MetricDeclaration[]> {
+    return {
+      controller: this.#controllers[0]?.member?.metrics.declarations() ?? [],
+      broker: this.#brokers[0]?.member?.metrics.declarations() ?? [],
+      gateway: this.#gateway?.member?.metrics.declarations() ?? [],
+    };
   }
 
   /** Kills the nodes if their data is in memory. Otherwise it stops them, so that the next cluster finds clean logs. */

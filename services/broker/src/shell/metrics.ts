@@ -55,17 +55,21 @@ export function createBrokerMetrics(metrics: MetricsRegistry, clock: Clock, seri
   const counter = (name: string, help: string): Counter => metrics.counter({ name: `fleetmq_broker_${name}`, help });
   const transactions = metrics.counters({
     name: 'fleetmq_broker_transactions',
-    help: 'Transactions that this broker has completed as their coordinator, by outcome.',
+    help: 'Transactions that this broker has completed as their coordinator, by outcome: committed or aborted.',
     labels: ['outcome'],
   });
   return {
     traffic: new TrafficMeter(metrics, clock, seriesMax),
     transactions: { committed: transactions.series('committed'), aborted: transactions.series('aborted') },
-    onWrite: countWrites(metrics, 'fleetmq_broker'),
-    batchesIn: counter('batches_in', 'Batches appended by producers.'),
+    onWrite: countWrites(
+      metrics,
+      'fleetmq_broker',
+      "It includes failures after the append, such as TIMEOUT, and the coordinators' own writes.",
+    ),
+    batchesIn: counter('batches_in', 'Batches appended, including those of internal topics such as __groups.'),
     refused: metrics.counters({
       name: 'fleetmq_broker_refused_batches',
-      help: 'Batches rejected, by error code.',
+      help: 'Batches rejected before the append, by error code.',
       labels: ['code'],
     }),
     replicatedIn: counter('replication_bytes_in', 'Batch bytes received from leaders.'),
@@ -77,15 +81,15 @@ export function createBrokerMetrics(metrics: MetricsRegistry, clock: Clock, seri
     compactedBytes: counter('compacted_bytes', 'Log bytes read by compaction.'),
     compactionRemovedRecords: counter('compaction_removed_records', 'Records removed by compaction.'),
     compactionRemovedBytes: counter('compaction_removed_bytes', 'Log bytes freed by compaction.'),
-    compactionFailures: counter('compaction_failures', 'Log compactions that ended early.'),
+    compactionFailures: counter('compaction_failures', 'Log compactions that ended early, for example on a full disk.'),
     isrChanges: metrics.counters({
       name: 'fleetmq_broker_isr_changes',
-      help: 'ISR changes that this broker proposed and the controllers accepted.',
+      help: 'ISR changes that this broker proposed and the controllers accepted, by kind: shrink or expand.',
       labels: ['kind'],
     }),
     writeSeconds: metrics.histogram({
       name: 'fleetmq_broker_write_seconds',
-      help: "Time from the append of a producer's batch to its acknowledgment or timeout, for every produce RPC.",
+      help: "Time from the append of a producer's batch to its acknowledgment or timeout, for every produce RPC, including ProduceStream.",
       bounds: latencyBounds,
     }),
     syncSeconds: metrics.histogram({

@@ -52,7 +52,11 @@ export function observeQueues(registry: MetricsRegistry, queues: Queues, queuesM
     'Age of the oldest unfinished job in any state.',
     ({ oldestAgeMs = 0 }) => oldestAgeMs / 1_000,
   );
-  gauge('workers', 'Workers that hold a lease or wait for a job.', ({ workerCount }) => workerCount);
+  gauge(
+    'workers',
+    'Workers that hold a lease or wait for a job. A worker for a prefix counts in each of its queues, so do not add them up.',
+    ({ workerCount }) => workerCount,
+  );
   gauge('limit_reached', '1 while a limit stops jobs from being read or leased, otherwise 0.', ({ runner }) =>
     Number(runner.queue.limitReached !== undefined),
   );
@@ -61,9 +65,10 @@ export function observeQueues(registry: MetricsRegistry, queues: Queues, queuesM
     'Schedules whose job is due but cannot be added.',
     ({ runner }) => runner.scheduler.failingIds.length,
   );
-  const forgotten = 'Job IDs and results that a memory limit has removed early, by kind: ids or results.';
+  const since = "It counts from when this broker became the queue's coordinator.";
+  const forgotten = `Job IDs and results that a memory limit has removed early, by kind: ids or results. ${since}`;
   registry.sampledCounter(...family('forgotten', forgotten, 'kind', ({ runner }) => runner.queue.losses.counts));
-  const help = 'Jobs by outcome: completed, failed, postponed, released, expired, dead, cancelled or duplicate.';
+  const help = `Jobs by outcome: completed, failed, postponed, released, expired, dead, cancelled or duplicate. ${since}`;
   registry.sampledCounter(...family('outcomes', help, 'outcome', ({ runner }) => runner.events));
 }
 

@@ -41,7 +41,7 @@ export function observeTiering(registry: MetricsRegistry, parts: TieredParts, se
   registry.observed(
     {
       name: 'fleetmq_broker_tiering_failing_seconds',
-      help: 'How long tiered storage has been failing for a partition that this broker leads.',
+      help: 'How long tiered storage has been failing for a partition that this broker leads, or 0.',
     },
     () => [...tieredTopics(parts).values()].reduce((longest, { failingMs }) => Math.max(longest, failingMs / 1_000), 0),
   );

@@ -48,7 +48,8 @@ export class TrafficMeter {
     this.#clock = clock;
     this.#seriesMax = seriesMax;
     for (const [field, name, help] of counters) {
-      registry.observedCounter({ name: `fleetmq_broker_${name}`, help: `${help}.` }, () => this.#totals[field]);
+      const note = name.endsWith('_in') ? '. It includes the writes to internal topics such as __groups' : '';
+      registry.observedCounter({ name: `fleetmq_broker_${name}`, help: `${help}${note}.` }, () => this.#totals[field]);
       registry.sampledCounter(
         { name: `fleetmq_topic_${name}`, help: `${help}, by topic.`, labels: ['topic'], seriesMax: seriesMax + 1 },
         () => this.#collect(field),

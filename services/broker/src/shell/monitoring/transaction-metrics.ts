@@ -6,13 +6,16 @@ import type { Transactions } from '../coordinators/transactions.ts';
 
 export function observeTransactions(registry: MetricsRegistry, transactions: Transactions, clock: Clock): void {
   registry.sampled(
-    { name: 'fleetmq_broker_open_transactions', help: 'Transactions that are open, committing or aborting.' },
+    {
+      name: 'fleetmq_broker_open_transactions',
+      help: 'Transactions that this broker coordinates and that are open, committing or aborting.',
+    },
     () => unfinishedTransactions(transactions, clock).length,
   );
   registry.sampled(
     {
       name: 'fleetmq_broker_oldest_transaction_age_seconds',
-      help: 'The longest time that an unfinished transaction has been in its current state.',
+      help: "The longest time that one of this coordinator's transactions has been in its current state: open, committing or aborting. A failover restarts that time.",
     },
     () => unfinishedTransactions(transactions, clock).reduce((oldest, { ageMs }) => Math.max(oldest, ageMs), 0) / 1_000,
   );

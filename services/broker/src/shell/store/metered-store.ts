@@ -17,7 +17,7 @@ export function meteredStore(
   const prefix = 'fleetmq_broker_backup';
   const requests = registry.counters({
     name: `${prefix}_requests`,
-    help: 'Operations on the backup store, by kind.',
+    help: 'Operations on the backup store.',
     labels: ['operation'],
   });
   const failures = registry.counter({

@@ -1,0 +1,17 @@
+/**
+ * Prints each role's metric declarations as JSON. A service declares its metrics while it starts, so this program starts a cluster
+ * in memory. It turns tracing on, because a node declares the metrics of spans only then.
+ */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { startFleet } from '@fleetmq/testkit';
+import { declaredMetrics } from '@fleetmq/testkit/internal';
+
+await using collector = createServer((request, response) => request.resume().on('end', () => response.end()));
+await once(collector.listen(0, '127.0.0.1'), 'listening');
+const { port } = collector.address() as AddressInfo;
+process.env['OTEL_EXPORTER_OTLP_TRACES_ENDPOINT'] = `http://127.0.0.1:${port}`;
+
+await using fleet = await startFleet({ controllers: 1, brokers: 1, startTimeoutMs: 120_000 });
+process.stdout.write(JSON.stringify(declaredMetrics(fleet)));
