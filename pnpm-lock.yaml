@@ -855,6 +855,9 @@ importers:
       '@bufbuild/protoplugin':
         specifier: 2.17.0
         version: 2.17.0(supports-color@7.2.0)
+      '@fleetmq/cli':
+        specifier: workspace:*
+        version: link:../apps/cli
       '@fleetmq/rpc':
         specifier: workspace:*
         version: link:../packages/rpc

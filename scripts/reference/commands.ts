@@ -1,8 +1,8 @@
 /** Renders the page of commands from the CLI's grammar, which also prints `--help`. */
-import { blocksOf } from '../../apps/cli/src/grammar/help.ts';
-import { clusterCommand } from '../../apps/cli/src/grammar/options.ts';
-import { createProgram } from '../../apps/cli/src/program.ts';
-import { processTerminal } from '../../apps/cli/src/terminal.ts';
+import { blocksOf } from '@fleetmq/cli/src/grammar/help.ts';
+import { clusterCommand } from '@fleetmq/cli/src/grammar/options.ts';
+import { createProgram } from '@fleetmq/cli/src/program.ts';
+import { processTerminal } from '@fleetmq/cli/src/terminal.ts';
 import { capitalized, code, page, table } from './markdown.ts';
 import { markdownOf } from './plain-text.ts';
 

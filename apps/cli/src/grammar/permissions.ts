@@ -13,7 +13,7 @@ export function permissionOptions(command: Command): Command {
     .optionsGroup('Resources:')
     .option(
       '-t, --topic <list>',
-      "topics, separated by commas; 'NAME*' is a prefix, and '*' is every name (repeatable)",
+      "topic names, separated by commas; 'NAME*' is a prefix, and '*' is every name (repeatable)",
       repeatable(collectResources('topic')),
     )
     .addOption(partitionsOption('limit read and write on the topics to these partitions, such as 0-3,7'))
