@@ -39,7 +39,8 @@ export function addQueue(program: Command, terminal: Terminal): void {
   const queue = program
     .command('queue')
     .summary('create and inspect job queues, and manage their jobs')
-    .description('See [Queues](docs/using/queues.md).');
+    .description(`See [Queues](docs/using/queues.md). The flags of \`create\` and \`config\` correspond to the client's
+      [options for a queue](docs/reference/queues.md#options).`);
   addQueueCommands(queue, terminal);
   addJobCommands(queue, terminal);
   addScheduleCommands(queue, terminal);
