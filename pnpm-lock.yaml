@@ -858,6 +858,9 @@ importers:
       '@bufbuild/protoplugin':
         specifier: 2.17.0
         version: 2.17.0(supports-color@7.2.0)
+      '@fleetmq/cli':
+        specifier: workspace:*
+        version: link:../apps/cli
       '@fleetmq/metadata':
         specifier: workspace:*
         version: link:../packages/metadata
@@ -885,6 +888,9 @@ importers:
       typescript:
         specifier: 7.0.2
         version: 7.0.2
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
 
   services/broker:
     dependencies:

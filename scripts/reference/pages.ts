@@ -1,4 +1,7 @@
 /** The pages of the manual that are rendered from declarations. `generate` writes them, and `check` compares them. */
+import { alertsPage } from './alerts.ts';
+import { commandsPage } from './commands.ts';
+import { metricsPage } from './metrics.ts';
 import { clientPages } from './client.ts';
 import { conditionsPage } from './conditions.ts';
 import { errorsPage } from './errors.ts';
@@ -11,8 +14,11 @@ import { topicSettingsPage } from './topic-settings.ts';
 export const referencePages: Readonly<Record<string, () => string | Promise<string>>> = {
   // This is a source file. It comes first, because pages are rendered from the client's TSDoc.
   'packages/client/src/admin/queue-options.ts': queueOptionsModule,
+  'docs/reference/alerts.md': alertsPage,
+  'docs/reference/commands.md': commandsPage,
   'docs/reference/conditions.md': conditionsPage,
   'docs/reference/errors.md': errorsPage,
+  'docs/reference/metrics.md': metricsPage,
   'docs/reference/settings.md': settingsPage,
   ...rpcPages,
   'docs/reference/topic-settings.md': topicSettingsPage,

@@ -70,7 +70,7 @@ export const brokerSchema = z.strictObject({
     ),
     'compaction-key-bytes': size({ default: '128 MiB', shrinksTo: '16 MiB', min: '16 MiB', max: '1 GiB' }).describe(
       "The most memory for compaction's key map, which takes it as needed. A log with " +
-        '[more keys than fit](docs/reference/topic-settings.md#compaction) needs several passes.',
+        '[more keys than fit](docs/reference/topics.md#compaction) needs several passes.',
     ),
     'watermark-checkpoint-ms': duration({ default: '5s', min: '100ms', max: '10min' }).describe(
       'How often high watermarks are saved.',
