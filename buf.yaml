@@ -1,4 +1,4 @@
-# Lint and compatibility rules for proto/. docs/internals/contract.md explains the exceptions.
+# Lint and compatibility rules for proto/. proto/README.md explains the exceptions.
 version: v2
 modules:
   - path: proto

@@ -1,13 +1,13 @@
 /** The pages of the manual that are rendered from declarations. `generate` writes them, and `check` compares them. */
 import { alertsPage } from './alerts.ts';
-import { commandsPage } from './commands.ts';
-import { metricsPage } from './metrics.ts';
 import { clientPages } from './client.ts';
+import { commandsPage } from './commands.ts';
 import { conditionsPage } from './conditions.ts';
 import { errorsPage } from './errors.ts';
+import { metricsPage } from './metrics.ts';
+import { queueOptionsModule } from './queue-options.ts';
 import { rpcPages } from './rpcs.ts';
 import { settingsPage } from './settings.ts';
-import { queueOptionsModule } from './queue-options.ts';
 import { topicSettingsPage } from './topic-settings.ts';
 
 /** The keys are paths in the repository. */

@@ -1,7 +1,7 @@
 /**
  * Hostile callers of nine kinds against a running fleet, beside a well-behaved one: each hostile call gets a clear status or
  * loses its stream or connection, broker and gateway stay below their stated memory, and the good caller is served and
- * loses nothing (docs/internals/data-path.md, "Abusive clients"). All hostile callers live in one process of their
+ * loses nothing (packages/rpc/README.md, "Abusive clients"). All hostile callers live in one process of their
  * own; their rates are large for an attacker and leave the machine time, since a machine without any would measure itself.
  *
  * FLEETMQ_HOSTILE_KINDS=a,b runs only kinds whose names contain one of these words.

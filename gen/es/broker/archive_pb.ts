@@ -2,7 +2,7 @@
 // @generated from file broker/archive.proto (package rustmq.broker, syntax proto3)
 /* eslint-disable */
 
-// The stored format of backups, version 1. docs/internals/backup.md describes the objects that hold these messages.
+// The stored format of backups, version 1. services/broker/src/shell/backup/README.md describes the objects that hold these messages.
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";

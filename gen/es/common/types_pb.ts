@@ -216,7 +216,7 @@ export const HeaderSchema: GenMessage<Header> = /*@__PURE__*/
 /**
  * A batch of records: the unit that is sent, validated, stored, replicated and served. A broker stores this message
  * exactly as its producer sent it, followed by the fields that the leader sets (3, 4, 10, 16, 17 and 18, at a fixed
- * width). Protobuf keeps the last value of a field. See docs/internals/storage-format.md.
+ * width). Protobuf keeps the last value of a field. See packages/log/README.md.
  *
  * @generated from message rustmq.common.RecordBatch
  */

@@ -2,7 +2,7 @@
 // @generated from file controller/raft.proto (package rustmq.controller, syntax proto3)
 /* eslint-disable */
 
-// Consensus among the controllers. docs/internals/raft.md maps each call to the Raft core.
+// Consensus among the controllers. packages/raft/README.md maps each call to the Raft core.
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";

@@ -2,7 +2,7 @@
 // @generated from file controller/remote_log.proto (package rustmq.controller, syntax proto3)
 /* eslint-disable */
 
-// The metadata of tiered storage. docs/internals/tiered-storage.md describes it.
+// The metadata of tiered storage. services/broker/src/shell/tiering/README.md describes it.
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";

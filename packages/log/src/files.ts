@@ -1,5 +1,5 @@
 /**
- * The names of a log's files, and the envelope of the small ones (docs/internals/storage-format.md): magic, version,
+ * The names of a log's files, and the envelope of the small ones (packages/log/README.md): magic, version,
  * payload and CRC-32. If any byte is wrong, `openEnvelope` returns undefined and none of the file is used. The caller
  * decides whether to rebuild the file or report corruption.
  */

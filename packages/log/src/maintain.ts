@@ -1,6 +1,6 @@
 /**
  * The changes to a log other than appends: checkpoints, truncation, reset and deletion from the front. Each is a
- * sequence of durable steps (docs/internals/storage-format.md, "Changing the log"), so a crash between two steps leaves
+ * sequence of durable steps (packages/log/README.md, "Changing the log"), so a crash between two steps leaves
  * the log in either its old or its new state. upkeep.ts runs one change at a time and pauses the writer when necessary.
  */
 import { assert, isDomainError, type Offset, toOffset } from '@fleetmq/shared';

@@ -1,6 +1,6 @@
 /**
  * Opens or creates a partition's log. It loads the checkpoint, segments, epochs and producers in that order, and
- * verifies each before trusting it (docs/internals/storage-format.md). When it resolves, everything that the log
+ * verifies each before trusting it (packages/log/README.md). When it resolves, everything that the log
  * reports is durable. Corrupt frames and missing segments do not keep it from opening, and `damaged` lists those that
  * it met. When it rejects with CORRUPT_LOG, nothing has been truncated, and the replica must be rebuilt or salvaged.
  */

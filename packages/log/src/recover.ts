@@ -1,5 +1,5 @@
 /**
- * Recovers the segments from a log's directory (docs/internals/storage-format.md, "Recovery"). It truncates a torn tail
+ * Recovers the segments from a log's directory (packages/log/README.md, "Recovery"). It truncates a torn tail
  * and removes leftover files. It notes corrupt frames and missing offsets, and continues after them. If the end of the
  * log is lost, so that acknowledged offsets could be reused, it fails with a CORRUPT_LOG that names the file.
  *

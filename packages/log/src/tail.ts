@@ -1,6 +1,6 @@
 /**
  * Distinguishes a torn tail from corruption, as a pure function of the bytes after the last valid frame
- * (docs/internals/storage-format.md, "Recovery").
+ * (packages/log/README.md, "Recovery").
  *
  * At most one write is unsynced at any time, so a crash leaves part of a single write, whose later pages may have
  * reached the disk without the earlier ones. Truncation discards data, so any doubt is resolved against truncating.

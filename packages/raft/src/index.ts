@@ -1,4 +1,4 @@
-/** A Raft core without I/O. docs/internals/raft.md specifies it, and credits its sources. */
+/** A Raft core without I/O. packages/raft/README.md specifies it, and credits its sources. */
 export * from './describe/members.ts';
 export * from './describe/messages.ts';
 export type { Ready } from './host/ready.ts';

@@ -152,7 +152,7 @@ export class Protocol {
     if (type === 'MsgCheckQuorum') this.#afterLeading(this.leader?.checkQuorum());
   }
 
-  /** See "Completed writes" in docs/internals/raft.md. */
+  /** See "Completed writes" in packages/raft/README.md. */
   #written({ term, index, logTerm, snapshot }: Message): void {
     const { log } = this.#node;
     if (term === noTerm || term === this.#node.term) log.entriesWritten({ index, term: logTerm });

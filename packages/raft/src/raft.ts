@@ -1,4 +1,4 @@
-/** The calls of a Raft node, which docs/internals/raft.md specifies. */
+/** The calls of a Raft node, which packages/raft/README.md specifies. */
 import { DomainError, type LogIndex } from '@fleetmq/shared';
 import { Handover } from './host/handover.ts';
 import type { Ready } from './host/ready.ts';
@@ -115,7 +115,7 @@ export class Raft {
     return this.#handover.hasWork;
   }
 
-  /** Takes everything that the host has to write, send and apply. docs/internals/raft.md gives the order. */
+  /** Takes everything that the host has to write, send and apply. packages/raft/README.md gives the order. */
   ready(): Ready {
     return this.#handover.take();
   }

@@ -2,7 +2,7 @@
  * Decides whether this process may rely on undocumented behavior of Node: who else uses a buffer that Node has delivered, when
  * Node stops reading one that it was given, and the private state of sockets and streams. A minor release has changed such
  * behavior before, so any minor version that is not listed takes the plain path, which copies what it sends and leaves
- * Node's objects to the garbage collector. docs/internals/data-path.md lists the differences, and says how to add a version.
+ * Node's objects to the garbage collector. packages/rpc/README.md lists the differences, and says how to add a version.
  */
 import type { Logger } from '@fleetmq/shared';
 

@@ -1,4 +1,4 @@
-/** Authentication for gateways and brokers. docs/internals/authentication.md describes the design. */
+/** Authentication for gateways and brokers. packages/security/login/README.md describes the design. */
 export type { LoginDeps, LoginMethod } from './deps.ts';
 export { createLogins, type Logins } from './logins.ts';
 export { readPasswordFile } from './password-file.ts';

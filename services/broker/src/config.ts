@@ -110,7 +110,7 @@ export const brokerSchema = z.strictObject({
     .prefault({})
     .describe(
       'A broker syncs small appends to all partitions together in its ' +
-        '[journal](docs/internals/storage-format.md#the-journal).',
+        '[journal](packages/log/README.md#the-journal).',
     ),
   backup: z
     .strictObject({
@@ -246,7 +246,7 @@ export const brokerSchema = z.strictObject({
       .optional()
       .describe(
         'How long a member or queue worker may be silent after ' +
-          '[its connection drops](docs/internals/coordinators.md#dead-members-and-workers), which is at least three ' +
+          '[its connection drops](packages/coordinator/README.md#dead-members-and-workers), which is at least three ' +
           'heartbeats. 0 turns this off. The default is 5 s, but it is off for members if you change ' +
           '`groups.session-timeout-ms`.',
       ),

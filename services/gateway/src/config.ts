@@ -226,7 +226,7 @@ export const gatewaySchema = z.strictObject({
       ),
       'subscription-buffer-bytes': size({ default: '256 KiB', min: '16 KiB', max: '64 MiB' }).describe(
         'Read-ahead per subscription and broker, and how far a subscription may fall behind others that ' +
-          '[share its stream](docs/internals/data-path.md#subscriptions).',
+          '[share its stream](packages/rpc/README.md#subscriptions).',
       ),
       'http1-member-ms': duration({ default: '45s', min: '1s', max: '30min' }).describe(
         'Lifetime of a group subscription over HTTP/1.1, which cannot detect a stalled consumer. A member that does ' +

@@ -36,7 +36,9 @@ export function addBroker(program: Command, terminal: Terminal): void {
   destructive(clusterCommand(broker, 'remove', 'unregister a broker that has stopped permanently'))
     .argument('<id>', "the broker's id", checked(parseNodeId))
     .option('--force', 'remove it even if it still holds replicas')
-    .description(`If the broker has only just stopped, the command waits up to 10 s for its session to expire. ${nodeDryRunHelp}`)
+    .description(
+      `If the broker has only just stopped, the command waits up to 10 s for its session to expire. ${nodeDryRunHelp}`,
+    )
     .addHelpText('after', examples('fleetmq broker remove 3'))
     .action(action((m) => m.removeBroker));
 }

@@ -1,5 +1,5 @@
 /**
- * The rules of one queue: which jobs it admits, replaces, cancels and leases. Start reading here. docs/internals/coordinators.md
+ * The rules of one queue: which jobs it admits, replaces, cancels and leases. Start reading here. packages/coordinator/README.md
  * describes the subdirectories, and defines the terms that they use.
  *
  * Unlike a group, a queue changes in memory first, and is stored afterward with one record for each changed page. The caller must

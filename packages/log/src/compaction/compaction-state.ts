@@ -1,5 +1,5 @@
 /**
- * Persists how far a log has been compacted (docs/internals/storage-format.md, "compaction"). Below `cleanedTo`, each
+ * Persists how far a log has been compacted (packages/log/README.md, "compaction"). Below `cleanedTo`, each
  * key has at most one record, the newest in that range. A mark records since when that has been true below its offset.
  * A tombstone is removed once the records that it deletes have been gone for the grace period, so that a consumer that
  * read one of them still sees it.

@@ -1,6 +1,6 @@
 /**
  * Replaces segments with the file that compaction made from them, so that a crash at any point leaves either the old
- * segments or the new file (docs/internals/storage-format.md, "Changing the log"). A single rename gives the new file
+ * segments or the new file (packages/log/README.md, "Changing the log"). A single rename gives the new file
  * the first segment's name. If it replaces several segments, a note written beforehand lists them, and recovery removes
  * either those segments or the new file.
  */

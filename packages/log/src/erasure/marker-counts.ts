@@ -1,6 +1,6 @@
 /**
  * Counts the erasure markers that a log has applied, so that lag and record counts can leave them out
- * (docs/internals/storage-format.md, "markers"). It may count too few, for example without its file, but never too many.
+ * (packages/log/README.md, "markers"). It may count too few, for example without its file, but never too many.
  */
 import { markersName, newEnvelope, openEnvelope, sealEnvelope } from '../files.ts';
 import type { LogFolder } from '../segment.ts';

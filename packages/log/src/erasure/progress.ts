@@ -1,5 +1,5 @@
 /**
- * Tracks which erasure markers of a log have been applied (docs/internals/storage-format.md, "erasure"). Appends report
+ * Tracks which erasure markers of a log have been applied (packages/log/README.md, "erasure"). Appends report
  * their markers, so a log without new ones is not read. Only a log that has been asked to apply erasures has the file.
  *
  * Invariant: `stored <= completeTo`. If the file is missing or corrupt, every marker is applied again, which is harmless.

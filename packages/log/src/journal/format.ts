@@ -1,5 +1,5 @@
 /**
- * The journal's files (docs/internals/storage-format.md, "The journal"). Generations alternate between two data files,
+ * The journal's files (packages/log/README.md, "The journal"). Generations alternate between two data files,
  * which are overwritten in place, because a sync that does not change a file's size is cheaper. Each write is one block:
  *
  *     salt (8 bytes) | generation (4) | length of the entries (4) | entries | CRC-32 of all of these (4)

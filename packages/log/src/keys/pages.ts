@@ -1,5 +1,5 @@
 /**
- * The pages of a run's B-trees (docs/internals/storage-format.md, "The key index"). Whatever refers to a page holds its
+ * The pages of a run's B-trees (packages/log/README.md, "The key index"). Whatever refers to a page holds its
  * checksum, so a page is verified without reading anything but its ancestors.
  */
 import { assert, type Checksum, WireReader, WireWriter, writeVarint } from '@fleetmq/shared';

@@ -2,7 +2,7 @@
  * A log's complete producer state (the producer table and the idempotency window), and the snapshot file that stores it
  * as of one offset. Leaders, followers and recovery all update it through `note`, so they reach the same state.
  *
- * The file's payload (docs/internals/storage-format.md has the envelope) is:
+ * The file's payload (packages/log/README.md has the envelope) is:
  * - The offset.
  * - The producer count, and for each producer its ID, epoch, last append time and batch count. Each batch has its base
  *   sequence, record count, base offset and append time.

@@ -1,4 +1,4 @@
-/** The work that a node hands to its host. docs/internals/raft.md gives the order in which the host must do it. */
+/** The work that a node hands to its host. packages/raft/README.md gives the order in which the host must do it. */
 import type { Entry } from '../values/entry.ts';
 import type { Message } from '../values/message.ts';
 import type { HardState, ReadState, Snapshot, SoftState } from '../values/state.ts';

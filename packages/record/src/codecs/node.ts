@@ -28,7 +28,7 @@ import { checkZstdLiterals } from './zstd-literals.ts';
 /**
  * The sizes from which another thread is worthwhile. A handoff costs this thread 10 to 60 µs and adds up to 100 µs of
  * latency. Compressing 8 KiB costs 40 to 70 µs and 32 KiB 180 µs; decompressing 16 KiB of input costs 45 to 100 µs
- * (docs/internals/data-path.md).
+ * (packages/rpc/README.md).
  */
 const compressFrom = 32 * 1024;
 const decompressFrom = 16 * 1024;

@@ -1,5 +1,5 @@
 /**
- * Reads a replica's log from its disk as a sequence of verified frames (docs/internals/storage-format.md). Replicas may
+ * Reads a replica's log from its disk as a sequence of verified frames (packages/log/README.md). Replicas may
  * roll their segments at different offsets, but their concatenated frames must be identical.
  */
 import * as fs from 'node:fs';

@@ -1,5 +1,5 @@
 /**
- * Formats and parses the names of a backup's objects, which are part of the stored format (docs/internals/backup.md). A
+ * Formats and parses the names of a backup's objects, which are part of the stored format (services/broker/src/shell/backup/README.md). A
  * name holds enough information that restores and expiry can choose objects from a listing, without reading them. Each
  * parser returns undefined for a name of any other form.
  */

@@ -1,5 +1,5 @@
 /**
- * Decides what the backup coordinator does next in one restore (docs/internals/backup.md). The shell calls `step` with
+ * Decides what the backup coordinator does next in one restore (services/broker/src/shell/backup/README.md). The shell calls `step` with
  * an event and the current metadata, performs the action that it returns, and reports the result as the next event. The
  * actions run in cycles, each of which polls the partitions' leaders at most once. The transcripts in testdata/restores
  * show whole restores.

@@ -1,6 +1,6 @@
 /**
  * How a restored partition borrows the objects of its source's remote log, and replaces them with copies of its own
- * (docs/internals/tiered-storage.md). Like those in `remote-log.ts`, a change returns undefined if it no longer applies.
+ * (services/broker/src/shell/tiering/README.md). Like those in `remote-log.ts`, a change returns undefined if it no longer applies.
  *
  * Invariant: a span keeps its producer ID shift when it is copied, because a copy has the same frames as its original.
  */

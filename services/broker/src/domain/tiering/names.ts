@@ -1,4 +1,4 @@
-/** The names of a remote log's objects, which are part of the stored format (docs/internals/tiered-storage.md). */
+/** The names of a remote log's objects, which are part of the stored format (services/broker/src/shell/tiering/README.md). */
 import type { PartitionRef } from '../backup/position.ts';
 
 export interface RemoteName {

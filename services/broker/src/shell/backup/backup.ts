@@ -1,5 +1,5 @@
 /**
- * Connects the parts of the backup on one broker (docs/internals/backup.md). Every broker uploads and restores the
+ * Connects the parts of the backup on one broker (services/broker/src/shell/backup/README.md). Every broker uploads and restores the
  * partitions that it leads, and one broker also coordinates the rounds.
  */
 

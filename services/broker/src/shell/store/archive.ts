@@ -1,5 +1,5 @@
 /**
- * Reads, writes and lists the objects of one cluster in the store. docs/internals/backup.md describes these objects.
+ * Reads, writes and lists the objects of one cluster in the store. services/broker/src/shell/backup/README.md describes these objects.
  */
 
 import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf';

@@ -1,5 +1,5 @@
 /**
- * Runs tiered storage for the partitions that this broker leads (docs/internals/tiered-storage.md), and keeps what went
+ * Runs tiered storage for the partitions that this broker leads (services/broker/src/shell/tiering/README.md), and keeps what went
  * wrong. Each partition has its own task, so one that fails or has a large backlog does not hold up the others.
  */
 

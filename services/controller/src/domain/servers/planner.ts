@@ -1,6 +1,6 @@
 /**
  * Decides what a cluster of servers does next, as servers join, move and leave. It keeps no state, so any leader resumes
- * where another stopped. `docs/internals/servers.md` describes the steps.
+ * where another stopped. `services/controller/src/domain/servers/README.md` describes the steps.
  *
  * Invariants: the quorum never grows from one voter to two unless that voter is leaving; a server's controller is removed
  * only after its last replica, because the process then exits; one automatic reassignment runs at a time.

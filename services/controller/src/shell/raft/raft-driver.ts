@@ -2,7 +2,7 @@
  * Drives the Raft core. This is the only loop that consumes each Ready, and nothing else calls the core except its
  * applier.
  *
- * It handles a Ready in this order, for the reasons given in docs/internals/raft.md:
+ * It handles a Ready in this order, for the reasons given in packages/raft/README.md:
  * 1. Writes (MsgStorageAppend) go to one queue (write-queue.ts). Responses that depend on a write are released once it
  *    is durable, either to peers or back into the core.
  * 2. Other messages are sent immediately, unless their term is newer than the durable one (term-gate.ts).

@@ -4,7 +4,7 @@
  * still be able to read it.
  *
  * The guard never stops the backup's rounds, and it makes no requests if the cluster does not use tiered storage.
- * docs/internals/tiered-storage.md describes the rules.
+ * services/broker/src/shell/tiering/README.md describes the rules.
  */
 
 import { LocationNoteSchema } from '@fleetmq/gen/broker/archive';
