@@ -7,6 +7,7 @@ import { existsSync, mkdirSync, mkdtempDisposableSync, renameSync, writeFileSync
 import { dirname, extname, join } from 'node:path';
 import { build } from 'esbuild';
 import { browserTargets, licensesOf } from './build-console.ts';
+import { movedSections } from './manual-moves.ts';
 import { assetPath, escapeHtml, type IndexEntry, ManualPages, type Page, relativeUrl } from './manual-pages.ts';
 import { searchTerms } from './manual-terms.ts';
 import { print, root } from './tools.ts';
@@ -24,7 +25,7 @@ export async function buildManual(): Promise<void> {
 
 /** Replaces `target`, and returns the sources that were read. */
 async function writeManual(target: string): Promise<string[]> {
-  const manual = new ManualPages(root);
+  const manual = new ManualPages(root, movedSections);
   const index = manual.index();
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,

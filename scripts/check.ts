@@ -67,11 +67,12 @@ function has(path: string, text: string): boolean {
 }
 
 async function compareReferencePages(): Promise<ToolResult> {
+  const startMs = performance.now();
   const advice: string[] = [];
   for (const [path, render] of Object.entries(referencePages)) {
     if (!has(join(root, path), await render())) advice.push(`run \`npm run generate\` and commit ${path}`);
   }
-  return { code: advice.length === 0 ? 0 : 1, output: advice.join('\n'), tookMs: 0 };
+  return { code: advice.length === 0 ? 0 : 1, output: advice.join('\n'), tookMs: performance.now() - startMs };
 }
 
 async function compareServiceConfig(): Promise<ToolResult> {

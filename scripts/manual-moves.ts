@@ -18,7 +18,9 @@ export const formerPaths: Readonly<Record<string, string>> = {
 };
 
 /** For each page, the anchors of its former sections, each with a link to its new place. */
-export const movedSections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+export type MovedSections = Readonly<Record<string, Readonly<Record<string, string>>>>;
+
+export const movedSections: MovedSections = {
   'README.md': {
     'from-one-server-to-three': 'docs/operating/deployment.md#from-one-server-to-three',
   },

@@ -9,7 +9,7 @@ import { join, posix } from 'node:path';
 import Slugger from 'github-slugger';
 import highlighter from 'highlight.js';
 import { Marked, Renderer, type RendererObject, type Token } from 'marked';
-import { formerPaths, movedSections } from './manual-moves.ts';
+import { formerPaths, type MovedSections } from './manual-moves.ts';
 
 export interface Section {
   /** Empty for the start of a page. */
@@ -53,10 +53,12 @@ export class ManualPages {
   /** The repository's files that were read. */
   readonly inputs: Set<string> = new Set();
   readonly #root: string;
+  readonly #moved: MovedSections;
   readonly #linked = new Set(['README.md', 'docs/README.md']);
 
-  constructor(root: string) {
+  constructor(root: string, moved: MovedSections = {}) {
     this.#root = root;
+    this.#moved = moved;
     // Iterating over a Set also visits the elements that are added meanwhile.
     for (const source of this.#linked) {
       this.pages.push(source.endsWith('.md') ? this.#renderMarkdown(source) : this.#renderFile(source));
@@ -137,7 +139,7 @@ export class ManualPages {
 
   /** Each note has the anchor of a section that has moved, and links to its new place. */
   #movedNotes(source: string): string {
-    const notes = Object.entries(movedSections[source] ?? {}).map(([anchor, href]) => {
+    const notes = Object.entries(this.#moved[source] ?? {}).map(([anchor, href]) => {
       const target = this.#resolve(source, href, false);
       assert.ok(target !== undefined, `the section ${anchor} of ${source} has moved to ${href}, which does not exist`);
       return `<p class="moved" id="${anchor}">This section has <a href="${escapeHtml(target)}">moved</a>.</p>\n`;

@@ -60,6 +60,14 @@ test('it has every page, and every link leads to a file and an anchor below its 
   assert.deepEqual(broken, []);
 });
 
+test('no page has an anchor twice, as it would if a section that is listed as moved came back', () => {
+  const repeated = [...files].flatMap(([path, html]) => {
+    const ids = path.endsWith('.html') ? html.match(/(?<=<[^<>]* id=")[^"]+/g) : [];
+    return ids.filter((id, index) => ids.indexOf(id) !== index).map((id) => `${path}#${id}`);
+  });
+  assert.deepEqual(repeated, []);
+});
+
 test('it has the runbook of every condition and alert', () => {
   const conditions = Object.values(conditionCatalogue).map(({ runbook }) => `operating/runbooks.html#${runbook}`);
   const alerts = readPage('deploy/prometheus/alerts.yml').match(/(?<=runbook_url: .*\}\}\/)[^']+/g);
@@ -176,6 +184,21 @@ test('behind a proxy that adds a prefix', async (t) => {
     assert.equal(await linkAt(new URL(fleet.url).host), `${fleet.url}/docs/${page}`);
     assert.match(await linkAt(without), /^file:.*\/manual\/operating\/runbooks.html#free-disk-space$/);
     assert.equal(pageUrl('docs/later-release'), 'docs/later-release');
+  });
+
+  await t.test('old links lead to a moved page or section, and no code is clipped', needsChromium, async () => {
+    await using browser = await launchChromium();
+    const tab = await ConsoleTab.open(browser, proxy.url);
+    const { page } = tab;
+    await page.goto(`${proxy.url}/docs/internals/storage-format.html#the-journal`);
+    assert.match(await page.textContent(':target'), /^The journal/);
+    await page.goto(`${proxy.url}/docs/reference/cli.html#producing`, { waitUntil: 'commit' });
+    await page.waitForURL(`${proxy.url}/docs/reference/commands.html#produce`);
+
+    await page.goto(`${proxy.url}/docs/`);
+    const overflows = await page.$$eval('pre', (blocks) => blocks.map((each) => each.scrollWidth - each.clientWidth));
+    assert.deepEqual(new Set(overflows), new Set([0]));
+    await tab.audit();
   });
 
   await t.test('a reader finds a section with the keyboard, in both themes and on a phone', needsChromium, async () => {
