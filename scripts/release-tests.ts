@@ -46,6 +46,12 @@ export const excuses: readonly Excuse[] = [
   })),
   {
     file: 'test/docs/manual.test.ts',
+    name: "anchors are GitHub's, HTML is text, and a target that the manual cannot hold is not a link",
+    error: /hljs-string">&lt;value&gt;/,
+    reason: "A file's page now highlights its text, which is still escaped.",
+  },
+  {
+    file: 'test/docs/manual.test.ts',
     name: 'an excerpt of a table is one row',
     error: /excerpt/,
     reason: 'The table of settings has moved to another page of the manual.',
