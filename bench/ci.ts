@@ -55,8 +55,14 @@ async function measure(options: SuiteOptions, attempt: string, baseline: Baselin
 
 /** This runs at full size, because the size of each partition's batch decides how the broker writes it. */
 async function measureBulk(options: SuiteOptions): Promise<Ratios> {
-  const { rounds } = await onCluster(fleetOf(1), bulkPartitions).measure({ ...options, runs: bulkRounds, scale: 1 });
-  const entries = [...Map.groupBy(rounds.flat() as Comparison[], ({ title }) => title)].flatMap(([title, all]) => {
+  const { rounds } = await onCluster(fleetOf(1), bulkPartitions).measure({
+    ...options,
+    runs: bulkRounds,
+    secondsMax: 0,
+    scale: 1,
+  });
+  const rates = rounds.flat().filter(({ isSecondary }) => !isSecondary) as Comparison[];
+  const entries = [...Map.groupBy(rates, ({ title }) => title)].flatMap(([title, all]) => {
     const ratio = ratioOf(
       all.map(({ value }) => value),
       all.map(({ baseline }) => baseline),

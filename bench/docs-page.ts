@@ -1,15 +1,17 @@
 /**
- * Generates the charts, and the marked blocks of docs/benchmarks.md and the two READMEs, from the JSON results, so that they
- * cannot disagree. The rest of each page is left unchanged.
+ * Generates the charts, bench/RESULTS.md, and the marked blocks of docs/benchmarks.md and the two READMEs from the JSON
+ * results, so that they cannot disagree. The rest of each page is left unchanged.
  */
 import { readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { obstaclesIn } from './destination.ts';
 import { formatFigures } from './figures.ts';
-import { formatHeadline } from './headline.ts';
-import { formatCount, formatRows, formatSpread } from './page.ts';
+import { formatHeadline } from './headline/table.ts';
+import { countRounds, formatOrigins } from './origins.ts';
+import { formatCount, formatNumber, formatRows } from './page.ts';
 import { peerCharts } from './plot/peer-charts.ts';
 import { type CaseReport, loadReport } from './results.ts';
+import { median } from './statistics.ts';
 import {
   drawSteadyChart,
   formatSteadyFigures,
@@ -17,10 +19,12 @@ import {
   type SteadyReports,
   steadyChartPath,
 } from './steady/pages.ts';
-import { defaultRounds } from './suite.ts';
+import type { Suite } from './suite.ts';
 import { suites } from './suites.ts';
-import { formatVisitorsHeadline } from './visitors/headline.ts';
 import { hasLevelledOff } from './warm-up.ts';
+
+/** The results of one suite, by case. */
+type Cases = ReadonlyMap<string, CaseReport>;
 
 /** By suite, and then by case, because two suites can have a case of the same name. */
 type Reports = ReadonlyMap<string, ReadonlyMap<string, CaseReport | undefined>>;
@@ -36,44 +40,64 @@ export function loadReports(directory: string): Reports {
 }
 
 export function obstaclesToPublishing(reports: Reports): string[] {
-  return suites.flatMap(({ name, rounds = defaultRounds }) =>
-    obstaclesIn(reports.get(name) ?? new Map(), rounds).map((obstacle) => `in ${name}, ${obstacle}`),
-  );
+  return [...reports].flatMap(([name, cases]) => obstaclesIn(cases).map((obstacle) => `in ${name}, ${obstacle}`));
 }
 
 /** Returns the content of each file by its path in the repository. */
 export function generatePages(reports: Reports): Record<string, string> {
-  const reportsOf = (suite: string): CaseReport[] =>
-    [...(reports.get(suite) ?? [])].map(([name, report]) => {
-      if (report === undefined) throw new Error(`${name} has no results: run --suite ${suite} --only ${name}`);
-      return report;
-    });
-  const peers = reportsOf('peers') as [CaseReport, CaseReport];
+  const casesOf = (suite: string): Cases => requireAll(suite, reports);
+  const reportsOf = (suite: string): CaseReport[] => [...casesOf(suite).values()];
+  const withOrigins = (suite: string, tables = formatFigures(reportsOf(suite))): string =>
+    `${tables}\n\n${formatOrigins(casesOf(suite))}`;
   const steady: SteadyReports = reportsOf('steady') as [CaseReport, CaseReport];
-  const queues = reportsOf('queues');
-  const visitors = reportsOf('visitors');
+  const charts = peerCharts(reportsOf('peers') as [CaseReport, CaseReport]);
   const steadyChart = `![Delay of FleetMQ and Kafka against the offered rate](${posix.relative('docs', steadyChartPath)})`;
-  const steadyFigures = [steadyChart, formatSustainedRates(steady), formatSteadyFigures(steady)].join('\n\n');
-  const results = suites.map(({ name }) => [name, name === 'steady' ? steadyFigures : formatFigures(reportsOf(name))]);
+  const headline = (directory: string): string =>
+    withOrigins('headline', formatHeadline(reportsOf('headline'))) +
+    formatWarmUpCaveat(reportsOf('headline'), directory);
   const methods = suites.map(({ name, cases }) => {
     const list = cases.map(({ name, method }) => `- \`${name}\`: ${method}`).join('\n');
     return [name, `${list}\n\n${describeRun(reportsOf(name))}`];
   });
-  const all = suites.flatMap(({ name }) => reportsOf(name));
-  const headlined = [...peers, ...queues];
   const pages = {
-    'README.md': {
-      headline: `${formatHeadline(headlined)}\n\n${formatReadmeNote(headlined)}`,
-      visitors: `${formatVisitorsHeadline(visitors)}\n\n${formatOrigins(visitors)}`,
+    'README.md': { headline: headline('.') },
+    'docs/benchmarks.md': {
+      headline: headline('docs'),
+      steady: withOrigins('steady', `${steadyChart}\n\n${formatSustainedRates(steady)}`),
+      ...Object.fromEntries(['queues', 'visitors', 'availability'].map((name) => [name, withOrigins(name)])),
     },
-    'docs/benchmarks.md': { origin: formatOrigins(all), ...Object.fromEntries(results) },
     'bench/README.md': { 'warm-up': formatWarmUps(reports), ...Object.fromEntries(methods) },
   };
   const texts = Object.entries(pages).map(([path, blocks]) => [
     path,
     replaceBlocks(readFileSync(join(import.meta.dirname, '..', path), 'utf8'), blocks),
   ]);
-  return { ...Object.fromEntries(texts), ...peerCharts(peers), [steadyChartPath]: drawSteadyChart(steady) };
+  const sectionOf = ({ name, title, about }: Suite): string[] => {
+    const tables = withOrigins(name, name === 'steady' ? formatSteadyFigures(steady) : undefined);
+    const images = name === 'peers' ? charts.map((chart) => `![${chart.title}](../${chart.path})`) : [];
+    return [`## ${title}`, about, tables, ...images];
+  };
+  return {
+    ...Object.fromEntries(texts),
+    'bench/RESULTS.md': `${[...resultsIntroduction, ...suites.flatMap(sectionOf)].join('\n\n')}\n`,
+    ...Object.fromEntries(charts.map(({ path, svg }) => [path, svg])),
+    [steadyChartPath]: drawSteadyChart(steady),
+  };
+}
+
+const resultsIntroduction = [
+  '<!-- Generated by `npm run bench -- --suite plots` from bench/results. Do not edit. -->',
+  '# All benchmark results',
+  'This page has every table of the published suites. [Benchmarks](../docs/benchmarks.md) says how to read the figures, and\n' +
+    '[the method](README.md) describes each case. Cases that run only on request have [their own page](EXTRA-RESULTS.md).',
+];
+
+function requireAll(suite: string, reports: Reports): Cases {
+  const cases = [...(reports.get(suite) ?? [])].map(([name, report]) => {
+    if (report === undefined) throw new Error(`${name} has no results: run --suite ${suite} --only ${name}`);
+    return [name, report] as const;
+  });
+  return new Map(cases);
 }
 
 /** Throws if the page lacks the markers of a block. */
@@ -86,36 +110,24 @@ export function replaceBlocks(page: string, blocks: Readonly<Record<string, stri
   }, page);
 }
 
-/** Names each commit and machine once. `--suite all` gives all results the same. */
-function formatOrigins(reports: readonly CaseReport[]): string {
-  const origins = new Set(reports.map((report) => `${describeCommit([report])} (${report.machine}).`));
-  return [...origins].join('\n');
-}
-
-function formatReadmeNote(reports: readonly CaseReport[]): string {
-  if (reports.every(({ jvmWarmUp = [] }) => jvmWarmUp.length === 0 || hasLevelledOff(jvmWarmUp)))
-    return formatOrigins(reports);
-  const caveat =
-    "Kafka's JVMs had not [levelled off](bench/README.md#warm-up) in every case, so its figures may understate it.";
-  return `${formatOrigins(reports)}\n${caveat}`;
-}
-
-function describeCommit(reports: readonly CaseReport[]): string {
-  const { at, commit } = reports[0] as CaseReport;
-  return `Commit \`${commit}\` was measured on ${at.slice(0, 10)}`;
+/** `directory` is that of the page. */
+function formatWarmUpCaveat(reports: readonly CaseReport[], directory: string): string {
+  if (reports.every(({ jvmWarmUp = [] }) => jvmWarmUp.length === 0 || hasLevelledOff(jvmWarmUp))) return '';
+  const method = posix.relative(directory, 'bench/README.md');
+  return `\nKafka's JVMs had not [levelled off](${method}#warm-up) in every case, so its figures may understate it.`;
 }
 
 /** `reports` are those of one suite. */
 function describeRun(reports: readonly CaseReport[]): string {
-  const { machine, node } = reports[0] as CaseReport;
-  const rounds = new Set(reports.map(({ rounds }) => rounds.length));
-  const peers = new Set(reports.flatMap(({ versions = {} }) => Object.entries(versions).map((each) => each.join(' '))));
+  const counts = countRounds(reports);
+  const rounds = [...new Set([Math.min(...counts), Math.max(...counts)])].join(' to ');
+  const peers = reports.flatMap(({ versions = {} }) => Object.entries(versions).map((each) => each.join(' ')));
+  const programs = new Set([...reports.map(({ node }) => `Node ${node}`), ...peers]);
   const minutes = (reports.reduce((sum, { seconds }) => sum + seconds, 0) / 60).toFixed(1);
-  const beside = peers.size === 0 ? '' : `, with ${[...peers].join(', ')}`;
-  const syncMs = formatSpread(reports.map(({ syncMs }) => syncMs));
+  const syncMs = formatNumber(median(reports.map(({ syncMs }) => syncMs)));
   return [
-    `${describeCommit(reports)}${beside}. Its ${[...rounds].join(' or ')} rounds took ${minutes} minutes.`,
-    `The machine had ${machine} and Node ${node}. A synced write of 1 KiB took ${syncMs} ms.`,
+    `The published run took ${minutes} minutes, with ${rounds} rounds for each load. It used ${[...programs].join(', ')}.`,
+    `A synced write of 1 KiB took ${syncMs} ms.`,
   ].join('\n');
 }
 

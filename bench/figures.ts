@@ -1,8 +1,8 @@
-/** Summarizes rounds as Markdown tables, in which every figure is a median with its spread or its confidence interval. */
+/** Summarizes rounds as Markdown tables, in which every figure is a median with its confidence interval. */
 import type { Comparison } from './apps/app-case.ts';
-import { formatIfStable, formatNumber, formatRows, formatSpread } from './page.ts';
-import { type Rounds, type Row, samplesOf, valuesIn } from './results.ts';
-import { median, medianInterval } from './statistics.ts';
+import { formatEstimate, formatRows } from './page.ts';
+import { type Rounds, type Row, ratiosOfPairs, samplesOf, valuesIn } from './results.ts';
+import { median } from './statistics.ts';
 
 type Samples = readonly [Row, ...Row[]];
 
@@ -21,41 +21,28 @@ export function formatFigures(
 }
 
 /** Returns the text of a row by column. */
-export function cellsOf(samples: Samples, format: typeof formatSpread = formatIfStable): Record<string, string> {
+export function cellsOf(samples: Samples): Record<string, string> {
   const [first] = samples;
   const label = { Case: `${first.title}, ${first.unit}` };
   if ('values' in first) {
-    const cells = Object.keys(first.values).map((column) => [column, format(valuesIn(samples, column))]);
+    const cells = Object.keys(first.values).map((column) => [column, formatEstimate(valuesIn(samples, column))]);
     return { ...label, ...Object.fromEntries(cells) };
   }
   const pairs = samples as readonly Comparison[];
   return {
     ...label,
-    Measured: format(pairs.map(({ value }) => value)),
-    Baseline: format(pairs.map(({ baseline }) => baseline)),
-    Ratio: (first.slices === undefined ? format : formatInterval)(ratiosOf(pairs)),
+    Measured: formatEstimate(pairs.map(({ value }) => value)),
+    Baseline: formatEstimate(pairs.map(({ baseline }) => baseline)),
+    Ratio: formatEstimate(ratiosOfPairs(pairs)),
   };
 }
 
-/** Adds unstable figures, and whether a comparison met its target. A run prints those for contributors, but the pages leave them out. */
+/** Adds whether a comparison met its target. A run prints that for contributors, but the pages leave it out. */
 export function cellsWithTarget(samples: Samples): Record<string, string> {
   const [first] = samples;
-  const cells = cellsOf(samples, formatSpread);
+  const cells = cellsOf(samples);
   if ('values' in first) return cells;
-  return { ...cells, Target: verdictOf(first.target, median(ratiosOf(samples as readonly Comparison[]))) };
-}
-
-/** Returns a ratio for each pair of slices, or else for each round. */
-function ratiosOf(pairs: readonly Comparison[]): number[] {
-  return pairs.flatMap(
-    ({ value, baseline, slices }) =>
-      slices?.value.map((each, index) => each / (slices.baseline[index] as number)) ?? value / baseline,
-  );
-}
-
-function formatInterval(ratios: readonly number[]): string {
-  const [middle, interval] = [formatNumber(median(ratios)), medianInterval(ratios)];
-  return interval === undefined ? middle : `${middle} (${interval.map(formatNumber).join(' to ')})`;
+  return { ...cells, Target: verdictOf(first.target, median(ratiosOfPairs(samples as readonly Comparison[]))) };
 }
 
 function verdictOf(target: Comparison['target'], ratio: number): string {

@@ -13,7 +13,7 @@ import { generatePages, loadReports, obstaclesToPublishing } from './docs-page.t
 import { describeOrigin, refuseMemoryFolder } from './machine.ts';
 import { endChildren } from './processes.ts';
 import { say } from './say.ts';
-import { defaultRounds, runSuite, type SuiteOptions } from './suite.ts';
+import { defaultLimits, runSuite, type SuiteOptions } from './suite.ts';
 import { suites } from './suites.ts';
 
 const { values: flags } = parseArgs({
@@ -39,13 +39,12 @@ if (flags.publish && !publishable.includes(flags.suite))
 const selected = flags.suite === 'all' ? suites : suites.filter(({ name }) => flags.suite === name);
 const only = flags.only.split(',').filter((part) => part !== '');
 const scale = Number(flags.scale ?? (flags.quick ? 0.1 : 1));
-const defaultRuns = flags.quick ? 1 : undefined;
-const runs = flags.runs === undefined ? defaultRuns : Number(flags.runs);
+const runs = Number(flags.runs ?? (flags.quick ? 1 : defaultLimits.runs));
+const secondsMax = flags.runs !== undefined || flags.quick ? 0 : defaultLimits.secondsMax * scale;
 const out = resultsDirectory({
   suite: flags.suite,
   publish: flags.publish,
   runs,
-  minRounds: Math.max(1, ...selected.map(({ rounds = defaultRounds }) => rounds)),
   scale,
   isModified: describeOrigin().isModified,
   out: flags.out,
@@ -63,7 +62,7 @@ process.once('exit', () => {
 // children.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(130));
 const { update, 'server-node-options': serverNodeOptions } = flags;
-const options: SuiteOptions = { folder, runs: runs ?? defaultRounds, scale, out, only, update, serverNodeOptions };
+const options: SuiteOptions = { folder, runs, secondsMax, scale, out, only, update, serverNodeOptions };
 if (flags.suite === 'ci') await checkRatios(options);
 else if (flags.suite === 'plots') writePages();
 else await measure();
@@ -73,8 +72,7 @@ async function measure(): Promise<void> {
   for (const name of only)
     if (!known.includes(name)) throw new Error(`no case is named "${name}": ${known.join(', ')}`);
   const failed: string[] = [];
-  for (const suite of selected)
-    failed.push(...(await runSuite(suite, { ...options, runs: runs ?? suite.rounds ?? defaultRounds })));
+  for (const suite of selected) failed.push(...(await runSuite(suite, options)));
   say(`the results are in ${out}`);
   if (out === publishedResults && obstaclesToPublishing(loadReports(out)).length === 0) writePages();
   if (failed.length === 0) return;

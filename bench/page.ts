@@ -1,5 +1,5 @@
 /** Formats Markdown tables and human-readable numbers. */
-import { median } from './statistics.ts';
+import { type Estimate, estimateOf } from './statistics.ts';
 
 export interface Table {
   readonly title: string;
@@ -30,24 +30,13 @@ export function formatNumber(value: number): string {
   return value === 0 ? '0' : twoDigits.format(value);
 }
 
-/** Formats the median, and the range of the runs as a percentage of it. */
-export function formatSpread(values: readonly number[]): string {
-  const middle = median(values);
-  if (values.length < 2) return formatNumber(middle);
-  if (middle === 0) return values.some((value) => value > 0) ? `0 (up to ${formatNumber(Math.max(...values))})` : '0';
-  return `${formatNumber(middle)} (${((rangeOf(values) / middle) * 100).toFixed(0)}%)`;
+/** Formats the median of the rounds, with its confidence interval if there are several. */
+export function formatEstimate(values: readonly number[]): string {
+  const estimate = estimateOf(values);
+  const middle = formatNumber(estimate.median);
+  return values.length < 2 ? middle : `${middle} ${formatInterval(estimate)}`;
 }
 
-/** Whether the spread is over 100%. The pages leave such a figure out. */
-export function isUnstable(values: readonly number[]): boolean {
-  const middle = median(values);
-  return middle > 0 && rangeOf(values) > middle;
-}
-
-export function formatIfStable(values: readonly number[]): string {
-  return isUnstable(values) ? 'unstable' : formatSpread(values);
-}
-
-function rangeOf(values: readonly number[]): number {
-  return Math.max(...values) - Math.min(...values);
+export function formatInterval({ low, high }: Estimate): string {
+  return `(${formatNumber(low)} to ${formatNumber(high)})`;
 }

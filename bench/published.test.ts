@@ -8,7 +8,7 @@ import { generatePages, loadReports, obstaclesToPublishing } from './docs-page.t
 const repository = join(import.meta.dirname, '..');
 const reports = loadReports(join(repository, publishedResults));
 
-test('the published results of each suite are complete, and come from one commit and one machine', () => {
+test('the published results of each suite are complete, and come from full-size runs of committed code', () => {
   assert.deepEqual(obstaclesToPublishing(reports), []);
 });
 

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, type CreateQueueOptions, codec, connect } from '@fleetmq/client/node';
-import type { AppCase, AppContext, Comparison } from './apps/app-case.ts';
+import type { AppCase, AppContext, Comparison, Round } from './apps/app-case.ts';
 import { onCluster } from './apps/on-cluster.ts';
 import { loadForeign } from './client/foreign-module.ts';
 import { idleQueues } from './idle-queues.ts';
@@ -10,9 +10,12 @@ import { overdueJobs } from './overdue-jobs.ts';
 import { loadBullMq } from './peers/bullmq.ts';
 import { redisWith } from './peers/redis.ts';
 import { peakMb } from './processes.ts';
+import { measurePair } from './rounds.ts';
+import { compareRates, type Rate, withServerCpu } from './server-cpu.ts';
 import { quantile } from './statistics.ts';
 import type { Suite } from './suite.ts';
 import { startSingleNode } from './targets/single-node.ts';
+import type { Target } from './targets/target.ts';
 import { tenants } from './tenants.ts';
 
 type Node = Awaited<ReturnType<typeof startSingleNode>>;
@@ -26,6 +29,8 @@ interface JobQueue {
 }
 
 const value = { to: 'someone@example.com', template: 'order-confirmation', orderId: 123_456_789 };
+/** The jobs of one round, by the worker's concurrency. */
+const jobsPerRound = { 1: 700, 64: 15_000 };
 const dayMs = 86_400_000;
 const parkedCount = 500_000;
 const priorityLevels = 8;
@@ -40,10 +45,23 @@ interface Variant {
   readonly prefetch?: number;
 }
 
+interface DrainLoad {
+  readonly concurrency: keyof typeof jobsPerRound;
+  /** Follows the concurrency in the title. */
+  readonly variant: string;
+  readonly queues: readonly [ours: JobQueue, theirs: JobQueue];
+  readonly atLeast: number;
+  /** Whether the handler returns a result. */
+  readonly returns?: boolean;
+}
+
+const manyAtOnce = { concurrency: 64, variant: '', atLeast: 2.5 } as const;
+
 const bullmq: AppCase<Node> = {
   name: 'bullmq',
   method:
     'One worker drains a backlog of no-op jobs, timed from its first job until the last is acknowledged. ' +
+    'A round has 15,000 jobs, or 700 at a concurrency of 1. The CPU time includes adding them. ' +
     'BullMQ runs on Redis with `appendfsync always` and removes completed jobs. ' +
     'With results, both keep a small JSON object from each of the last 100,000 jobs. ' +
     'With priorities, the jobs cycle through eight of them. ' +
@@ -51,8 +69,8 @@ const bullmq: AppCase<Node> = {
     'The time from add to handler is that of single jobs and an idle worker; the JSON results also have its 99th percentile.',
   async prepare(context) {
     const client = context.stack.use(await connect({ url: context.target.url }));
-    const openBullQueue = await startBull(context);
-    const [ours, theirs] = [await openFleetQueue(client), openBullQueue('jobs', true)];
+    const { redis, openBullQueue } = await startBull(context);
+    const plain = [await openFleetQueue(client), openBullQueue('jobs', true)] as const;
     const keeping = [
       await openFleetQueue(client, 'results', { keepResultsMs: dayMs }),
       openBullQueue('results', 100_000),
@@ -61,45 +79,56 @@ const bullmq: AppCase<Node> = {
       await openFleetQueue(client, 'ranked', { priorityLevels }, { isRanked: true }),
       openBullQueue('ranked', true, { isRanked: true }),
     ] as const;
-    const theirsWithIds = openBullQueue('ids', true, { hasIds: true });
-    const pairs = {
-      '': [ours, theirs],
-      ' with results': keeping,
-      ' with priorities': ranked,
-      ' with IDs': [await openFleetQueue(client, 'ids', {}, { hasIds: true }), theirsWithIds],
-      ' with prefetch': [fleetQueue(client, 'jobs', { prefetch }), theirs],
-      ' with prefetch and IDs': [fleetQueue(client, 'ids', { prefetch, hasIds: true }), theirsWithIds],
-    } as const;
-    const rates = async (
-      concurrency: number,
-      count: number,
-      atLeast: number,
-      kind: keyof typeof pairs = '',
-    ): Promise<Comparison> => ({
-      title: `Concurrency ${concurrency}${kind} against BullMQ`,
-      unit: 'jobs/s',
-      value: await drain(pairs[kind][0], concurrency, count * context.scale, pairs[kind] === keeping),
-      baseline: await drain(pairs[kind][1], concurrency, count * context.scale, pairs[kind] === keeping),
-      target: { atLeast },
-    });
-    const latencies = async (): Promise<Comparison> => {
-      const [value, baseline] = [await addToHandler(ours), await addToHandler(theirs)];
+    const withIds = [
+      await openFleetQueue(client, 'ids', {}, { hasIds: true }),
+      openBullQueue('ids', true, { hasIds: true }),
+    ] as const;
+    const prefetching = [fleetQueue(client, 'jobs', { prefetch }), plain[1]] as const;
+    const prefetchingWithIds = [fleetQueue(client, 'ids', { prefetch, hasIds: true }), withIds[1]] as const;
+    const loads: DrainLoad[] = [
+      { ...manyAtOnce, queues: plain },
+      { concurrency: 64, variant: ' with results', queues: keeping, atLeast: 1.5, returns: true },
+      { concurrency: 64, variant: ' with priorities', queues: ranked, atLeast: 1.5 },
+      { concurrency: 1, variant: '', queues: plain, atLeast: 0.5 },
+      { concurrency: 1, variant: ' with IDs', queues: withIds, atLeast: 0.4 },
+      { concurrency: 1, variant: ' with prefetch', queues: prefetching, atLeast: 0.8 },
+      { concurrency: 1, variant: ' with prefetch and IDs', queues: prefetchingWithIds, atLeast: 0.8 },
+    ];
+    const latencies: Round<Comparison> = async (round) => {
+      const [value, baseline] = await measurePair(
+        round,
+        () => addToHandler(plain[0]),
+        () => addToHandler(plain[1]),
+      );
       const title = 'Median time from add to handler against BullMQ';
       const details = { value, baseline };
-      return { title, unit: 'ms', value: value.p50, baseline: baseline.p50, target: { atMost: 1 }, details };
+      return [{ title, unit: 'ms', value: value.p50, baseline: baseline.p50, target: { atMost: 1 }, details }];
     };
-    return async () => [
-      await rates(64, 25_000, 2.5),
-      await rates(64, 25_000, 1.5, ' with results'),
-      await rates(64, 25_000, 1.5, ' with priorities'),
-      await rates(1, 2_000, 0.5),
-      await rates(1, 2_000, 0.4, ' with IDs'),
-      await rates(1, 2_000, 0.8, ' with prefetch'),
-      await rates(1, 2_000, 0.8, ' with prefetch and IDs'),
-      await latencies(),
-    ];
+    return [...loads.map((load) => compareDrains(context, redis, load)), latencies];
   },
 };
+
+export const manyJobs: AppCase<Node> = {
+  name: 'jobs',
+  method: "This is the first load from the `queues` suite's `bullmq`.",
+  async prepare(context) {
+    const client = context.stack.use(await connect({ url: context.target.url }));
+    const { redis, openBullQueue } = await startBull(context);
+    const queues = [await openFleetQueue(client), openBullQueue('jobs', true)] as const;
+    return compareDrains(context, redis, { ...manyAtOnce, queues });
+  },
+};
+
+/** The CPU time includes adding the jobs, whereas the rate does not. */
+function compareDrains({ target, scale }: AppContext<Node>, redis: Target, load: DrainLoad): Round<Comparison> {
+  const { concurrency, variant, queues, atLeast, returns } = load;
+  const count = Math.ceil(jobsPerRound[concurrency] * scale);
+  const measure = (servers: Target, queue: JobQueue) => (): Promise<Rate> =>
+    withServerCpu(servers, count, () => drain(queue, concurrency, count, returns));
+  const row = { title: `Concurrency ${concurrency}${variant} against BullMQ`, unit: 'jobs/s', target: { atLeast } };
+  return async (round) =>
+    compareRates(row, ...(await measurePair(round, measure(target, queues[0]), measure(redis, queues[1]))));
+}
 
 const parked: AppCase<Node> = {
   name: 'parked',
@@ -159,6 +188,10 @@ const parked: AppCase<Node> = {
 
 export const queuesSuite: Suite = {
   name: 'queues',
+  title: 'Queues',
+  about:
+    'The `queues` suite runs jobs on `fleetmq server` and on BullMQ, whose Redis also syncs each write. FleetMQ syncs ' +
+    'twice before a handler starts: the job, and then its attempt.',
   cases: [onCluster(startSingleNode, bullmq)],
   extraCases: [
     onCluster(startSingleNode, parked),
@@ -188,19 +221,21 @@ function fleetQueue(client: Client, name = 'jobs', { isRanked, hasIds, prefetch 
   };
 }
 
-/** Starts Redis, and returns a function that opens a queue there. */
+type OpenBullQueue = (name: string, removeOnComplete: true | number, variant?: Variant) => JobQueue;
+
+/** Starts Redis, and returns it with a function that opens a queue there. */
 async function startBull({
   folder,
   stack,
   onPeer,
-}: AppContext<Node>): Promise<(name: string, removeOnComplete: true | number, variant?: Variant) => JobQueue> {
+}: AppContext<Node>): Promise<{ redis: Target; openBullQueue: OpenBullQueue }> {
   const redis = stack.use(await redisWith('always')(folder));
   const driver = redis.entrances['direct']?.drivers[0];
   const { modules, port } = driver as { readonly modules: string; readonly port: number };
   const { Queue, Worker } = loadBullMq(modules);
   onPeer?.('BullMQ', loadForeign<{ version: string }>(modules, 'bullmq/package.json').version);
   const connection = { host: '127.0.0.1', port };
-  return (name, removeOnComplete, { isRanked, hasIds } = {}) => {
+  const openBullQueue: OpenBullQueue = (name, removeOnComplete, { isRanked, hasIds } = {}) => {
     const optionsOf = (index: number) => ({ ...rankOf(index, isRanked), ...(hasIds && { jobId: randomUUID() }) });
     const queue = new Queue(name, { connection, defaultJobOptions: { removeOnComplete } });
     stack.defer(() => queue.close());
@@ -211,6 +246,7 @@ async function startBull({
       work: (handler, concurrency) => new Worker(name, async () => handler(), { connection, concurrency }),
     };
   };
+  return { redis, openBullQueue };
 }
 
 async function park(client: Client): Promise<void> {

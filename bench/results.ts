@@ -11,6 +11,8 @@ export interface Measurement {
   readonly unit: string;
   /** By column. */
   readonly values: Readonly<Record<string, number>>;
+  /** Whether rounds may end while this row's intervals are still wide. */
+  readonly isSecondary?: boolean;
   /** Only the JSON results keep these. */
   readonly details?: object;
 }
@@ -18,7 +20,7 @@ export interface Measurement {
 export type Row = Comparison | Measurement;
 
 export interface Rounds {
-  /** Every round has the same rows in the same order. The first may have more after them. */
+  /** A row is identified by its title. Some rows have more rounds than others. */
   readonly rounds: readonly (readonly Row[])[];
   readonly jvmWarmUp?: readonly Pass[];
   /** The versions of other systems. */
@@ -50,10 +52,31 @@ export function saveReport(directory: string, suite: string, report: SuiteReport
 
 /** Returns each row's samples from all rounds. */
 export function samplesOf({ rounds }: Rounds): (readonly [Row, ...Row[]])[] {
-  const [first = [], ...others] = rounds;
-  return first.map((row, index) => [row, ...others.flatMap((round) => round[index] ?? [])]);
+  return [...Map.groupBy(rounds.flat(), ({ title }) => title).values()] as [Row, ...Row[]][];
 }
 
 export function valuesIn(samples: readonly Row[], column: string): number[] {
   return samples.flatMap((row) => ('values' in row ? (row.values[column] ?? []) : []));
+}
+
+/** Divides one column by another, round by round. */
+export function ratiosBetween(samples: readonly Row[], column: string, baseline: string): number[] {
+  const baselines = valuesIn(samples, baseline);
+  return valuesIn(samples, column).map((value, round) => value / (baselines[round] as number));
+}
+
+/** Returns a ratio for each pair of slices, or else for each round. */
+export function ratiosOfPairs(pairs: readonly Comparison[]): number[] {
+  return pairs.flatMap(
+    ({ value, baseline, slices }) =>
+      slices?.value.map((each, index) => each / (slices.baseline[index] as number)) ?? value / baseline,
+  );
+}
+
+/** Returns the paired ratios of a row's first column to each of the others. */
+export function ratiosIn(samples: readonly [Row, ...Row[]]): number[][] {
+  const [first] = samples;
+  if (!('values' in first)) return [ratiosOfPairs(samples as readonly Comparison[])];
+  const [own = '', ...others] = Object.keys(first.values);
+  return others.map((other) => ratiosBetween(samples, own, other));
 }

@@ -55,7 +55,7 @@ test("a round's figures are the means of its slices", () => {
 });
 
 test('a slice has as many records as the previous one handled in 250 ms', async () => {
-  const [rates, counts] = [[4_000, 1, 100], []];
+  const [rates, counts] = [[4_000, 1, 100].map((perSecond) => ({ perSecond })), []];
   const slice = sizedByRate(50, async (count) => rates[counts.push(count) - 1]);
   assert.deepEqual([await slice(), await slice(), await slice()], rates);
   assert.deepEqual(counts, [50, 1_000, 1]);

@@ -1,6 +1,6 @@
 /**
  * Measures a ratio in short slices that alternate between its sides, so that a change in the machine's speed affects
- * both sides of a pair. Five rounds give each side 30 slices, and figures.ts reports the median of their ratios.
+ * both sides of a pair. A round has six pairs, and figures.ts reports the median of the ratios of all pairs.
  *
  * One side must never pay for work that another has deferred. A slice therefore starts only when the servers of the
  * previous one are idle. That does not help against work that a timer or a shared buffer triggers later, so a case must
@@ -9,6 +9,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Comparison } from './apps/app-case.ts';
 import { totalCpuSeconds, writtenBytes } from './processes.ts';
+import { inOrderOf } from './rounds.ts';
 import { say } from './say.ts';
 import { mean } from './statistics.ts';
 import type { Target } from './targets/target.ts';
@@ -37,7 +38,7 @@ export async function alternate<const Sides extends readonly Side<unknown>[]>(
   const passes = 2 * Math.ceil((scale * slicesPerRound) / 2);
   const measured = sides.map((side) => ({ side, slices: [] as unknown[] }));
   for (let pass = 0; pass < passes; pass++) {
-    for (const { side, slices } of pass % 2 === 0 ? measured : measured.toReversed()) {
+    for (const { side, slices } of inOrderOf(pass, measured)) {
       slices.push(await side.slice());
       await untilIdle(side.target);
     }
@@ -57,12 +58,15 @@ export function compareSlices(
  * Sizes each slice by the rate per second that `run` returned for the previous one. A bulk writer cannot stop at a
  * deadline instead, because it may have buffered several slices' worth of records by then.
  */
-export function sizedByRate(firstCount: number, run: (count: number) => Promise<number>): () => Promise<number> {
+export function sizedByRate<Figures extends { readonly perSecond: number }>(
+  firstCount: number,
+  run: (count: number) => Promise<Figures>,
+): () => Promise<Figures> {
   let count = firstCount;
   return async () => {
-    const perSecond = await run(count);
-    count = Math.ceil(perSecond * sliceSeconds);
-    return perSecond;
+    const figures = await run(count);
+    count = Math.ceil(figures.perSecond * sliceSeconds);
+    return figures;
   };
 }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seededRandom } from '@fleetmq/shared';
 import { testSeed } from '@fleetmq/shared/testing/seed';
-import { median, medianInterval, quantile } from './statistics.ts';
+import { estimateOf, median, quantile, rangeConfidence, samplesMin } from './statistics.ts';
 
 test('the median is the middle value, or the mean of the two middle values', () => {
   assert.equal(median([3, 1, 2]), 2);
@@ -28,28 +28,29 @@ test('quantiles of a thousand samples', () => {
 });
 
 test('the interval of a median has the ranks of the sign test', () => {
-  const ranksOf = (length) => medianInterval(Array.from({ length }, (_, index) => length - index));
-  for (const length of [0, 1, 5]) assert.equal(ranksOf(length), undefined);
+  const ranksOf = (length) => {
+    const { low, high } = estimateOf(Array.from({ length }, (_, index) => length - index));
+    return [low, high];
+  };
+  assert.deepEqual(ranksOf(1), [1, 1]);
+  assert.deepEqual(ranksOf(5), [1, 5]);
   assert.deepEqual(ranksOf(6), [1, 6]);
-  assert.deepEqual(ranksOf(12), [3, 10]);
-  assert.deepEqual(ranksOf(30), [10, 21]);
-  assert.deepEqual(ranksOf(100), [40, 61]);
-  assert.deepEqual(ranksOf(2_000), [956, 1_045]);
+  assert.deepEqual(ranksOf(10), [2, 9]);
+  assert.deepEqual(ranksOf(30), [9, 22]);
+  assert.deepEqual(ranksOf(100), [39, 62]);
+  assert.deepEqual(ranksOf(2_000), [952, 1_049]);
 });
 
-for (const [name, inverseCdf] of Object.entries({
-  uniform: (share) => share,
-  skewed: (share) => -Math.log(1 - share),
-  'heavy-tailed': (share) => Math.tan(Math.PI * (share - 0.5)),
-})) {
-  test(`the interval of 30 ${name} samples contains the true median in about 95.7% of trials`, () => {
-    const [random, truth, trials] = [seededRandom(testSeed), inverseCdf(0.5), 10_000];
+for (const length of [3, samplesMin - 1, samplesMin]) {
+  test(`the range of ${length} skewed samples contains the true median as often as the pages say`, () => {
+    const random = seededRandom(testSeed);
+    const trials = 20_000;
     let covered = 0;
     for (let trial = 0; trial < trials; trial++) {
-      const [low, high] = medianInterval(Array.from({ length: 30 }, () => inverseCdf(random.next())));
-      if (low <= truth && truth <= high) covered++;
+      const { low, high } = estimateOf(Array.from({ length }, () => -Math.log(1 - random.next())));
+      if (low <= Math.LN2 && Math.LN2 <= high) covered++;
     }
-    // The neighboring ranks cover 90.1% and 98.4%.
-    assert.ok(Math.abs(covered / trials - 0.957) < 0.01, `${covered} of ${trials}`);
+    assert.ok(Math.abs(covered / trials - rangeConfidence(length)) < 0.012, `${covered} of ${trials}`);
+    assert.equal(covered / trials >= 0.95, length >= samplesMin);
   });
 }

@@ -9,13 +9,14 @@ import { describeOrigin } from './machine.ts';
 import { formatCount } from './page.ts';
 import { settleDisk } from './page-cache.ts';
 import { type CaseReport, loadReport, type Rounds, saveReport } from './results.ts';
+import type { RoundLimits } from './rounds.ts';
 import { say } from './say.ts';
+import { samplesMin } from './statistics.ts';
 import { NotAvailable } from './targets/target.ts';
 
-export interface SuiteOptions {
+export interface SuiteOptions extends RoundLimits {
   /** An empty directory on a disk, which is deleted afterwards. */
   readonly folder: string;
-  readonly runs: number;
   /** Multiplies the size of each workload. The full size is 1. */
   readonly scale: number;
   /** The directory for results. */
@@ -38,15 +39,16 @@ export interface Case {
 export interface Suite {
   /** Names the results file, and the suite on the command line. */
   readonly name: string;
-  /** Its default number of rounds, which is also the least that can be published. Default: `defaultRounds`. */
-  readonly rounds?: number;
+  /** The heading of its results, and the paragraph that introduces them. */
+  readonly title: string;
+  readonly about: string;
   readonly cases: readonly Case[];
   /** These run only if `--only` names them, and are never published. */
   readonly extraCases?: readonly Case[];
 }
 
-/** With fewer rounds, two disturbed ones move the median. */
-export const defaultRounds = 5;
+/** A published load has enough rounds for a 95% interval, and gets more for up to this long. */
+export const defaultLimits: RoundLimits = { runs: samplesMin, secondsMax: 75 };
 
 /** Returns the names of the cases that failed or could not run. Other cases keep their earlier results. */
 export async function runSuite({ name, cases, extraCases = [] }: Suite, options: SuiteOptions): Promise<string[]> {
@@ -55,7 +57,9 @@ export async function runSuite({ name, cases, extraCases = [] }: Suite, options:
   const failed: string[] = [];
   for (const each of only.length === 0 ? cases : all.filter(({ name }) => only.includes(name))) {
     try {
-      const report = await runCase(each, options);
+      // Some of the extra cases prepare a limited supply of work.
+      const secondsMax = cases.includes(each) ? options.secondsMax : 0;
+      const report = await runCase(each, { ...options, secondsMax });
       const figures = formatFigures([report], cellsWithTarget);
       process.stdout.write(`## ${each.name} (${formatCount(report.seconds)} s)\n\n${figures}\n\n`);
       const out = options.out === publishedResults && !cases.includes(each) ? scratchResults : options.out;

@@ -11,12 +11,15 @@ export interface AppCase<Cluster extends Target = FleetTarget, Row = Comparison>
   readonly method: string;
   /** Whether `prepare` includes the warm-up. Otherwise an extra first round is not counted. */
   readonly isWarm?: boolean;
-  /** Creates topics, records and other servers, and returns the function that measures one round. */
-  prepare(context: AppContext<Cluster>): Promise<Round<Row>>;
+  /**
+   * Creates topics, records and other servers, and returns the function that measures one round. If it returns several,
+   * each is a load that gets its own rounds.
+   */
+  prepare(context: AppContext<Cluster>): Promise<Round<Row> | Round<Row>[]>;
 }
 
-/** Returns the same rows, in the same order, on every call. */
-export type Round<Row = Comparison> = () => Promise<readonly Row[]>;
+/** Measures each system once, and returns the same rows on every call. `round` counts from 0. */
+export type Round<Row = Comparison> = (round: number) => Promise<readonly Row[]>;
 
 export interface AppContext<Cluster extends Target = FleetTarget> extends WarmUpContext {
   /** A FleetMQ cluster that only this case uses. */
@@ -36,6 +39,8 @@ export interface Comparison {
   readonly baseline: number;
   /** The figures of the round's alternating slices (slices.ts). Those with the same index form a pair. */
   readonly slices?: { readonly value: readonly number[]; readonly baseline: readonly number[] };
+  /** Whether rounds may end while this row's interval is still wide. */
+  readonly isSecondary?: boolean;
   /** Absent if the figure is only reported. */
   readonly target?: { readonly atLeast: number } | { readonly atMost: number };
   /** More figures of the two sides, which only the JSON results keep. */

@@ -1,4 +1,6 @@
 /** Measures a bulk load that gives each of many partitions one medium-sized batch. The `ci` suite runs it too. */
+import { measurePair } from '../rounds.ts';
+import { cpuRowOf, startCpuMeter } from '../server-cpu.ts';
 import type { AppCase } from './app-case.ts';
 import { rateOf, readBatches, writeKeyed } from './keyed-records.ts';
 
@@ -12,16 +14,20 @@ export const bulkPartitions: AppCase = {
     const { client } = target.fleet;
     const count = Math.ceil(300_000 * scale);
     for (const partitions of [1, 1000]) await client.admin.createTopic(`bulk-${partitions}`, { partitions });
-    const writeAndRead = async (topic: string): Promise<{ write: number; read: number }> => {
+    const writeAndRead = async (topic: string): Promise<{ write: number; read: number; serverUs: number }> => {
       const ends = await client.admin.listOffsets(topic, 'latest');
       const assignment = ends.map(({ partition, offset }) => ({ topic, partition, from: offset }));
-      return {
-        write: await rateOf(count, () => writeKeyed(client, topic, count)),
-        read: await rateOf(count, () => readBatches(client.consumer({ assignment, until: 'end' }))),
-      };
+      const readCpu = startCpuMeter(target);
+      const write = await rateOf(count, () => writeKeyed(client, topic, count));
+      const read = await rateOf(count, () => readBatches(client.consumer({ assignment, until: 'end' })));
+      return { write, read, serverUs: await readCpu(count) };
     };
-    return async () => {
-      const [one, many] = [await writeAndRead('bulk-1'), await writeAndRead('bulk-1000')];
+    return async (round) => {
+      const [many, one] = await measurePair(
+        round,
+        () => writeAndRead('bulk-1000'),
+        () => writeAndRead('bulk-1'),
+      );
       const unit = 'records/s';
       return [
         {
@@ -38,6 +44,8 @@ export const bulkPartitions: AppCase = {
           baseline: one.read,
           target: { atLeast: 0.45 },
         },
+        // The read starts before the broker is idle, so the CPU time cannot be divided between the two.
+        { ...cpuRowOf({ title: 'That write and read together', unit }), value: many.serverUs, baseline: one.serverUs },
       ];
     };
   },

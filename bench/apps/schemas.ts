@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { valueCodecOf } from '@fleetmq/client/formats';
 import { type Client, connect, type SchemaSource } from '@fleetmq/client/node';
 import { buildOrder } from '@fleetmq/schema/testing';
-import { alternate, compareSlices, sizedByRate } from '../slices.ts';
+import { compareSlicedRates, withServerCpu } from '../server-cpu.ts';
+import { alternate, sizedByRate } from '../slices.ts';
 import type { startSingleNode } from '../targets/single-node.ts';
 import type { AppCase, Comparison } from './app-case.ts';
 
@@ -23,23 +24,26 @@ export const schemaCost: AppCase<Node> = {
   async prepare({ target, stack, scale }) {
     const client = stack.use(await connect({ url: target.url }));
     const schema = buildOrder(fields);
-    const [on, off] = [await createTopic(client, 'on', schema, true), await createTopic(client, 'off', schema, false)];
-    const compare = async (title: string, load: keyof typeof on): Promise<Comparison> => {
+    const [on, off] = [
+      await createTopic(target, client, 'on', schema, true),
+      await createTopic(target, client, 'off', schema, false),
+    ];
+    const compare = async (title: string, load: keyof typeof on): Promise<Comparison[]> => {
       const slices = await alternate(scale, [
         { target, slice: on[load] },
         { target, slice: off[load] },
       ]);
-      return { title, unit: 'records/s', ...compareSlices(...slices) };
+      return compareSlicedRates(title, ...slices);
     };
-    return async () => [
-      await compare('Bulk writes with an enforced schema against without', 'write'),
-      await compare('One awaited record at a time with an enforced schema against without', 'writeSingly'),
+    return [
+      () => compare('Bulk writes with an enforced schema against without', 'write'),
+      () => compare('One awaited record at a time with an enforced schema against without', 'writeSingly'),
     ];
   },
 };
 
-/** Returns functions that write a slice of orders to the new topic, and resolve with the records per second. */
-async function createTopic(client: Client, topic: string, schema: SchemaSource, enforces: boolean) {
+/** Returns functions that write a slice of orders to the new topic, and resolve with their rate. */
+async function createTopic(node: Node, client: Client, topic: string, schema: SchemaSource, enforces: boolean) {
   const { admin } = client;
   await admin.createTopic(topic, { partitions, config: { 'schema.enforce': String(enforces) } });
   await admin.schemas.set(topic, schema);
@@ -59,12 +63,13 @@ async function createTopic(client: Client, topic: string, schema: SchemaSource, 
     for (let index = 0; index < count; index++) yield sample[index % sample.length] as (typeof sample)[number];
   }
   const producer = client.producer();
-  const timed = (send: (count: number) => Promise<unknown>) => async (count: number) => {
-    const startMs = performance.now();
-    await send(count);
-    await producer.flush();
-    return (1_000 * count) / (performance.now() - startMs);
-  };
+  const timed = (send: (count: number) => Promise<unknown>) => (count: number) =>
+    withServerCpu(node, count, async () => {
+      const startMs = performance.now();
+      await send(count);
+      await producer.flush();
+      return (1_000 * count) / (performance.now() - startMs);
+    });
   const write = timed((count) => producer.sendBatch(records(count)));
   const writeSingly = timed(async (count) => {
     for (const record of records(count)) await producer.send(record);

@@ -1,6 +1,7 @@
 /** The cost of secured mode. */
-import { bulk, type Outcome } from '../peers/works.ts';
-import { alternate, compareSlices, type Side, sliceSeconds } from '../slices.ts';
+import { bulk } from '../peers/works.ts';
+import { compareSlicedRates, type Rate } from '../server-cpu.ts';
+import { alternate, type Side, sliceSeconds } from '../slices.ts';
 import { fleetOf } from '../targets/fleet.ts';
 import type { Target } from '../targets/target.ts';
 import type { AppCase } from './app-case.ts';
@@ -11,14 +12,17 @@ export const securityCost: AppCase = {
     'A second cluster has TLS on every connection, and its client logs in as a user who has 1,000 ACLs. ' +
     'Each slice writes to a new topic, and then reads it.',
   async prepare(context) {
-    const open = async (target: Target): Promise<Side<Outcome[]>> => {
+    const open = async (target: Target): Promise<Side<Rate[]>> => {
       // The scale changes the number of slices, and must not also change their length.
       const endpoint = { target, entrance: 'gateway', replication: 1 };
       const loads = await bulk('1 KiB', 1024, sliceSeconds)({ ...context, scale: 1 }, endpoint);
-      const slice = async (): Promise<Outcome[]> => {
-        const outcomes: Outcome[] = [];
-        for (const run of loads.flat()) outcomes.push(await run());
-        return outcomes;
+      const slice = async (): Promise<Rate[]> => {
+        const rates: Rate[] = [];
+        for (const run of loads.flat()) {
+          const { perSecond, readServerUs } = await run();
+          rates.push({ perSecond, serverUs: (await readServerUs?.()) ?? Number.NaN });
+        }
+        return rates;
       };
       return { target, slice };
     };
@@ -26,10 +30,10 @@ export const securityCost: AppCase = {
     const plain = await open(context.target);
     return async () => {
       const [values, baselines] = await alternate(context.scale, [secured, plain]);
-      return (values[0] ?? []).map(({ figures, unit }, index) => {
-        const rateOf = (outcomes: readonly Outcome[]): number => (outcomes[index] as Outcome).perSecond;
-        const title = `${Object.keys(figures)} in secured mode against open mode`;
-        return { title, unit, ...compareSlices(values.map(rateOf), baselines.map(rateOf)) };
+      return ['Produce', 'Consume'].flatMap((phase, index) => {
+        const rateOf = (rates: readonly Rate[]): Rate => rates[index] as Rate;
+        const title = `${phase} 1 KiB in secured mode against open mode`;
+        return compareSlicedRates(title, values.map(rateOf), baselines.map(rateOf));
       });
     };
   },

@@ -15,6 +15,10 @@ import { tracingCost } from './tracing.ts';
 
 export const appsSuite: Suite = {
   name: 'apps',
+  title: 'Partitions and features',
+  about:
+    'The `apps` suite measures the cost of many partitions, security, schemas and backups. Unless a case says otherwise, ' +
+    'records are 100 B and go through a gateway to one broker.',
   cases: [
     ...[bulkPartitions, securityCost].map((each) => onCluster(fleetOf(1), each)),
     ...[schemaCost, backupCost].map((each) => onCluster(startSingleNode, each)),

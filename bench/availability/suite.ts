@@ -110,6 +110,10 @@ const ours = Object.entries(faults).map(([name, fault]) => caseOf(name, fault, s
 
 export const availabilitySuite: Suite = {
   name: 'availability',
+  title: 'Availability',
+  about:
+    'The `availability` suite measures the delay from send to first delivery during one fault. The cluster has three ' +
+    'controllers, three brokers and a gateway, with default settings.',
   cases: ours.filter(({ name }) => publishedFaults.includes(name)),
   extraCases: [
     ...ours.filter(({ name }) => !publishedFaults.includes(name)),

@@ -9,6 +9,10 @@ import { throughput } from './throughput.ts';
 
 export const kafkaSuite: Suite = {
   name: 'kafka',
+  title: 'Kafka clients',
+  about:
+    "The `kafka` suite runs Kafka's own performance tools against `fleetmq server` and one Kafka node. The gateway " +
+    'transcodes every record, whereas Kafka sends its files unchanged.',
   cases: [onCluster(startSingleNode, throughput)],
   extraCases: [onCluster(fleetOf(1), connections), onCluster(startSingleNode, importRate)],
 };

@@ -1,10 +1,13 @@
-/** Gives FleetMQ and other systems the same loads in every round, and reports a column for each. */
+/** Gives FleetMQ and other systems the same loads in turn, and reports a column for each. */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { AppContext, Round } from '../apps/app-case.ts';
 import { forgetPeak, peakMb } from '../processes.ts';
 import type { Measurement } from '../results.ts';
+import { measureInTurn } from '../rounds.ts';
 import { say } from '../say.ts';
+import { cpuRowOf } from '../server-cpu.ts';
+import { untilIdle } from '../slices.ts';
 import type { StartTarget, Target } from '../targets/target.ts';
 import { type Load, warmUp } from '../warm-up.ts';
 import { kafkaOf } from './kafka.ts';
@@ -26,7 +29,15 @@ interface Setup {
 interface Column {
   readonly title: string;
   readonly target: Target;
-  readonly loads: readonly (() => Promise<Outcome>)[];
+  /** The loads of each work, with the fastest client for each. */
+  readonly works: readonly (readonly (() => Promise<Outcome>)[])[];
+}
+
+/** One system's entry in a row. */
+interface Cell extends Omit<Measurement, 'values' | 'details'> {
+  readonly column: string;
+  readonly value: number;
+  readonly client?: string;
 }
 
 const warmUpSeconds = 15;
@@ -39,7 +50,8 @@ export function kafkaPeer(nodes: number): Peer {
   };
 }
 
-export async function sideBySide(context: AppContext<Target>, setup: Setup): Promise<Round<Measurement>> {
+/** Each work gets its own rounds, which keeps the measurements of a pair close in time. */
+export async function sideBySide(context: AppContext<Target>, setup: Setup): Promise<Round<Measurement>[]> {
   const columns: Column[] = [];
   for (const { name, start, entrances } of setup.peers) {
     const folder = join(context.folder, name);
@@ -49,7 +61,11 @@ export async function sideBySide(context: AppContext<Target>, setup: Setup): Pro
     columns.push(...(await prepare(context, setup, target, entrances)));
   }
   columns.unshift(...(await prepare(context, setup, context.target, { FleetMQ: 'gateway' })));
-  return () => measure(columns, setup.replication === 1 ? '' : ', three replicas');
+  const suffix = setup.replication === 1 ? '' : ', three replicas';
+  return setup.works.map((_, work) => async (round) => {
+    const cells = await measureInTurn(round, columns, (column) => measure(column, work, suffix));
+    return rowsOf(cells.flat());
+  });
 }
 
 async function prepare(
@@ -60,32 +76,51 @@ async function prepare(
 ): Promise<Column[]> {
   const titles = Object.keys(entrances);
   say(`preparing ${titles.join(' and ')}`);
-  const loads: Load<Outcome>[] = [];
+  const loadsByWork: Load<Outcome>[][] = [];
   for (const entrance of Object.values(entrances))
-    for (const work of works) loads.push(...(await work(context, { target, entrance, replication })));
-  const fastest = await warmUp(context, target, warmUpSeconds, loads);
-  return titles.map((title) => ({ title, target, loads: fastest.splice(0, loads.length / titles.length) }));
+    for (const work of works) loadsByWork.push(await work(context, { target, entrance, replication }));
+  const fastest = await warmUp(context, target, warmUpSeconds, loadsByWork.flat());
+  const fastestByWork = loadsByWork.map((loads) => fastest.splice(0, loads.length));
+  return titles.map((title) => ({ title, target, works: fastestByWork.splice(0, works.length) }));
 }
 
-async function measure(columns: readonly Column[], suffix: string): Promise<Measurement[]> {
+/** Memory is reported for the first work only. */
+async function measure({ title: column, target, works }: Column, work: number, suffix: string): Promise<Cell[]> {
+  const cells: Cell[] = [];
+  const brokers = target.processes.filter(({ isBroker }) => isBroker);
+  for (const broker of brokers) forgetPeak(broker);
+  for (const run of works[work] ?? []) {
+    const { figures, unit, client, readServerUs } = await run();
+    const own = Object.entries(figures).map(([title, value], index) => ({
+      title: title + suffix,
+      unit,
+      column,
+      value,
+      client,
+      ...(index > 0 && { isSecondary: true }),
+    }));
+    cells.push(...own);
+    if (readServerUs !== undefined) cells.push({ ...cpuRowOf(own[0] as Cell), column, value: await readServerUs() });
+  }
+  await untilIdle(target);
+  if (work === 0) {
+    const value = Math.max(...brokers.map(peakMb));
+    cells.push({
+      title: `Peak memory of a broker during that load${suffix}`,
+      unit: 'MB',
+      isSecondary: true,
+      column,
+      value,
+    });
+  }
+  return cells;
+}
+
+function rowsOf(cells: readonly Cell[]): Measurement[] {
   const rows = new Map<string, Measurement>();
-  for (const { title: column, target, loads } of columns) {
-    const add = (title: string, unit: string, value: number, client?: string): void => {
-      const { values, details } = rows.get(title) ?? {};
-      rows.set(title, {
-        title: title + suffix,
-        unit,
-        values: { ...values, [column]: value },
-        details: { ...details, [column]: client },
-      });
-    };
-    const brokers = target.processes.filter(({ isBroker }) => isBroker);
-    for (const broker of brokers) forgetPeak(broker);
-    for (const run of loads) {
-      const { figures, unit, client } = await run();
-      for (const [title, value] of Object.entries(figures)) add(title, unit, value, client);
-    }
-    add('Peak memory of a broker', 'MB', Math.max(...brokers.map(peakMb)));
+  for (const { column, value, client, ...row } of cells) {
+    const { values, details } = rows.get(row.title) ?? {};
+    rows.set(row.title, { ...row, values: { ...values, [column]: value }, details: { ...details, [column]: client } });
   }
   return [...rows.values()];
 }

@@ -3,6 +3,7 @@ import { type AppContext, appWorkload } from '../apps/app-case.ts';
 import { ClientProcess } from '../client-process.ts';
 import { settleDisk } from '../page-cache.ts';
 import { openKeyed } from '../requests/keyed-load.ts';
+import { startCpuMeter } from '../server-cpu.ts';
 import { quantile } from '../statistics.ts';
 import type { Target } from '../targets/target.ts';
 import type { Load } from '../warm-up.ts';
@@ -18,14 +19,16 @@ export interface Outcome {
   /** Chooses the client. For latency, it is the reciprocal of the median. */
   readonly perSecond: number;
   readonly unit: string;
-  /** By the title of their row. */
+  /** By the title of their row. Only the first decides how many rounds there are. */
   readonly figures: Readonly<Record<string, number>>;
+  /** For a rate, returns the servers' CPU time per record. It waits until they are idle, which a warm-up need not do. */
+  readonly readServerUs?: () => Promise<number>;
 }
 
 /** Returns loads that must run in order. */
 export type Work = (context: AppContext<Target>, endpoint: Endpoint) => Promise<Load<Outcome>[]>;
 
-const [bulkSeconds, latencySeconds] = [1.25, 2];
+const [bulkSeconds, latencySeconds] = [0.75, 1];
 const [firstCount, countMin] = [30_000, 2_000];
 
 let topics = 0;
@@ -43,26 +46,37 @@ export function bulk(title: string, size: number, seconds: number = bulkSeconds)
         job = { topic: `bench-${++topics}`, workload, count: Math.ceil(Math.max(countMin, wanted * context.scale)) };
         await client.createTopic(job.topic, workload);
         await settleDisk(context.folder);
+        const readCpu = startCpuMeter(endpoint.target);
         const perSecond = job.count / (await client.produce(job));
         wanted = perSecond * seconds;
         await settleDisk(context.folder);
-        return rate(`Produce ${title}`, kind, perSecond);
+        return rate(`Produce ${title}`, kind, perSecond, () => readCpu(job.count));
       };
     });
-    const reads = clients.map(
-      ({ kind, client }) =>
-        async () =>
-          rate(`Consume ${title}`, kind, job.count / (await client.consume(job))),
-    );
+    const reads = clients.map(({ kind, client }) => async () => {
+      const readCpu = startCpuMeter(endpoint.target);
+      const perSecond = job.count / (await client.consume(job));
+      return rate(`Consume ${title}`, kind, perSecond, () => readCpu(job.count));
+    });
     return [writes, reads];
   };
+}
+
+/** Like `bulk`, without the reads. */
+export function bulkWrites(title: string, size: number): Work {
+  return async (context, endpoint) => (await bulk(title, size)(context, endpoint)).slice(0, 1);
 }
 
 export function keyedSends(partitions: number): Work {
   const title = `Keyed sends to ${partitions} ${partitions === 1 ? 'partition' : 'partitions'}`;
   return async (context, endpoint) => {
     const load = await openKeyed(context, { ...endpoint, title, partitions, callers: 64 });
-    return [load.map((run) => () => run().then(({ client, perSecond }) => rate(title, client, perSecond)))];
+    return [
+      load.map(
+        (run) => () =>
+          run().then(({ client, perSecond, serverUs }) => rate(title, client, perSecond, async () => serverUs)),
+      ),
+    ];
   };
 }
 
@@ -95,6 +109,6 @@ function openClients(
   );
 }
 
-function rate(title: string, client: string, perSecond: number): Outcome {
-  return { client, perSecond, unit: 'records/s', figures: { [title]: perSecond } };
+function rate(title: string, client: string, perSecond: number, readServerUs: () => Promise<number>): Outcome {
+  return { client, perSecond, unit: 'records/s', figures: { [title]: perSecond }, readServerUs };
 }

@@ -37,7 +37,7 @@ export interface Bar {
 
 const labelWidth = 190;
 const columnGap = 20;
-const textWidth = 118;
+const textWidth = 210;
 const rowHeight = 22;
 const barHeight = 14;
 const groupGap = 14;

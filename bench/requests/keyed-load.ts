@@ -6,6 +6,7 @@ import { ClientProcess } from '../client-process.ts';
 import { formatCount, formatNumber } from '../page.ts';
 import { cpuSeconds, totalCpuSeconds } from '../processes.ts';
 import { say } from '../say.ts';
+import { cpuRowOf } from '../server-cpu.ts';
 import { compareSlices, type Side, sliceSeconds } from '../slices.ts';
 import { mean } from '../statistics.ts';
 import type { Target } from '../targets/target.ts';
@@ -34,7 +35,7 @@ export interface KeyedFigures {
 
 type RunKeyed = (seconds: number) => Promise<KeyedFigures>;
 
-const measuredSeconds = 1.25;
+const measuredSeconds = 0.5;
 /** Precedes each measurement that is not a slice, so that it excludes the wake-up and most of the work that the previous load deferred. */
 const leadInSeconds = 0.25;
 
@@ -111,6 +112,16 @@ export function compareKeyed(
     ),
     details: { value: meansOf(value), baseline: meansOf(baseline) },
   };
+}
+
+/** Returns the row of two sides' rates, and the row of their servers' CPU times. */
+export function compareKeyedRates(
+  row: Pick<Comparison, 'title' | 'target'>,
+  value: readonly KeyedFigures[],
+  baseline: readonly KeyedFigures[],
+): Comparison[] {
+  const rates = { ...row, ...compareKeyed('perSecond', value, baseline) };
+  return [rates, { ...compareKeyed('serverUs', value, baseline), ...cpuRowOf(rates) }];
 }
 
 function meansOf(slices: readonly KeyedFigures[]): object {

@@ -9,7 +9,7 @@ import { alternate, type Side } from '../slices.ts';
 import { startBareLoop } from '../targets/bare.ts';
 import type { SingleNode } from '../targets/single-node.ts';
 import type { Target } from '../targets/target.ts';
-import { compareKeyed, type KeyedFigures, prepareKeyed } from './keyed-load.ts';
+import { compareKeyed, compareKeyedRates, type KeyedFigures, prepareKeyed } from './keyed-load.ts';
 import { startAnother, startNode, startThreeBrokers } from './own-journal.ts';
 
 export const keyed: AppCase<SingleNode> = {
@@ -30,11 +30,10 @@ export const keyed: AppCase<SingleNode> = {
       sides.push(await prepareKeyed(context, { ...shape, entrance: 'gateway', callers: 64 }, 7));
     return async () => {
       const [baseline = [], ...values] = await alternate(context.scale, sides);
-      return rows.map(({ title, atLeast }, index) => ({
-        title: `64 callers on ${title} against 1 partition`,
-        ...compareKeyed('perSecond', values[index] ?? [], baseline),
-        target: { atLeast },
-      }));
+      return rows.flatMap(({ title, atLeast }, index) => {
+        const row = { title: `64 callers on ${title} against 1 partition`, target: { atLeast } };
+        return compareKeyedRates(row, values[index] ?? [], baseline);
+      });
     };
   },
 };
@@ -64,13 +63,8 @@ export const keyedReplicated: AppCase<Target> = {
     };
     const second = await startAnother(startThreeBrokers, context);
     const sides = [await prepare(context.target, 100), await prepare(second, 3)] as const;
-    return async () => [
-      {
-        title: '64 callers with three replicas on 100 partitions against 3',
-        ...compareKeyed('perSecond', ...(await alternate(context.scale, sides))),
-        target: { atLeast: 0.6 },
-      },
-    ];
+    const row = { title: '64 callers with three replicas on 100 partitions against 3', target: { atLeast: 0.6 } };
+    return async () => compareKeyedRates(row, ...(await alternate(context.scale, sides)));
   },
 };
 

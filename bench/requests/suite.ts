@@ -16,6 +16,9 @@ import { single } from './single.ts';
 
 export const requestsSuite: Suite = {
   name: 'requests',
+  title: 'Awaited requests',
+  about:
+    'In the `requests` suite, callers await each record of 100 B. They connect by URL, to `fleetmq server` unless there are replicas.',
   cases: [
     onCluster(startNode, keyed),
     onCluster(startThreeBrokers, keyedReplicated),

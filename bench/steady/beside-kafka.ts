@@ -28,7 +28,7 @@ export interface Setup {
   readonly jvmSecondsMax: number;
 }
 
-const roundSeconds = { required: 10, other: 3 };
+const roundSeconds = { required: 5, other: 3 };
 const warmUpSeconds = { pass: 5, fleetmq: 20, reference: 4 };
 
 export async function besideKafka(setup: Setup, options: SuiteOptions): Promise<Rounds> {

@@ -11,7 +11,7 @@ const systemOf = (name, p99s) => ({ name, measure: async () => ({ p50: 1, p99: p
 
 const ratesOf = (points, name) => points.filter(({ system }) => system === name).map(({ perSecond }) => perSecond);
 
-test('systems alternate within each round, and one drains before the next starts', async () => {
+test('each round reverses the order of the systems, and one drains before the next starts', async () => {
   const events = [];
   const systems = ['a', 'b'].map((name) => ({
     name,
@@ -23,7 +23,7 @@ test('systems alternate within each round, and one drains before the next starts
     },
   }));
   await climb(systems, rungsOf([1, 2]), 2);
-  assert.equal(events.join(''), 'a1.b1.a1.b1.a2.b2.a2.b2.');
+  assert.equal(events.join(''), 'a1.b1.b1.a1.a2.b2.b2.a2.');
 });
 
 test('an overloaded system is measured only at the required rates', async () => {

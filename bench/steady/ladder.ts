@@ -3,6 +3,7 @@
  * round. It must never measure two systems at once.
  */
 import type { Delays } from '../client/deliveries.ts';
+import { inOrderOf } from '../rounds.ts';
 import { median } from '../statistics.ts';
 
 export interface Rung {
@@ -51,7 +52,7 @@ export async function climb(systems: readonly System[], rungs: readonly Rung[], 
     const climbing = systems.filter((system) => rung.isRequired || !(isReference(system.name) || isOverloaded(system)));
     const samples = new Map(climbing.map((system) => [system, [] as Sample[]]));
     for (let round = 0; round < rounds; round++)
-      for (const [system, own] of samples) own.push(await system.measure(rung));
+      for (const [system, own] of inOrderOf(round, [...samples])) own.push(await system.measure(rung));
     for (const [{ name }, own] of samples) points.push({ system: name, perSecond: rung.perSecond, samples: own });
   }
   return points;

@@ -1,5 +1,6 @@
 /** Presents the results of the `steady` suite as tables and a chart. */
 import { cellsOf, formatFigures } from '../figures.ts';
+import { describeOrigins } from '../origins.ts';
 import { formatCount, formatRows } from '../page.ts';
 import { drawLineChart, type Series } from '../plot/line-chart.ts';
 import type { CaseReport, Rounds } from '../results.ts';
@@ -59,7 +60,7 @@ export function drawSteadyChart(reports: SteadyReports): string {
       })),
     })),
   }));
-  const [{ commit, machine, rounds }] = reports;
+  const [{ rounds }] = reports;
   return drawLineChart(
     {
       title: 'Delay under a steady load',
@@ -69,6 +70,6 @@ export function drawSteadyChart(reports: SteadyReports): string {
       threshold: sustainedP99Ms,
       panels,
     },
-    `Commit ${commit}, ${machine}, medians of ${rounds.length} rounds`,
+    `${describeOrigins(reports)}, medians of ${rounds.length} rounds`,
   );
 }

@@ -1,6 +1,6 @@
 /**
  * The `steady` suite measures delays at fixed rates, as the OpenMessaging benchmark does. Its rounds, rates and warm-ups
- * are sized so that the two published cases take at most about 20 minutes together.
+ * are sized so that the two published cases take at most about 25 minutes together.
  */
 import { redisWith } from '../peers/redis.ts';
 import type { Case, Suite } from '../suite.ts';
@@ -42,4 +42,13 @@ const threeNodes = ladderCase(
   },
 );
 
-export const steadySuite: Suite = { name: 'steady', rounds: 3, cases: [oneNode, threeNodes], extraCases: [tenMinutes] };
+export const steadySuite: Suite = {
+  name: 'steady',
+  title: 'Steady load',
+  about:
+    "The `steady` suite follows the OpenMessaging benchmark's method. One producer sends keyed records of 1 KiB to 100 " +
+    'partitions at a fixed rate, and one consumer group reads them. A delay runs from when a record was due until it is ' +
+    'delivered, so a backlog counts in full.',
+  cases: [oneNode, threeNodes],
+  extraCases: [tenMinutes],
+};

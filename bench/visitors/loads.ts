@@ -9,43 +9,49 @@ import { recentCount } from './messages.ts';
 import type { Site } from './site.ts';
 
 const visitorCount = 2_000;
+const lobby = 'lobby';
 const roomSize = 4;
 const smallBytes = 200;
 const largeBytes = 20_000;
 const answers = { count: 200, chunksPerSecond: 50, chunkBytes: 32 };
-const roundMs = 1_500;
+const roundMs = 1_000;
 const warmUpMs = 4_000;
 
-export async function measureOneRoom(sites: readonly Site[], { runs, scale }: SuiteOptions): Promise<Series[]> {
-  const rooms = ['lobby'];
-  await admitAll(sites, Array(Math.ceil(visitorCount * scale)).fill(rooms[0]));
-  const broadcast = (size: string, bytes: number, site: Site, round: number): Promise<Figure> =>
-    cpuPerDelivery(`CPU time of ${size} to everyone`, site, () =>
-      sendOneByOne(site, rooms, bytes, durationMs(round, scale)),
-    );
-  const small = await measureRounds(sites, runs, async (site, round) => [
-    await broadcast('200 B', smallBytes, site, round),
-    { title: 'Memory during that load', unit: 'KB per visitor', value: site.kbPerVisitor() },
+export async function measureSmallBroadcasts(sites: readonly Site[], options: SuiteOptions): Promise<Series[]> {
+  await admitAll(sites, Array(Math.ceil(visitorCount * options.scale)).fill(lobby));
+  const small = await measureRounds(sites, options, async (site, round) => [
+    await broadcast('200 B', smallBytes, site, durationMs(round, options.scale)),
+    { title: 'Memory during that load', unit: 'KB per visitor', isSecondary: true, value: site.kbPerVisitor() },
   ]);
-  const large = await measureRounds(sites, runs, async (site, round) => [
-    await broadcast('20 KB', largeBytes, site, round),
-  ]);
-  return [small, large];
+  return [small];
 }
 
-export async function measureSmallRooms(sites: readonly Site[], { runs, scale }: SuiteOptions): Promise<Series[]> {
+export async function measureOneRoom(sites: readonly Site[], options: SuiteOptions): Promise<Series[]> {
+  const small = await measureSmallBroadcasts(sites, options);
+  const large = await measureRounds(sites, options, async (site, round) => [
+    await broadcast('20 KB', largeBytes, site, durationMs(round, options.scale)),
+  ]);
+  return [...small, large];
+}
+
+function broadcast(size: string, bytes: number, site: Site, forMs: number): Promise<Figure> {
+  return cpuPerDelivery(`CPU time of ${size} to everyone`, site, () => sendOneByOne(site, [lobby], bytes, forMs));
+}
+
+export async function measureSmallRooms(sites: readonly Site[], options: SuiteOptions): Promise<Series[]> {
+  const { runs, scale } = options;
   const rooms = roomNames('room', (visitorCount * scale) / roomSize);
   for (const site of sites)
     for (let sent = 0; sent < recentCount; sent++) await Promise.all(rooms.map((room) => site.send(room, smallBytes)));
-  // Each round admits an equal share of the visitors, who enter the rooms in turn.
+  // Each round admits an equal share of the visitors, who enter the rooms in turn, so no round can be added.
   const seats = Array.from({ length: roomSize }, () => rooms).flat();
   const firstSeat = (round: number): number => Math.floor((seats.length * round) / (runs + 1));
-  const arrivals = await measureRounds(sites, runs, async (site, round) => {
+  const arrivals = await measureRounds(sites, { runs, secondsMax: 0 }, async (site, round) => {
     const visitors = await site.invite(seats.slice(firstSeat(round), firstSeat(round + 1)));
     const value = (await cpuMs(site, () => site.admit(visitors))) / visitors.length;
     return [{ title: `CPU time of connecting and getting ${recentCount} messages`, unit: 'ms per visitor', value }];
   });
-  const messages = await measureRounds(sites, runs, async (site, round) => [
+  const messages = await measureRounds(sites, options, async (site, round) => [
     await cpuPerDelivery('CPU time of 200 B to a room of four', site, () =>
       sendOneByOne(site, rooms, smallBytes, durationMs(round, scale)),
     ),
@@ -53,11 +59,12 @@ export async function measureSmallRooms(sites: readonly Site[], { runs, scale }:
   return [messages, arrivals];
 }
 
-export async function measureAnswers(sites: readonly Site[], { runs, scale }: SuiteOptions): Promise<Series[]> {
+export async function measureAnswers(sites: readonly Site[], options: SuiteOptions): Promise<Series[]> {
+  const { scale } = options;
   const rooms = roomNames('answer', answers.count * scale);
   for (const { server } of sites) await server.startAnswers?.(rooms);
   await admitAll(sites, rooms);
-  const chunks = await measureRounds(sites, runs, async (site, round) => [
+  const chunks = await measureRounds(sites, options, async (site, round) => [
     await cpuPerDelivery('CPU time of a chunk of a streamed answer', site, () =>
       streamAnswers(site, rooms, durationMs(round, scale)),
     ),

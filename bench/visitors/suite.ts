@@ -6,6 +6,11 @@ import { measureTable } from './table.ts';
 
 export const visitorsSuite: Suite = {
   name: 'visitors',
+  title: 'Visitors',
+  about:
+    'The `visitors` suite compares a secured `fleetmq server` with Centrifugo, Socket.IO and a bare `node:http2` server. ' +
+    "CPU time and memory are the server's alone, and lower is better. **Only FleetMQ stores messages on disk.** The others " +
+    'keep recent messages in memory, and lose them in a restart.',
   cases: [
     {
       name: 'one-room',
