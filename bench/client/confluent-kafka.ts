@@ -121,7 +121,7 @@ class Unsettled {
   }
 }
 
-async function produce(producer: Producer, { topic, workload, count, begin }: Job): Promise<void> {
+async function produce(producer: Producer, { topic, workload, count, begin, end }: Job): Promise<void> {
   const { size, partitions } = workload;
   const values = valuesOf(workload);
   const unsettled = new Unsettled(producer);
@@ -138,6 +138,7 @@ async function produce(producer: Producer, { topic, workload, count, begin }: Jo
     write(i);
   }
   await unsettled.below(1);
+  end?.();
   await settled((done) => producer.disconnect(done));
 }
 

@@ -41,6 +41,8 @@ export interface Job {
   readonly count: number;
   /** Starts the clock. Call it once everything is connected, just before the first record. */
   readonly begin: () => void;
+  /** Stops the clock of a write. Call it after the last acknowledgment, if the driver then has a producer to close. */
+  readonly end?: () => void;
 }
 
 /** Called with each value that is read. */

@@ -50,7 +50,7 @@ async function untilKnown(touch: () => Promise<void>): Promise<void> {
   await waitFor('the topic is known', () => touch().then(() => true), { intervalMs: 20, retryErrors: true });
 }
 
-async function produce(mq: Client, { topic, workload, count, begin }: Job): Promise<void> {
+async function produce(mq: Client, { topic, workload, count, begin, end }: Job): Promise<void> {
   const values = valuesOf(workload);
   let acknowledged = 0;
   await using producer = mq.producer({
@@ -68,6 +68,7 @@ async function produce(mq: Client, { topic, workload, count, begin }: Job): Prom
   begin();
   await producer.sendBatch(records());
   await producer.flush();
+  end?.();
   if (acknowledged !== count) throw new Error(`${acknowledged} of ${count} records were acknowledged`);
 }
 

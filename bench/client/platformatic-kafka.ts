@@ -89,7 +89,7 @@ export async function openPlatformaticKafka(spec: KafkaSpec): Promise<Driver> {
   };
 }
 
-async function produce(producer: Producer, { topic, workload, count, begin }: Job): Promise<void> {
+async function produce(producer: Producer, { topic, workload, count, begin, end }: Job): Promise<void> {
   const values = valuesOf(workload);
   const perRequest = recordsPerRequest(workload.size, messagesPerRequest);
   const window = new Window(requestsInFlight);
@@ -105,6 +105,7 @@ async function produce(producer: Producer, { topic, workload, count, begin }: Jo
     window.add(producer.send({ messages }));
   }
   await window.empty();
+  end?.();
   await producer.close();
 }
 

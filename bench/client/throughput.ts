@@ -1,4 +1,4 @@
-/** Measures produce and consume throughput, timed from the first record to the last. */
+/** Measures produce and consume throughput, timed from the first record to the last. Closing a client is never timed. */
 import type { Workload } from '../workload.ts';
 import type { Driver } from './driver.ts';
 
@@ -14,8 +14,12 @@ export async function measureProduce(driver: Driver, job: ThroughputJob): Promis
   const begin = (): void => {
     startMs = performance.now();
   };
-  await driver.produce({ ...job, begin });
-  return (performance.now() - startMs) / 1000;
+  let endMs: number | undefined;
+  const end = (): void => {
+    endMs = performance.now();
+  };
+  await driver.produce({ ...job, begin, end });
+  return ((endMs ?? performance.now()) - startMs) / 1000;
 }
 
 /** Seconds until the last value has been inspected, which reads its length and its first and last bytes. */
@@ -25,6 +29,7 @@ export async function measureConsume(driver: Driver, job: ThroughputJob): Promis
   const begin = (): void => {
     startMs = performance.now();
   };
+  let endMs = Number.NaN;
   let records = 0;
   let bytes = 0;
   let ends = 0;
@@ -32,10 +37,10 @@ export async function measureConsume(driver: Driver, job: ThroughputJob): Promis
     records++;
     bytes += value.length;
     ends += (value[0] as number) + (value[value.length - 1] as number);
+    if (records === count) endMs = performance.now();
   });
-  const seconds = (performance.now() - startMs) / 1000;
   if (records !== count || bytes !== count * workload.size || !(ends > 0)) {
     throw new Error(`${records} of ${count} records were read, ${bytes} bytes`);
   }
-  return seconds;
+  return (endMs - startMs) / 1000;
 }
