@@ -31,6 +31,7 @@ interface JobQueue {
 const value = { to: 'someone@example.com', template: 'order-confirmation', orderId: 123_456_789 };
 /** The jobs of one round, by the worker's concurrency. */
 const jobsPerRound = { 1: 700, 64: 15_000 };
+const warmUpRounds = 3;
 const dayMs = 86_400_000;
 const parkedCount = 500_000;
 const priorityLevels = 8;
@@ -104,7 +105,9 @@ const bullmq: AppCase<Node> = {
       const details = { value, baseline };
       return [{ title, unit: 'ms', value: value.p50, baseline: baseline.p50, target: { atMost: 1 }, details }];
     };
-    return [...loads.map((load) => compareDrains(context, redis, load)), latencies];
+    const drains = loads.map((load) => compareDrains(context, redis, load));
+    await warmUpServers(drains[0] as Round);
+    return [...drains, latencies];
   },
 };
 
@@ -115,9 +118,16 @@ export const manyJobs: AppCase<Node> = {
     const client = context.stack.use(await connect({ url: context.target.url }));
     const { redis, openBullQueue } = await startBull(context);
     const queues = [await openFleetQueue(client), openBullQueue('jobs', true)] as const;
-    return compareDrains(context, redis, { ...manyAtOnce, queues });
+    const drains = compareDrains(context, redis, { ...manyAtOnce, queues });
+    await warmUpServers(drains);
+    return drains;
   },
 };
+
+/** The one uncounted round that every load gets is too short to compile the code of a new server and its client. */
+async function warmUpServers(measure: Round): Promise<void> {
+  for (let round = 0; round < warmUpRounds; round++) await measure(round);
+}
 
 /** The CPU time includes adding the jobs, whereas the rate does not. */
 function compareDrains({ target, scale }: AppContext<Node>, redis: Target, load: DrainLoad): Round<Comparison> {
