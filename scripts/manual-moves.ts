@@ -24,6 +24,17 @@ export const movedSections: MovedSections = {
   'README.md': {
     'from-one-server-to-three': 'docs/operating/deployment.md#from-one-server-to-three',
   },
+  'docs/benchmarks.md': {
+    'awaited-requests': '../bench/RESULTS.md#awaited-requests',
+    'kafka-clients': '../bench/RESULTS.md#kafka-clients',
+    'partitions-and-features': '../bench/RESULTS.md#partitions-and-features',
+    'one-message-at-a-time': '../bench/EXTRA-RESULTS.md#one-message-at-a-time',
+    'publish-and-pull': '../bench/EXTRA-RESULTS.md#publish-and-pull',
+    'keys-of-a-table': '../bench/EXTRA-RESULTS.md#keys-of-a-table',
+    tenants: '../bench/EXTRA-RESULTS.md#tenants',
+    'job-ids': '../bench/EXTRA-RESULTS.md#job-ids',
+    'tiered-storage': '../bench/EXTRA-RESULTS.md#tiered-storage',
+  },
   'docs/tutorial.md': {
     '1-record-orders-in-a-topic': 'start/events.md#1-record-orders-in-a-topic',
     '2-read-them-in-a-group': 'start/events.md#2-read-them-in-a-group',
