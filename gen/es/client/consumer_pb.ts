@@ -681,10 +681,12 @@ export type SubscribeRequest = Message<"rustmq.client.SubscribeRequest"> & {
 
   /**
    * With group_id: the member is removed from the group if it has uncommitted records and commits none of them for this
-   * long. It replaces the rule of max_uncommitted. 0 means no timeout, and gateways before 0.9.0 ignore it. Its stream
-   * then ends with UNKNOWN_MEMBER. The time continues when the member subscribes again, and starts over after the
-   * coordinator was unreachable. A commit in any one partition is progress, but one in a transaction counts only when
-   * that commits, so allow for your longest transaction.
+   * long. Its stream then ends with UNKNOWN_MEMBER. This timeout replaces the rule of max_uncommitted. 0 means no
+   * timeout, and gateways before 0.9.0 ignore it.
+   *
+   * The time continues when the member subscribes again, and starts over after the coordinator was unreachable. A
+   * commit in any one partition is progress, but one in a transaction counts only when the transaction commits, so
+   * allow for your longest transaction.
    *
    * @generated from field: google.protobuf.Duration processing_timeout = 19;
    */
@@ -786,7 +788,7 @@ export type JoinGroupRequest = Message<"rustmq.client.JoinGroupRequest"> & {
   /**
    * An RE2 expression of at most 249 characters, which must compile to at most 250 instructions (about one per
    * character). Subscribes to every topic whose whole name matches, including those created later, in addition to
-   * topics. Internal topics never match. To change it, join again.
+   * topics. Internal topics never match. To change the pattern, join again.
    *
    * @generated from field: string topic_pattern = 7;
    */
@@ -3216,10 +3218,11 @@ export const ConsumerService: GenService<{
    * member's assigned partitions from exactly their committed offsets, keeps pace with the member's commits, and sends
    * the member's heartbeats.
    *
-   * Without a group, the first batch may start before the requested offset, as in Fetch. The stream ends with OK or
-   * UNAVAILABLE when a gateway restarts, after max_age, and at any maximum connection age. Call it again with the last
-   * cursor. It has also sent a cursor before it ends because the caller's credentials have expired or it has lost a
-   * permission.
+   * The stream ends with OK or UNAVAILABLE when a gateway restarts, after max_age, and at any maximum connection age.
+   *
+   * Without a group, the first batch may start before the requested offset, as in Fetch, and you resume by calling
+   * again with the last cursor. Such a stream has also sent a cursor by the time that it ends because the caller's
+   * credentials have expired or the caller has lost a permission. A member's stream has no cursors.
    *
    * A member's stream limits how far it runs ahead of the member's commits, from which it estimates the member's speed.
    * It sends about 1,000 uncommitted records or four seconds of work, whichever is more, but only 15 s of work to a
@@ -3249,8 +3252,8 @@ export const ConsumerService: GenService<{
   },
   /**
    * Adds the caller to a consumer group (KIP-848). Choose a new random member_id each time you join, because a
-   * recreated group restarts its epochs. Without one, a retry adds a second member, and the first keeps its partitions
-   * until its session ends.
+   * recreated group restarts its epochs. Without a member_id, a retry adds a second member, and the first keeps its
+   * partitions until its session ends.
    *
    * @generated from rpc rustmq.client.ConsumerService.JoinGroup
    */
@@ -3283,7 +3286,7 @@ export const ConsumerService: GenService<{
    * with its newest epoch. Such a member cannot seek, so its offset is refused if it is before the group's, or repeats
    * the first record of a stream. So that no response can hide a repeat among new records, a stream that may resume
    * within a backlog sends each partition's first record alone. Members that send their own heartbeats are not checked.
-   * A commit names only where its records end, so the guard cannot tell these from correct commits:
+   * A commit names only where its records end, so the guard cannot tell the following repeats from correct commits:
    *
    * - A transaction has both copies, and calls CommitOffsets only once or with the same offset.
    * - Another member has meanwhile committed some, but not all, of a response that the member had queued.
@@ -3318,7 +3321,8 @@ export const ConsumerService: GenService<{
     output: typeof FetchOffsetsResponseSchema;
   },
   /**
-   * Lists the cluster's groups, one page at a time. It needs every coordinator, except corrupt ones with allow_missing.
+   * Lists the cluster's groups, one page at a time. It needs a response from every coordinator. With allow_missing, it
+   * leaves out the corrupt ones.
    *
    * @generated from rpc rustmq.client.ConsumerService.ListGroups
    */
@@ -3402,8 +3406,8 @@ export const ConsumerService: GenService<{
     output: typeof DeleteRecordsResponseSchema;
   },
   /**
-   * Erases records of one key in one partition of a topic with erasable=true, and responds once the marker is committed.
-   * Send it to the partition's leader or a gateway. Safe to retry. A retry writes another marker.
+   * Erases records of one key in one partition of a topic with erasable=true, and responds once the marker is
+   * committed. Send it to the partition's leader or a gateway. Safe to retry, although a retry writes another marker.
    *
    * @generated from rpc rustmq.client.ConsumerService.EraseRecords
    */

@@ -799,7 +799,8 @@ export const ImportSpaceSchema: GenMessage<ImportSpace> = /*@__PURE__*/
 /**
  * The calls of `fleetmq import`. An import creates closed topics, appends to them and then opens them all at once. Its
  * progress is the end of each log, so any client can resume it. To abandon it, delete its topics. Every call is safe to
- * retry. Clients can call them only at a gateway, from metadata.version 21. See docs/using/coming-from-kafka.md.
+ * retry. Clients can call this service only at a gateway, from metadata.version 21. See
+ * docs/using/coming-from-kafka.md.
  *
  * @generated from service rustmq.client.ImportService
  */
@@ -837,8 +838,8 @@ export const ImportService: GenService<{
   /**
    * Appends a range of offsets, unless the log has it already. Once that is committed, it reads the range from the disk
    * and returns its digest. Fails with OFFSET_CONFLICT if the log neither ends at from_offset nor has the whole range,
-   * and with DISK_FULL if a replica's broker has no space left for imports. Once the topics are open, it appends late
-   * records.
+   * and with DISK_FULL if a replica's broker has no space left for imports. Once the topics are open, this call appends
+   * late records.
    *
    * @generated from rpc rustmq.client.ImportService.AppendImport
    */

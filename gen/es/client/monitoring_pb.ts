@@ -340,8 +340,8 @@ export const MonitoringService: GenService<{
     output: typeof GetThroughputResponseSchema;
   },
   /**
-   * Lists the size and current rates of topics, one page at a time. It has their local and remote sizes, and lasting
-   * failures of tiered storage.
+   * Lists the size and current rates of topics, one page at a time. Each entry has the topic's local and remote sizes,
+   * and any lasting failure of tiered storage.
    *
    * @generated from rpc rustmq.client.MonitoringService.ListTopicUsage
    */

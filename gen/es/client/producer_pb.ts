@@ -111,10 +111,12 @@ export type ProduceRequest = Message<"rustmq.client.ProduceRequest"> & {
   /**
    * See RecordBatch.base_sequence. In a transaction it can stay 0, and the leader then numbers the records. Give each
    * such request an idempotency_key. Without one, a retry stores the records again, except that a request with the same
-   * records as the transaction's first in this partition counts as a retry of that one. The response to such a request
-   * has duplicate set, or an error. It is also refused if that first write has been deleted. So abort the transaction
-   * instead of retrying a write that has neither a key nor a number. If you number the writes yourself, the value is
-   * the number of records that the transaction has written to the partition. A prebuilt batch needs its base_sequence.
+   * records as the transaction's first in this partition counts as a retry of that one. That request gets a response
+   * with duplicate set, or an error, and is also refused if the first write has been deleted. So abort the transaction
+   * instead of retrying a write that has neither a key nor a number.
+   *
+   * If you number the writes yourself, the value is the number of records that the transaction has written to the
+   * partition. A prebuilt batch needs its base_sequence.
    *
    * @generated from field: uint32 base_sequence = 12;
    */
@@ -1491,10 +1493,11 @@ export const AppendResponseSchema: GenMessage<AppendResponse> = /*@__PURE__*/
  */
 export const ProducerService: GenService<{
   /**
-   * Builds one batch from the given records and appends it to one partition. At a gateway, the header
-   * "fleetmq-strict: true" makes the call fail with a status instead of returning an error_code. It does so whenever
-   * the response would have an error_message. A retry stores the records again, unless the request has an
-   * idempotency_key, or a producer_id and base_sequence.
+   * Builds one batch from the given records and appends it to one partition. At a gateway, the header "fleetmq-strict:
+   * true" makes the call fail with a status instead of returning an error_code. The call then fails whenever the
+   * response would have an error_message.
+   *
+   * A retry stores the records again, unless the request has an idempotency_key, or a producer_id and base_sequence.
    *
    * @generated from rpc rustmq.client.ProducerService.Produce
    */
@@ -1603,10 +1606,11 @@ export const ProducerService: GenService<{
   },
   /**
    * Appends records to one partition as one batch, only if the partition ends at the expected offset, or if some keys
-   * are unchanged, which also needs READ. A retry without an idempotency_key or producer_id stores the records again,
-   * or conflicts with its first attempt. It is acknowledged as ACK_ALL, and is never part of a transaction. It needs
-   * metadata.version 12. With an end user's token, the rules of Publish apply, each key must be in its default
+   * are unchanged, which also needs READ. The write is acknowledged as ACK_ALL, and is never part of a transaction. It
+   * needs metadata.version 12. With an end user's token, the rules of Publish apply, each key must be in its default
    * partition, timestamps are replaced by the server's, and producer_id is refused.
+   *
+   * A retry without an idempotency_key or producer_id stores the records again, or conflicts with its first attempt.
    *
    * @generated from rpc rustmq.client.ProducerService.Append
    */

@@ -2678,9 +2678,9 @@ export const QueueService: GenService<{
     output: typeof DeleteScheduleResponseSchema;
   },
   /**
-   * Lets the waiting PollJobs and AwaitJobs requests of many queues share one call to the broker that coordinates them. Each needs
-   * READ on its queue. Servers before release 0.7.0 lack this call. Do not retry it: if its response is lost, repeat
-   * its requests as ordinary calls.
+   * Lets the waiting PollJobs and AwaitJobs requests of many queues share one call to the broker that coordinates them.
+   * Each needs READ on its queue. Servers before release 0.7.0 lack this call. Do not retry the call: if its response
+   * is lost, repeat its requests as ordinary calls.
    *
    * @generated from rpc rustmq.client.QueueService.ShareWaits
    */

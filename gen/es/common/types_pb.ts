@@ -153,10 +153,11 @@ export type Record = Message<"rustmq.common.Record"> & {
   /**
    * Makes the record part of this transaction, if its writer has initialized the ID. The writer is recognized by the
    * request's producer_id or, without one, by its user and client_id. All records of the batch must then have the same
-   * ID, or the write fails with INVALID_REQUEST. Otherwise the field is only stored, as it also is in a compressed or
-   * transactional batch, in Append, and below metadata.version 23. It is also only stored once the ID has expired. A
-   * producer_id counts only with the current producer_epoch. The 15 callers that initialized the ID before the current
-   * one get PRODUCER_FENCED.
+   * ID, or the write fails with INVALID_REQUEST. A producer_id counts only with the current producer_epoch. The 15
+   * callers that initialized the ID before the current one get PRODUCER_FENCED.
+   *
+   * For any other writer, the field is only stored, as it also is in a compressed or transactional batch, in Append,
+   * and below metadata.version 23. The same applies once the ID has expired.
    *
    * @generated from field: bytes transactional_id = 6;
    */

@@ -4251,8 +4251,8 @@ export const AdminService: GenService<{
     output: typeof InviteServerResponseSchema;
   },
   /**
-   * Returns the servers, and the progress of adding or removing them. Linearizable. It also lists the invitations, and
-   * says whether the cluster can lose a server.
+   * Returns the servers, the progress of adding or removing them, the invitations, and whether the cluster can lose a
+   * server. Linearizable.
    *
    * @generated from rpc rustmq.controller.AdminService.ListServers
    */

@@ -33,8 +33,8 @@ export interface ClientOptions {
   /**
    * Selects the defaults that are recommended for new programs. With `'0.8'`, `strict` is true, and a new group starts
    * at `'earliest'`. In Node, `unavailableTimeoutMs` is Infinity for an event feed, a query with `follow` and a
-   * consumer without `until`. An option that you set yourself takes precedence. Later releases do not change what
-   * `'0.8'` means. It is the only version so far. An unknown version is ignored with a warning, unless the client is
+   * consumer without `until`. An option that you set yourself takes precedence. `'0.8'` is the only version so far, and
+   * later releases do not change what it means. An unknown version is ignored with a warning, unless the client is
    * strict.
    */
   readonly defaults?: '0.8' | undefined;

@@ -319,8 +319,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Revokes this client's current token on every node, and makes the client forget its `auth`. `close` does not log
-   * out. Views and presences are closed first. Its feeds end.
+   * Revokes this client's current token on every node, and makes the client forget its `auth`. Views and presences are
+   * closed first, and the token's other feeds end. `close` does not log out.
    *
    * @throws UNAUTHENTICATED if the token has already expired or been revoked.
    * @throws INVALID_REQUEST for a certificate or an OIDC token, which the cluster cannot revoke.
@@ -360,7 +360,7 @@ export class Client implements AsyncDisposable {
    * replicas. Retries never write them twice. One client's appends to a partition run in the order of the calls.
    *
    * After an error with `outcomeUnknown`, the records may have been written, or may still be. Repeating the call cannot
-   * duplicate them, but it conflicts if they were, so read the record at that offset to find out.
+   * duplicate them, but it conflicts if they were written, so read the record at that offset to find out.
    *
    * @throws OffsetConflictError if another record has that offset. The records were not written, and never will be.
    * @throws OFFSET_OUT_OF_RANGE if the offset is past the end of the partition.
@@ -458,8 +458,8 @@ export class Client implements AsyncDisposable {
   /**
    * Returns a live list of the users in a room, which this client enters with `set`. The room is a key in a topic that has no other use.
    *
-   * It needs READ on the key `room`, and `set` also needs WRITE. The topic must keep records for at least 150 s, and
-   * must not be compacted, because all users of a room share the key.
+   * A presence needs READ on the key `room`, and `set` also needs WRITE. The topic must keep records for at least 150
+   * s, and must not be compacted, because all users of a room share the key.
    *
    * @see docs/reference/views.md#presence
    * @example

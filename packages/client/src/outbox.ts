@@ -42,8 +42,8 @@ const relayRules = {
 const timeoutMs = 10_000;
 
 /**
- * A table of jobs that have not reached their queues yet. It adds jobs from a PostgreSQL transaction. Import it from
- * `@fleetmq/client/outbox`.
+ * Adds jobs from a PostgreSQL transaction, through a table of the jobs that have not reached their queues yet. Import
+ * it from `@fleetmq/client/outbox`.
  *
  * @see docs/using/outbox.md
  * @example

@@ -12,9 +12,10 @@ import type { WebConnectOptions } from './web.ts';
 export interface ConnectOptions extends NodeConnectOptions, Pick<WebConnectOptions, 'protocol' | 'fetch'> {
   /**
    * The gateway, as `host:port` or an `http://` or `https://` URL. Given several, as a list or separated by commas, the
-   * client fails over from one to the next. Default `127.0.0.1:7600`, where `fleetmq server` listens. A URL has no
-   * query or fragment. Its path, as in `https://example.com/staging`, is put before the path of every call, for a proxy
-   * that routes by it and strips it.
+   * client fails over from one to the next. Default `127.0.0.1:7600`, where `fleetmq server` listens.
+   *
+   * A URL has no query or fragment. Its path, as in `https://example.com/staging`, is put before the path of every
+   * call, for a proxy that routes by it and strips it.
    */
   readonly url?: Addresses | undefined;
   /** The set of defaults, which is `'0.8'` here whether or not you name it. */

@@ -9,7 +9,7 @@ import { connect as connectWeb, type WebConnectOptions } from './web.ts';
  * The client has the recommended defaults: it refuses unknown options, a new group starts at `'earliest'`, and a consumer
  * without an end waits through an outage. For a web page, `@fleetmq/client/page` is a much smaller download.
  *
- * In Node, it warns once if it cannot reach any of its addresses, and retries until `timeoutMs`.
+ * In Node, the client warns once if it cannot reach any of its addresses, and retries until `timeoutMs`.
  *
  * @see docs/reference/client-api.md#entry-points-and-defaults
  * @throws INVALID_CONFIG for an invalid or misspelled option.

@@ -103,7 +103,7 @@ export const topicDeclarations = {
     isCapped: true,
     defaultValue: String(mib),
     description:
-      'Largest accepted record or batch in bytes, after compression. Values above 3 MiB allow [large records](topics.md#large-records). A value above the maximum is stored and reported as the maximum, which is 3 MiB for a queue and below `metadata.version` 24.',
+      'Largest accepted record or batch in bytes, after compression. Values above 3 MiB allow [large records](topics.md#large-records). A value above the maximum is stored and reported as the maximum. The maximum is only 3 MiB for a queue, and in a cluster below `metadata.version` 24.',
   },
   'min.insync.replicas': {
     kind: 'count',

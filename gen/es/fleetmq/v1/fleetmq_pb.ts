@@ -76,8 +76,8 @@ export const PublishRequestSchema: GenMessage<PublishRequest> = /*@__PURE__*/
  */
 export type Message = Message$1<"fleetmq.v1.Message"> & {
   /**
-   * Messages with the same key go to the same partition, and so stay in order. Empty means no key, which a compacted
-   * topic refuses. The partition is the one that FleetMQ's own producers choose for the key.
+   * Messages with the same key go to the same partition, and so stay in order. The partition is the one that FleetMQ's
+   * own producers choose for the key. Empty means no key, which a compacted topic refuses.
    *
    * @generated from field: string key = 1;
    */
@@ -297,7 +297,7 @@ export type PullRequest = Message$1<"fleetmq.v1.PullRequest"> & {
   /**
    * In a group: how long the caller may take until its next call, after which its partitions go to other members.
    * Default: 30 s. Range: 1 s to 1 hour. Exceeding it three times in a row fails with FAILED_PRECONDITION. In that
-   * case, raise it or lower max_messages.
+   * case, raise this timeout or lower max_messages.
    *
    * @generated from field: google.protobuf.Duration processing_timeout = 7;
    */
@@ -305,7 +305,8 @@ export type PullRequest = Message$1<"fleetmq.v1.PullRequest"> & {
 
   /**
    * Commits the cursor and leaves the group, so that other members take over at once. It returns no messages. The
-   * partitions of a member that stops without it wait for its processing_timeout, or for "fleetmq group remove-member".
+   * partitions of a member that stops without leaving wait for its processing_timeout, or for "fleetmq group
+   * remove-member".
    *
    * @generated from field: bool leave = 8;
    */
@@ -336,8 +337,8 @@ export type PullRequest = Message$1<"fleetmq.v1.PullRequest"> & {
    * Keeps the cursor's messages for another processing_timeout, without committing them. It returns at once, with no
    * messages and the same cursor. Fails with FAILED_PRECONDITION if the member has already lost them. Needs a group, a
    * cursor and metadata.version 21. The member keeps all its partitions until it commits, even if others have joined. A
-   * new member may therefore be idle until then. For slow messages, keep the timeout short, and send this from another
-   * thread each time a third of the timeout has passed.
+   * new member may therefore be idle until then. For slow messages, keep the timeout short, and send extend from
+   * another thread each time a third of the timeout has passed.
    *
    * @generated from field: bool extend = 12;
    */
@@ -940,7 +941,7 @@ export type Job = Message$1<"fleetmq.v1.Job"> & {
 
   /**
    * If the queue sets queue.stream.topic: publish this run's chunks to this topic, one call at a time, before you
-   * complete it. Give each of those calls an idempotency_key.
+   * complete the job. Give each of those calls an idempotency_key.
    *
    * @generated from field: string stream_topic = 16;
    */
@@ -1373,19 +1374,20 @@ export type JobFeed = Message$1<"fleetmq.v1.JobFeed"> & {
   jobId: string;
 
   /**
-   * Also sends the chunks that its worker writes: at once, but at most 20 times a second. The queue must set
-   * queue.stream.topic. The gateway sends a chunk at once if the job has written nothing for about 50 ms, and otherwise
-   * gathers chunks. A backlog is not delayed.
+   * Also sends the chunks that its worker writes: at once, but at most 20 times a second. The gateway sends a chunk at
+   * once if the job has written nothing for about 50 ms, and otherwise gathers chunks. A backlog is not delayed.
+   *
+   * The queue must set queue.stream.topic. A reader needs only the right to read the job, and none for that topic.
    *
    * @generated from field: bool chunks = 3;
    */
   chunks: boolean;
 
   /**
-   * With chunks: sends only their values, in an update's chunks instead of its messages. The JSON of such an update omits
-   * the fields that have their default. Release 0.8.0 ignores this in protobuf, and refuses it in JSON. It also refuses
-   * it in a URL. The whole call then fails with INVALID_ARGUMENT, so call again without the field. FleetMQ's clients
-   * handle both cases.
+   * With chunks: sends only their values, in an update's chunks instead of its messages. The JSON of such an update
+   * omits the fields that have their default. Release 0.8.0 ignores this in protobuf, and refuses it in JSON. It also
+   * refuses the field in a URL. After a refusal, the whole call fails with INVALID_ARGUMENT, so call again without the
+   * field. FleetMQ's clients handle both cases.
    *
    * @generated from field: bool compact = 4;
    */
@@ -2229,9 +2231,9 @@ export const MessageService: GenService<{
   },
   /**
    * Ends the tokens that the calling user has created for a subject so far, at every gateway within 2 s. It needs the
-   * permission of CreateToken, and metadata.version 21. It also ends their open streams. Later tokens work. A user can
-   * revoke 500,000 subjects in 8 days. A gateway that is cut off from the controllers learns of a revocation only when
-   * it reaches them again, but stops serving keys_from grants within 10 s.
+   * permission of CreateToken, and metadata.version 21. The open streams of those tokens end too. Later tokens work. A
+   * user can revoke 500,000 subjects in 8 days. A gateway that is cut off from the controllers learns of a revocation
+   * only when it reaches them again, but stops serving keys_from grants within 10 s.
    *
    * @generated from rpc fleetmq.v1.MessageService.RevokeTokens
    */

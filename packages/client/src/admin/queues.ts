@@ -181,9 +181,9 @@ export class Queues {
   }
 
   /**
-   * Removes all unfinished and dead jobs of a queue, and frees the IDs of completed jobs. Kept results stay until they
-   * expire, and handlers that have already started are not undone. If the coordinator is down, the jobs are still
-   * removed, and a warning says that IDs may remain. It frees all IDs and keys at once, even those of running jobs.
+   * Removes all unfinished and dead jobs of a queue, and frees all IDs and keys at once, even those of running and
+   * completed jobs. Kept results stay until they expire, and handlers that have already started are not undone. If the
+   * coordinator is down, the jobs are still removed, and a warning says that IDs may remain.
    *
    * @throws INVALID_CONFIG for a topic that is not a queue; TOPIC_NOT_FOUND.
    */
@@ -347,7 +347,7 @@ export class Queues {
   /**
    * Makes dead jobs wait again with all their attempts, and makes delayed jobs due now, ahead of the backlog of their
    * priority but not of their own key's earlier jobs. Other jobs are skipped, and so is a dead job that a newer one has
-   * replaced. A job whose backoff this ends goes ahead of the other jobs that are due for another attempt.
+   * replaced. If the call ends a job's backoff, that job goes ahead of the other jobs that are due for another attempt.
    *
    * @example
    * const { count } = await client.admin.queues.retry('emails', 'dead');

@@ -64,8 +64,8 @@ export interface ReaderOptions<Key, Value> {
    * - `'skip'` reports the batch with `console.warn` and continues after it. A group commits past it.
    * - A function receives the error instead. It returns or resolves to skip the batch, and throws to fail.
    *
-   * With `onlyKeys`, it also applies to an end user's record that the codecs refuse. The default for those is `'skip'`,
-   * so that one member cannot end the feeds of a room.
+   * With `onlyKeys`, this option also applies to an end user's record that the codecs refuse. The default for such
+   * records is `'skip'`, so that one member cannot end the feeds of a room.
    */
   readonly onUnreadable?: OnUnreadable;
   /**

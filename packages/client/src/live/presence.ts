@@ -31,7 +31,7 @@ export class Presence<State> extends LiveStore<PresenceSnapshot<State>> {
    * With `forMs`, as suits typing, the state becomes undefined after that time, and the user stays. Repeating the call
    * extends it, with one write in each half of `forMs`.
    *
-   * It also starts a new presence that has no subscriber, which then runs until it is closed. Once a presence has
+   * The call also starts a new presence that has no subscriber, which then runs until it is closed. Once a presence has
    * stopped, only a subscriber starts it again.
    */
   set(state?: State, options: OwnState['options'] = {}): void {

@@ -6,9 +6,9 @@ import { ResumePoint } from './resume-point.ts';
 import { type StreamDeps, StreamLifetime } from './stream-lifetime.ts';
 
 /**
- * An event feed that `client.events` created. It starts when it is first read, can be read once, and runs until the
- * loop is left or the feed is closed. After a lost gateway or an expired token, its records resume without a gap or a
- * duplicate.
+ * An event feed that `client.events` created. A `for await` loop over it yields new records and changes in the cluster.
+ * It starts when it is first read, can be read once, and runs until the loop is left or the feed is closed. After a
+ * lost gateway or an expired token, its records resume without a gap or a duplicate.
  */
 export class EventFeed<Key = Uint8Array, Value = Uint8Array>
   implements AsyncIterable<FeedEvent<Key, Value>>, AsyncDisposable

@@ -13,7 +13,8 @@ import type { RecordSelection } from './options.ts';
 
 /**
  * A record that matched a filter. `key` and `value` are getters that decode on first access, so use `toJSON()` to copy
- * it. Only a producer can read them from `{ ...record }`. They throw as those of a `ConsumedRecord` do.
+ * it. Only a producer can read them from `{ ...record }`. Reading either one throws if its codec does, as in a
+ * `ConsumedRecord`.
  */
 export class QueryRecord<Key = Uint8Array, Value = Uint8Array> {
   readonly [original]: QueryRecord<Key, Value> = this;

@@ -20,7 +20,7 @@ interface Outcome {
 /**
  * What `queue.stream` yields.
  *
- * - `chunk` has the next chunk. They begin at the start, however late you call.
+ * - `chunk` has the next chunk. The chunks begin at the start, however late you call.
  * - `restart` means that the job runs again, so discard the earlier chunks. Whatever an older run still writes is
  *   ignored.
  * - `result` is the last event. The job has completed, and you have all chunks of that run. Any other end throws

@@ -94,8 +94,8 @@ export interface RunningJob<Key = string, Value = Uint8Array, Chunk = string | U
    * cluster has stored it.
    *
    * A chunk is a string or bytes, unless the queue has a `chunk` codec. If a string ends in half of an emoji, that half
-   * moves to the next chunk. After the last chunk it fails the run, so call `toWellFormed()` on text that you have cut
-   * short. Bytes may also split a character, which `queue.stream` joins unless it has a codec.
+   * moves to the next chunk. After the last chunk, such a half fails the run, so call `toWellFormed()` on text that you
+   * have cut short. Bytes may also split a character, which `queue.stream` joins unless it has a codec.
    *
    * A handler need not await its writes:
    *
@@ -103,8 +103,8 @@ export interface RunningJob<Key = string, Value = Uint8Array, Chunk = string | U
    *   keeps the lease meanwhile. That wait does not count toward `timeoutMs`.
    * - A worker gathers the chunks of its runs for up to 10 ms, so that they share requests, unless the handler is
    *   waiting for each write.
-   * - Writes are retried through outages for as long as the worker lives, and `onError` receives a warning for every 30
-   *   s of retries. Running handlers can still write while the worker or its client closes.
+   * - Writes are retried through outages for as long as the worker lives, and `onError` receives a warning for every
+   *   30 s of retries. Running handlers can still write while the worker or its client closes.
    * - If a write fails, so do all later ones of that run, and `signal` aborts at once with that error as its reason.
    *   Pass the signal to whatever produces the chunks, so that the handler stops. Chunks that were already in flight
    *   may still be stored after the gap.

@@ -136,8 +136,8 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    * Adds a job, and resolves with its partition and offset once all in-sync replicas have it. Retries never duplicate
    * it.
    *
-   * It rejects a value that is `null` or exceeds `max.message.bytes`. BullMQ's form `add('name', data, options)` is
-   * refused. Without the third argument, the call adds a job whose value is the text `'name'`, and the first such call
+   * The call rejects a value that is `null` or exceeds `max.message.bytes`. BullMQ's form `add('name', data, options)`
+   * is refused. The form `add('name', data)` adds a job whose value is the text `'name'`, and the first such call
    * prints a warning.
    *
    * @throws INVALID_REQUEST or RECORD_TOO_LARGE for an invalid job.
@@ -217,10 +217,10 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
 
   /**
    * Looks up a job by its receipt or its `jobId`. Returns undefined if it is unknown, which a finished job is unless
-   * the queue keeps its result or remembers its ID. If several jobs have had an ID, it refers to the newest one that
-   * was not dropped as a duplicate.
+   * the queue keeps its result or remembers its ID. If several jobs have had an ID, the ID refers to the newest one
+   * that was not dropped as a duplicate.
    *
-   * A queue forgets a finished job after `keepResultsMs`, or possibly at once if that is not set. It also does so
+   * A queue forgets a finished job after `keepResultsMs`, or possibly at once if that is not set. It forgets the job
    * sooner if it has too many results.
    *
    * @see docs/reference/queues.md#limits
@@ -231,8 +231,9 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
   }
 
   /**
-   * Removes a job by its receipt or its `jobId`, and aborts its signal if it is running. It is never leased again. Returns
-   * false if it had already finished, or is unknown. It waits for this client's earlier `add` with that `jobId`.
+   * Removes a job by its receipt or its `jobId`, and aborts its signal if it is running. It is never leased again.
+   * Returns false if it had already finished, or is unknown. A client's calls about one job keep their order, so it
+   * waits for this client's earlier `add` with that `jobId`.
    *
    * The worker of a running job learns of the cancellation at once if it has a free slot, and otherwise within a third
    * of the lease. The job keeps its key and its slot until the handler returns or the lease ends.
@@ -255,9 +256,9 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    * If a result exceeds 64 KiB or cannot be encoded, the job still completes, and this throws a `JobError` whose
    * `state` is `completed`.
    *
-   * So that it can report a dead job's error, a queue with `keepResultsMs` keeps the job for up to a minute, even if
-   * `keepDeadMs` is shorter or `keepDeadCount` is exceeded. The job's ID stays taken meanwhile, unless `keepDeadMs` has
-   * passed.
+   * So that this call can report a dead job's error, a queue with `keepResultsMs` keeps the job for up to a minute,
+   * even if `keepDeadMs` is shorter or `keepDeadCount` is exceeded. The job's ID stays taken meanwhile, unless
+   * `keepDeadMs` has passed.
    *
    * @throws JobError if the job is dead, was cancelled or has no result.
    * @throws INVALID_CONFIG unless the queue has `keepResultsMs`. TIMEOUT and CANCELLED end only the wait.
@@ -270,9 +271,9 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
   }
 
   /**
-   * Yields what a job's handler passes to `job.write`, from the start, and then its result. It continues through any
-   * outage, and needs a gateway. Whoever may read the job's result may call it. Chunks arrive in up to 20 batches a
-   * second, and each keeps its boundaries. `job` is a receipt or a `jobId`.
+   * Yields what a job's handler passes to `job.write`, from the start, and then its result. `job` is a receipt or a
+   * `jobId`. The stream continues through any outage, and needs a gateway. Whoever may read the job's result may call
+   * it. Chunks arrive in up to 20 batches a second, and each keeps its boundaries.
    *
    * If some chunks of the completed run have expired or were erased, the loop throws OFFSET_OUT_OF_RANGE instead of
    * yielding the result. If all have, it yields only the result. So keep the chunks for `keepResultsMs` plus the

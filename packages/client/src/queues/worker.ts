@@ -47,8 +47,8 @@ export interface WorkOptions {
   /**
    * Receives the worker's own problems: a `LeaseLostError`, a job that cannot be decoded, a result that cannot be kept,
    * an invalid delay or progress, a listener's error, a cluster that has been unreachable for a while, and the error
-   * that ends the worker. A handler's errors are stored with the job instead. If it throws, that is an uncaught
-   * exception. Default: `console.warn`, unless the worker has a listener for `error`.
+   * that ends the worker. A handler's errors are stored with the job instead. If this callback throws, that is an
+   * uncaught exception. Default: `console.warn`, unless the worker has a listener for `error`.
    */
   readonly onError?: ((error: DomainError) => void) | undefined;
   /** Aborting it aborts the signals of the running jobs, and ends the worker within a second. */
@@ -92,8 +92,8 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
   /**
    * Resolves when the worker has been closed or aborted. It rejects if the worker cannot continue, for example with
    * TOPIC_NOT_FOUND, INVALID_CONFIG (the topic is not a queue) or UNAUTHORIZED. Unless you handle that rejection or
-   * listen for `error`, it ends a Node process, even if you have set `onError`. It rejects with such a listener too, so
-   * await it if the process should end with its worker.
+   * listen for `error`, it ends a Node process, even if you have set `onError`. The promise still rejects if there is
+   * such a listener, so await it if the process should end with its worker.
    */
   readonly done: Promise<void>;
   readonly #events = new Emitter<WorkerEvents<unknown, unknown>>(

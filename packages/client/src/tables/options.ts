@@ -26,8 +26,8 @@ export interface TableOptions<Key, Value> {
    * producer's.
    *
    * `set` and `update` refuse a key that is stored in another partition than the partitioner chooses. A key that has
-   * values in two partitions is invalid, and a tombstone covers only its own partition. To repair it, `delete` the key,
-   * which covers every partition, and `set` it again.
+   * values in two partitions is invalid, and a tombstone covers only its own partition. To repair such a key, `delete`
+   * it, which covers every partition, and `set` it again.
    *
    * After partitions are added, the first write to a moved key can fail with PARTITIONS_CHANGED, and writes nothing.
    * Before you add partitions, make every table and producer keep using the old count, here 4:

@@ -76,6 +76,12 @@ type Catalogue = {
   readonly [Name in ErrorName]: ErrorEntry & { readonly retriable: boolean; readonly advice: string };
 };
 
+/**
+ * Describes every error code, by its name: its `number` on the wire, its gRPC `status`, whether it is `retriable` by
+ * default, and `advice` on what the caller can do.
+ *
+ * @see docs/reference/errors.md
+ */
 export const errorCatalogue: Catalogue = /* @__PURE__ */ withAdvice();
 
 function withAdvice(): Catalogue {

@@ -69,6 +69,10 @@ export class InvalidRecords extends DomainError {
   }
 }
 
+/**
+ * Returns whether a thrown value is a `DomainError`, and narrows its type so that you can read `code`, `retriable` and
+ * `outcomeUnknown`. It also recognizes the errors of another copy of the library, such as one in a separate bundle.
+ */
 export function isDomainError(error: unknown): error is DomainError {
   return error instanceof DomainError;
 }

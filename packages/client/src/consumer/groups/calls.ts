@@ -53,7 +53,7 @@ export interface PartitionOffset extends PartitionRef {
   /**
    * The ID of the topic that was read, as in `record.topicId`. If that topic was deleted, the offset is rejected. A
    * group member infers it from the records that it delivered. Otherwise the default is the topic that has the name
-   * now. Set it if you keep an offset while you continue to read, or commit it without being a member.
+   * now. Set this field if you keep an offset while you continue to read, or commit it without being a member.
    */
   readonly topicId?: string;
 }

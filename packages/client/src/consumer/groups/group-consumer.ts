@@ -33,7 +33,7 @@ import type { TransactedPosition } from './transacted.ts';
  * closed or reloaded leaves its groups, but has no time to commit.
  *
  * If a topic is deleted, or the consumer loses permission to read a topic that its pattern matches, it continues with
- * its other topics. If a topic is recreated, it continues at the new topic's start.
+ * its other topics. If a topic is recreated, the consumer continues at the new topic's start.
  *
  * @example
  * const consumer = client.consumer({ group: 'workers', topic: 'jobs', from: 'earliest', value: codec.string });
