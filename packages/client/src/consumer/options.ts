@@ -86,7 +86,7 @@ export interface ReaderOptions<Key, Value> {
    * How long a partition's leader may be unreachable before the consumer fails. Through a gateway, which waits for
    * leaders itself, this limits how long no gateway is reachable. An outage of tiered storage does not count.
    * It may be Infinity. Default 120,000 ms, which in the web client does not run while the client is offline.
-   * In Node, `connect({ defaults: '0.8' })` makes Infinity the default of a consumer without `until`.
+   * In Node, the default is Infinity for a consumer without `until`, unless the client is from `/node` and has no `defaults`.
    *
    * @see docs/reference/consumers.md#offline
    */

@@ -14,7 +14,8 @@ export interface StreamOptions {
   /**
    * How long the client tries to reconnect after losing its gateway. Default 120,000 ms. The first connection has the
    * client's `timeoutMs` instead, unless this is Infinity. In the web client, neither default runs while an event feed
-   * or a query with `follow` is offline. In Node, `connect({ defaults: '0.8' })` makes Infinity the default of those two.
+   * or a query with `follow` is offline. In Node, the default of those two is Infinity, unless the client is from `/node`
+   * and has no `defaults`.
    */
   readonly unavailableTimeoutMs?: number | undefined;
   /** Called with the error before each attempt to reconnect. If it throws, the loop fails. */

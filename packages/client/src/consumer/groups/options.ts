@@ -10,7 +10,7 @@ import { checkReading, type ReaderOptions, readingRules } from '../options.ts';
 
 /** The options of a group consumer. Pass exactly one of `topic` and `topics`. */
 export interface GroupConsumerOptions<Key, Value> extends ReaderOptions<Key, Value> {
-  /** The group's name, 1 to 249 characters long. Kafka: `group.id`. */
+  /** The group's name, 1 to 249 characters long, or up to 1,024 bytes from `metadata.version` 24. Kafka: `group.id`. */
   readonly group: string;
   /** Subscribes to one topic. */
   readonly topic?: string;
@@ -21,9 +21,9 @@ export interface GroupConsumerOptions<Key, Value> extends ReaderOptions<Key, Val
    */
   readonly topics?: readonly string[] | RegExp;
   /**
-   * Where to start in topics for which the group has no committed offsets. Default `'latest'`, so a new group skips
-   * existing records, or `'earliest'` with `connect({ defaults: '0.8' })`. Topics and partitions that are created later
-   * are read from the beginning. Kafka: `auto.offset.reset`.
+   * Where to start in topics for which the group has no committed offsets. Default `'earliest'`. A client from `/node`
+   * or `/web` without `defaults` starts at `'latest'` instead, and so skips existing records. Topics and partitions that
+   * are created later are read from the beginning. Kafka: `auto.offset.reset`.
    */
   readonly from?: Position;
   /**
