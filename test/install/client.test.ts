@@ -70,6 +70,27 @@ for (const [index, page] of ['README.md', 'packages/client/README.md'].entries()
   });
 }
 
+test('Node 20 prints no warning when one client uses many queues at once', async () => {
+  project.write(
+    'many.mjs',
+    `import { codec, connect } from '@fleetmq/client';
+    const names = Array.from({ length: 15 }, (_, index) => 'many-' + index);
+    for (const name of names) {
+      const admin = await connect({ url: '${fleet.url}' });
+      await admin.admin.queues.create(name, { partitions: 1, keepResultsMs: 600_000 });
+      await admin.close();
+    }
+    const client = await connect({ url: '${fleet.url}' });
+    const queues = names.map((name) => client.queue(name, { value: codec.string }));
+    const jobs = await Promise.all(queues.map((queue) => queue.add('job')));
+    const results = Promise.all(queues.map((queue, index) => queue.result(jobs[index])));
+    for (const queue of queues) queue.work(() => 'done');
+    console.log((await results).length);
+    await client.close();`,
+  );
+  assert.deepEqual(await project.attempt('node many.mjs'), { code: 0, stdout: '15\n', stderr: '' });
+});
+
 test('import', () => assertRoundTrips(project, 'app.mjs'));
 
 test('Node 20 does everything except write zstd', async () => {

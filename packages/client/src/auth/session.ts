@@ -8,6 +8,7 @@
  * The session retries no calls. When a server refuses a token that can be replaced, the session drops the token and
  * makes the error retriable. The caller's own retry, which knows how to keep records in order, then gets a new token.
  */
+
 import { DomainError, TokenBucket } from '@fleetmq/shared';
 import { endUserTokenPrefix } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
@@ -16,6 +17,7 @@ import type { Metadata } from '../rpc/metadata.ts';
 import type { Parts } from '../rpc/parts.ts';
 import type { ClientPorts, Denials } from '../rpc/ports.ts';
 import { withDeadline } from '../rpc/retry.ts';
+import { sharedAbortController } from '../rpc/signals.ts';
 import type { Auth, PasswordAuth } from './options.ts';
 import { type IssuedToken, PasswordSource, ProviderSource, type TokenSource } from './token-sources.ts';
 
@@ -57,7 +59,7 @@ export class Session {
   /** Each is called when a new token replaces one that the cluster has refused. */
   readonly recoveries = new Set<() => void>();
   readonly #deps: SessionDeps;
-  readonly #closing = new AbortController();
+  readonly #closing = sharedAbortController();
   /** Undefined if the token cannot be renewed. */
   #source: TokenSource | undefined;
   #token: Token | undefined;

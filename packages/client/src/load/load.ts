@@ -8,6 +8,7 @@
  * was started with the gateway's own CSV reader, as release 0.2.0 did, has a checkpoint for the raw file and continues
  * there. Exported records are sent as batches.
  */
+
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { type LoadChunkRequestSchema, type LoadChunkResponse, StreamingService } from '@fleetmq/gen/streaming/stream';
 import { readNdjsonRow } from '@fleetmq/record/rows';
@@ -17,6 +18,7 @@ import { checkArgument } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
 import { cancelled, toClientError } from '../rpc/errors.ts';
+import { sharedAbortController } from '../rpc/signals.ts';
 import { ReadFault, syntaxFault } from './fault.ts';
 import { LoadInput } from './input.ts';
 import { LoadError } from './load-error.ts';
@@ -41,7 +43,7 @@ export class Load {
   readonly #source: LoadSource;
   readonly #options: LoadOptions;
   readonly #deps: ProducerDeps;
-  readonly #stopping = new AbortController();
+  readonly #stopping = sharedAbortController();
   #progress: LoadProgress;
   /** The format in which the input is sent. The positions below count the bytes in that format. */
   #sentFormat: LoadOptions['format'];

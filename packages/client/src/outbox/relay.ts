@@ -7,10 +7,12 @@
  * A replaced value must never come back. A row with `ifPending: 'replace'` is therefore sent only after the deletion of the
  * older rows with its ID has committed, and a relay stops sending once it may have lost its queue to another.
  */
+
 import { backoffMs, DomainError, type ErrorName, isDomainError, pause, Semaphore, whenAborted } from '@fleetmq/shared';
 import type { Producer } from '../producer/producer.ts';
 import type { Queue } from '../queues/queue.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
+import { sharedAbortController } from '../rpc/signals.ts';
 import { highestId, jobOf, type Row } from './row.ts';
 import { type Failure, type OutboxTable, plannerSettings, type Queryable } from './table.ts';
 
@@ -60,7 +62,7 @@ const queueErrors: ReadonlySet<ErrorName> = new Set([
 /** Create one with `outbox.relay()`. It retries through outages of the database and of the cluster until it is closed. */
 export class Relay implements AsyncDisposable {
   readonly #deps: RelayDeps;
-  readonly #stopping = new AbortController();
+  readonly #stopping = sharedAbortController();
   readonly #batches = new Semaphore(batchesMax);
   readonly #loops = new Map<string, Promise<void>>();
   readonly #stopped: Promise<void>;

@@ -2,8 +2,10 @@
  * Holds a producer's records, in order, while the code that sends them is loading. They already have their space in the
  * budget. If the code does not load, they fail as unsent, and the next record tries again.
  */
+
 import { DomainError } from '@fleetmq/shared';
 import { toClientError } from '../rpc/errors.ts';
+import { sharedAbortController } from '../rpc/signals.ts';
 import { producerPart } from './on-demand.ts';
 import type { Pipeline, PipelineSetup } from './pipeline.ts';
 import type { TellPlaced } from './receipts.ts';
@@ -14,7 +16,7 @@ export class PendingPipeline implements Pipeline {
   readonly #setup: PipelineSetup;
   readonly #onLoaded: (pipeline: Pipeline) => void;
   readonly #held: [Accepted, TellPlaced | undefined][] = [];
-  readonly #ending = new AbortController();
+  readonly #ending = sharedAbortController();
   #loading: Promise<Pipeline | undefined> | undefined;
 
   constructor(setup: PipelineSetup, onLoaded: (pipeline: Pipeline) => void) {

@@ -9,11 +9,13 @@
  * It limits the open requests per destination and the bytes per request. A request carries at most one batch of each
  * partition, because the server treats its entries as independent.
  */
+
 import { DomainError, type ErrorName, formatTopicPartition, isGone } from '@fleetmq/shared';
 import { isOutcomeUnknown } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
 import { unroutable } from '../rpc/offsets.ts';
 import { retryDelayMs } from '../rpc/retry.ts';
+import { sharedAbortController } from '../rpc/signals.ts';
 import type { Acks } from './acks.ts';
 import type { BatchPosition, ProducerBatch } from './batch.ts';
 import type { ProducerPorts } from './deps.ts';
@@ -91,7 +93,7 @@ export class Sender {
   readonly #dispatcher: RequestDispatcher;
   readonly #destinations: Destinations;
   readonly #acquiring = new Set<PartitionQueue>();
-  readonly #closing = new AbortController();
+  readonly #closing = sharedAbortController();
   /** Starts at the `requestBytes` option, and shrinks if a server refuses a request of several batches as too large. */
   #requestBytes: number;
 

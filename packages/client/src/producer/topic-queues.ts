@@ -16,6 +16,7 @@ import { toClientError } from '../rpc/errors.ts';
 import { lateMs, type Metadata, type TopicView } from '../rpc/metadata.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 import { withRetries } from '../rpc/retry.ts';
+import { sharedAbortController } from '../rpc/signals.ts';
 import { describeThrown } from '../values/thrown.ts';
 import type { ProducerBatch } from './batch.ts';
 import type { Budget, Share, Space } from './budget.ts';
@@ -91,7 +92,7 @@ export class TopicQueues {
   /** Once set, later records are rejected with this error. */
   #ended: DomainError | undefined;
   /** Aborts with `#ended` to cancel waits for metadata. */
-  readonly #ending = new AbortController();
+  readonly #ending = sharedAbortController();
   #stall = { isFound: false, untilMs: Number.NEGATIVE_INFINITY };
 
   constructor(options: CheckedOptions, deps: TopicQueuesDeps) {

@@ -7,7 +7,7 @@ import type { Metadata } from '../rpc/metadata.ts';
 import { unavailableMsDefault } from '../rpc/outages.ts';
 import type { Part, Parts } from '../rpc/parts.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
-import { allowManyListeners } from '../rpc/signals.ts';
+import { allowManyListeners, sharedAbortController } from '../rpc/signals.ts';
 import type { StreamOptions } from './options.ts';
 
 export interface StreamDeps extends CheckMode {
@@ -24,7 +24,7 @@ export interface StreamDeps extends CheckMode {
 export class StreamLifetime {
   readonly options: StreamOptions;
   readonly deps: StreamDeps;
-  readonly #closing = new AbortController();
+  readonly #closing = sharedAbortController();
   /** Undefined for the default of a live stream, which leaves out the time offline. */
   readonly unavailableMs: number | undefined;
   #isTaken = false;

@@ -2,6 +2,7 @@
  * Waits for all the results that a client wants from one queue in a single request, because a browser has few connections.
  * When a job is added to them, a second request replaces the waiting one. Retriable failures last until the callers time out.
  */
+
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { type AwaitJobsResponse, type Job as JobMessage, QueueService } from '@fleetmq/gen/client/queue';
 import { DomainError, isDomainError, jobsPerCallMax, pause, randomId } from '@fleetmq/shared';
@@ -13,6 +14,7 @@ import type { ProducerDeps } from '../producer/deps.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
 import { checkBody, toClientError, toDuration } from '../rpc/errors.ts';
 import { sleep, withDeadline } from '../rpc/retry.ts';
+import { sharedAbortController } from '../rpc/signals.ts';
 import { longPollsOf } from './long-polls.ts';
 
 export type ResultDeps = Pick<ProducerDeps, 'metadata' | 'clientId' | 'later' | 'isStrict'>;
@@ -51,7 +53,7 @@ class ResultWaiter {
   readonly #waiterId: string;
   readonly #onIdle: () => void;
   readonly #wanted = new Map<string, Wanted>();
-  readonly #abandoned = new AbortController();
+  readonly #abandoned = sharedAbortController();
   #inFlight = 0;
   #isScheduled = false;
 

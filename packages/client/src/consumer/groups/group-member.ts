@@ -7,6 +7,7 @@
  * retries an unreachable coordinator indefinitely, and partitions stay with their owners meanwhile. A fatal error ends
  * the membership.
  */
+
 import { DomainError, formatTopicPartition, randomId } from '@fleetmq/shared';
 import { deferred } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../../options/call-bounds.ts';
@@ -14,6 +15,7 @@ import { toClientError } from '../../rpc/errors.ts';
 import type { PartitionRef } from '../../rpc/offsets.ts';
 import { outageLeftMs } from '../../rpc/outages.ts';
 import type { ClientPorts } from '../../rpc/ports.ts';
+import { sharedAbortController } from '../../rpc/signals.ts';
 import type { GroupCalls, GroupMemberRef, JoinOptions, Membership } from './calls.ts';
 
 export interface GroupMemberOptions extends Omit<JoinOptions, 'memberId'> {
@@ -55,7 +57,7 @@ export class GroupMember {
   readonly #renewing = new Map<string, PromiseWithResolvers<void>>();
   #readable: ReadonlySet<string> = new Set();
   #missingTopics: ReadonlySet<string> = new Set();
-  readonly #stopping = new AbortController();
+  readonly #stopping = sharedAbortController();
   #ref: GroupMemberRef | undefined;
   #joiningAs: string | undefined;
   #heartbeatMs = 0;
