@@ -7,8 +7,9 @@ import { existsSync, mkdirSync, mkdtempDisposableSync, renameSync, writeFileSync
 import { dirname, extname, join } from 'node:path';
 import { build } from 'esbuild';
 import { browserTargets, licensesOf } from './build-console.ts';
+import { escapeHtml } from './manual-code.ts';
 import { movedSections } from './manual-moves.ts';
-import { assetPath, escapeHtml, type IndexEntry, ManualPages, type Page, relativeUrl } from './manual-pages.ts';
+import { assetPath, type IndexEntry, ManualPages, type Page, relativeUrl } from './manual-pages.ts';
 import { searchTerms } from './manual-terms.ts';
 import { print, root } from './tools.ts';
 
@@ -19,7 +20,9 @@ type SharedAssets = Record<string, string>;
 
 export async function buildManual(): Promise<void> {
   const inputs = await writeManual(join(dist, 'manual'));
-  const scripts = ['build-manual', 'manual-moves', 'manual-pages', 'manual-terms'].map((name) => `scripts/${name}.ts`);
+  const scripts = ['build-manual', 'manual-code', 'manual-moves', 'manual-pages', 'manual-terms'].map(
+    (name) => `scripts/${name}.ts`,
+  );
   writeFileSync(join(dist, 'manual-inputs.json'), JSON.stringify([...inputs, ...scripts, 'pnpm-lock.yaml']));
 }
 

@@ -7,8 +7,8 @@ import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import Slugger from 'github-slugger';
-import highlighter from 'highlight.js';
 import { Marked, Renderer, type RendererObject, type Token } from 'marked';
+import { codeBlock, escapeHtml } from './manual-code.ts';
 import { formerPaths, type MovedSections } from './manual-moves.ts';
 
 export interface Section {
@@ -210,17 +210,6 @@ export function assetPath(file: string, contents: string | Uint8Array): string {
 
 export function relativeUrl(fromPage: string, to: string): string {
   return encodeURI(posix.relative(posix.dirname(`/${fromPage}`), `/${to}`));
-}
-
-export function escapeHtml(text: string): string {
-  return text.replace(/[&<>"]/g, (character) => `&#${character.charCodeAt(0)};`);
-}
-
-/** Code wraps at the edge of the page. Plain text may be a diagram, so it scrolls instead, and takes the focus for the keyboard. */
-function codeBlock(code: string, language = 'text'): string {
-  const isPlain = language === 'text' || highlighter.getLanguage(language) === undefined;
-  if (isPlain) return `<pre tabindex="0"><code>${escapeHtml(code)}</code></pre>\n`;
-  return `<pre class="highlighted"><code>${highlighter.highlight(code, { language }).value}</code></pre>\n`;
 }
 
 function passagesOf(token: Token): string[] {

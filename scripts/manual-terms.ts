@@ -48,7 +48,7 @@ export const searchTerms: Readonly<Record<string, string>> = {
     'deduplicate, unique job, idempotency key, throttle, send the same email twice',
   'using/queues#priorities': 'urgent jobs first',
   'using/queues#running-workers':
-    'job timeout, long-running, stalled, visibility timeout, lock, runs twice, worker crashes, parallel, CPU-heavy',
+    'concurrency, job timeout, long-running, stalled, visibility timeout, lock, runs twice, worker crashes, parallel, CPU-heavy',
   'using/queues#failures': 'retry with exponential backoff, max attempts, failed jobs, dead letter queue, do not retry',
   'using/queues#rate-limits':
     'throttle jobs per second, API 429, global concurrency, limit jobs that run at the same time',
@@ -181,6 +181,7 @@ export const searchTerms: Readonly<Record<string, string>> = {
   'reference/commands#user': 'create or delete a user, revoke access',
   'reference/commands#dev': 'run locally, local development',
   'reference/client/admin#admintopics': 'create or delete a topic programmatically',
+  'reference/rpcs': 'curl, missing required header Connect-Protocol-Version',
   'reference/end-users#ending-a-token': 'revoke a leaked or stolen API token',
   'reference/queues#limits': 'maximum queue size, how many jobs',
   'reference/topic-settings': 'retention period, keep messages forever, TTL, maximum message size, message too large',

@@ -133,6 +133,8 @@ const questions = {
   "only let a user subscribe to their own clinic's updates": 'using/browsers',
   'avoid sending the same email twice': 'using/queues#duplicates-and-debouncing',
   'limit how many jobs run at the same time': 'using/queues#rate-limits using/queues#running-workers',
+  concurrency: 'using/queues#running-workers reference/client/queues#workoptions',
+  'missing required header': 'reference/rpcs',
   kuberntes: 'operating/containers',
   promet: 'operating/monitoring',
 };
@@ -158,6 +160,25 @@ test('search finds words in code, but excerpts only prose', () => {
 test('an excerpt of a table is one row', () => {
   const result = manual.search('reflection.enabled').find(({ page }) => page === 'Server settings');
   assert.match(result.excerpt, /^reflection.enabled · gateway · true ·[ ·]+[^·]+$/);
+});
+
+test('a name finds its definition first', () => {
+  const homes = {
+    'retention.ms': 'topic-settings',
+    'min.insync.replicas': 'topic-settings',
+    'memory.limit-bytes': 'settings#node',
+    fleetmq_queue_jobs: 'metrics#brokers',
+    LIMIT_EXCEEDED: 'errors',
+    '--keep-dead': 'commands#queue-create',
+    keepDeadMs: 'client/queue-admin',
+    max_jobs: 'rpcs/message#workrequest',
+    maxJobs: 'rpcs/message#workrequest',
+  };
+  const missed = Object.entries(homes).flatMap(([name, home]) => {
+    const [{ url }] = manual.search(name);
+    return url.replace('.html', '').startsWith(`reference/${home}`) ? [] : [`${name}: ${url}`];
+  });
+  assert.deepEqual(missed, []);
 });
 
 test('search answers everyday questions', () => {
@@ -186,20 +207,31 @@ test('behind a proxy that adds a prefix', async (t) => {
     assert.equal(pageUrl('docs/later-release'), 'docs/later-release');
   });
 
-  await t.test('old links lead to a moved page or section, and no code is clipped', needsChromium, async () => {
-    await using browser = await launchChromium();
-    const tab = await ConsoleTab.open(browser, proxy.url);
-    const { page } = tab;
-    await page.goto(`${proxy.url}/docs/internals/storage-format.html#the-journal`);
-    assert.match(await page.textContent(':target'), /^The journal/);
-    await page.goto(`${proxy.url}/docs/reference/cli.html#producing`, { waitUntil: 'commit' });
-    await page.waitForURL(`${proxy.url}/docs/reference/commands.html#produce`);
+  await t.test(
+    'old links lead to a moved page or section, and code can be copied and is not clipped',
+    needsChromium,
+    async () => {
+      await using browser = await launchChromium();
+      const tab = await ConsoleTab.open(browser, proxy.url);
+      const { page } = tab;
+      await page.goto(`${proxy.url}/docs/internals/storage-format.html#the-journal`);
+      assert.match(await page.textContent(':target'), /^The journal/);
+      await page.goto(`${proxy.url}/docs/reference/cli.html#producing`, { waitUntil: 'commit' });
+      await page.waitForURL(`${proxy.url}/docs/reference/commands.html#produce`);
 
-    await page.goto(`${proxy.url}/docs/`);
-    const overflows = await page.$$eval('pre', (blocks) => blocks.map((each) => each.scrollWidth - each.clientWidth));
-    assert.deepEqual(new Set(overflows), new Set([0]));
-    await tab.audit();
-  });
+      await page.goto(`${proxy.url}/docs/start/events.html`);
+      const selected = await page.locator('pre', { hasText: 'Ada ordered tea' }).evaluate((block) => {
+        getSelection().selectAllChildren(block);
+        return getSelection().toString();
+      });
+      assert.equal(selected.trim(), 'node order.mjs Ada tea\nnode order.mjs Ada latte');
+
+      await page.goto(`${proxy.url}/docs/`);
+      const overflows = await page.$$eval('pre', (blocks) => blocks.map((each) => each.scrollWidth - each.clientWidth));
+      assert.deepEqual(new Set(overflows), new Set([0]));
+      await tab.audit();
+    },
+  );
 
   await t.test('a reader finds a section with the keyboard, in both themes and on a phone', needsChromium, async () => {
     await using browser = await launchChromium();

@@ -1,6 +1,7 @@
 /** Ranks the manual's sections for a question in everyday words. test/docs/manual.test.ts has the questions that it must answer. */
 import MiniSearch, { type Query } from 'minisearch';
 import { stemmer } from 'stemmer';
+import { definitionsOf } from './definitions.ts';
 
 /** One section, as scripts/build-manual.ts writes it. */
 export interface SearchEntry {
@@ -26,6 +27,7 @@ const termsMax = 20;
 const candidatesMax = 50;
 const resultsMax = 10;
 const resultsPerPageMax = 2;
+const definitionsMax = 3;
 const excerptLength = 150;
 
 const stopWords = new Set(
@@ -69,6 +71,10 @@ function weightOf(url: string): number {
   return url.includes('#') ? 1 : 1.3;
 }
 
+function shortened(text: string): string {
+  return text.length > excerptLength ? `${text.slice(0, excerptLength).replace(/ \S*$/, '')}…` : text;
+}
+
 export class ManualSearch {
   readonly #entries: readonly SearchEntry[];
   readonly #index: MiniSearch;
@@ -92,6 +98,14 @@ export class ManualSearch {
   }
 
   search(question: string): SearchResult[] {
+    const definitions = definitionsOf(question, this.#entries)
+      .slice(0, definitionsMax)
+      .map(({ entry, row }) => ({ ...entry, excerpt: shortened(row) }));
+    const others = this.#rank(question).filter(({ url }) => !definitions.some((each) => each.url === url));
+    return [...definitions, ...others].slice(0, resultsMax);
+  }
+
+  #rank(question: string): SearchResult[] {
     const terms = this.#termsOf(question).slice(0, termsMax);
     const matches = this.#index.search({ queries: terms.map((term) => this.#queryOf(term)) });
     const candidates = matches.slice(0, candidatesMax).map((match) => {
@@ -135,8 +149,7 @@ export class ManualSearch {
       const found = this.#termsOf(sentence);
       return terms.filter((term) => found.includes(term)).length;
     });
-    const rest = starts[scores.indexOf(Math.max(...scores))]?.join(' ') ?? '';
-    return rest.length > excerptLength ? `${rest.slice(0, excerptLength).replace(/ \S*$/, '')}…` : rest;
+    return shortened(starts[scores.indexOf(Math.max(...scores))]?.join(' ') ?? '');
   }
 
   #termsOf(text: string): string[] {
