@@ -2,11 +2,12 @@
  * Renders the client's API reference from its declarations. A name's source file decides its page, so a new export needs no
  * change here. Rendering fails if one of the client's own classes, functions, methods or options has no TSDoc.
  */
-import { join, relative } from 'node:path';
+import { join, posix, relative } from 'node:path';
 import { root } from '../tools.ts';
 import { type Declaration, readDeclarations } from './client-declarations.ts';
 import { clientDirectory, section } from './client-section.ts';
 import { code, page } from './markdown.ts';
+import { loadContract } from './rpc-contract.ts';
 
 interface Subject {
   readonly file: string;
@@ -60,13 +61,13 @@ const entryPoints = ['root-node.ts', 'page.ts', 'tracing.ts', 'outbox.ts'].map((
 
 let declarations: readonly Declaration[] | undefined;
 
-export const clientPages: Readonly<Record<string, () => string>> = Object.fromEntries(
+export const clientPages: Readonly<Record<string, () => Promise<string>>> = Object.fromEntries(
   subjects.map((subject) => [`${clientDirectory}/${subject.file}`, () => subjectPage(subject)]),
 );
 
-function subjectPage(subject: Subject): string {
+async function subjectPage(subject: Subject): Promise<string> {
   declarations ??= readDeclarations(join(client, 'tsconfig.docs.json'), entryPoints);
-  const links = new Map<string, string>();
+  const links = await linksToMessages();
   for (const declaration of declarations) {
     const home = subjectOf(declaration);
     links.set(declaration.name, `${home === subject ? '' : home.file}#${declaration.name.toLowerCase()}`);
@@ -79,6 +80,19 @@ function subjectPage(subject: Subject): string {
     contents.join(' · '),
     ...own.flatMap((declaration) => section(declaration, links)),
   ]);
+}
+
+/** These are the contract's messages that the client returns as they are, without exporting their types. */
+const returnedMessages = /^(TopicMetadata|ConfigEntry|GroupLag|GroupMember|GroupSummary|FailedReplica|PlannedMove)$/;
+
+async function linksToMessages(): Promise<Map<string, string>> {
+  const contract = await loadContract();
+  const links = new Map<string, string>();
+  for (const type of contract.types().filter(({ name }) => returnedMessages.test(name))) {
+    const path = posix.relative(clientDirectory, contract.pageOf(type) as string);
+    links.set(type.name, `${path}#${type.name.toLowerCase()}`);
+  }
+  return links;
 }
 
 /** Throws with all the names that need TSDoc and have none. */

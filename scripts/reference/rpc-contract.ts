@@ -61,8 +61,13 @@ export class Contract {
     return this.#registry.getMessage(typeName);
   }
 
+  /** The types that a page describes. */
+  types(): ProtoType[] {
+    return [...this.#owners.keys()];
+  }
+
   typesOf(owner: DescMethod | 'shared'): ProtoType[] {
-    return [...this.#owners.keys()].filter((type) => this.#owners.get(type) === owner);
+    return this.types().filter((type) => this.#owners.get(type) === owner);
   }
 
   /** Returns undefined for a type that no page describes. */

@@ -16,7 +16,7 @@ export async function servicePage(typeName: string): Promise<string> {
   const blocks = [
     text.comment(service),
     `Its full name is ${code(typeName)}, and ${text.link(code(source), source)} declares it.
-[RPCs](../rpcs.md) explains the listeners and permissions.`,
+[RPCs](../rpcs.md) explains the listeners and permissions, and the header that curl needs.`,
   ];
   for (const method of service.methods) {
     blocks.push(`## ${method.name}`, text.comment(method), summaryOf(method, text));

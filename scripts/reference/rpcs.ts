@@ -17,6 +17,7 @@ export const rpcPages: Readonly<Record<string, () => Promise<string>>> = {
 
 const introduction = `This page lists every RPC in \`proto/\`. Each call that a gateway serves links to its full description and its fields.
 See [Low-level protocol](protocol.md) for how to call them, and [Permissions](permissions.md) for how ACLs work.
+With [curl](protocol.md#using-curl), post JSON to \`/SERVICE/METHOD\`. Every service but \`fleetmq.v1.MessageService\` also needs the header \`Connect-Protocol-Version: 1\`.
 
 *Served by* names a [listener](../operating/deployment.md#listeners): \`gateway\` and \`broker\` are client listeners, while
 \`broker-internal\` and \`controller\` are internal. Every RPC listener also serves \`grpc.health.v1.Health\`, and client listeners serve

@@ -116,7 +116,7 @@ function serverBlocks(ofServer: readonly DeclaredSetting[], ofServices: readonly
   return [
     serverIntroduction,
     table(['Setting', 'Default', 'Range', 'Description'], cells),
-    `It refuses these settings, because it assigns them itself: ${[...refused].sort().map(code).join(', ')}.`,
+    `It assigns these settings itself, and refuses them as unknown keys: ${[...refused].sort().map(code).join(', ')}.`,
   ];
 }
 

@@ -39,8 +39,8 @@ export interface ClientOptions {
    */
   readonly defaults?: '0.8' | undefined;
   /**
-   * Makes every call of this client refuse an unknown or malformed option, or an unknown field of a record. Default true
-   * with `defaults`. Otherwise it is false, which ignores the keys that may be the application's own.
+   * Makes every call of this client refuse an unknown or malformed option, or an unknown field of a record. Default true.
+   * A client from `/node` or `/web` without `defaults` has false, which ignores the keys that may be the application's own.
    *
    * @see docs/reference/client-api.md#unknown-options
    */

@@ -39,7 +39,8 @@ export const queueDeclarations = {
     max: jobDelayMaxMs,
     defaultValue: String(60 * 60_000),
     level: queuesLevel.level,
-    description: 'The backoff stops doubling at this many milliseconds. It is never shorter than `queue.backoff.ms`.',
+    description:
+      'The backoff stops doubling at this many milliseconds. If `queue.backoff.ms` is longer, every retry waits that long instead.',
     option: { name: 'maxBackoffMs', flag: '--max-backoff', help: 'the delay at which the backoff stops doubling' },
   },
   'queue.lease.ms': {

@@ -45,7 +45,8 @@ export const topicDeclarations = {
     min: 4 * kib,
     max: 1024 * mib,
     defaultValue: String(256 * mib),
-    description: 'Maximum size of a segment in bytes.',
+    description:
+      "Maximum size of a segment in bytes. FleetMQ's client and CLI create a queue with 32 MiB, unless you set this.",
   },
   'segment.ms': {
     kind: 'duration',

@@ -212,8 +212,8 @@ export const gatewaySchema = z.strictObject({
         min: '64 KiB',
         max: '48 MiB',
       }).describe(
-        'Caps the size of a fetch, and of each response of `Subscribe`. A larger requested size is reduced to this, ' +
-          'which must fit in a message.',
+        'Caps the size of a fetch, and of each response of `Subscribe`. A larger requested size is reduced to this. ' +
+          'Keep it below the largest message that your clients accept, which is 4 MiB for a stock gRPC stub.',
       ),
       'fetch-wait-ms': duration({ default: '30s', min: 0, max: '5min' }).describe(
         'The longest that a fetch waits for `min_bytes`. A longer requested wait is reduced to this.',

@@ -12,7 +12,8 @@ test('three servers keep taking orders while one is down', needsLoopbackNetwork,
 
   const { pid } = await start(guide.take('--data.folder one'));
   await guide.sh('cluster invite');
-  for (const command of guide.take('--join-file').trim().split('\n')) await start(command);
+  await start(guide.take('invitation-2'));
+  await start(guide.take('invitation-3'));
   const wait = guide.take('--wait');
   assert.match(await guide.run(wait), canLoseOne);
 

@@ -12,7 +12,7 @@ export const connectionSettings = {
   brokers: {
     flag: '--brokers <list>',
     variable: undefined,
-    help: 'connect directly to these brokers (HOST:PORT,...) instead of a gateway, which administrative changes need',
+    help: 'connect directly to these brokers (HOST:PORT,...) instead of a gateway; administrative changes need a gateway',
   },
   tlsCa: {
     flag: '--tls-ca <file>',

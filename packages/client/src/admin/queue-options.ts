@@ -14,8 +14,8 @@ export interface QueueSettings {
    */
   readonly backoffMs?: number | undefined;
   /**
-   * The backoff stops doubling at this many milliseconds. It is never shorter than `backoffMs`. Default: 1 hour.
-   * Maximum: 30 days. It is stored as `queue.backoff.max.ms`.
+   * The backoff stops doubling at this many milliseconds. If `backoffMs` is longer, every retry waits that long
+   * instead. Default: 1 hour. Maximum: 30 days. It is stored as `queue.backoff.max.ms`.
    */
   readonly maxBackoffMs?: number | undefined;
   /**

@@ -22,6 +22,7 @@ export interface QueueDescription {
   readonly waiting: number;
   /** Jobs that wait for the end of their initial delay or of their backoff. */
   readonly delayed: number;
+  /** Jobs that a worker has leased. */
   readonly running: number;
   /** Jobs that have used their attempts or failed permanently. They stay until they are retried, discarded, or removed by `keepDeadMs` or `keepDeadCount`. */
   readonly dead: number;
@@ -38,6 +39,7 @@ export interface QueueDescription {
   readonly workers: number;
   /** Why jobs are held up, such as a limit that was reached. Usually undefined. */
   readonly problem: string | undefined;
+  /** Whether `pause` has stopped the delivery of jobs. */
   readonly paused: boolean;
   /** While a postponed job holds the queue: when jobs start again, in milliseconds since the Unix epoch. */
   readonly heldUntilMs?: number;

@@ -103,7 +103,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
   }
 
   /**
-   * Sends a record that is given as one object, such as a consumed record that is forwarded.
+   * Sends a record that is given as one object. That is a `ProducerRecord`, or a consumed record as a `ForwardedRecord`.
    *
    * @example
    * await producer.send({ ...record, topic: 'archive' });

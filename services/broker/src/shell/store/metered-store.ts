@@ -17,7 +17,7 @@ export function meteredStore(
   const prefix = 'fleetmq_broker_backup';
   const requests = registry.counters({
     name: `${prefix}_requests`,
-    help: 'Operations on the backup store.',
+    help: 'Operations on the backup store, by operation: put, get, list or delete.',
     labels: ['operation'],
   });
   const failures = registry.counter({
