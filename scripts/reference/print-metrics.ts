@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { startFleet } from '@fleetmq/testkit';
-import { declaredMetrics } from '@fleetmq/testkit/internal';
+import { declaredMetrics } from '@fleetmq/testkit/fleet/internal';
 
 await using collector = createServer((request, response) => request.resume().on('end', () => response.end()));
 await once(collector.listen(0, '127.0.0.1'), 'listening');

@@ -1,5 +1,4 @@
-/** Internal to FleetMQ's own packages. Any release may change or remove these names. */
-export { declaredMetrics } from './fleet/fleet.ts';
+/** Internal to FleetMQ's own packages. Any release may change or remove these names. Pages import this, so it must not need Node. */
 export { StubHistory, type StubRecord } from './stub-caller/history.ts';
 export { consume } from './stub-caller/member.ts';
 export { StubProducer } from './stub-caller/producer.ts';
