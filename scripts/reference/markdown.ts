@@ -1,4 +1,5 @@
 /** The pieces of Markdown that the generated pages share. */
+import { posix } from 'node:path';
 
 /** Joins the blocks under a title, and a comment that tells an editor which `source` to change instead. */
 export function page(title: string, source: string, blocks: readonly string[]): string {
@@ -21,4 +22,9 @@ export function code(text: string): string {
 
 export function capitalized(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+/** Descriptions link to paths in the repository, because they are also read outside docs/reference. */
+export function withRelativeLinks(description: string): string {
+  return description.replace(/(?<=\]\()[^)#:]+(?=[)#])/g, (path) => posix.relative('docs/reference', path));
 }

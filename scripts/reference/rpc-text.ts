@@ -2,6 +2,7 @@
 import { posix } from 'node:path';
 import { type AnyDesc, type DescField, type DescFile, ScalarType } from '@bufbuild/protobuf';
 import { getComments } from '@bufbuild/protoplugin';
+import { slug } from 'github-slugger';
 import { code } from './markdown.ts';
 import { type Contract, errorCodeType, type ProtoType } from './rpc-contract.ts';
 
@@ -31,7 +32,7 @@ export class PageText {
 
   link(label: string, path: string, heading?: string): string {
     const file = path === this.#path ? '' : posix.relative(posix.dirname(this.#path), path);
-    const anchor = heading === undefined ? '' : `#${heading.toLowerCase().replaceAll('.', '')}`;
+    const anchor = heading === undefined ? '' : `#${slug(heading)}`;
     return `[${label}](${file}${anchor})`;
   }
 

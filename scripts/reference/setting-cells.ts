@@ -1,5 +1,4 @@
-/** Writes a server setting's default, range and description as Markdown. */
-import { posix } from 'node:path';
+/** Writes a server setting's default and range as Markdown. */
 import type { DeclaredSetting } from './declared-settings.ts';
 import { code } from './markdown.ts';
 
@@ -42,9 +41,4 @@ export function sizeOf(bytes: number): string {
 function inLargestUnit(value: number, units: Units): string {
   const [unit, size] = Object.entries(units).find(([, each]) => value % each === 0) ?? ['', 1];
   return `${(value / size).toLocaleString('en-US')} ${unit}`;
-}
-
-/** Descriptions link to paths in the repository, because they are also read in the source and in the JSON Schema. */
-export function withRelativeLinks(description: string): string {
-  return description.replace(/(?<=\]\()[^)#:]+(?=[)#])/g, (path) => posix.relative('docs/reference', path));
 }

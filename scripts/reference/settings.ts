@@ -1,8 +1,9 @@
 /** Renders the page of the servers' settings from their schemas. It decides only which section a setting appears in. */
 import { ampleBytes } from '@fleetmq/shared/runtime/internal';
+import { slug } from 'github-slugger';
 import { type DeclaredSetting, declaredSettings, type Program } from './declared-settings.ts';
-import { code, page, table } from './markdown.ts';
-import { amountOf, defaultOf, rangeOf, sizeOf, withRelativeLinks } from './setting-cells.ts';
+import { code, page, table, withRelativeLinks } from './markdown.ts';
+import { amountOf, defaultOf, rangeOf, sizeOf } from './setting-cells.ts';
 
 interface Section {
   readonly title: string;
@@ -50,7 +51,7 @@ export async function settingsPage(): Promise<string> {
   const bodies = new Map(sections.map((section) => [section.title, sectionBlocks(section, rows)]));
   bodies.set('Single server', serverBlocks(await declaredSettings('server'), ofServices));
   bodies.set('Defaults under a memory limit', [memoryIntroduction, shrinkingTable(rows)]);
-  const contents = [...bodies.keys()].map((title) => `- [${title}](#${anchorOf(title)})`).join('\n');
+  const contents = [...bodies.keys()].map((title) => `- [${title}](#${slug(title)})`).join('\n');
   const blocks = [...bodies].flatMap(([title, body]) => [`## ${title}`, ...body]);
   return page('Server settings', "each service's config.ts", [introduction, contents, ...blocks]);
 }
@@ -134,8 +135,4 @@ function shrinkingTable(rows: readonly Row[]): string {
     ];
   });
   return table(['Setting', 'Services', 'Full default', 'Shrinks below a limit of', 'Shrinks at most to'], cells);
-}
-
-function anchorOf(title: string): string {
-  return title.toLowerCase().replaceAll(',', '').replaceAll(' ', '-');
 }
