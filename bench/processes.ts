@@ -7,23 +7,35 @@ interface Process {
 
 const ticksPerSecond = 100;
 
-/** User and system CPU seconds of all threads since the process started, including children that have exited. */
+/**
+ * User and system CPU seconds of all threads since the process started, including those of its descendants. A server
+ * checks schemas and runs queries in child processes.
+ */
 export function cpuSeconds({ pid }: Process): number {
-  return secondsIn(readStat(`/proc/${pid}`), 4);
+  // The kernel includes a child in its parent's figures only after that child has exited.
+  const ownSeconds = secondsIn(readProcFile(`${pid}/stat`), 4);
+  const ofChildren = childrenOf(pid).map(cpuSeconds);
+  return ofChildren.filter(Number.isFinite).reduce((sum, seconds) => sum + seconds, ownSeconds);
+}
+
+/** Only the children that the main thread has started, which is where Node's servers start theirs. */
+function childrenOf(pid: number): Process[] {
+  const pids = readProcFile(`${pid}/task/${pid}/children`).match(/\d+/g) ?? [];
+  return pids.map((each) => ({ pid: Number(each) }));
 }
 
 /** The CPU seconds of HotSpot's compiler threads, which is 0 unless a process is a JVM. */
 export function compilerSeconds(processes: readonly Process[]): number {
   return processes
-    .flatMap(({ pid }) => readdirSync(`/proc/${pid}/task`).map((thread) => readStat(`/proc/${pid}/task/${thread}`)))
+    .flatMap(({ pid }) => readdirSync(`/proc/${pid}/task`).map((thread) => readProcFile(`${pid}/task/${thread}/stat`)))
     .filter((stat) => /\(C[12] Compiler/.test(stat))
     .reduce((sum, stat) => sum + secondsIn(stat, 2), 0);
 }
 
 /** Returns an empty string if the process or thread has exited. */
-function readStat(directory: string): string {
+function readProcFile(path: string): string {
   try {
-    return readFileSync(`${directory}/stat`, 'utf8');
+    return readFileSync(`/proc/${path}`, 'utf8');
   } catch {
     return '';
   }
