@@ -10,6 +10,7 @@ export interface BackupProblem {
   readonly startOffset: number;
   /** The offset after the last affected one. It equals `startOffset` if the offsets are unknown. */
   readonly endOffset: number;
+  /** Describes the problem, and names the object if there is one. */
   readonly reason: string;
 }
 
@@ -92,6 +93,7 @@ export interface VerifyOptions extends CallBounds {
 
 /** The progress of a verification. */
 export interface VerifyProgress {
+  /** The cluster whose backup is being verified. */
   readonly clusterId: string;
   readonly checkedObjects: number;
   readonly totalObjects: number;
@@ -119,16 +121,20 @@ export interface PlanRestoreOptions extends CallBounds {
 
 /** A topic that a restore creates. */
 export interface RestoredTopic {
+  /** Its name in this cluster. */
   readonly name: string;
   /** Its name in the backup. */
   readonly sourceName: string;
   readonly partitionCount: number;
+  /** Its number of replicas in this cluster. */
   readonly replicationFactor: number;
+  /** The number of offsets in all partitions. */
   readonly offsetCount: number;
 }
 
 /** What a restore does. */
 export interface RestorePlan {
+  /** Identifies the restore in later calls. */
   readonly restoreId: string;
   /** The cluster whose backup is restored. */
   readonly clusterId: string;
@@ -139,6 +145,7 @@ export interface RestorePlan {
   /** Whether it restores everything, rather than one topic. */
   readonly isWholeCluster: boolean;
   readonly topics: readonly RestoredTopic[];
+  /** The number of groups whose offsets are restored. */
   readonly groupCount: number;
   /** The users, ACLs and quotas that the cluster already has are kept, and not counted. */
   readonly userCount: number;
@@ -168,7 +175,9 @@ export interface RestoreProgress {
   readonly state: 'inactive' | 'running' | 'blocked' | 'done';
   /** Whether the topics can be read and written. With tiered topics, that is before their old records have been copied. */
   readonly isOpen?: boolean;
+  /** The number of offsets that are committed in this cluster so far. */
   readonly restoredOffsets: number;
+  /** The number of offsets to restore. */
   readonly totalOffsets: number;
   /** What blocks the restore or, if it is partial, what it has skipped. */
   readonly problems: readonly BackupProblem[];

@@ -28,6 +28,7 @@ export interface UserListing {
   readonly name: string;
   /** Always `SCRAM-SHA-256`. */
   readonly mechanism: string;
+  /** The number of PBKDF2 iterations with which the password's keys were derived. */
   readonly iterations: number;
   /** Present while the previous password is still accepted. */
   readonly previousPasswordExpiresAt?: Date;

@@ -18,6 +18,7 @@ export interface ViewRecord<Value> {
   readonly subject?: string;
   readonly partition: number;
   readonly offset: number;
+  /** The record's time, in milliseconds since the Unix epoch. */
   readonly timestampMs: number;
   /** With `idOf`: the earlier records that this one has replaced, oldest first. */
   readonly replaces: readonly ViewRecord<Value>[];

@@ -6,6 +6,7 @@ import type { LoadProgress } from './options.ts';
 
 /** A load has stopped. To resume it, call `load()` again with `progress.loadId` and the input from its start. */
 export class LoadError extends DomainError {
+  /** How far the load had come. */
   readonly progress: LoadProgress;
   /** The line on which the invalid row starts, or the number of the batch or exported record that was refused. */
   readonly line: number | undefined;

@@ -80,6 +80,7 @@ export interface CsvOptions {
 }
 
 export interface LoadProgress {
+  /** Pass it to `load()` to resume this load. */
   readonly loadId: string;
   /** How much of the input is stored. For CSV this is an estimate until the load is complete. */
   readonly bytes: number;

@@ -20,6 +20,7 @@ export interface DeliveryReport {
   readonly timestampMs: number | undefined;
   /** The `context` of each record, undefined where none was given. */
   readonly contexts: readonly unknown[];
+  /** Why the batch failed, or undefined if it was written. */
   readonly error: DomainError | undefined;
 }
 

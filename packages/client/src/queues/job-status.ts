@@ -17,11 +17,14 @@ export type JobRef = JobPosition | string | { readonly subject: string; readonly
 export interface JobStatus<Key = string, Value = Uint8Array, Result = unknown>
   extends Omit<JobDescription, 'state' | 'key' | 'value' | 'addedAtMs'> {
   readonly state: JobState | 'completed' | 'cancelled';
+  /** The decoded key, or null if the job has none. */
   readonly key: Key | null;
+  /** The decoded value, or null if the job has none. */
   readonly value: Value | null;
   readonly id: string | undefined;
   /** The end user that added the job, if one did. */
   readonly subject?: string | undefined;
+  /** When the job was added, in milliseconds since the Unix epoch. */
   readonly addedAtMs: number | undefined;
   /** What the handler returned, while the queue keeps it. If that could not be kept, `error` says why. */
   readonly result: Result | undefined;

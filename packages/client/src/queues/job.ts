@@ -152,7 +152,9 @@ export interface JobDelay {
  */
 export class RetryLaterError extends Error {
   override name = 'RetryLaterError';
+  /** How long the job waits before its next attempt. */
   readonly delayMs: number | undefined;
+  /** When the job's next attempt is due. */
   readonly at: Date | undefined;
 
   /** Give either `delayMs` or `at`. */
@@ -175,6 +177,7 @@ recognizeAcrossCopies(RetryLaterError, 'RetryLaterError');
  */
 export class PostponeError extends RetryLaterError {
   override name = 'PostponeError';
+  /** If true, no job of the queue starts until this one is due, retried or discarded. */
   readonly holdQueue?: boolean;
 
   /** Give either `delayMs` or `at`, and optionally `holdQueue`. */

@@ -34,10 +34,15 @@ export interface DomainErrorOptions {
 
 /** The error class of all code below `rpc/`. Its message names the problem and the value. The catalogue adds advice. */
 export class DomainError extends Error {
+  /** Decide by this, and never by the message. */
   readonly code: ErrorName;
+  /** Whether the same call may succeed later. */
   readonly retriable: boolean;
+  /** For NOT_LEADER, the leader's `id@host:port`, if known. */
   readonly leaderHint: string | undefined;
+  /** How long to wait before a retry, if the server says so. */
   readonly retryAfterMs: number | undefined;
+  /** Whether the failed call may still have taken effect. */
   readonly outcomeUnknown: boolean;
 
   constructor(code: ErrorName, message: string, options: DomainErrorOptions = {}) {

@@ -10,6 +10,7 @@ export interface CommitResult extends PartitionRef {
   readonly offset: Offset | undefined;
   /** The ID of the topic that has the name now, or empty if there is none. */
   readonly topicId: string;
+  /** Why the commit was rejected, or undefined if it succeeded. */
   readonly error: DomainError | undefined;
 }
 

@@ -12,5 +12,6 @@ export interface QueuePrefixOptions<Key = string, Value = Uint8Array, Result = u
 /** A job while the handler of `client.work()` runs. */
 export interface PrefixJob<Key = string, Value = Uint8Array, Chunk = string | Uint8Array>
   extends RunningJob<Key, Value, Chunk> {
+  /** The name of the queue that the job belongs to. */
   readonly queue: string;
 }
