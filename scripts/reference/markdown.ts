@@ -20,8 +20,9 @@ export function code(text: string): string {
   return `\`${text}\``;
 }
 
+/** The first letter may be in a link's label. */
 export function capitalized(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
+  return text.replace(/^\[?./, (start) => start.toUpperCase());
 }
 
 /** Descriptions link to paths in the repository, because they are also read outside docs/reference. */

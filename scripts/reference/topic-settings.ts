@@ -8,7 +8,7 @@ import {
   takesFalse,
   topicDeclarations,
 } from '@fleetmq/metadata/internal';
-import { capitalized, code, page, table } from './markdown.ts';
+import { capitalized, code, page, table, withRelativeLinks } from './markdown.ts';
 
 const introduction = `This page lists the settings of topics and queues. The [topic reference](topics.md) shows how to change them and how they work together,
 and [Configuration](../operating/configuration.md) has the settings of the servers. *Level* is the \`metadata.version\` that a cluster needs to store a setting.`;
@@ -45,7 +45,7 @@ export function topicSettingsPage(): string {
 
 function settingCells(setting: TopicSetting): string[] {
   const scope = setting.isPerTopic ? ' It has no cluster-wide default.' : '';
-  return [defaultCell(setting), String(setting.level ?? 1), fullDescription(setting) + scope];
+  return [defaultCell(setting), String(setting.level ?? 1), withRelativeLinks(fullDescription(setting)) + scope];
 }
 
 function defaultCell({ kind, defaultValue }: TopicSetting): string {

@@ -7,6 +7,8 @@
  * Invariants: levels in use never decrease, and a feature that is absent from the metadata is at level 1.
  */
 import { DomainError } from '@fleetmq/shared';
+import { levelDescriptions } from './level-descriptions.ts';
+import { plainText } from './setting-text.ts';
 import { compareText } from './values.ts';
 
 interface Feature {
@@ -19,31 +21,7 @@ interface Feature {
 export const features = {
   'metadata.version': {
     level: 24,
-    brings: [
-      'replicas move to other brokers, settings of the cluster change by compare-and-set, controllers are replaced in one step',
-      'replicas that left the ISR with all committed records may lead (KIP-966), brokers stay drained, moves are throttled',
-      'a broker whose disk was restored from an older image does not count as having its logs (KIP-966)',
-      'the lead passes over replicas whose logs have failed, an operator can ask for an unclean election',
-      'users, ACLs, quotas and tokens, which secured mode needs',
-      'consumer groups remember which topics and partitions were created after they subscribed',
-      'Kafka clients can connect, with classic groups and transactions that keep one epoch',
-      'brokers sync the small writes of all partitions together, in a journal',
-      'continuous backup, and restoring from it',
-      'job queues',
-      'topic schemas and conditional appends',
-      "more of Kafka's behavior: its newer group protocol, negative committed offsets and its topic settings",
-      'backups record their origin, and restores need only read access and can run when a server starts',
-      'a broker that is much slower than the others is demoted',
-      'ACLs and token scopes can name partitions',
-      'queues have rate limits, schedules and results, and schemas can use draft-04',
-      'brokers replicate many partitions in one message',
-      'tiered storage',
-      'Pull in groups, tokens for end users, ACLs for certificate subjects and more operations, the setting retention.granularity, millions of producers per partition, restores that open tiered topics early, and jobs with priorities and other options',
-      'tokens whose keys come from a table, revoking the tokens of a subject, erasing records, queues that keep parked jobs on disk and let workers update jobs, keeping a previous password, extend in Pull, imports from Kafka, and cheaper idle groups',
-      'the setting queue.order, intended_time in Publish, SCRAM-SHA-512, servers that join by invitation, late records and compaction in imports, and queues that store only what has changed and keep results on disk',
-      'records that name their transaction in transactional_id, idempotency keys in transactions, invitations that end with their creator or the CA, removing deleted records from the segments that stay, and the settings queue.stream.topic and backup.enable',
-      'records of up to 15 MiB or with up to 100,000 headers, and group IDs and transactional IDs of up to 1,024 bytes',
-    ],
+    brings: Object.values(levelDescriptions).slice(1).map(plainText),
   },
 } as const satisfies Record<string, Feature>;
 

@@ -29,6 +29,7 @@ export {
 export { formerPasswordsMax, keptPassword, withFormerPasswords, withoutKeptPassword } from './former-passwords.ts';
 export * from './imports.ts';
 export { kafkaOperations } from './kafka-operations.ts';
+export { levelDescriptions } from './level-descriptions.ts';
 export { type SettingWithOption, settingsWithOptions, takesFalse } from './queue-options.ts';
 export { queueDeclarations } from './queue-settings.ts';
 export {

@@ -50,7 +50,7 @@ export const queueDeclarations = {
     defaultValue: '20000',
     level: queuesLevel.level,
     description:
-      'A job is delivered again if its worker is silent for this many milliseconds. Setting it turns off [early expiry](../using/queues.md#running-workers).',
+      'A job is delivered again if its worker is silent for this many milliseconds. Setting it turns off [early expiry](docs/using/queues.md#running-workers).',
     option: { name: 'leaseMs', flag: '--lease', help: 'deliver a job again if its worker is silent for this long' },
   },
   'queue.deduplication.ms': {
@@ -141,7 +141,7 @@ export const queueDeclarations = {
     defaultValue: '1',
     level: jobOptionsLevel.level,
     description:
-      'How many [priorities](../using/queues.md#priorities) jobs can have. Priority 1 runs first, and a job without one runs last.',
+      'How many [priorities](docs/using/queues.md#priorities) jobs can have. Priority 1 runs first, and a job without one runs last.',
     option: {
       name: 'priorityLevels',
       flag: '--priority-levels',
@@ -170,7 +170,7 @@ export const queueDeclarations = {
     defaultValue: 'due',
     level: jobOrderLevel.level,
     description:
-      'With `due`, due jobs [start](../using/queues.md#order) by their due times, and with `added` in the order of adding. After a change, the jobs that the queue has already read keep their turns.',
+      'With `due`, due jobs [start](docs/using/queues.md#order) by their due times, and with `added` in the order of adding. After a change, the jobs that the queue has already read keep their turns.',
     option: {
       name: 'order',
       flag: '--order',
@@ -186,7 +186,7 @@ export const queueDeclarations = {
     defaultValue: '',
     level: jobStreamsLevel.level,
     description:
-      'The topic to which running jobs [write their output](queues.md#stream-a-jobs-output) in chunks. It cannot be a queue, a compacted topic or an internal one.',
+      'The topic to which running jobs [write their output](docs/reference/queues.md#stream-a-jobs-output) in chunks. It cannot be a queue, a compacted topic or an internal one.',
     off: 'turns streaming off',
     option: {
       name: 'streamTopic',

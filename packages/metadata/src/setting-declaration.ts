@@ -26,8 +26,8 @@ export interface ChoiceSetting {
 export type TopicSetting = (IntegerSetting | ChoiceSetting) & {
   readonly defaultValue: string;
   /**
-   * The effect and the unit. A declaration writes them in Markdown, with links that are relative to docs/reference. In
-   * `topicSettings`, this is plain text that also states the range.
+   * The effect and the unit. A declaration writes them in Markdown, with links that are paths from the repository's root.
+   * In `topicSettings`, this is plain text that also states the range.
    */
   readonly description: string;
   /** The `metadata.version` that introduced it. Default: 1. */

@@ -1,7 +1,7 @@
 /** Joins the declarations of topics' and queues' settings into the one table in which the servers look a setting up. */
 import { queueDeclarations } from './queue-settings.ts';
 import type { TopicSetting } from './setting-declaration.ts';
-import { fullDescription, withoutLinks } from './setting-text.ts';
+import { fullDescription, plainText } from './setting-text.ts';
 import { topicDeclarations } from './topic-settings.ts';
 
 const declarations = { ...topicDeclarations, ...queueDeclarations };
@@ -13,7 +13,7 @@ type Described<Setting> = Omit<Setting, 'description'> & { readonly description:
 
 /** Describe calls return the description, and their callers do not render Markdown. */
 function withPlainDescription(setting: TopicSetting): TopicSetting {
-  return { ...setting, description: withoutLinks(fullDescription(setting)).replaceAll('`', '') };
+  return { ...setting, description: plainText(fullDescription(setting)) };
 }
 
 export const topicSettings = Object.fromEntries(

@@ -17,6 +17,7 @@ const units: Readonly<Record<IntegerSetting['kind'], readonly Unit[]>> = {
     { size: 1, symbol: 'ms' },
   ],
   size: [
+    { size: mib * mib, symbol: 'TiB' },
     { size: 1024 * mib, symbol: 'GiB' },
     { size: mib, symbol: 'MiB' },
     { size: kib, symbol: 'KiB' },
@@ -60,6 +61,11 @@ export function fullDescription(setting: TopicSetting): string {
   const { description, defaultValue, off } = setting;
   const offSentence = off === undefined ? '' : `${defaultValue || 'An empty value'} ${off}.`;
   return [description, offSentence, rangeSentence(setting)].filter((text) => text !== '').join(' ');
+}
+
+/** For callers that do not render Markdown. */
+export function plainText(markdown: string): string {
+  return withoutLinks(markdown).replaceAll('`', '');
 }
 
 export function withoutLinks(markdown: string): string {

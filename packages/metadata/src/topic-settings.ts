@@ -12,7 +12,7 @@ export const topicDeclarations = {
     choices: ['delete', 'compact', 'compact,delete', 'queue'],
     defaultValue: 'delete',
     description:
-      '`delete` removes old segments by `retention.ms` and `retention.bytes`, `compact` [keeps the newest record per key](topics.md#compaction), and `compact,delete` does both. `queue` makes the topic a [job queue](../using/queues.md), whose records are deleted once they are finished; it can only be set at creation.',
+      '`delete` removes old segments by `retention.ms` and `retention.bytes`, `compact` [keeps the newest record per key](docs/reference/topics.md#compaction), and `compact,delete` does both. `queue` makes the topic a [job queue](docs/using/queues.md), whose records are deleted once they are finished; it can only be set at creation.',
   },
   'retention.ms': {
     kind: 'duration',
@@ -29,7 +29,7 @@ export const topicDeclarations = {
     defaultValue: 'record',
     level: granularityLevel.level,
     description:
-      'Applies only to `compact,delete`. With `record`, each record [expires](../using/tables.md#expiry) `retention.ms` after its append. With `segment`, it stays until its whole segment has expired.',
+      'Applies only to `compact,delete`. With `record`, each record [expires](docs/using/tables.md#expiry) `retention.ms` after its append. With `segment`, it stays until its whole segment has expired.',
   },
   'retention.bytes': {
     kind: 'size',
@@ -77,7 +77,7 @@ export const topicDeclarations = {
     defaultValue: '-1',
     level: kafkaParityLevel.level,
     description:
-      'Compaction starts once a record has waited this many milliseconds for it, even in the active segment of an idle partition. It also limits how long erased records stay on disk. -1 means 1 day in an erasable topic or a queue, and otherwise no limit. A [backup](../operating/backup.md#erased-records-and-deleted-rows) can lower these defaults.',
+      'Compaction starts once a record has waited this many milliseconds for it, even in the active segment of an idle partition. It also limits how long erased records stay on disk. -1 means 1 day in an erasable topic or a queue, and otherwise no limit. A [backup](docs/operating/backup.md#erased-records-and-deleted-rows) can lower these defaults.',
   },
   erasable: {
     kind: 'choice',
@@ -85,7 +85,7 @@ export const topicDeclarations = {
     defaultValue: 'false',
     level: erasureLevel.level,
     description:
-      'If `true`, records can be [erased](topics.md#erasing) by key. It cannot be turned off again, and is refused with tiered storage and for queues, which do not need it.',
+      'If `true`, records can be [erased](docs/reference/topics.md#erasing) by key. It cannot be turned off again, and is refused with tiered storage and for queues, which do not need it.',
     isPerTopic: true,
   },
   'backup.enable': {
@@ -94,7 +94,7 @@ export const topicDeclarations = {
     defaultValue: 'true',
     level: backupExclusionLevel.level,
     description:
-      "If `false`, the backup [leaves out the topic's records](../operating/backup.md#leave-a-topic-out), and a restore creates the topic empty. That is refused for queues and internal topics, and with tiered storage.",
+      "If `false`, the backup [leaves out the topic's records](docs/operating/backup.md#leave-a-topic-out), and a restore creates the topic empty. That is refused for queues and internal topics, and with tiered storage.",
     isPerTopic: true,
   },
   'max.message.bytes': {
@@ -104,7 +104,7 @@ export const topicDeclarations = {
     isCapped: true,
     defaultValue: String(mib),
     description:
-      'Largest accepted record or batch in bytes, after compression. Values above 3 MiB allow [large records](topics.md#large-records). A value above the maximum is stored and reported as the maximum. The maximum is only 3 MiB for a queue, and in a cluster below `metadata.version` 24.',
+      'Largest accepted record or batch in bytes, after compression. Values above 3 MiB allow [large records](docs/reference/topics.md#large-records). A value above the maximum is stored and reported as the maximum. The maximum is only 3 MiB for a queue, and in a cluster below `metadata.version` 24.',
   },
   'min.insync.replicas': {
     kind: 'count',
@@ -119,7 +119,7 @@ export const topicDeclarations = {
     choices: ['fsync', 'unsafe-interval', 'unsafe-os-cache'],
     defaultValue: 'fsync',
     description:
-      '`fsync` syncs to disk before acknowledging. The others [can lose acknowledged records](../using/guarantees.md#what-can-lose-acknowledged-records) in a power failure: `unsafe-interval` those of the last `flush.interval.ms`, and `unsafe-os-cache` any that the operating system has not written.',
+      '`fsync` syncs to disk before acknowledging. The others [can lose acknowledged records](docs/using/guarantees.md#what-can-lose-acknowledged-records) in a power failure: `unsafe-interval` those of the last `flush.interval.ms`, and `unsafe-os-cache` any that the operating system has not written.',
   },
   'flush.interval.ms': {
     kind: 'duration',
@@ -134,7 +134,7 @@ export const topicDeclarations = {
     defaultValue: 'CreateTime',
     level: kafkaParityLevel.level,
     description:
-      "`CreateTime` keeps the timestamps that producers set. `LogAppendTime` gives new records [the leader's time](topics.md#append-times) instead.",
+      "`CreateTime` keeps the timestamps that producers set. `LogAppendTime` gives new records [the leader's time](docs/reference/topics.md#append-times) instead.",
   },
   'message.timestamp.before.max.ms': {
     kind: 'duration',
@@ -160,7 +160,7 @@ export const topicDeclarations = {
     defaultValue: 'full',
     level: applicationsLevel.level,
     description:
-      'With `full`, a new version of a JSON Schema may only add optional properties. With `backward`, it may also [accept more](schema-compatibility.md#json-schema), such as a new enum value.',
+      'With `full`, a new version of a JSON Schema may only add optional properties. With `backward`, it may also [accept more](docs/reference/schema-compatibility.md#json-schema), such as a new enum value.',
   },
   'schema.enforce': {
     kind: 'choice',
@@ -168,7 +168,7 @@ export const topicDeclarations = {
     defaultValue: 'false',
     level: schemasLevel.level,
     description:
-      "If `true`, the leader [refuses records](../using/schemas.md#enforcement) that do not match the topic's schema, and all records while the topic has none.",
+      "If `true`, the leader [refuses records](docs/using/schemas.md#enforcement) that do not match the topic's schema, and all records while the topic has none.",
     isPerTopic: true,
   },
 } as const satisfies Record<string, TopicSetting>;

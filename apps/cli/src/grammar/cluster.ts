@@ -120,7 +120,7 @@ export function addCluster(program: Command, terminal: Terminal): void {
     clusterCommand(cluster, 'upgrade', 'permanently enable the highest feature levels that every node supports'),
   )
     .option('--feature <name=level>', 'raise only this feature, to this level (repeatable)', repeatable(collectSetting))
-    .description('See [Feature levels](docs/operating/upgrades.md#feature-levels).')
+    .description('See [Feature levels](docs/reference/feature-levels.md).')
     .addHelpText(
       'after',
       examples('fleetmq cluster upgrade --dry-run', 'fleetmq cluster upgrade --feature metadata.version=5'),
