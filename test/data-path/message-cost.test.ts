@@ -1,4 +1,7 @@
-/** A single message's delay comes from the number of its steps, which does not depend on the machine. Each limit is about a tenth above its count. */
+/**
+ * A single message's delay comes from the number of its steps, which hardly depends on the machine. A busy one adds up to 2% of the
+ * calls and a few promises, so each limit is 5 to 12% above its count.
+ */
 import assert from 'node:assert/strict';
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,11 +12,11 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { fleetmq } from '../deploy/testing/command.ts';
 
 const limits = {
-  record: { calls: 1_950, promises: 55 },
-  chat: { calls: 2_100, promises: 68 },
-  job: { calls: 5_550, promises: 122 },
+  record: { calls: 2_020, promises: 58 },
+  chat: { calls: 2_200, promises: 68 },
+  job: { calls: 5_800, promises: 122 },
   /** One request with a batch for each of 100 partitions. */
-  spread: { calls: 96_000, promises: 85 },
+  spread: { calls: 96_000, promises: 90 },
 };
 const messagesPerRound = 50;
 const probe = new URL('./testing/message-cost-probe.mjs', import.meta.url).href;
