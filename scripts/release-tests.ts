@@ -93,6 +93,33 @@ export const excuses: readonly Excuse[] = [
     error: /fair\.new to have \{"waiting":1,"running":0,"workers":0\}/,
     reason: 'The test waits for a miscount: a prefix worker without a free slot was missing from `workers`.',
   },
+  {
+    file: 'test/browser/small-download.test.ts',
+    name: 'the small client is one file of at most 20,000 bytes gzipped',
+    error: /: 20[0-4]\d\d bytes/,
+    reason: 'The client has grown, and its budget is now 20,480 bytes.',
+  },
+  ...[
+    ['deploy/helm', "is secured by default, lists every controller, and keeps the CA's key from the services"],
+    ['deploy/helm', "advertises the gateways' Service to Kafka clients, and an external address on a second port"],
+    ['deploy/helm', "gives the backup's settings and credentials to the brokers alone"],
+    [
+      'deploy/helm',
+      'updates pods in order, and a pod that awaits its quorum does not block the creation of the others',
+    ],
+    ['docs/guides/containers', "the containers guide's values reach the pods, and their services accept them"],
+  ].map(([file, name = '']) => ({
+    file: `test/${file}.test.ts`,
+    name,
+    error: /no ConfigMap \S*fleetmq-(controller|gateway)\b/,
+    reason: "The chart accepts the same values, but now puts the settings into each pod's annotations.",
+  })),
+  {
+    file: 'test/deploy/helm.test.ts',
+    name: 'renders a cluster that starts, passes its probes and stores records',
+    error: /reading 'fieldPath'/,
+    reason: "The test's substitute for Kubernetes cannot take a variable from a ConfigMap, as the chart now does.",
+  },
 ];
 
 /** The internal files that the release's tests import, and that have moved since. */
@@ -123,6 +150,8 @@ const leftOut = [
   'test/chaos/**',
   // No program depends on the console's screens.
   'test/console/**',
+  // This counts the server's internal function calls, for which each version has its own limits.
+  'test/data-path/message-cost.test.ts',
 ];
 
 /** Quick files that cover the main interfaces, and need nothing but npm. */
