@@ -51,7 +51,8 @@ test('five tabs with 300 rooms and three tables each, then two more', needsChrom
   profile.on('console', (message) => message.type() === 'warning' && warnings.push(message.text()));
   // The tabs' 1,500 lookups share the one connection that their streams leave free, which takes minutes on a busy machine.
   const timeoutMs = 600_000;
-  const feed = `topic: 'chat', from: { last: 20 }, value: codec.string, unavailableTimeoutMs: ${timeoutMs}`;
+  const timeouts = `requestTimeoutMs: ${timeoutMs}, unavailableTimeoutMs: ${timeoutMs}`;
+  const feed = `topic: 'chat', from: { last: 20 }, value: codec.string, ${timeouts}`;
   const openTab = async (followed) => {
     const tab = await newTab(profile);
     await tab.goto(site.url);
