@@ -13,7 +13,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { workspaceNode } from './workspace-node.mjs';
 
-const pnpm = 'pnpm@12.21.0';
+const pnpm = 'pnpm@12.31.0';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const stampPath = join(root, 'node_modules', '.fleetmq-setup-stamp');
 

@@ -4,10 +4,10 @@
  * upgrade of TypeScript may have to change it. The compiler reads only sources, so the result does not depend on a build.
  */
 
-import type * as ast from 'typescript/unstable/ast';
-import { SyntaxKind } from 'typescript/unstable/ast';
-import * as is from 'typescript/unstable/ast/is';
-import { API, type Checker, type Symbol as CompilerSymbol, SymbolFlags } from 'typescript/unstable/sync';
+import type * as ast from 'typescript/ast';
+import { SyntaxKind } from 'typescript/ast';
+import * as is from 'typescript/ast/is';
+import { API, type Checker, type Symbol as CompilerSymbol, SymbolFlags } from 'typescript/sync';
 import { parseTsdoc, type Tsdoc } from './tsdoc.ts';
 
 /** One overload of a function, a method or a constructor. */
