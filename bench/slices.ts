@@ -77,7 +77,7 @@ export async function untilIdle({
   readonly processes: readonly { readonly pid: number }[];
 }): Promise<void> {
   const totalWritten = (): number => processes.reduce((sum, each) => sum + writtenBytes(each), 0);
-  for (const endMs = performance.now() + idle.timeoutMs; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + idle.timeoutMs; performance.now() < endMs;) {
     const [cpuBefore, writtenBefore] = [totalCpuSeconds(processes), totalWritten()];
     await sleep(idle.windowMs);
     const isBusy = totalCpuSeconds(processes) - cpuBefore > idle.cpuSecondsMax || totalWritten() > writtenBefore;

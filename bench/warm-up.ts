@@ -47,7 +47,7 @@ export async function warmUp<Figures extends { readonly perSecond: number }>(
   const rates = new Map(loads.flat().map((run) => [run, [] as number[]]));
   const passes: Pass[] = [];
   const startMs = performance.now();
-  for (let elapsed = 0; elapsed <= scale * (hasLevelledOff(passes) ? min : max); ) {
+  for (let elapsed = 0; elapsed <= scale * (hasLevelledOff(passes) ? min : max);) {
     const [passStart, compiledBefore] = [elapsed, compilerSeconds(processes)];
     for (const [run, own] of rates) own.push((await run()).perSecond);
     elapsed = (performance.now() - startMs) / 1000;

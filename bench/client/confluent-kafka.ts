@@ -72,7 +72,7 @@ export async function openConfluentKafka(spec: KafkaSpec): Promise<Driver> {
     async consume({ topic, workload, count, begin }, see) {
       await using reader = await openReader(kafka, servers, topic, workload);
       begin();
-      for (let seen = 0; seen < count; ) seen += await reader.next(see, count - seen);
+      for (let seen = 0; seen < count;) seen += await reader.next(see, count - seen);
     },
     publish: async (topic, workload) => publish(await openProducer(workload, 0), topic),
     async subscribe(topic, workload, see) {

@@ -99,7 +99,7 @@ async function produceBatches(js: JetStream, { topic, workload, count, begin }: 
   const window = new Window(batchesInFlight);
   begin();
   // A batch needs a first and a last message, so never leave a remainder of one.
-  for (let at = 0; at < count; ) {
+  for (let at = 0; at < count;) {
     const to = count - at <= messagesPerBatch + 1 ? count : at + messagesPerBatch;
     if (window.isFull) await window.room();
     window.add(write(at, to));

@@ -127,7 +127,7 @@ async function consume(connection: Connection, { topic, workload, count, begin }
   const perRequest = String(4 * recordsPerRequest(workload.size, 1_000));
   begin();
   let from: string | Buffer = '-';
-  for (let seen = 0; seen < count; ) {
+  for (let seen = 0; seen < count;) {
     const entries = (await connection.one(['XRANGE', topic, from, '+', 'COUNT', perRequest])) as readonly Entry[];
     if (entries.length === 0) throw new Error(`the stream ends after ${seen} records`);
     for (const [, [, value]] of entries) see(value as Buffer);

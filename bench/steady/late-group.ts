@@ -38,7 +38,7 @@ export async function catchUp(mq: Client, topic: string, signal: AbortSignal): P
     throw new Error("the late group's consumer ended");
   };
   const chase = async (): Promise<void> => {
-    for (let tookMs = Number.POSITIVE_INFINITY; tookMs > caughtUpMs; ) {
+    for (let tookMs = Number.POSITIVE_INFINITY; tookMs > caughtUpMs;) {
       const ends = await offsetsAt(mq, topic, 'latest');
       const listedMs = performance.now();
       const hasReached = (): boolean => {

@@ -29,7 +29,7 @@ for (const onlyKeys of [['r/a'], ['r/b'], ['r/b', 'r/c'], { prefix: 'r/' }]) {
 
   test(`a time divides the history of ${keys} exactly`, async () => {
     const earlier = [];
-    for (let before = dayOf(50); before !== undefined; ) {
+    for (let before = dayOf(50); before !== undefined;) {
       const { records, older, newer } = await client.history({ ...source, before, limit: 17 });
       assert.deepEqual(await read(newer), [...(await valuesOf(earlier)), ...expected(50, 99)].sort());
       assert.ok(records.length === 17 || older === undefined);

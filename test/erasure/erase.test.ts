@@ -77,7 +77,7 @@ test('an erased record leaves every file of every replica, and other readers pas
     ['first', 'third', 'fourth'],
   );
   const pulled = [];
-  for (let position = { start: 'START_EARLIEST' }; pulled.length < 3; ) {
+  for (let position = { start: 'START_EARLIEST' }; pulled.length < 3;) {
     const response = await fetch(`${fleet.url}/fleetmq.v1.MessageService/Pull`, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },

@@ -36,7 +36,7 @@ const importing = (...args) => [
 
 async function recordsOf(wire, topic, start = 0) {
   const all = [];
-  for (let offset = start; offset !== undefined; ) {
+  for (let offset = start; offset !== undefined;) {
     const { records, nextOffset, error } = await wire.fetch(topic, offset);
     assert.equal(error, 'NONE');
     all.push(...records.filter((each) => each.offset >= start));

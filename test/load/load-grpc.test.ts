@@ -65,7 +65,7 @@ test('chunks may end anywhere, and be sent again from any earlier position', asy
     const random = seededRandom(seed);
     const below = (limit: number) => Math.floor(random.next() * limit);
     const load = await newLoad('csv', `\ufeffTitle\r\nn;text\r\n${rows.join('')}`);
-    for (let next = 0, records = 0; records < rows.length || next < load.size; ) {
+    for (let next = 0, records = 0; records < rows.length || next < load.size;) {
       const end = next + 1 + below(60);
       const response = await load.send(next, end);
       assert.match(response.error_code, /^(OK|OFFSET_OUT_OF_RANGE)$/, response.error_message);

@@ -45,7 +45,7 @@ test('each record is stored once although gateways and the loader are killed', a
     return { child, output: child.stdout.toArray(), exit: once(child, 'exit') };
   }
   async function whenStored(records: number) {
-    for (let stored = 0; stored < records; ) {
+    for (let stored = 0; stored < records;) {
       const ends = await direct.admin.listOffsets('orders', 'latest');
       stored = ends.reduce((sum, { offset }) => sum + Number(offset), 0);
     }

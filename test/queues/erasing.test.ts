@@ -16,7 +16,7 @@ const quiet = { onError: () => undefined };
 
 async function erase({ admin }, validateOnly = false) {
   let count = 0;
-  for (let cursor = []; ; ) {
+  for (let cursor = []; ;) {
     const request = { queue: 'q', selector, validateOnly, cursor };
     const step = await admin.callIdempotent(QueueService.method.eraseJobs, request, { timeoutMs: 100_000 });
     assert.equal(step.errorMessage, '');

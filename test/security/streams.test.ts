@@ -23,7 +23,7 @@ const valuesIn = ({ partitions }) =>
 
 async function stored(topic: string): Promise<string[]> {
   const values = [];
-  for (let cursor = new Uint8Array(); ; ) {
+  for (let cursor = new Uint8Array(); ;) {
     const response = await cluster.root.consumer.fetchBatch({ topics: [topic], cursor });
     if (response.partitions.length === 0) return values;
     values.push(...valuesIn(response));

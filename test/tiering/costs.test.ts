@@ -66,7 +66,7 @@ async function kafka(groupId: string, options = {}): Promise<number[]> {
 async function pull(): Promise<number[]> {
   await using stub = stubOf(fleet.url);
   const seen = [];
-  for (let cursor = ''; seen.length < total; ) {
+  for (let cursor = ''; seen.length < total;) {
     const response = await stub.pull({ topic, cursor });
     cursor = response.cursor;
     seen.push(...response.messages.map(({ partition }) => partition));

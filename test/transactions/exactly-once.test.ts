@@ -96,7 +96,7 @@ async function readAll(
   partition = 0,
 ): Promise<string[]> {
   const values: string[] = [];
-  for (let fetchOffset = BigInt(from); ; ) {
+  for (let fetchOffset = BigInt(from); ;) {
     const partitions = [{ topicPartition: { topic, partition }, fetchOffset }];
     const answer = await consumer.fetch({ partitions, isolationLevel: IsolationLevel.READ_COMMITTED });
     const [found] = answer.partitions;

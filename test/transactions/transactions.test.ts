@@ -204,7 +204,7 @@ describe('transactions', () => {
     const { lastStableOffset, highWatermark } = await fetch(topic, 1, READ_COMMITTED);
     assert.equal(lastStableOffset, highWatermark);
     const ids: string[] = [];
-    for (let pageToken = 'a'; pageToken !== ''; ) {
+    for (let pageToken = 'a'; pageToken !== '';) {
       const page = await producer.listTransactions({ pageSize: 2, pageToken });
       ids.push(...page.transactions.map(({ transactionalId }) => transactionalId));
       pageToken = page.nextPageToken;

@@ -15,7 +15,7 @@ export async function compressKafkaRecords(
   ports: TranscodingPorts,
 ): Promise<Uint8Array> {
   let length = 0;
-  for (let start = 0; start < batches.length; ) {
+  for (let start = 0; start < batches.length;) {
     const end = start + header.leaderEpoch + viewOf(batches).getInt32(start + header.length);
     const batch = await compressBatch(batches.subarray(start, end), name, ports);
     batches.copyWithin(length, start, start + batch.length);

@@ -50,7 +50,7 @@ export async function decompress(
 
   const blocks: Uint8Array[] = [];
   let bytesLeft = bytesMax;
-  for (let at = xerialHeaderBytes; at < bytes.length; ) {
+  for (let at = xerialHeaderBytes; at < bytes.length;) {
     const end = at + 4 > bytes.length ? Number.POSITIVE_INFINITY : at + 4 + viewOf(bytes).getUint32(at);
     if (end > bytes.length) throw new DomainError('CORRUPT_BATCH', 'a snappy block is longer than its batch');
     const block = await inflate(bytes.subarray(at + 4, end), bytesLeft);

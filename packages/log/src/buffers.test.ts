@@ -36,7 +36,7 @@ function append(log: PartitionLog, pool: BufferPool, i: number): Lease {
 }
 
 async function check(log: PartitionLog, count: number): Promise<void> {
-  for (let from = toOffset(0); from < count; ) {
+  for (let from = toOffset(0); from < count;) {
     const { bytes, nextOffset, lease } = await log.read({ from, upTo: toOffset(count), maxBytes: 100_000 });
     for (const record of recordsOf(bytes)) {
       const offset = Number.parseInt(record, 10);

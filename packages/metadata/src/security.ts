@@ -105,12 +105,7 @@ export interface SubjectRevocationEntry {
 }
 
 export type SecurityEntry =
-  | AclEntry
-  | UserEntry
-  | QuotaEntry
-  | TokenKeyEntry
-  | RevocationEntry
-  | SubjectRevocationEntry;
+  AclEntry | UserEntry | QuotaEntry | TokenKeyEntry | RevocationEntry | SubjectRevocationEntry;
 export type SecurityKind = SecurityEntry['kind'];
 
 /** The fields that identify an entry. */

@@ -100,7 +100,7 @@ class Shared {
 
 function readReplicas(bytes: Uint8Array): readonly BrokerId[] {
   const replicas: BrokerId[] = [];
-  for (const reader = new WireReader(bytes); !reader.done; ) replicas.push(brokerIdFromProto(reader.varint()));
+  for (const reader = new WireReader(bytes); !reader.done;) replicas.push(brokerIdFromProto(reader.varint()));
   return replicas;
 }
 

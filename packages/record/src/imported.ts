@@ -156,7 +156,7 @@ class RecordFields {
     this.#valueLength = -1;
     this.#headersStart = end;
     this.#headersEnd = end;
-    for (reader.position = start; reader.position < end; ) {
+    for (reader.position = start; reader.position < end;) {
       const fieldStart = reader.position;
       const tag = reader.varint();
       if (tag === RecordTag.offsetDelta) this.offsetDelta = reader.varint();
@@ -170,7 +170,7 @@ class RecordFields {
     digest.beginRecord(offset, timestampMs);
     digest.addField(reader.bytes, this.#keyStart, this.#keyLength);
     digest.addField(reader.bytes, this.#valueStart, this.#valueLength);
-    for (reader.position = this.#headersStart; reader.position < this.#headersEnd; ) {
+    for (reader.position = this.#headersStart; reader.position < this.#headersEnd;) {
       const tag = reader.varint();
       if (tag === RecordTag.headers) this.#addHeader(digest, reader.varint() + reader.position);
       else reader.skip(tag & 7);

@@ -34,7 +34,7 @@ export function* transactionalIdsOf(batch: ValidatedBatch): Steps<Set<string>> {
   const opened = openBatch(batch.bytes);
   const meter = new StepMeter();
   const ids = new Set<string>();
-  for (const cursor = new RecordCursor(opened); cursor.next(); ) {
+  for (const cursor = new RecordCursor(opened); cursor.next();) {
     const id = recordBytesField(opened, cursor.start, cursor.end, recordField.transactionalId);
     ids.add(utf8.decode(id));
     if (meter.add(id?.length)) yield;

@@ -130,7 +130,7 @@ export class RecordView {
     const { bytes } = this;
     const writer = new WireWriter(bytes.length + 2 + timestampBytesMax);
     // Protobuf would merge an overridden timestamp with the new one.
-    for (const reader = new WireReader(bytes); !reader.done; ) {
+    for (const reader = new WireReader(bytes); !reader.done;) {
       const start = reader.position;
       const field = reader.next();
       reader.skip(reader.wireType);

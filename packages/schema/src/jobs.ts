@@ -69,7 +69,7 @@ export async function findFaults(
   batch: Uint8Array,
 ): Promise<readonly RecordError[]> {
   const found: RecordError[] = [];
-  for (let from = 0; ; ) {
+  for (let from = 0; ;) {
     const { faults, next } = await checker.run('validate', { schema, batch, from });
     found.push(...faults);
     if (found.length >= faultsMax || next === undefined) return found.slice(0, faultsMax);

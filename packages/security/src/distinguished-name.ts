@@ -137,7 +137,7 @@ function bytesOf(hex: string): Uint8Array {
 /** Splits bytes into consecutive elements. Returns none if a length is indefinite or exceeds the bytes. */
 function elementsOf(bytes: Uint8Array): DerElement[] {
   const elements: DerElement[] = [];
-  for (let start = 0; start < bytes.length; ) {
+  for (let start = 0; start < bytes.length;) {
     const [tag = 0, size = 0] = bytes.subarray(start, start + 2);
     const contentStart = start + 2 + Math.max(0, size - 0x80);
     const length =

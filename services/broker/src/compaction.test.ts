@@ -45,7 +45,7 @@ describe('a compacted topic', () => {
   async function stored(id: number, topic: string): Promise<string[]> {
     const log = logOf(id, topic)!;
     const records: string[] = [];
-    for (let from = log.startOffset; from < log.endOffset; ) {
+    for (let from = log.startOffset; from < log.endOffset;) {
       const { bytes, nextOffset } = await log.read({ from, upTo: log.endOffset, maxBytes: 1_000_000 });
       for (const frame of splitFrames(bytes, tableChecksum)) {
         for (const { offset, key, value } of decodeRecords(openBatch(batchOfFrame(frame, tableChecksum)))) {
@@ -84,7 +84,7 @@ describe('a compacted topic', () => {
     }
     const { consumer } = fleet.clients(1);
     const seen: string[] = [];
-    for (let fetchOffset = 0n; fetchOffset < 201n; ) {
+    for (let fetchOffset = 0n; fetchOffset < 201n;) {
       const topicPartition = { topic: 'accounts', partition: 0 };
       const { partitions } = await consumer.fetch({ partitions: [{ topicPartition, fetchOffset }] });
       const [answer] = partitions;

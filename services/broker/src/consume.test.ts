@@ -163,7 +163,7 @@ describe('consuming from one broker', () => {
     }
     const read = async (): Promise<readonly string[]> => {
       const found: string[] = [];
-      for (let fetchOffset = 0n; fetchOffset < 12n; ) {
+      for (let fetchOffset = 0n; fetchOffset < 12n;) {
         const [answer] = (await consumer.fetch({ partitions: [{ topicPartition, fetchOffset }] })).partitions;
         found.push(...textsOf(answer?.batches ?? []));
         assert.ok(answer !== undefined && answer.nextOffset > fetchOffset);

@@ -70,7 +70,7 @@ export async function consume(
   index: number,
   { from = 0, isolationLevel = 0, version = undefined, partitionMaxBytes = 2 ** 23 } = {},
 ) {
-  for (let position = from, records = []; ; ) {
+  for (let position = from, records = []; ;) {
     const topics = [fetchEntry(topic, [index], { fetchOffset: BigInt(position), partitionMaxBytes })];
     const [partition] = (await s.send(Fetch, { topics, isolationLevel }, version)).responses[0].partitions;
     const read = deliver(partition, position);
@@ -94,7 +94,7 @@ export async function compareRecords(s: Session, topic, index: number, options =
 
 /** Kafka may end a response with part of a batch, which is left out. */
 export function* batchesIn(records: Uint8Array | null) {
-  for (let rest = Buffer.from(records ?? []); rest.length >= at.records; ) {
+  for (let rest = Buffer.from(records ?? []); rest.length >= at.records;) {
     const length = 12 + rest.readInt32BE(at.length);
     if (length > rest.length) return;
     yield rest.subarray(0, length);

@@ -20,7 +20,7 @@ export function assertSame(actual, expected) {
 export async function fetchAll(wire, topic: string, count: number) {
   const records = [];
   const deadlineMs = performance.now() + 180_000;
-  for (let offset = 0; records.length < count; ) {
+  for (let offset = 0; records.length < count;) {
     assert.ok(performance.now() < deadlineMs, `only ${records.length} records arrived`);
     const fetched = await wire.fetch(topic, offset, { minBytes: 1, maxWaitMs: 1_000 });
     assert.match(fetched.error, /^(NONE|NOT_LEADER_OR_FOLLOWER)$/);

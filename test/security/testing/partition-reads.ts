@@ -79,7 +79,7 @@ export async function* serverSentEvents({ fleet, token, topic, signal }, lastEve
 }
 
 async function* pull({ messages, topic, signal }, request) {
-  for (let { cursor } = request; ; ) {
+  for (let { cursor } = request; ;) {
     const response = await messages.pull({ topic, ...request, cursor }, { signal });
     cursor = response.cursor;
     yield* partitionsOf(response);

@@ -64,7 +64,7 @@ export function recordsOf({ batches }) {
 /** Returns the values that a READ_COMMITTED consumer sees in a partition. */
 export async function committedValues(rpc, topicPartition) {
   const values = [];
-  for (let fetchOffset = 0; ; ) {
+  for (let fetchOffset = 0; ;) {
     const request = { partitions: [{ topicPartition, fetchOffset }], isolationLevel: 'READ_COMMITTED' };
     // The first read of a compressed batch starts a thread, which on a busy machine can take longer than a fetch may.
     const partition = await waitFor('a final result', async () => {

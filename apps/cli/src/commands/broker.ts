@@ -60,7 +60,7 @@ async function untilEmpty(
   options: DrainOptions,
   { admin, id, reassignmentId, drain }: Drain,
 ): Promise<void> {
-  for (let current = reassignmentId; ; ) {
+  for (let current = reassignmentId; ;) {
     if (current !== '') assertMoved(await follow(terminal, options, admin, current));
     // List first: a replica that has left by now cannot be missed when the controllers look for more to move.
     const { reassignments } = await admin.reassignments.list();

@@ -72,7 +72,7 @@ test('it writes nothing if a file would change, unless it is forced', async () =
 
 test('the Go package comes from the option, or else from the nearest go.mod', async () => {
   const module = newDirectory();
-  writeFileSync(join(module, 'go.mod'), '// The shop.\nmodule example.com/shop\n\ngo 1.24\n');
+  writeFileSync(join(module, 'go.mod'), '// The shop.\nmodule example.com/shop\n\ngo 1.27\n');
   const cases = [
     [[module], 'example.com/shop'],
     [[join(module, 'internal/stubs')], 'example.com/shop/internal/stubs'],

@@ -36,7 +36,7 @@ export async function showValues(terminal: Terminal, topic: string, options: Val
       for (const notice of page.notices) notices.add(notice);
       return page.next;
     };
-    for (let from: string | undefined = ''; from !== undefined && count < limit; ) from = await printPage(from);
+    for (let from: string | undefined = ''; from !== undefined && count < limit;) from = await printPage(from);
   });
   for (const notice of [...notices, countOf(count, 'value')]) await say(terminal, options, notice);
 }

@@ -98,7 +98,7 @@ class Pass implements PassResult {
     const window = new StoreWindow();
     let queue = copies.filter(({ isBehind }) => isBehind);
     try {
-      for (let emptyFetches = 0; queue.length > 0 && performance.now() < deadlineMs && !this.#isOver; ) {
+      for (let emptyFetches = 0; queue.length > 0 && performance.now() < deadlineMs && !this.#isOver;) {
         const wanted = queue.slice(0, partitionsPerFetch);
         const served = await this.#fetch(leaderId, wanted, window);
         emptyFetches = served.size > 0 ? 0 : emptyFetches + 1;

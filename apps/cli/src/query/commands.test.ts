@@ -98,7 +98,7 @@ test('a limit or budget says how to continue, and the pages add up', async () =>
     ['--scan-max', '4MiB', 1],
   ]) {
     const numbers = [];
-    for (let more = []; more !== undefined; ) {
+    for (let more = []; more !== undefined;) {
       const { code, out, err } = await query('big', '-s', 'value as n', '-o', 'csv', flag, value, ...more);
       numbers.push(...out.split('\n').slice(1, -1).map(Number));
       more = /(--page-token) (\S+)/.exec(err)?.slice(1);

@@ -109,7 +109,7 @@ export class Spread<Each extends Item> {
 
   /** Where two brokers' shares of a topic differ by more than `gapMax`, swaps items, which keeps the totals. */
   levelTopics(gapMax: number): void {
-    for (let hasSwapped = true; hasSwapped; ) {
+    for (let hasSwapped = true; hasSwapped;) {
       hasSwapped = false;
       const exhausted = new Set<string>();
       for (const topic of this.#topics.values()) {

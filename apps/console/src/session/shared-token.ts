@@ -8,8 +8,7 @@
 import { gatewayUrl } from '../state/client.ts';
 
 type Message =
-  | { readonly type: 'request' }
-  | { readonly type: 'offer'; readonly token: string; readonly marker: string };
+  { readonly type: 'request' } | { readonly type: 'offer'; readonly token: string; readonly marker: string };
 
 const tokenKey = 'fleetmq.token';
 /** A proxy may serve several clusters from one origin. */

@@ -69,8 +69,7 @@ export interface QueueDescription {
 
 /** A listed queue: its description, or the `error` that kept it from being described. */
 export type QueueListing =
-  | (QueueDescription & { readonly error?: undefined })
-  | { readonly name: string; readonly error: DomainError };
+  (QueueDescription & { readonly error?: undefined }) | { readonly name: string; readonly error: DomainError };
 
 export type JobState = 'waiting' | 'delayed' | 'running' | 'dead';
 

@@ -25,7 +25,7 @@ export interface CurrentValues {
 
 /** Returns one page, which is empty only if it is the last. */
 export async function readCurrentValues(client: Client, topic: string, options: ValuesOptions): Promise<CurrentValues> {
-  for (let { from } = options; ; ) {
+  for (let { from } = options; ;) {
     const page = new ValuesPage({ ...options, from });
     await fill(page, client, topic, options);
     const records = page.records().map((record) => toQueryRecord(topic, record));

@@ -21,9 +21,7 @@ export const undecoded: Readonly<Record<'key' | 'value' | 'result', Serde<Uint8A
 
 /** A job that was listed, or looked up with `undecoded`. */
 export type AnyJob =
-  | (JobDescription & { readonly result?: undefined })
-  | CompletedJob
-  | JobStatus<Uint8Array, Uint8Array, Uint8Array>;
+  (JobDescription & { readonly result?: undefined }) | CompletedJob | JobStatus<Uint8Array, Uint8Array, Uint8Array>;
 
 export function isFinished({ state }: AnyJob): boolean {
   return state === 'completed' || state === 'cancelled';

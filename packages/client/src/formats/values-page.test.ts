@@ -18,7 +18,7 @@ test('pages stay within their limit, and together hold the newest value of each 
         headers: [],
       }));
       const listed = [];
-      for (let from = ''; from !== undefined; ) {
+      for (let from = ''; from !== undefined;) {
         const page = new ValuesPage({ from, bytesMax });
         for (const record of records) page.apply(record);
         assert.ok(page.records().length <= Math.max(1, bytesMax / 1000));

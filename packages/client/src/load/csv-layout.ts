@@ -108,7 +108,7 @@ function sampleRows(
 ): Row[] {
   const { quoting, skipFooter = 0, nullValues = [] } = options;
   const rows: Row[] = [];
-  for (let at = start, followsBlank = false; rows.length < sampleRowsMax + skipFooter && at.position < bytes.length; ) {
+  for (let at = start, followsBlank = false; rows.length < sampleRowsMax + skipFooter && at.position < bytes.length;) {
     const row = scanRow(bytes, at.position, isLast, delimiter, quoting);
     if (row === undefined) break;
     let cells = ['?'];

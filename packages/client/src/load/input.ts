@@ -134,7 +134,7 @@ export class LoadInput {
     const isSlow = pause(this.#timers, sampleWaitMs, done.signal).then(() => undefined);
     const mayEndEarly = !isRereadable(this.#source);
     try {
-      for (let size = 0, lines = 0; size <= sampleBytes; ) {
+      for (let size = 0, lines = 0; size <= sampleBytes;) {
         const next = await (mayEndEarly && lines > storedRecords + 1
           ? Promise.race([this.#peek(), isSlow])
           : this.#peek());

@@ -152,7 +152,7 @@ export class Load {
       signal: this.#stopping.signal,
     });
     try {
-      for (let group = await groups.next(); group.done !== true; ) {
+      for (let group = await groups.next(); group.done !== true;) {
         this.#sourceBytes = input.sourceBytes;
         const reading = ignoredUntilAwaited(groups.next());
         this.#unstored = concatBytes([this.#unstored, ...group.value]);
@@ -171,7 +171,7 @@ export class Load {
   /** Sends everything that has been read. */
   async #send(isLast: boolean): Promise<void> {
     const { checksum } = this.#deps;
-    for (let restarts = 0; this.#dropStored(isLast); ) {
+    for (let restarts = 0; this.#dropStored(isLast);) {
       const from = this.#next - this.#start;
       const data = this.#unstored.subarray(from, from + chunkBytesMax);
       const isAll = from + data.length === this.#unstored.length;

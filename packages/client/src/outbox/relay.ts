@@ -105,7 +105,7 @@ export class Relay implements AsyncDisposable {
   async #repeat(step: () => Promise<boolean>): Promise<void> {
     const { timers, random } = this.#deps.ports;
     const { signal } = this.#stopping;
-    for (let failures = 0; !signal.aborted; ) {
+    for (let failures = 0; !signal.aborted;) {
       try {
         if (!(await step())) return;
         failures = 0;

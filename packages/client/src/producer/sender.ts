@@ -171,7 +171,7 @@ export class Sender {
     const { sendsWhenIdle } = this.#options;
     const pacedMs = sendsWhenIdle ? pacedAtMs(destination, queue.openedAtMs ?? nowMs) : Number.POSITIVE_INFINITY;
     const skipsLinger = this.#deps.isPressed() || pacedMs <= nowMs;
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const retry = window.dueRetry(nowMs);
       const batch = retry?.batch ?? (window.canTake() ? queue.peekReady(nowMs, skipsLinger) : undefined);
       if (batch === undefined) break;

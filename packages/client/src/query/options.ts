@@ -97,9 +97,7 @@ export interface QueryOptions<Key = Uint8Array, Value = Uint8Array> extends Reco
 
 /** Any one of these options makes a query return rows. */
 export type RowOptions =
-  | { readonly select: readonly string[] }
-  | { readonly groupBy: readonly string[] }
-  | { readonly windowMs: number };
+  { readonly select: readonly string[] } | { readonly groupBy: readonly string[] } | { readonly windowMs: number };
 
 /** A query without these options returns records. */
 export type NoRowOptions = { readonly [Name in 'select' | 'groupBy' | 'windowMs']?: undefined };

@@ -6,8 +6,7 @@ import { JobError, jobErrorOf } from './job-error.ts';
 
 /** A job's receipt or its `jobId`. */
 export type WatchedJob =
-  | string
-  | { readonly partition: number; readonly offset: number; readonly timestampMs?: number };
+  string | { readonly partition: number; readonly offset: number; readonly timestampMs?: number };
 
 interface Outcome {
   readonly ref: string | undefined;

@@ -605,7 +605,7 @@ describe('the options of metadata.version 20', () => {
 
   test('only priorities and ifPending make a queue read its backlog, into half of its memory', () => {
     const readCount = (here, first) => {
-      for (here.add(first); here.queue.wantsJobs(0, 1); ) here.add();
+      for (here.add(first); here.queue.wantsJobs(0, 1);) here.add();
       return here.counts.waiting;
     };
     const limits = { runnableMax: 5, memoryBytes: 2 * 192 * 50 };

@@ -34,7 +34,7 @@ export class Evicting extends Harness {
   }
 
   spill() {
-    for (const steps = this.queue.spillIds(); this.takeStep(steps); );
+    for (const steps = this.queue.spillIds(); this.takeStep(steps););
   }
 
   loadWhile(needed) {

@@ -90,7 +90,7 @@ function packed(numbers: readonly number[]): Uint8Array {
 
 function readPacked(value: WireReader, name: string): number[] {
   const numbers: number[] = [];
-  for (const reader = readMessage(value, name); !reader.done; ) numbers.push(reader.varint());
+  for (const reader = readMessage(value, name); !reader.done;) numbers.push(reader.varint());
   return numbers;
 }
 

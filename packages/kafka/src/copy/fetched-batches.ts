@@ -36,7 +36,7 @@ export function* fetchedBatches(
   const upcoming = aborted.toSorted((left, right) => Number(right.firstOffset - left.firstOffset));
   const aborting = new Set<bigint>();
   const view = viewOf(bytes);
-  for (let at = 0; at + header.magic < bytes.length; ) {
+  for (let at = 0; at + header.magic < bytes.length;) {
     const baseOffset = Number(view.getBigInt64(at + header.baseOffset));
     const end = at + header.leaderEpoch + view.getInt32(at + header.length);
     if (end > bytes.length) return;

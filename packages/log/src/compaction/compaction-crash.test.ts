@@ -129,7 +129,7 @@ async function checkNextLife(disk: MemoryDisk, around: { before: View; after: Vi
 test('compaction survives a power loss at any operation, whichever unsynced writes are kept', async () => {
   const { disk, before, after } = await viewsAround();
   let operations = 0;
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     const choices = [() => false, () => true, undefined, 'killed'] as const;
     for (const [i, choice] of choices.entries()) {
       const crashed = disk.clone();

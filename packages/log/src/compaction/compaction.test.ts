@@ -172,7 +172,7 @@ test('a full key map ends the pass, and the next pass continues from there', asy
   for (let more = true; more; passes++) more = (await compact(log, { dirtyRatioMin: 0 })).hasMore;
   assert.ok(passes > 1 && passes < 10);
   const keys: string[] = [];
-  for (let from = toOffset(0); from < 210; ) {
+  for (let from = toOffset(0); from < 210;) {
     const { bytes, nextOffset } = await log.read({ from, upTo: toOffset(210), maxBytes: 1_000_000 });
     keys.push(...recordsIn(bytes).map(({ text }) => text.slice(0, text.indexOf('='))));
     from = nextOffset;

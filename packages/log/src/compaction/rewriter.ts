@@ -99,7 +99,7 @@ export class SegmentRewriter {
     visit: FrameVisitor<boolean>,
     chunkDone: () => Promise<void> = async () => undefined,
   ): Promise<void> {
-    for (let at = from; at < Math.min(segment.endOffset, committedEnd ?? segment.endOffset); ) {
+    for (let at = from; at < Math.min(segment.endOffset, committedEnd ?? segment.endOffset);) {
       const { bytes, nextOffset, lease } = await this.#readChunk(segment, at, committedEnd);
       const cursor = new FrameCursor(bytes);
       const meter = new StepMeter(framesPerStep, bytesPerStep);

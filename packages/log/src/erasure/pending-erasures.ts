@@ -75,7 +75,7 @@ export class PendingErasures {
     try {
       const request = { from: toOffset(from), upTo: toOffset(highWatermark), maxBytes: readBytes };
       const { bytes, nextOffset, lease } = await log.read(request);
-      for (const cursor = new FrameCursor(bytes); cursor.next() === 'frame' && cursor.trailer.baseOffset < to; )
+      for (const cursor = new FrameCursor(bytes); cursor.next() === 'frame' && cursor.trailer.baseOffset < to;)
         this.#note(cursor);
       lease?.release();
       if (nextOffset <= from) throw new DomainError('NOT_AVAILABLE', `offset ${from} cannot be read yet`);

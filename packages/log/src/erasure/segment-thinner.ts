@@ -55,7 +55,7 @@ export class SegmentThinner {
   /** Looks each segment up when it is needed, because the pass and retention change the list. */
   *segmentsIn(from: number, end: number): Generator<Segment> {
     const { segments } = this.#access.state.parts;
-    for (let at = from; at < end; ) {
+    for (let at = from; at < end;) {
       const segment = segments.find(Math.max(at, segments.list[0]?.baseOffset ?? 0));
       if (segment === undefined || segment.baseOffset >= end) return;
       yield segment;

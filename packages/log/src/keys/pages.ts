@@ -39,7 +39,7 @@ export function readRef(reader: WireReader): PageRef {
 
 export function readChildren(page: Uint8Array): PageRef[] {
   const children: PageRef[] = [];
-  for (const reader = new WireReader(page); !reader.done; ) children.push(readRef(reader));
+  for (const reader = new WireReader(page); !reader.done;) children.push(readRef(reader));
   return children;
 }
 

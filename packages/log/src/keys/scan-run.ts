@@ -87,7 +87,7 @@ class Scan {
     this.#decodedBytes += batch.end - batch.start;
     const isLarge = frame.end - frame.start >= this.#resources.limits.largeFrameBytes;
     const writeLocator = isLarge ? locatorWriter(batch, frame, checksum) : undefined;
-    for (const record = new RecordCursor(batch); record.next() && record.offset < to; ) {
+    for (const record = new RecordCursor(batch); record.next() && record.offset < to;) {
       if (record.offset < from) continue;
       if (this.#meter.add(record.end - record.start)) yield;
       const key = recordBytesField(batch, record.start, record.end, recordField.key);

@@ -31,7 +31,7 @@ function matchingChildren(children: readonly PageRef[], filter: Filter): PageRef
 
 function visitLeaf(leaf: Uint8Array, { keys, from, to }: Filter, visit: (entry: Entry) => boolean): boolean {
   let range = keys.ranges[0];
-  for (entry.open(leaf); range !== undefined && entry.next(); ) {
+  for (entry.open(leaf); range !== undefined && entry.next();) {
     const { key, keyLength, offset } = entry;
     if (compareKeys(key, range.low, keyLength) < 0) continue;
     range = keys.firstEndingAfter(key, keyLength);
@@ -151,7 +151,7 @@ export class RunSearch {
     else this.#pending.pop();
     if (!isInRange(taken)) return undefined;
     const offset = Math.abs(taken);
-    for (entry.open(bytes); entry.next() && entry.offset !== offset; );
+    for (entry.open(bytes); entry.next() && entry.offset !== offset;);
     return { key: entry.key.slice(0, entry.keyLength), offset, locator: page.isOfMarkers ? undefined : entry.payload };
   }
 }

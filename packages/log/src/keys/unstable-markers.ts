@@ -55,7 +55,7 @@ export class UnstableMarkers {
     try {
       const from = Math.max(this.#scannedEnd, this.#source.stableEnd());
       const { bytes, nextOffset, lease } = await this.#source.read(from, readBytes);
-      for (const cursor = new FrameCursor(bytes); cursor.next() === 'frame'; ) this.#note(cursor);
+      for (const cursor = new FrameCursor(bytes); cursor.next() === 'frame';) this.#note(cursor);
       lease?.release();
       this.#scannedEnd = nextOffset;
     } catch (error) {

@@ -196,7 +196,7 @@ export function exportProducers(
   const producers = memory.table.countBelow(offset);
   let keys = 0;
   for (const _ of memory.keys.entriesBelow(offset)) keys++;
-  for (let kept = Math.min(Math.max(producers, keys), exportedEntriesMax); ; ) {
+  for (let kept = Math.min(Math.max(producers, keys), exportedEntriesMax); ;) {
     const skipped = { producers: Math.max(0, producers - kept), keys: Math.max(0, keys - kept) };
     const bytes = encodeProducers(memory.copyBelow(offset, skipped), offset, checksum);
     if (bytes.length <= exportBytesMax || kept === 0) return { bytes, omitted: skipped.producers + skipped.keys };

@@ -50,7 +50,7 @@ export function replacementFrom(
   const { checksum } = parts.segments.folder;
   const cursor = new FrameCursor(copy);
   const pieces: Uint8Array[] = [];
-  for (let next = startOffset; next < endOffset; ) {
+  for (let next = startOffset; next < endOffset;) {
     if (cursor.next() !== 'frame' || !cursor.hasValidChecksum(checksum)) return undefined;
     const { trailer } = cursor;
     const end = Math.min(trailer.endOffset, endOffset);
@@ -166,7 +166,7 @@ function withoutRecords(parts: LogParts, range: RepairRequest, former: FrameCurs
 
 function gapsOver(range: OffsetRange, epochs: readonly EpochEntry[], appendTimeMs: number, checksum: Checksum) {
   const gaps: Uint8Array[] = [];
-  for (let baseOffset = range.startOffset; baseOffset < range.endOffset; ) {
+  for (let baseOffset = range.startOffset; baseOffset < range.endOffset;) {
     const epochEnd = epochs.find(({ startOffset }) => startOffset > baseOffset)?.startOffset ?? range.endOffset;
     const endOffset = Math.min(range.endOffset, epochEnd, baseOffset + gapOffsetsMax);
     gaps.push(gapFrame({ baseOffset, endOffset, leaderEpoch: epochAt(epochs, baseOffset), appendTimeMs }, checksum));

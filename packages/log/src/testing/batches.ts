@@ -66,7 +66,7 @@ export async function readAll(
   maxBytes = 10_000,
 ): Promise<Uint8Array> {
   const pieces: number[] = [];
-  for (let at = from; at < upTo; ) {
+  for (let at = from; at < upTo;) {
     const { bytes, nextOffset } = await log.read({ from: at, upTo, maxBytes });
     if (nextOffset === at) break;
     for (const byte of bytes) pieces.push(byte);

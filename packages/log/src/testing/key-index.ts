@@ -78,7 +78,7 @@ export async function lookUpAll(
   nextBudget: () => LookupBudget = budgetOf,
 ): Promise<FoundRecord[]> {
   const records: FoundRecord[] = [];
-  for (let { position } = query; ; ) {
+  for (let { position } = query; ;) {
     const result = await lookUpOnce(index, { ...query, position }, nextBudget());
     if (result.error !== undefined) throw result.error;
     records.push(...result.records);

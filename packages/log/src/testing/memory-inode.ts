@@ -110,7 +110,7 @@ function applied(content: Uint8Array, change: Change): Uint8Array {
 function piecesOf(write: Write): Write[] {
   const pieces: Write[] = [];
   const end = write.position + write.bytes.length;
-  for (let at = write.position; at < end; ) {
+  for (let at = write.position; at < end;) {
     const next = Math.min(end, (Math.floor(at / pieceBytes) + 1) * pieceBytes);
     pieces.push({ position: at, bytes: write.bytes.subarray(at - write.position, next - write.position) });
     at = next;

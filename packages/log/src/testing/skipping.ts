@@ -7,7 +7,7 @@ import { recordsOf } from './batches.ts';
 /** Reads the whole log as a consumer that skips corruption does. */
 export async function skipping(log: PartitionLog): Promise<{ records: string[]; skipped: OffsetRange[] }> {
   const [records, skipped] = [[] as string[], [] as OffsetRange[]];
-  for (let from = log.startOffset; from < log.endOffset; ) {
+  for (let from = log.startOffset; from < log.endOffset;) {
     try {
       const { bytes, nextOffset } = await log.read({ from, upTo: log.endOffset, maxBytes: 200, fromDisk: true });
       records.push(...recordsOf(bytes));

@@ -35,7 +35,7 @@ test('scans that stop at any limit and resume see each record once, in either di
     fc.property(limits, fc.nat(10), fc.integer({ min: 11, max: 20 }), fc.nat(300), (fields, low, high, stepMs) => {
       const offsets = [];
       let scanned = 0;
-      for (const range = { low, high }; range.low < range.high; ) {
+      for (const range = { low, high }; range.low < range.high;) {
         const job = scanJob({ filter: 'value.n % 3 != 1' }, [{ ...chunk, ...range }], fields);
         const result = runJob('scan', job, tickingClock(stepMs));
         const [{ matches, position }] = result.chunks;

@@ -209,7 +209,7 @@ class Scan {
 /** Decompresses one batch at a time, and only those that overlap the chunk's range. */
 function* batchesOf({ topic, partition, frames, low, high }: Chunk, isBackward: boolean): Generator<OpenBatch> {
   const batches: Uint8Array[] = [];
-  for (const cursor = new FrameCursor(frames); nextValidFrame(cursor, { crc32 }); ) {
+  for (const cursor = new FrameCursor(frames); nextValidFrame(cursor, { crc32 });) {
     batches.push(frames.subarray(cursor.batchStart, cursor.end));
   }
   for (const bytes of isBackward ? batches.reverse() : batches) {
@@ -227,7 +227,7 @@ function* batchesOf({ topic, partition, frames, low, high }: Chunk, isBackward: 
 
 function positionsOf(batch: OpenBatch, { low, high }: Chunk, isBackward: boolean): RecordPosition[] {
   const positions: RecordPosition[] = [];
-  for (const cursor = new RecordCursor(batch); cursor.next() && cursor.offset < high; ) {
+  for (const cursor = new RecordCursor(batch); cursor.next() && cursor.offset < high;) {
     const { start, end, offset } = cursor;
     if (offset >= low) positions.push({ start, end, offset });
   }

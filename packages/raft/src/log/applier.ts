@@ -66,7 +66,7 @@ export class Applier {
   /** Whether a configuration change is committed and not yet applied, so that the active configuration may be outdated. */
   hasUnappliedChange(): boolean {
     const last = this.#log.commit;
-    for (let after = this.#applied; after < last; ) {
+    for (let after = this.#applied; after < last;) {
       const entries = this.#read({ after, last }, this.#options.maxCommittedSizePerReady);
       if (entries.some(isConfChange)) return true;
       after = lastIndexOf(entries);

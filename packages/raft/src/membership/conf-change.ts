@@ -3,15 +3,10 @@ import { emptyBytes } from '../values/entry.ts';
 import type { NodeId } from '../values/ids.ts';
 
 export type ConfChangeType =
-  | 'ConfChangeAddNode'
-  | 'ConfChangeRemoveNode'
-  | 'ConfChangeUpdateNode'
-  | 'ConfChangeAddLearnerNode';
+  'ConfChangeAddNode' | 'ConfChangeRemoveNode' | 'ConfChangeUpdateNode' | 'ConfChangeAddLearnerNode';
 
 export type ConfChangeTransition =
-  | 'ConfChangeTransitionAuto'
-  | 'ConfChangeTransitionJointImplicit'
-  | 'ConfChangeTransitionJointExplicit';
+  'ConfChangeTransitionAuto' | 'ConfChangeTransitionJointImplicit' | 'ConfChangeTransitionJointExplicit';
 
 export interface ConfChangeSingle {
   readonly type: ConfChangeType;

@@ -34,7 +34,7 @@ export function readZstdFrame(
   let at = position;
   let knownBytes = 0;
   let compressedBlocks = 0;
-  for (let last = false; !last; ) {
+  for (let last = false; !last;) {
     if (at + 3 > bytes.length) throw truncatedFrame('zstd');
     const word = (bytes[at] as number) | ((bytes[at + 1] as number) << 8) | ((bytes[at + 2] as number) << 16);
     last = (word & 1) === 1;

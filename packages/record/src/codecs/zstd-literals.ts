@@ -129,7 +129,7 @@ function readDistribution(bytes: Uint8Array, start: number) {
   const accuracy = bitsAt(bytes, start * 8, 4) + 5;
   const probabilities: number[] = [];
   let bit = start * 8 + 4;
-  for (let remaining = 1 << accuracy; remaining > 0; ) {
+  for (let remaining = 1 << accuracy; remaining > 0;) {
     const shortWidth = highestBit(remaining + 1);
     const shortValues = (2 << shortWidth) - 2 - remaining;
     const short = bitsAt(bytes, bit, shortWidth);

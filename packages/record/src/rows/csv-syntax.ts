@@ -53,7 +53,7 @@ export function cellsOf(row: Uint8Array, delimiter: string, quoting = true): str
   const text = decodeText(row);
   if (!quoting || !text.includes('"')) return text.split(delimiter);
   const cells: string[] = [];
-  for (let start = 0; start <= text.length; ) {
+  for (let start = 0; start <= text.length;) {
     let opening = start;
     while (text[opening] === ' ' && delimiter !== ' ') opening++;
     const closing = text[opening] === '"' ? closingQuote(text, opening) : undefined;

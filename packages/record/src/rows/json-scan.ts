@@ -50,7 +50,7 @@ function afterMembers(bytes: Uint8Array, start: number, depth: number): number {
 }
 
 function afterString(bytes: Uint8Array, start: number): number {
-  for (let at = start + 1; at !== failed && at < bytes.length; ) {
+  for (let at = start + 1; at !== failed && at < bytes.length;) {
     const byte = bytes[at] as number;
     if (byte === 0x22) return at + 1;
     if (byte === 0x5c) at = afterEscape(bytes, at);

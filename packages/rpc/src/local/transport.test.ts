@@ -123,7 +123,7 @@ for (const way of ['socket', 'local']) {
     test('a handler can abandon a subscriber that does not read', async () => {
       const contexts = [];
       async function* serverStream(_, context) {
-        for (contexts.push(context); ; ) yield new Uint8Array(100_000);
+        for (contexts.push(context); ;) yield new Uint8Array(100_000);
       }
       await using rig = await start(way, { serverStream });
       const responses = rig.client.rawServerStream(serverStreamMethod, bytesOf(''));

@@ -41,7 +41,7 @@ export class NodeFile implements DiskFile {
     this.#refuseAfterFailedSync('write');
     let rest = buffers;
     let at = position;
-    for (let left = totalLength(buffers); left > 0; ) {
+    for (let left = totalLength(buffers); left > 0;) {
       let written: number;
       try {
         written = await this.#writeSome(rest, at);

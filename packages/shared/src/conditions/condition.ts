@@ -7,8 +7,7 @@ import { nameSubject } from './remedy.ts';
 
 /** A type and a name. It decides who may see a condition. */
 export type Subject =
-  | 'cluster'
-  | `${'controller' | 'broker' | 'gateway' | 'topic' | 'queue' | 'group' | 'transaction'} ${string}`;
+  'cluster' | `${'controller' | 'broker' | 'gateway' | 'topic' | 'queue' | 'group' | 'transaction'} ${string}`;
 
 /** What a part of a node reports. The catalogue supplies the rest of the condition. */
 export interface Finding {

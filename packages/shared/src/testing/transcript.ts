@@ -74,7 +74,7 @@ export function parseTranscript(text: string): Transcript {
 
   function readFenced(): string {
     const output: string[] = [];
-    for (position++; ; ) {
+    for (position++; ;) {
       const line = next();
       if (line === separator && lines[position] === separator) break;
       output.push(line);

@@ -31,7 +31,7 @@ export function batchesOf(bytes: Uint8Array): readonly Batch[] {
   const batches: Batch[] = [];
   const view = viewOf(bytes);
   let start = 0;
-  for (let position = 0; position + headBytes < bytes.length; ) {
+  for (let position = 0; position + headBytes < bytes.length;) {
     const length = view.getUint32(position, true);
     const body = bytes.subarray(position + headBytes, position + headBytes + length);
     const crc = nodeChecksum.crc32(body, nodeChecksum.crc32(bytes.subarray(position, position + 4)));

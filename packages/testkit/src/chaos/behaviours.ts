@@ -67,7 +67,7 @@ export interface RoamingOptions extends BehaviourOptions {
 export async function roam(options: RoamingOptions): Promise<void> {
   const { client, names, random, usual, seats, seesControllers, pauseMs, signal } = options;
   const operations = new Operations(options, roamingTotals);
-  for (let kept = 0; !signal.aborted; ) {
+  for (let kept = 0; !signal.aborted;) {
     const isDirect = seesControllers && random.next() < directRate;
     const seat = seats[Math.floor(random.next() * seats.length)] as Seat;
     const caller = isDirect ? directCaller(client.pool, urlOf(seat)) : usual;

@@ -16,7 +16,7 @@ export class RamFile {
   write(bytes: Uint8Array, position: number): void {
     const end = position + bytes.length;
     this.#makeRoom(end);
-    for (let at = position; at < end; ) {
+    for (let at = position; at < end;) {
       const length = Math.min(end - at, pieceBytes - (at % pieceBytes));
       this.#pieceAt(at).set(bytes.subarray(at - position, at - position + length), at % pieceBytes);
       at += length;
@@ -27,7 +27,7 @@ export class RamFile {
   /** Reads into `target` from `position`, and returns the number of bytes read. */
   read(position: number, target: Uint8Array): number {
     const end = Math.min(this.#size, position + target.length);
-    for (let at = position; at < end; ) {
+    for (let at = position; at < end;) {
       const from = at % pieceBytes;
       const length = Math.min(end - at, pieceBytes - from);
       target.set(this.#pieceAt(at).subarray(from, from + length), at - position);

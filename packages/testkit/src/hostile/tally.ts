@@ -73,7 +73,7 @@ export async function paced(pace: Pace, act: (index: number) => Promise<void> | 
   const underWay = new Set<Promise<void>>();
   const startMs = performance.now();
   const total = Math.round(perSecond * seconds);
-  for (let index = 0; index < total; ) {
+  for (let index = 0; index < total;) {
     const due = Math.min(total, Math.ceil(((performance.now() - startMs) / 1000) * perSecond));
     for (; index < due; index++) {
       if (underWay.size >= underWayMax) continue;

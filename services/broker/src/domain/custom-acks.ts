@@ -17,9 +17,7 @@ export const ackLevel = { none: 0, leader: 1, majority: 2, all: 3, custom: 4 } a
  * high watermark and durable on `replicas` assigned replicas (`committed`).
  */
 export type AckRule =
-  | { readonly kind: 'none' }
-  | { readonly kind: 'leader' }
-  | { readonly kind: 'committed'; readonly replicas: number };
+  { readonly kind: 'none' } | { readonly kind: 'leader' } | { readonly kind: 'committed'; readonly replicas: number };
 
 const noneRule: AckRule = { kind: 'none' };
 const leaderRule: AckRule = { kind: 'leader' };

@@ -252,7 +252,7 @@ export class Progress {
     const oldest = this.#inFlight.peek();
     if (oldest === undefined || oldest.correlationId > correlationId) return false;
     // A partition's responses arrive in order, so a missing one means that the follower dropped that message.
-    for (let sent = this.#inFlight.peek(); sent !== undefined && sent.correlationId <= correlationId; ) {
+    for (let sent = this.#inFlight.peek(); sent !== undefined && sent.correlationId <= correlationId;) {
       this.#inFlight.shift();
       this.#inFlightBytes -= sent.bytes;
       this.#answeredBytes += sent.bytes;

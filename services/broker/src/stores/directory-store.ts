@@ -137,7 +137,7 @@ export class DirectoryStore implements ObjectStore, AsyncDisposable {
     });
     keys.sort();
     const objects: StoredObject[] = [];
-    for (let next = 0; next < keys.length && objects.length < limit; ) {
+    for (let next = 0; next < keys.length && objects.length < limit;) {
       const batch = keys.slice(next, next + Math.min(filesPerCall, limit - objects.length));
       next += batch.length;
       await this.#run(action, signal, budget, async (abandoned) => {

@@ -149,7 +149,7 @@ function readEntry(reader: WireReader): ProduceBatchEntry {
   let target = noTopicPartition;
   let batch = noBatch;
   let hasDefaultTimes = false;
-  for (const entry = readMessage(reader, 'partitions'); !entry.done; ) {
+  for (const entry = readMessage(reader, 'partitions'); !entry.done;) {
     const field = entry.next();
     if (field === ProducePartitionDataField.topicPartition) target = readTopicPartition(entry);
     else if (field === ProducePartitionDataField.batch) batch = readBytes(entry, 'batch');

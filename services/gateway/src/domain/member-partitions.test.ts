@@ -72,7 +72,7 @@ function play(recordsPerSecond, commits, rules) {
   let sent = 0;
   let aheadMax = 0;
   for (let nowMs = 0; nowMs < 120_000; nowMs += 100) {
-    for (let more = 1; more > 0 && sent - member.handled < 1e8; ) {
+    for (let more = 1; more > 0 && sent - member.handled < 1e8;) {
       more = Math.min(1e7, partitions.allowance(1e9, nowMs));
       sent += more;
       if (more > 0) partitions.noteSent(at(0, sent), nowMs);

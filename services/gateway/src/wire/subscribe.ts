@@ -54,7 +54,7 @@ export function splitResult(field: Uint8Array): { readonly head: Uint8Array; rea
   const batches: Uint8Array[] = [];
   const entry = new WireReader(field);
   entry.next();
-  for (const reader = readMessage(entry, 'partitions'); !reader.done; ) {
+  for (const reader = readMessage(entry, 'partitions'); !reader.done;) {
     const start = reader.position;
     if (reader.next() === FetchPartitionResponseField.batches) {
       batches.push(readBytes(reader, 'batches'));

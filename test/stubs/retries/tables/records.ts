@@ -44,7 +44,7 @@ async function openQuery(rpc, name: string) {
   const stream = rpc.OpenQuery({ query: { topics: [name], start: { offset: 0 }, limit: 1 }, keepOpen: true });
   const parts = on(stream, 'data');
   async function nextStop(): Promise<{ queryId: string; matches: number }> {
-    for (let matches = 0; ; ) {
+    for (let matches = 0; ;) {
       const [{ part }] = (await parts.next()).value;
       if (part.done) return { queryId: part.queryId, matches };
       if (part.match) matches++;

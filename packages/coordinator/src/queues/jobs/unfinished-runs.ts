@@ -89,7 +89,7 @@ export class UnfinishedRuns {
 
   constructor(runs: Uint8Array) {
     const ends: number[] = [];
-    for (const reader = new WireReader(runs); !reader.done; ) ends.push((ends.at(-1) ?? 0) + reader.varint());
+    for (const reader = new WireReader(runs); !reader.done;) ends.push((ends.at(-1) ?? 0) + reader.varint());
     this.#ends = Float64Array.from(ends);
     this.endOffset = ends.at(-1) ?? 0;
   }

@@ -58,7 +58,7 @@ export function occurrenceAfter({ cron, timeZone, everyMs }: Timing, timeMs: num
   // biome-ignore lint/style/noRestrictedGlobals: this converts a given time, and does not read the clock.
   const next = (afterMs: number): number => pattern.nextRun(new Date(afterMs))?.getTime() ?? never;
   if (!isFixed) return next(timeMs);
-  for (let localMs = next(timeMs + offsetMsAt(timeMs, timeZone)); localMs !== never; ) {
+  for (let localMs = next(timeMs + offsetMsAt(timeMs, timeZone)); localMs !== never;) {
     const atMs = firstReached(localMs, timeZone);
     if (atMs > timeMs) return atMs;
     // Clocks have gone back, and this local minute has already occurred once.

@@ -58,7 +58,7 @@ export class Leasing {
       (takesSuspect || job.heap !== suspects) && (isStandIn(job) || isLoading(job));
     for (let rank = moment.settings.priorityLevels ? 1 : jobPriorityLevelsMax; ; rank++) {
       if (takesSuspect && take(suspects.first, rank)) takesSuspect = false;
-      for (let misses = 0; misses < runnable.length && jobs.length < jobsMax; ) {
+      for (let misses = 0; misses < runnable.length && jobs.length < jobsMax;) {
         this.#turn = (this.#turn + 1) % runnable.length;
         misses = take(schedule.nextOf(this.#turn), rank) ? 0 : misses + 1;
       }

@@ -135,7 +135,7 @@ export function decodeCursors(value: Uint8Array): number[] {
   const cursors: number[] = [];
   visitFields(new WireReader(value), (field, reader) => {
     if (field !== QueueCursorsField.offsets) return;
-    for (const packed = readMessage(reader, 'cursors'); !packed.done; ) cursors.push(packed.varint());
+    for (const packed = readMessage(reader, 'cursors'); !packed.done;) cursors.push(packed.varint());
   });
   return cursors;
 }

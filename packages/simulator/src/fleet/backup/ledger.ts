@@ -172,7 +172,7 @@ export function stableEndOf(log: LedgerLog, from: number): number {
 
 export function framesOf(bytes: Uint8Array): Frame[] {
   const frames: Frame[] = [];
-  for (const cursor = new FrameCursor(bytes); cursor.next() === 'frame'; ) frames.push(frameAt(cursor));
+  for (const cursor = new FrameCursor(bytes); cursor.next() === 'frame';) frames.push(frameAt(cursor));
   return frames;
 }
 

@@ -120,7 +120,7 @@ export class QueueTrial {
     const blockedCount = [...this.#parked.values()].filter((value) => value === 'blocked').length;
     await queueOf(site).addMany(Array.from({ length }, () => ({ value: finished })));
     this.#finishedCount += length;
-    for (let isBusy = true; isBusy; ) {
+    for (let isBusy = true; isBusy;) {
       await this.#world.scheduler.time.pass(500);
       const { waiting, running } = await site.admin.queues.describe(topicName);
       isBusy = running > 0 || waiting > Math.max(0, blockedCount - 1);

@@ -47,7 +47,7 @@ export class CommittedLog {
   /** The virtual time at which the newest record in this range was created, or infinity if any time is unknown. */
   madeAtMs(from: number, to: number): number {
     let newestMs = Number.NEGATIVE_INFINITY;
-    for (let offset = from; offset < to; ) {
+    for (let offset = from; offset < to;) {
       const frame = this.#frames.get(offset);
       if (frame === undefined) return Number.POSITIVE_INFINITY;
       newestMs = Math.max(newestMs, frame.madeAtMs);

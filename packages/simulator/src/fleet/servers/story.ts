@@ -129,7 +129,7 @@ export class Story {
   async #injectFaults(random: Random): Promise<void> {
     const { scheduler, seed, network } = this.#world;
     const machines = this.#machines;
-    for (const endMs = scheduler.time.nowMs + seed.faultsMs; scheduler.time.nowMs < endMs; ) {
+    for (const endMs = scheduler.time.nowMs + seed.faultsMs; scheduler.time.nowMs < endMs;) {
       await this.#pass(2 * random.next() * seed.faultEveryMs);
       const id = oneOf(random, [...machines.inUse]);
       const kind = oneOf(random, ['kill', 'power-loss', 'isolate'] as const);

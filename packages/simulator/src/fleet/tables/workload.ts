@@ -110,7 +110,7 @@ export class TableWorkload {
 
   /** Resolves with the client's table after an update that succeeded once the faults had ended. */
   async #race(client: Client, index: number): Promise<Counters> {
-    for (let round = 0; ; ) {
+    for (let round = 0; ;) {
       const table = await this.#open(client);
       let isStopped = false;
       table.on('error', ({ code, message }) => {

@@ -21,6 +21,6 @@ export function mayBeSameFrame(ownChecksum: number, uploadedChecksum: number): b
 
 function endsWithMarker(frames: Uint8Array): boolean {
   let batchStart = 0;
-  for (const cursor = new FrameCursor(frames); cursor.next() === 'frame'; ) batchStart = cursor.batchStart;
+  for (const cursor = new FrameCursor(frames); cursor.next() === 'frame';) batchStart = cursor.batchStart;
   return (readBatchHeader(frames, batchStart).attributes & attribute.control) !== 0;
 }

@@ -34,7 +34,7 @@ export function summarize(
   let [lastAppendMs, lastEpoch] = [0, 0];
   const maxTimesMs = parts.map(({ frames }) => {
     let maxTimeMs = 0;
-    for (const cursor = new FrameCursor(frames); cursor.next() === 'frame'; ) {
+    for (const cursor = new FrameCursor(frames); cursor.next() === 'frame';) {
       const { baseOffset, appendTimeMs, leaderEpoch } = cursor.trailer;
       const { attributes, producerId, producerEpoch, maxTimestampMs } = readBatchHeader(
         frames,
@@ -55,7 +55,7 @@ export function summarize(
 /** Returns what `PartitionLog.read` would. */
 export function sliceFrames(frames: Uint8Array, { from, upTo, maxBytes, mustFit }: ReadRequest): ReadAnswer {
   let [start, end, baseOffset, nextOffset] = [0, 0, from, from];
-  for (const cursor = new FrameCursor(frames); cursor.next() === 'frame' && cursor.trailer.endOffset <= upTo; ) {
+  for (const cursor = new FrameCursor(frames); cursor.next() === 'frame' && cursor.trailer.endOffset <= upTo;) {
     if (cursor.trailer.endOffset <= from) {
       [start, end] = [cursor.end, cursor.end];
       continue;
@@ -70,7 +70,7 @@ export function sliceFrames(frames: Uint8Array, { from, upTo, maxBytes, mustFit 
 }
 
 export function findInFrames(frames: Uint8Array, query: TimeQuery): TimeAnswer | undefined {
-  for (const cursor = new FrameCursor(frames); cursor.next() === 'frame' && cursor.trailer.endOffset <= query.upTo; ) {
+  for (const cursor = new FrameCursor(frames); cursor.next() === 'frame' && cursor.trailer.endOffset <= query.upTo;) {
     if (cursor.trailer.endOffset <= query.from) continue;
     const found = findInBatch(frames.subarray(cursor.batchStart, cursor.end), indexedFrame(cursor), query);
     if (found !== undefined) return found;

@@ -74,7 +74,7 @@ export class ObjectMap {
 
   /** Notes the boundaries of verified frames, which are stored at `position`. */
   learn(position: number, frames: Uint8Array): void {
-    for (const cursor = new FrameCursor(frames); cursor.next() === 'frame'; ) {
+    for (const cursor = new FrameCursor(frames); cursor.next() === 'frame';) {
       const [offset, end] = [cursor.trailer.endOffset, position + cursor.end];
       const mark = this.#markAt(offset);
       const distance = end - (this.#positions[mark] as number);

@@ -113,7 +113,7 @@ export class BackupCoordinator {
    * rounds have failed, and rejects if the signal aborts or the backup has a problem.
    */
   async sync(signal: AbortSignal, failuresMax: number = Number.POSITIVE_INFINITY): Promise<boolean> {
-    for (let failures = 0; failures < failuresMax; ) {
+    for (let failures = 0; failures < failuresMax;) {
       const { outcome } = await this.#nextRound('publish', failures === 0, signal);
       if (outcome === 'complete') return true;
       if (this.problem !== undefined) throw new DomainError('BACKUP_STORE_FAILED', this.problem);
@@ -138,7 +138,7 @@ export class BackupCoordinator {
    */
   async flush(brokerId: number, signal: AbortSignal): Promise<void> {
     const { watch, timers } = this.#options;
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       const { outcome, unsaved } = await this.#nextRound('publish', true, signal);
       if (outcome === 'complete' || (unsaved?.has(brokerId) === false && watch.image.brokers().length > 1)) return;
       if (outcome === 'behind') continue;

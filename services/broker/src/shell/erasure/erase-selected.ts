@@ -132,7 +132,7 @@ class SearchStep {
     const meter = new StepMeter();
     try {
       for await (const frames of scanLog(this.#leader, from, upTo)) {
-        for (const cursor = new FrameCursor(frames); cursor.next() === 'frame' && !this.#mustStop; ) {
+        for (const cursor = new FrameCursor(frames); cursor.next() === 'frame' && !this.#mustStop;) {
           await visit(cursor);
           this.#bytes += cursor.end - cursor.start;
           if (meter.add(cursor.end - cursor.start)) await nextSlice(this.#timers);

@@ -53,7 +53,7 @@ export async function withoutErased<Read extends ReadAnswer>(
   const frames: Uint8Array[] = [];
   const meter = new StepMeter();
   let hasChanged = false;
-  for (const cursor = new FrameCursor(read.bytes); cursor.next() === 'frame'; ) {
+  for (const cursor = new FrameCursor(read.bytes); cursor.next() === 'frame';) {
     const { recordCount, baseOffset, endOffset } = cursor.trailer;
     const mayHave = recordCount > 0 && erased.mayHave(baseOffset, endOffset);
     const batch = mayHave ? await openFrame(cursor, means.codecs) : undefined;

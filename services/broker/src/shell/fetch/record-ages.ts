@@ -90,7 +90,7 @@ export class RecordAges {
     const call = { isCommittedOnly: true };
     const upTo = replica.state.highWatermark as Offset;
     let from = Math.max(offset, replica.startOffset) as Offset;
-    for (let skippedBytes = 0; from < upTo; ) {
+    for (let skippedBytes = 0; from < upTo;) {
       // The first batch is usually the one, and a read returns at least one.
       const request = { from, upTo, maxBytes: skippedBytes === 0 ? 1 : readBytes };
       let read = await readWhole(this.#remote, replica, request, call);

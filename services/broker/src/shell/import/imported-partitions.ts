@@ -93,7 +93,7 @@ export class ImportedPartitions {
     const { fromOffset, toOffset } = range;
     const { checksum } = this.#options;
     const builder = new DigestBuilder(checksum);
-    for (let from = fromOffset; from < toOffset && builder.digest.recordCount <= range.digest.recordCount; ) {
+    for (let from = fromOffset; from < toOffset && builder.digest.recordCount <= range.digest.recordCount;) {
       const cursor = await this.#logs.read(replica, from, signal);
       while (from < toOffset && nextValidFrame(cursor, checksum)) {
         const batch = await openBatchInBackground(cursor.bytes.subarray(cursor.batchStart, cursor.end), { codecs });

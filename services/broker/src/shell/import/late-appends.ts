@@ -87,7 +87,7 @@ export class LateAppends {
 
     const { endOffset } = replica.openLog();
     await this.#logs.untilCommitted(led, endOffset);
-    for (let from = Math.max(pendingFrom, replica.startOffset); from < endOffset; ) {
+    for (let from = Math.max(pendingFrom, replica.startOffset); from < endOffset;) {
       const cursor = await this.#logs.read(replica, from);
       this.#stillLed(target, leaderEpoch);
       while (nextValidFrame(cursor, checksum)) {

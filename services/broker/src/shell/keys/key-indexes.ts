@@ -141,7 +141,7 @@ export class KeyIndexes {
     const pace = this.#pacer(task);
     const failed = new Set<Replica>();
     let failure: unknown;
-    for (let hasMore = true; hasMore && !task.isStopped; ) {
+    for (let hasMore = true; hasMore && !task.isStopped;) {
       hasMore = false;
       const replicas = [...this.#indexes.keys()].filter((replica) => !failed.has(replica));
       const turns = task.forEach(replicas, async (replica) => {

@@ -73,7 +73,7 @@ export class TrafficMeter {
     let records = 0;
     let bytes = 0;
     answers.forEach(({ target, batches }, index) => {
-      for (const cursor = new FrameCursor(batches); cursor.next() === 'frame'; ) records += cursor.trailer.recordCount;
+      for (const cursor = new FrameCursor(batches); cursor.next() === 'frame';) records += cursor.trailer.recordCount;
       bytes += batches.length;
       // Consecutive partitions of one topic are counted together.
       if (bytes === 0 || answers[index + 1]?.target.topic === target.topic) return;

@@ -112,7 +112,7 @@ export class TailKeys {
     const work = { bytes: 0, turnBytes: 0 };
     // After a pause in such appends, most of what was written since is of no use.
     if (window.to < Math.max(log.startOffset, log.endOffset - searchMax.offsets)) window.raiseFloor(offset);
-    for (let next = offset; offset >= window.floor && next < window.from; )
+    for (let next = offset; offset >= window.floor && next < window.from;)
       next = await this.#read(replica, window, next, work);
     if (offset >= window.floor) window.from = Math.min(window.from, offset);
     while (offset >= window.floor && window.to < log.endOffset) {

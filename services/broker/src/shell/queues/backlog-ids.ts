@@ -124,7 +124,7 @@ export class BacklogIds implements PoolMember, Disposable {
     this.#partitions.set(partition, ids);
     ids.nextOffset = Math.max(ids.nextOffset, this.#queue.table.cursor(partition));
     const scanned: number[] = [];
-    for (let [from, end] = [ids.nextOffset, reader.highWatermark]; from < end; ) {
+    for (let [from, end] = [ids.nextOffset, reader.highWatermark]; from < end;) {
       signal.throwIfAborted();
       const fits = from === ids.nextOffset && this.#size < this.#entriesMax;
       if (!fits) this.#assertMayScan(budget.bytes);

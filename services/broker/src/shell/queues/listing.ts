@@ -131,7 +131,7 @@ class PageBuilder {
     if (reader === undefined || this.#query.status === 'running' || this.#query.status === 'dead') return;
     // A partition that cannot be read must not look empty, and `catchUp` does not wait for one that is slow.
     if (this.next === undefined) await reader.findEnd();
-    for (let offset = startOffset; this.next === undefined && offset < reader.highWatermark; ) {
+    for (let offset = startOffset; this.next === undefined && offset < reader.highWatermark;) {
       if (this.#searchedBytes >= searchedBytesMax) {
         this.next = { partition, offset };
         return;

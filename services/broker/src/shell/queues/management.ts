@@ -83,7 +83,7 @@ async function readDelayed(runner: QueueRunner, positions: readonly JobPosition[
   for (const position of delayed) capacity.readThrough(position);
   const countUnread = (): number =>
     delayed.reduce((sum, { partition, offset }) => sum + Math.max(0, offset + 1 - table.cursor(partition)), 0);
-  for (let unread = countUnread(); unread > 0; ) {
+  for (let unread = countUnread(); unread > 0;) {
     await runner.catchUp();
     const left = countUnread();
     unread = left < unread ? left : 0;

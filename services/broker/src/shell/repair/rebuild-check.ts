@@ -54,7 +54,7 @@ export class RebuildCheck {
   async #verify({ topicId, partition }: Replica, brokerId: BrokerId): Promise<Verdict> {
     const { verifyReplica } = PartitionManagementService.method;
     try {
-      for (let fromOffset = 0n; ; ) {
+      for (let fromOffset = 0n; ;) {
         const found = await this.#brokers.call(
           brokerId,
           verifyReplica,

@@ -127,7 +127,7 @@ export class Repairs {
     const sources = this.#sourcesOf(replica);
     for (const { startOffset: first, endOffset } of log.damaged) {
       if (first < from || first >= end) continue;
-      for (let startOffset = first; startOffset < endOffset; ) {
+      for (let startOffset = first; startOffset < endOffset;) {
         const isThinned = replica.isThinned || replica.config.isErasable === true;
         const piece = await firstPiece(log, { startOffset, endOffset }, sources, isThinned);
         const range = await this.#repair(replica, piece, step);
@@ -206,7 +206,7 @@ export class Repairs {
     const { topicId, partition } = replica;
     const { readReplica } = PartitionManagementService.method;
     const pieces: Uint8Array[] = [];
-    for (let offset = BigInt(range.startOffset), bytes = 0; offset < range.endOffset && bytes < copyBytesMax; ) {
+    for (let offset = BigInt(range.startOffset), bytes = 0; offset < range.endOffset && bytes < copyBytesMax;) {
       const { batches, nextOffset } = await (brokerId === this.#options.localId
         ? this.read(replica, Number(offset))
         : this.#inService(brokerId).call(brokerId, readReplica, { topicId, partition, offset }, readTimeoutMs));

@@ -14,7 +14,7 @@ const stepBytes = 64 * pieceBytes;
 export async function verifyLog(log: PartitionLog, from: number, to: number): Promise<number> {
   const upTo = log.durableEndOffset;
   let bytes = 0;
-  for (let next = from; ; ) {
+  for (let next = from; ;) {
     next = Math.max(next, log.startOffset);
     if (next >= Math.min(upTo, log.durableEndOffset)) return 0;
     if (to === 0 ? bytes >= stepBytes : next >= to) return next;

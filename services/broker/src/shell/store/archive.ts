@@ -25,14 +25,7 @@ import { positionFromProto } from '../../wire/backup/positions.ts';
 import { type ByteRange, forReads, type ListOptions, type ObjectStore, type StoredObject } from './object-store.ts';
 
 export type Directory =
-  | 'points'
-  | 'metadata'
-  | 'chunks'
-  | 'tails'
-  | 'restores'
-  | 'heartbeats'
-  | 'remote'
-  | `remote/${string}`;
+  'points' | 'metadata' | 'chunks' | 'tails' | 'restores' | 'heartbeats' | 'remote' | `remote/${string}`;
 
 export interface Point extends PointName {
   readonly coordinatorId: number;

@@ -30,7 +30,7 @@ export async function readRun(
 ): Promise<Run> {
   const { topicId, partition } = source.replica;
   const run: Run = { parts: [], leases: [], bytes: 0 };
-  for (let next = from; next < upTo && run.bytes < bytesMin; ) {
+  for (let next = from; next < upTo && run.bytes < bytesMin;) {
     const maxBytes = Math.min(partBytes, bytesMin - run.bytes);
     const read = await readLog(source, next, upTo, maxBytes);
     if (read.nextOffset <= next) throw noFrameAt(next);
@@ -56,7 +56,7 @@ export async function* scanLog(
   upTo: number,
   pieceBytes: number = scanBytes,
 ): AsyncGenerator<Uint8Array> {
-  for (let next = from; next < upTo; ) {
+  for (let next = from; next < upTo;) {
     let read = await readLog(source, next, upTo, pieceBytes);
     // Compaction merges gaps, so the last frame can end after `upTo`.
     if (read.nextOffset <= next) read = await readLog(source, next, source.log.endOffset, 1);
@@ -73,7 +73,7 @@ export async function* scanLog(
 /** Adds these frames to an `ArchiveIndex.fingerprint`. */
 export function addFingerprint(fingerprint: number, frames: Uint8Array): number {
   let sum = fingerprint >>> 0;
-  for (const cursor = new FrameCursor(frames); cursor.next() === 'frame'; ) {
+  for (const cursor = new FrameCursor(frames); cursor.next() === 'frame';) {
     if (cursor.trailer.recordCount > 0) sum = (sum + cursor.trailer.batchChecksum) >>> 0;
   }
   return sum;

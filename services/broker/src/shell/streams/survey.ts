@@ -117,7 +117,7 @@ class PartitionSurvey {
     const { survey } = this;
     const { timers } = this.#context;
     const meter = new StepMeter();
-    for (const cursor = new FrameCursor(frames); cursor.next() === 'frame'; ) {
+    for (const cursor = new FrameCursor(frames); cursor.next() === 'frame';) {
       const marker = erasureAt(cursor);
       if (marker !== undefined) survey.addMarker(marker);
       const batch = cursor.trailer.recordCount > 0 ? await openFrame(cursor, nodeCodecs) : undefined;

@@ -68,7 +68,7 @@ function setUp({ partitions = 40, frameBytes = 10 * kib, partBytes = mib, bytesM
   };
   /** Checks the frames, and moves the cursor past them. */
   const take = (cursor, { bytes: frames, nextOffset, lease }) => {
-    for (const frame = new FrameCursor(frames); frame.next() === 'frame'; )
+    for (const frame = new FrameCursor(frames); frame.next() === 'frame';)
       assert.equal(frame.trailer.baseOffset, cursor.offset++);
     assert.equal(cursor.offset, nextOffset);
     totals.read += frames.length;

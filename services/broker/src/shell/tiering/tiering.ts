@@ -129,7 +129,7 @@ export class Tiering implements AsyncDisposable {
   async #run(replica: Replica, state: LeaderState, { leader, steps }: Task): Promise<void> {
     const { signal } = this.#options;
     try {
-      for (let hasMore = true; hasMore && !signal.aborted; ) {
+      for (let hasMore = true; hasMore && !signal.aborted;) {
         hasMore = await leader.step();
         steps.progressed();
         steps.reset();

@@ -18,14 +18,14 @@ export interface LookupSource {
 
 export async function findTime(source: LookupSource, query: TimeQuery): Promise<TimeAnswer | undefined> {
   const { timestampMs } = query;
-  for (let next = await firstReaching(source, query); next < query.upTo; ) {
+  for (let next = await firstReaching(source, query); next < query.upTo;) {
     const span = await source.spanAt(next);
     const inSpan = { ...query, from: next as Offset, upTo: span.endOffset as Offset };
     next = span.endOffset;
     if (span.chunk.maxTimeMs < timestampMs) continue;
     const { parts } = await source.indexOf(span);
     for (const part of parts.filter(({ maxTimeMs }) => maxTimeMs >= timestampMs)) {
-      for (let { from } = inSpan; Math.max(from, part.startOffset) < Math.min(part.endOffset, inSpan.upTo); ) {
+      for (let { from } = inSpan; Math.max(from, part.startOffset) < Math.min(part.endOffset, inSpan.upTo);) {
         const found = await source.search(part, { ...inSpan, from });
         if (typeof found !== 'number') return found;
         from = found as Offset;
@@ -41,7 +41,7 @@ async function firstReaching(source: LookupSource, { timestampMs, from, upTo }: 
   // A listing covers the following objects too, so a short log needs only the first.
   for (let probe = low; low < high; probe = Math.floor((low + high) / 2)) {
     let span: Located | undefined;
-    for (let next = probe; span === undefined && next < high; ) {
+    for (let next = probe; span === undefined && next < high;) {
       span = await source.spanAt(next).catch((error: unknown) => {
         if (!(error instanceof UnreadableFrameError)) throw error;
         next = error.resumeOffset;

@@ -208,7 +208,7 @@ function readSegment(
   let lastBatch = context.lastBatch ?? 0;
   let lastIndex = 0;
   let pending: WalRecord[] = [];
-  for (let position = 0; ; ) {
+  for (let position = 0; ;) {
     const framed = readRecord(bytes, position, context.checksum);
     if (framed === undefined) return { tail, end, lastBatch, lastIndex };
     const isFirst = position === 0;

@@ -97,7 +97,7 @@ export class Follower {
 
   async run(onStopped: () => void): Promise<void> {
     const { upstreams, logger } = this.#all;
-    for (let failures = 0; this.listeners.size > 0 && !upstreams.stopped.aborted; ) {
+    for (let failures = 0; this.listeners.size > 0 && !upstreams.stopped.aborted;) {
       if (this.#polling.signal.aborted) this.#polling = new AbortController();
       this.#logName = nameOfLog(upstreams, this.#log);
       try {

@@ -39,8 +39,7 @@ export interface BatchWrite extends TopicPartitionName {
 
 /** Where and when the batch was appended, or why it failed. */
 export type WriteResult =
-  | { readonly offset: number; readonly appendTimeMs: number; readonly logStartOffset: number }
-  | DomainError;
+  { readonly offset: number; readonly appendTimeMs: number; readonly logStartOffset: number } | DomainError;
 
 /** The stream outlives its connection by this long, because a client with acks=0 may close that right after its last request. */
 const lingerMs = 5_000;

@@ -100,7 +100,7 @@ export class KafkaConnection {
 
   async run(): Promise<void> {
     try {
-      for (let isOpen = true; isOpen && !this.#login.hasFailed; ) isOpen = await this.#serveNext();
+      for (let isOpen = true; isOpen && !this.#login.hasFailed;) isOpen = await this.#serveNext();
     } finally {
       await this.#responses;
       this.#producer.close();

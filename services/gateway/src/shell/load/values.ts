@@ -15,7 +15,7 @@ const decoder = new TextDecoder();
 
 /** Encodes each JSON value as protobuf, and ends the segment before the first that does not encode. */
 export async function encodeValues(evaluator: Evaluator, schema: IdentifiedSchema, segment: Segment): Promise<void> {
-  for (let first = 0; first < segment.records.length; ) {
+  for (let first = 0; first < segment.records.length;) {
     const rows = segment.records.slice(first, first + recordsPerJob).map(({ value }) => decoder.decode(value));
     const { values, failure } = await evaluator.run('encode', { schema, rows });
     if (!segment.setValues(first, values)) return;

@@ -105,7 +105,7 @@ class RecordFeed {
   *#matches(bucket: TokenBucket): Generator<Uint8Array> {
     const scanner = this.#scanner;
     let event: Uint8Array = new Uint8Array(0);
-    for (let next = scanner.take(); next !== undefined; ) {
+    for (let next = scanner.take(); next !== undefined;) {
       event = encodeRecordEvent(next.source, next.match.offset, next.match.content as Uint8Array);
       bucket.take(this.#clock.monotonicMs());
       next = this.#call.context.draining.aborted ? undefined : scanner.take();
@@ -150,7 +150,7 @@ async function* interleave<Value>(sources: readonly AsyncIterator<Value>[]): Asy
     result.then(onSettled, onSettled);
   };
   sources.forEach(pull);
-  for (let open = sources.length; open > 0; ) {
+  for (let open = sources.length; open > 0;) {
     if (settled.length === 0) await new Promise<void>((resolve) => (wake = resolve));
     for (const { source, result } of settled.splice(0)) {
       const { done, value } = await result;

@@ -212,7 +212,7 @@ export class MemberTable {
     const followedFrom = this.#logs.map(({ partition }) => this.#feedOf(partition).tail?.to ?? 0);
     const rows: Row[] = [];
     const ends = new Map<number, number>();
-    for (let open: readonly LookupRange[] = this.#logs; open.length > 0; ) {
+    for (let open: readonly LookupRange[] = this.#logs; open.length > 0;) {
       const results = await this.#keys.lookups.lookUp(lookup, open, this.#closing.signal);
       open = open.flatMap((range, index): LookupRange[] => {
         const { partition } = range;

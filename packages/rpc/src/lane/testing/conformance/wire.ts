@@ -198,7 +198,7 @@ class Answer {
 
   #frames(): Uint8Array[] {
     const frames: Uint8Array[] = [];
-    for (let at = 0; at + 5 <= this.#bytes.length; ) {
+    for (let at = 0; at + 5 <= this.#bytes.length;) {
       assert.equal(this.#bytes[at], 0, 'an answer is never compressed');
       const end = at + 5 + this.#bytes.readUInt32BE(at + 1);
       if (end > this.#bytes.length) break;

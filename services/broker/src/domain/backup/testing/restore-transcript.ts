@@ -202,7 +202,7 @@ export class RestoreTranscript {
 
   #cycle(first: RestoreEvent, until?: string, fail?: string, machine = this.#machine): string {
     const lines: string[] = [];
-    for (let event = first; lines.length < 20; ) {
+    for (let event = first; lines.length < 20;) {
       const next = machine.step(event, this.#cluster.view);
       if (next.kind === 'wait' || next.kind === 'finished' || next.kind === 'idle')
         return [...lines, `=> ${next.kind}`].join('\n');

@@ -27,7 +27,7 @@ export async function borrowableRanges(ranges: readonly Range[], reader: ReaderO
   const recent = whole.filter(isWanted).map(afterRemote);
   for await (const event of readRanges(recent, { ...reader, isWanted, skipsUnreadable: true })) {
     if (event.missing !== undefined) continue;
-    for (const cursor = new FrameCursor(event.frames); cursor.next() === 'frame'; ) {
+    for (const cursor = new FrameCursor(event.frames); cursor.next() === 'frame';) {
       const { attributes, producerId } = readBatchHeader(cursor.bytes, cursor.batchStart, cursor.end);
       if ((attributes & attribute.control) !== 0) open.get(keyOf(event.range))?.delete(producerId);
     }

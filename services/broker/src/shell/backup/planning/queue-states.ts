@@ -111,7 +111,7 @@ export async function* readQueueStates(
       if (next.offset >= event.missing.endOffset) continue;
       throw new DomainError('BACKUP_CORRUPT', `the backup has lost a queue's state: ${event.missing.reason}`);
     }
-    for (const cursor = new FrameCursor(event.frames); cursor.next() === 'frame'; ) {
+    for (const cursor = new FrameCursor(event.frames); cursor.next() === 'frame';) {
       if (cursor.trailer.endOffset <= next.offset) continue;
       for (const [{ value }, offset] of recordsOf(cursor, decodeQueueRecord)) {
         if (offset !== next.offset || value === undefined) continue;

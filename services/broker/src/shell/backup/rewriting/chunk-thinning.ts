@@ -49,7 +49,7 @@ async function thinPart(stored: Uint8Array, context: ThinningContext): Promise<U
   const frames: Uint8Array[] = [];
   const meter = new StepMeter();
   let hasChanged = false;
-  for (const cursor = new FrameCursor(stored); cursor.next() === 'frame'; ) {
+  for (const cursor = new FrameCursor(stored); cursor.next() === 'frame';) {
     const { baseOffset, endOffset, recordCount } = cursor.trailer;
     const isKept = recordCount === 0 || context.remaining.hasAll(baseOffset, endOffset);
     const thinned = isKept ? undefined : await withoutRemoved(cursor, context);

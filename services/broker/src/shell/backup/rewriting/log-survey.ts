@@ -31,7 +31,7 @@ export async function surveyLog(job: Job, chunk: ChunkName, means: FrameMeans): 
   let fingerprint = from - chunk.startOffset;
   for await (const frames of scanLog(job, from, chunk.endOffset)) {
     fingerprint = addFingerprint(fingerprint, frames);
-    for (const cursor = new FrameCursor(frames); cursor.next() === 'frame'; ) {
+    for (const cursor = new FrameCursor(frames); cursor.next() === 'frame';) {
       const { baseOffset, endOffset, recordCount } = cursor.trailer;
       if (recordCount === endOffset - baseOffset) keep(baseOffset, endOffset);
       else if (recordCount > 0) await keepRecords(cursor, keep, means);

@@ -78,7 +78,7 @@ async function scan(search: Search, log: Log, { start, end }: LogRange): Promise
   const { blocks } = feeds;
   let found: Found[] = [];
   let find = blocks.finderOf(log);
-  for (let next = start; next < end; ) {
+  for (let next = start; next < end;) {
     const tail = feeds.feedOf(log)?.tail;
     let block: Block | undefined;
     if (search.skipsCache) block = await blocks.scans.readOffsets(log, next, end, search);
