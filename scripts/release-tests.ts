@@ -122,11 +122,12 @@ export const excuses: readonly Excuse[] = [
   },
 ];
 
-/** The internal files that the release's tests import, and that have moved since. */
-export const movedFiles: Readonly<Record<string, string>> = {
+/** The imports in the release's tests that no longer work, because an internal file has moved or a library has changed. */
+export const changedImports: Readonly<Record<string, string>> = {
   'shell/backup/identity.ts': 'shell/backup/continuity/identity.ts',
   'shell/backup/restore-plans.ts': 'shell/backup/restoring/restore-plans.ts',
   'shell/backup/restorer.ts': 'shell/backup/restoring/restorer.ts',
+  "import fc from 'fast-check'": "import * as fc from 'fast-check'",
 };
 
 /** Tests that use the product from outside, as globs that git also understands. */

@@ -9,7 +9,7 @@ import { codec, connect } from '@fleetmq/client/node';
 import { connect as connectPage } from '@fleetmq/client/page';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const isPage = import.meta.url.endsWith('?page');
 /** For what only the full client has: its own heartbeats, `logout` and an injected clock. */
@@ -80,7 +80,7 @@ test('a view equals the log through outages, erasures and changes of keys', asyn
     chosen: fc.subarray([0, 1, 2]),
   });
   let run = 0;
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(step, { minLength: 30, maxLength: 50 }),
     fc.boolean(),
     async (steps, perKey) => {

@@ -3,6 +3,6 @@ import { defaults } from './launch.ts';
 import { chooseBySeed, testShop } from './shop-test.ts';
 
 const faults = defaults.names.filter((name) => name !== 'upgrade' && name !== 'calm');
-const names = chooseBySeed(faults, 2);
+const names = await chooseBySeed(faults, 2);
 
 testShop(`the shop on a cluster lives through ${names.join(' and ')}`, { isCluster: true, names });

@@ -2,7 +2,7 @@
 import { growthFaultNames } from './growth.ts';
 import { chooseBySeed, testShop } from './shop-test.ts';
 
-const [fault] = chooseBySeed(growthFaultNames, 1);
+const [fault] = await chooseBySeed(growthFaultNames, 1);
 
 testShop(`the shop grows from one server to three, and survives the fault "${fault}"`, {
   grows: true,

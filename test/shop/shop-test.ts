@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { testSeed as seed } from '@fleetmq/shared/testing/seed';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { launchShop } from './launch.ts';
 import { missingRequirement } from './requirements.ts';
 
@@ -18,6 +18,8 @@ export function testShop(name: string, options: Parameters<typeof launchShop>[1]
 }
 
 /** Chooses the part of a long test that its short form runs. The names keep their order. */
-export function chooseBySeed(names: readonly string[], count: number): string[] {
-  return fc.sample(fc.subarray([...names], { minLength: count, maxLength: count }), { seed, numRuns: 1 })[0];
+export async function chooseBySeed(names: readonly string[], count: number): Promise<string[]> {
+  const choices = fc.subarray([...names], { minLength: count, maxLength: count });
+  const [chosen] = await fc.sample(choices, { seed, numRuns: 1 });
+  return chosen;
 }

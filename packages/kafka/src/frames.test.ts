@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { concatBytes, isDomainError } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ApiVersions, apis, ConsumerGroupHeartbeat, Metadata } from '../gen/messages.ts';
 import { decodeRequest, decodeResponse, encodeRequest, encodeResponse } from './frames.ts';
 import { fromKafkaIdentity, toKafkaIdentity } from './producer-identity.ts';
@@ -36,7 +36,7 @@ const everyVersion = Object.values(apis).flatMap((api) =>
 const unsized = (pieces) => concatBytes(pieces).subarray(4);
 const hex = (text) => new Uint8Array(Buffer.from(text.replaceAll(' ', ''), 'hex'));
 
-test('every version of every request and response survives encoding and decoding', () => {
+test('every version of every request and response survives encoding and decoding', async () => {
   for (const { api, version } of everyVersion) {
     const header = { version, correlationId: -7, clientId: 'tést' };
     const property = fc.property(
@@ -55,11 +55,11 @@ test('every version of every request and response survives encoding and decoding
         });
       },
     );
-    fc.assert(property, { numRuns: 8 });
+    await fc.assert(property, { numRuns: 8 });
   }
 });
 
-test('a request with changed or missing bytes is decoded or refused, and never throws anything else', () => {
+test('a request with changed or missing bytes is decoded or refused, and never throws anything else', async () => {
   const requests = fc
     .constantFrom(...everyVersion)
     .chain(({ api, version }) =>
@@ -78,7 +78,7 @@ test('a request with changed or missing bytes is decoded or refused, and never t
       refused++;
     }
   });
-  fc.assert(property, { numRuns: 2_000 });
+  await fc.assert(property, { numRuns: 2_000 });
   assert.ok(refused > 500, `${refused} refused`);
 });
 
@@ -118,12 +118,12 @@ test('a later version of ApiVersions is recognized without being decoded', () =>
   assert.deepEqual([api.name, version, correlationId, body], ['ApiVersions', 0, 5, undefined]);
 });
 
-test("every producer ID and epoch fits Kafka's fields", () => {
+test("every producer ID and epoch fits Kafka's fields", async () => {
   const identities = fc.record(
     { producerId: fc.bigInt(1n, 2n ** 53n), producerEpoch: fc.integer({ min: 0, max: 2 ** 32 - 1 }) },
     { noNullPrototype: true },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(identities, fc.bigInt(-1_000n, 2n ** 44n), (identity, issuedSince) => {
       const kafka = toKafkaIdentity(identity);
       assert.ok(kafka.producerId < 2n ** 63n && kafka.producerEpoch < 2 ** 15);

@@ -17,7 +17,7 @@ import {
 } from '@fleetmq/record';
 import { lz4, snappy, zstd } from '@fleetmq/record/codecs/node';
 import { tableChecksum as checksum, isDomainError } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { KafkaError } from './errors.ts';
 import { fromKafkaBatch, readKafkaBatch } from './from-kafka.ts';
 import { nodeTranscoding } from './node.ts';
@@ -112,7 +112,7 @@ test('records come back as they were produced, from any offset and with any comp
     maxLength: 3,
   });
   await fc.assert(
-    fc.asyncProperty(batches, fc.constantFrom(0, 2 ** 40), fc.nat(), async (produced, start, skip) => {
+    fc.property(batches, fc.constantFrom(0, 2 ** 40), fc.nat(), async (produced, start, skip) => {
       const frames = [];
       const expected = [];
       for (const [batch, compression] of produced) {
@@ -158,20 +158,15 @@ test('a batch with changed bytes and a valid checksum is stored as valid or refu
   });
   let refused = 0;
   await fc.assert(
-    fc.asyncProperty(
-      records,
-      fc.constantFrom(...Object.keys(compressions)),
-      changes,
-      async (batch, compression, edits) => {
-        const changed = kafkaBatch(batch, { compression: compressions[compression] });
-        for (const [position, byte] of edits) changed[21 + (position % Math.min(90, changed.length - 21))] = byte;
-        const frame = await store(sealBatch(changed)).catch((error) => {
-          assert.ok(error instanceof KafkaError || isDomainError(error), error);
-          refused++;
-        });
-        if (frame) assert.equal((await fetched([frame], 0, batch.length)).records.length, batch.length);
-      },
-    ),
+    fc.property(records, fc.constantFrom(...Object.keys(compressions)), changes, async (batch, compression, edits) => {
+      const changed = kafkaBatch(batch, { compression: compressions[compression] });
+      for (const [position, byte] of edits) changed[21 + (position % Math.min(90, changed.length - 21))] = byte;
+      const frame = await store(sealBatch(changed)).catch((error) => {
+        assert.ok(error instanceof KafkaError || isDomainError(error), error);
+        refused++;
+      });
+      if (frame) assert.equal((await fetched([frame], 0, batch.length)).records.length, batch.length);
+    }),
     { numRuns: 1_000 },
   );
   assert.ok(refused > 300, `${refused} refused`);

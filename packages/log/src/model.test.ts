@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readBatchHeader, splitFrames } from '@fleetmq/record';
 import { tableChecksum, toOffset } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PartitionLog } from './index.ts';
 import { OpenSegments } from './open-segments.ts';
 import { SparseIndex } from './sparse-index.ts';
@@ -112,7 +112,7 @@ const config = {
 
 test('the log matches a reference model for any sequence of commands', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(command, { minLength: 5, maxLength: 60 }), tailBytes, async (commands, tailBytesMax) => {
+    fc.property(fc.array(command, { minLength: 5, maxLength: 60 }), tailBytes, async (commands, tailBytesMax) => {
       const model = new ModelLog();
       let disk = new MemoryDisk({ hasDurableWrites: commands.length % 2 === 1 });
       const tailMemory = new TailMemory(tailBytesMax);
@@ -165,7 +165,7 @@ test('the log matches a reference model for any sequence of commands', async () 
       await compare(await openTestLog(disk, config, { openSegments: new OpenSegments(2) }), model);
     }),
     // Without this limit, shrinking a failure could exhaust the file's timeout, and it would never be reported.
-    { numRuns: 120, interruptAfterTimeLimit: 60_000 },
+    { numRuns: 120, plugins: [fc.interruptAfterTimeLimit(60_000)] },
   );
 });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { isDomainError, type TopicId, tableChecksum } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CursorEncoder, type CursorEntry, decodeCursor, encodeCursor } from './index.ts';
 
 const entry: fc.Arbitrary<CursorEntry> = fc
@@ -11,8 +11,8 @@ const sorted = (entries: readonly CursorEntry[]): CursorEntry[] =>
   [...entries].sort((left, right) => (left.topicId < right.topicId ? -1 : left.topicId > right.topicId ? 1 : 0));
 
 describe('cursor', () => {
-  test('round-trips its entries', () => {
-    fc.assert(
+  test('round-trips its entries', async () => {
+    await fc.assert(
       fc.property(fc.array(entry), (entries) => {
         const decoded = decodeCursor(encodeCursor(entries, tableChecksum), tableChecksum);
         assert.deepEqual(sorted(decoded), sorted(entries));
@@ -20,10 +20,10 @@ describe('cursor', () => {
     );
   });
 
-  test('is the same when it is updated in place, and earlier cursors do not change', () => {
+  test('is the same when it is updated in place, and earlier cursors do not change', async () => {
     const topicId = fc.constantFrom('a'.repeat(32), 'b'.repeat(32));
     const offset = fc.option(fc.oneof(fc.nat(200), fc.maxSafeNat()));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(topicId, fc.nat(2), offset), { size: 'medium' }), (changes) => {
         const encoder = new CursorEncoder([], tableChecksum);
         // Topics stay in the order in which they were first set.
@@ -80,7 +80,7 @@ describe('cursor', () => {
     }
   });
 
-  test('fails with a DomainError for arbitrary bytes', () => {
+  test('fails with a DomainError for arbitrary bytes', async () => {
     const sealed = (body: Uint8Array): Uint8Array => {
       const cursor = new Uint8Array(body.length + 5);
       cursor.set([2, ...body]);
@@ -89,7 +89,7 @@ describe('cursor', () => {
       return cursor;
     };
     const bytes = fc.uint8Array({ maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(bytes, bytes.map(sealed)), (input) => {
         try {
           decodeCursor(input, tableChecksum);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { MetadataVersion, TopicId } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   comparePartitions,
   differenceOf,
@@ -50,8 +50,8 @@ function assertIndexesAgree(image: MetadataImage): void {
 }
 
 describe('metadata image', () => {
-  test('is the fold of its events: a snapshot restores the same image, whatever the history', () => {
-    fc.assert(
+  test('is the fold of its events: a snapshot restores the same image, whatever the history', async () => {
+    await fc.assert(
       fc.property(histories, fc.nat(60), (steps, cut) => {
         const whole = fold(steps);
         const restored = fold(steps.slice(cut), MetadataImage.fromSnapshot(fold(steps.slice(0, cut)).snapshot()));
@@ -61,8 +61,8 @@ describe('metadata image', () => {
     );
   });
 
-  test('keeps names sorted through every change', () => {
-    fc.assert(
+  test('keeps names sorted through every change', async () => {
+    await fc.assert(
       fc.property(histories, (steps) => {
         const image = new MetadataImage();
         for (const step of steps) {
@@ -75,12 +75,12 @@ describe('metadata image', () => {
     );
   });
 
-  test('keeps its indexes consistent with its contents', () => {
-    fc.assert(fc.property(histories, (steps) => assertIndexesAgree(fold(steps))));
+  test('keeps its indexes consistent with its contents', async () => {
+    await fc.assert(fc.property(histories, (steps) => assertIndexesAgree(fold(steps))));
   });
 
-  test('does not change when its last events are applied again', () => {
-    fc.assert(
+  test('does not change when its last events are applied again', async () => {
+    await fc.assert(
       fc.property(histories, (steps) => {
         const image = fold(steps);
         const before = image.snapshot();
@@ -91,8 +91,8 @@ describe('metadata image', () => {
     );
   });
 
-  test('reaches any later snapshot by applying a diff, and the diff of equal images is empty', () => {
-    fc.assert(
+  test('reaches any later snapshot by applying a diff, and the diff of equal images is empty', async () => {
+    await fc.assert(
       fc.property(histories, fc.nat(60), (steps, cut) => {
         const image = fold(steps.slice(0, cut));
         const after = fold(steps).snapshot();
@@ -104,8 +104,8 @@ describe('metadata image', () => {
     );
   });
 
-  test('accepts a snapshot in which a topic has fewer partitions, as after a loss of metadata', () => {
-    fc.assert(
+  test('accepts a snapshot in which a topic has fewer partitions, as after a loss of metadata', async () => {
+    await fc.assert(
       fc.property(histories, (steps) => {
         const image = fold(steps);
         const before = image.snapshot();
@@ -118,8 +118,8 @@ describe('metadata image', () => {
     );
   });
 
-  test('is transferred in parts of bounded size', () => {
-    fc.assert(
+  test('is transferred in parts of bounded size', async () => {
+    await fc.assert(
       fc.property(histories, fc.integer({ min: 1, max: 9 }), (steps, itemsMax) => {
         const snapshot = fold(steps).snapshot();
         const parts = [...snapshotParts(snapshot, itemsMax)];

@@ -15,7 +15,7 @@ import {
   type PartitionImage,
 } from '@fleetmq/metadata';
 import type { MetadataVersion, TopicId } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { someBroker, somePartition } from '../src/testing/histories.ts';
 import {
   brokerListAnswer,
@@ -92,8 +92,8 @@ describe('the topic list', () => {
   const names = fc.uniqueArray(fc.stringMatching(/^(__)?[ab]{1,4}$/), { maxLength: 30 });
   const prefixes = fc.constantFrom('', 'a', 'ab', 'b', '__', '__a', 'zz');
 
-  test('pages through every topic with the prefix once, in order', () => {
-    fc.assert(
+  test('pages through every topic with the prefix once, in order', async () => {
+    await fc.assert(
       fc.property(
         names,
         prefixes,

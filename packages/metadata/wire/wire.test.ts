@@ -5,7 +5,7 @@ import { MetadataEventSchema, MetadataSnapshotSchema } from '@fleetmq/gen/contro
 import { RaftMembershipSchema } from '@fleetmq/gen/controller/raft';
 import { endpointOf, joinSnapshotParts, MetadataImage } from '@fleetmq/metadata';
 import { WireWriter } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { histories, someBroker } from '../src/testing/histories.ts';
 import {
   brokerToProto,
@@ -25,8 +25,8 @@ import {
 } from './index.ts';
 
 describe('metadata on the wire', () => {
-  test('events round-trip through bytes', () => {
-    fc.assert(
+  test('events round-trip through bytes', async () => {
+    await fc.assert(
       fc.property(histories, (steps) => {
         for (const event of steps.flatMap((step) => step.events)) {
           const bytes = toBinary(MetadataEventSchema, eventToProto(event));
@@ -36,8 +36,8 @@ describe('metadata on the wire', () => {
     );
   });
 
-  test('events that are encoded once for many watchers match their protobuf encoding', () => {
-    fc.assert(
+  test('events that are encoded once for many watchers match their protobuf encoding', async () => {
+    await fc.assert(
       fc.property(histories, (steps) => {
         const events = steps.flatMap((step) => step.events);
         const expected = new WireWriter();
@@ -47,8 +47,8 @@ describe('metadata on the wire', () => {
     );
   });
 
-  test('snapshots round-trip through bytes', () => {
-    fc.assert(
+  test('snapshots round-trip through bytes', async () => {
+    await fc.assert(
       fc.property(histories, (steps) => {
         const image = new MetadataImage();
         for (const step of steps) image.apply(step.version, step.events);
@@ -58,8 +58,8 @@ describe('metadata on the wire', () => {
     );
   });
 
-  test('decodeSnapshot agrees with the generated decoder', () => {
-    fc.assert(
+  test('decodeSnapshot agrees with the generated decoder', async () => {
+    await fc.assert(
       fc.property(histories, (steps) => {
         const image = new MetadataImage();
         for (const step of steps) image.apply(step.version, step.events);
@@ -93,8 +93,8 @@ describe('metadata on the wire', () => {
     for (const each of wrong) assert.throws(() => decodeSnapshot(snapshotOf(each)), { code: 'INVALID_REQUEST' });
   });
 
-  test('a paged snapshot has the same bytes regardless of when each page was encoded', () => {
-    fc.assert(
+  test('a paged snapshot has the same bytes regardless of when each page was encoded', async () => {
+    await fc.assert(
       fc.property(histories, fc.nat(60), fc.nat(3), (steps, cut, itemsMax) => {
         const image = new MetadataImage();
         for (const step of steps.slice(0, cut)) image.apply(step.version, step.events);
@@ -144,8 +144,8 @@ describe('metadata on the wire', () => {
     assert.deepEqual(brokerToProto(someBroker(7, 1), 'ops').endpoints, []);
   });
 
-  test('a topic includes its partitions, and a leader hint uses the requested listener', () => {
-    fc.assert(
+  test('a topic includes its partitions, and a leader hint uses the requested listener', async () => {
+    await fc.assert(
       fc.property(histories, (steps) => {
         const image = new MetadataImage();
         for (const step of steps) image.apply(step.version, step.events);
@@ -161,8 +161,8 @@ describe('metadata on the wire', () => {
     );
   });
 
-  test('durations keep their milliseconds', () => {
-    fc.assert(
+  test('durations keep their milliseconds', async () => {
+    await fc.assert(
       fc.property(fc.nat(2 ** 31 - 1), (durationMs) => {
         assert.equal(durationFromProto(durationToProto(durationMs), 'wait'), durationMs);
       }),

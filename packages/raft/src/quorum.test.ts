@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { jointCommitted, jointVote, jointVoters, majorityCommitted, majorityVote } from './index.ts';
 
 const ids = fc.uniqueArray(fc.integer({ min: 1, max: 9 }), { maxLength: 7 });
@@ -22,8 +22,8 @@ function slowCommitted(config: ReadonlySet<number>, acked: ReadonlyMap<number, n
   }
 }
 
-test('the committed index is the highest that a majority of each half has', () => {
-  fc.assert(
+test('the committed index is the highest that a majority of each half has', async () => {
+  await fc.assert(
     fc.property(joint, acks, (config, values) => {
       const acked = toMap(values);
       const lookup = (id: number): number | undefined => acked.get(id);
@@ -36,9 +36,9 @@ test('the committed index is the highest that a majority of each half has', () =
   );
 });
 
-test('a vote is pending exactly while the missing responses could decide it either way', () => {
+test('a vote is pending exactly while the missing responses could decide it either way', async () => {
   const votes = fc.dictionary(fc.constantFrom('1', '2', '3', '4', '5', '6', '7', '8', '9'), fc.boolean());
-  fc.assert(
+  await fc.assert(
     fc.property(joint, votes, (config, values) => {
       const cast = toMap(values);
       const withMissing = (answer: boolean): Map<number, boolean> =>

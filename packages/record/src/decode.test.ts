@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 import { RecordBatchSchema } from '@fleetmq/gen/common/types';
 import { BufferPool, type Lease, tableChecksum, WireWriter } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nodeCodecs } from './codecs/node.ts';
 import {
   BatchBuilder,
@@ -62,7 +62,7 @@ function contentOf({ buffer: _, byteOffset: __, ...content }: OpenBatch): Omit<O
 test('records round-trip through a builder and a stored batch with every codec, and a builder is reusable', async () => {
   const builder = new BatchBuilder({ initialBytes: 16 });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(recordInput, { minLength: 1, maxLength: 20 }),
       codecChoice,
       fc.constantFrom(nodeCodecs, backgroundCodecs),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type DomainError, tableChecksum } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   BatchBuilder,
   batchOfFrame,
@@ -42,8 +42,8 @@ test('a truncated frame is always reported as partial or invalid', () => {
   assert.equal(new FrameCursor(frame, 0, 0).next(), 'end');
 });
 
-test("the trailer holds the leader's fields at fixed positions", () => {
-  fc.assert(
+test("the trailer holds the leader's fields at fixed positions", async () => {
+  await fc.assert(
     fc.property(
       fc.nat({ max: 2 ** 53 - 100_002 }),
       fc.nat({ max: 2 ** 32 - 1 }),
@@ -93,14 +93,14 @@ test('malicious lengths are refused without reading out of bounds', () => {
   assert.equal(error, undefined);
 });
 
-test('a frame that is sealed in place has the same bytes as one that is sealed in pieces', () => {
+test('a frame that is sealed in place has the same bytes as one that is sealed in pieces', async () => {
   const fields = fc.record({
     baseOffset: fc.maxSafeNat(),
     leaderEpoch: fc.nat(2 ** 32 - 1),
     appendTimeMs: fc.maxSafeNat(),
   });
   const content = fc.uint8Array({ maxLength: 300, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(content, fields, fc.boolean(), fc.boolean(), (bytes, leader, usesAppendTime, knowsCrc) => {
       const bytesCrc = knowsCrc ? tableChecksum.crc32(bytes) : undefined;
       const batch = { bytes, recordCount: 3, usesAppendTime, bytesCrc };

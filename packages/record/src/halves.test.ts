@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tableChecksum } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nodeCodecs } from './codecs/node.ts';
 import { BatchBuilder, decodeRecords, defaultBatchLimits, halveBatch, openBatch, validateProduced } from './index.ts';
 
-test('splitting a batch preserves record order, and gives each half its own header and about half of the bytes', () => {
+test('splitting a batch preserves record order, and gives each half its own header and about half of the bytes', async () => {
   const records = fc.array(
     fc.record({ value: fc.uint8Array({ maxLength: 300 }), timestampMs: fc.integer({ min: 1, max: 2 ** 40 }) }),
     { minLength: 1, maxLength: 30 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(records, fc.constantFrom(0, 1, 2, 3), (input, codecId) => {
       const builder = new BatchBuilder();
       for (const { value, timestampMs } of input) builder.append(undefined, value, undefined, timestampMs);

@@ -4,7 +4,7 @@ import { fromBinary } from '@bufbuild/protobuf';
 import { ProduceRequestSchema } from '@fleetmq/gen/client/producer';
 import { RecordBatchSchema } from '@fleetmq/gen/common/types';
 import { tableChecksum } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nodeCodecs } from './codecs/node.ts';
 import { BatchBuilder, looseRecords } from './index.ts';
 
@@ -14,8 +14,8 @@ const record = fc.record({
   timestampMs: fc.option(fc.integer({ min: 0, max: 2e12 }), { nil: undefined }),
 });
 
-test("looseRecords returns a batch's records without modifying it, and nothing for a compressed batch", () => {
-  fc.assert(
+test("looseRecords returns a batch's records without modifying it, and nothing for a compressed batch", async () => {
+  await fc.assert(
     fc.property(fc.array(record, { minLength: 1, maxLength: 20 }), fc.nat(3), fc.string(), (inputs, id, key) => {
       const builder = new BatchBuilder();
       for (const { key, value, timestampMs } of inputs) builder.append(key, value, [], timestampMs);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tableChecksum } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BatchBuilder } from './builder.ts';
 import { nodeCodecs } from './codecs/node.ts';
 import { thinnedFrame } from './compact.ts';
@@ -46,37 +46,31 @@ const codecs = fc.constantFrom(undefined, nodeCodecs.get(2));
 
 test('the slices of a batch have exactly its records from the start offset on, and end with their last record', async () => {
   const sizes = fc.integer({ min: 1, max: 12 });
-  const property = fc.asyncProperty(
-    keptRecords,
-    codecs,
-    fc.nat(32),
-    sizes,
-    async (kept, codec, skipped, offsetsMax) => {
-      const batch = await stored([...kept.keys()], kept, codec);
-      const slices = new BatchSlices(batch, baseOffset + skipped);
-      const records = [];
-      while (!slices.isEmpty) {
-        const { bytes, endOffset } = slices.take(offsetsMax);
-        const slice = openBatch(bytes);
-        const own = decodeRecords(slice);
-        assert.deepEqual(
-          [slice.baseOffset, slice.endOffset, endOffset],
-          [own[0].offset, endOffset, own.at(-1).offset + 1],
-        );
-        assert.ok(endOffset - slice.baseOffset <= offsetsMax);
-        assert.equal(slice.header.leaderEpoch, 3);
-        records.push(...own);
-      }
-      const plain = ({ offset, value, timestampMs }) => [offset, value[0], timestampMs];
-      const expected = decodeRecords(batch).filter(({ offset }) => offset >= baseOffset + skipped);
-      assert.deepEqual(records.map(plain), expected.map(plain));
-    },
-  );
+  const property = fc.property(keptRecords, codecs, fc.nat(32), sizes, async (kept, codec, skipped, offsetsMax) => {
+    const batch = await stored([...kept.keys()], kept, codec);
+    const slices = new BatchSlices(batch, baseOffset + skipped);
+    const records = [];
+    while (!slices.isEmpty) {
+      const { bytes, endOffset } = slices.take(offsetsMax);
+      const slice = openBatch(bytes);
+      const own = decodeRecords(slice);
+      assert.deepEqual(
+        [slice.baseOffset, slice.endOffset, endOffset],
+        [own[0].offset, endOffset, own.at(-1).offset + 1],
+      );
+      assert.ok(endOffset - slice.baseOffset <= offsetsMax);
+      assert.equal(slice.header.leaderEpoch, 3);
+      records.push(...own);
+    }
+    const plain = ({ offset, value, timestampMs }) => [offset, value[0], timestampMs];
+    const expected = decodeRecords(batch).filter(({ offset }) => offset >= baseOffset + skipped);
+    assert.deepEqual(records.map(plain), expected.map(plain));
+  });
   await fc.assert(property);
 });
 
 test('a produced batch equals a compacted one unless a remaining record differs', async () => {
-  const property = fc.asyncProperty(keptRecords, codecs, fc.nat(32), async (kept, codec, changed) => {
+  const property = fc.property(keptRecords, codecs, fc.nat(32), async (kept, codec, changed) => {
     const values = [...kept.keys()];
     const retry = open(produced(values.map((value) => (value === changed ? 255 : value))));
     const steps = hasSameRecords(await stored(values, kept, codec), retry);

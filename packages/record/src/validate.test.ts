@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type DomainError, type ErrorName, tableChecksum, WireWriter } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nodeCodecs } from './codecs/node.ts';
 import { BatchBuilder, type BatchLimits, defaultBatchLimits, validateProduced } from './index.ts';
 
@@ -154,7 +154,7 @@ test('limits are enforced', () => {
   refuses('INVALID_REQUEST', /unknown/, batchOf(...unknown, ...records('a')));
 });
 
-test('any order of fields is accepted, and counts may be left out', () => {
+test('any order of fields is accepted, and counts may be left out', async () => {
   const header: Field[] = [
     varint(1, 1),
     varint(3, 123),
@@ -172,7 +172,7 @@ test('any order of fields is accepted, and counts may be left out', () => {
     ...header.map((field) => ({ field, record: -1 })),
     ...records('x', 'y', 'z').map((field, record) => ({ field, record })),
   ];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.shuffledSubarray(tagged, { minLength: tagged.length }), (shuffled) => {
       const inOrder = shuffled.filter((f) => f.record >= 0).map((f) => f.record);
       const byRecord = records('x', 'y', 'z');
@@ -225,7 +225,7 @@ test("a large batch's CRC is derived from that of its records, wherever they are
   assert.equal(validateProduced(claimless, defaultBatchLimits, tableChecksum).bytesCrc, undefined);
 });
 
-test('random bytes are accepted or refused with a DomainError, never anything else', () => {
+test('random bytes are accepted or refused with a DomainError, never anything else', async () => {
   const builder = new BatchBuilder();
   for (let i = 0; i < 5; i++)
     builder.append(text.encode(`k${i}`), text.encode('value'), [{ key: 'h', value: text.encode('v') }], i);
@@ -241,7 +241,7 @@ test('random bytes are accepted or refused with a DomainError, never anything el
       assert.equal((error as Error).name, 'DomainError', String(error));
     }
   };
-  fc.assert(
+  await fc.assert(
     fc.property(mutate, ([edits, cut]) => {
       const bytes = good.slice(0, cut);
       for (const [at, value] of edits) if (at < bytes.length) bytes[at] = value;
@@ -249,5 +249,5 @@ test('random bytes are accepted or refused with a DomainError, never anything el
     }),
     { numRuns: 2000 },
   );
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 64 }), attempt), { numRuns: 2000 });
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 64 }), attempt), { numRuns: 2000 });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { compileJsonSchema } from './json-validator.ts';
 
 const check = (schema, value) => {
@@ -150,12 +150,12 @@ test('a pattern that backtracks exponentially in JavaScript finishes', () => {
   assert.match(check({ pattern: '^(a+)+$' }, `${'a'.repeat(10_000)}!`), /must match pattern/);
 });
 
-test('patterns match what they match in ECMAScript', () => {
+test('patterns match what they match in ECMAScript', async () => {
   const patterns = String.raw`^\s+$ ^\S+$ ^[^\S\n]$ ^[\s\S]$ ^.$ ^[.(|]$ \u00a0 ^\p{L}+$ ^(?<x>a)\.$ ^(?=.*a)(?!(b|\())(.|\n)+$`;
   const unit = fc.constantFrom(...'ab.(|é😀 \n\r\v\u0085\u00a0\u1680\u2003\u200b\u2028\u202f\u3000\ufeff');
   for (const pattern of patterns.split(' ')) {
     const validate = compileJsonSchema({ pattern });
     const matchesAlike = (text) => (validate(text) === undefined) === new RegExp(pattern, 'u').test(text);
-    fc.assert(fc.property(fc.string({ unit, maxLength: 3 }), matchesAlike), { numRuns: 500 });
+    await fc.assert(fc.property(fc.string({ unit, maxLength: 3 }), matchesAlike), { numRuns: 500 });
   }
 });

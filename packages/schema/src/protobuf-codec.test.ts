@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromBinary } from '@bufbuild/protobuf';
 import { FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Mismatch, ProtobufCodec, pruneProtobuf, shortestFloat } from './index.ts';
 import { buildOrder, buildProtobuf } from './testing/build.ts';
 
@@ -82,11 +82,11 @@ test('an unknown field is reported, and one that is not reserved comes first', (
   assert.deepEqual(unknownOf(0x48, 1, 0x1a, 2, 0x18, 1, 0x48, 1), { parent: 'items', number: 3, isReserved: false });
 });
 
-test('any bytes either decode or are a Mismatch, however deeply they nest', () => {
+test('any bytes either decode or are a Mismatch, however deeply they nest', async () => {
   const valid = codec.encode(
     '{"name": "a", "items": [{"sizes": [1]}], "by_sku": {"k": {}}, "at": "2026-01-01T00:00:00Z"}',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(valid.length - 1), fc.nat(255), (index, byte) => {
       try {
         assert.equal(typeof decode(valid.with(index, byte)), 'object');
@@ -107,8 +107,8 @@ test('groups and extensions of proto2 decode', () => {
   assert.deepEqual([old.toJson(parsed), unknownField], [{ g: { n: 5 }, '[extra]': 7 }, undefined]);
 });
 
-test('the shortest decimal of a float is the same float', () => {
-  fc.assert(fc.property(fc.float(), (value) => Object.is(Math.fround(shortestFloat(value)), value)));
+test('the shortest decimal of a float is the same float', async () => {
+  await fc.assert(fc.property(fc.float(), (value) => Object.is(Math.fround(shortestFloat(value)), value)));
 });
 
 test('pruning keeps only the files whose types are used, and is stable', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { connectionFrom, refused, TestCluster } from './testing/cluster.ts';
 
 test('a token is verified synchronously at any node, in base64url or base64, for the address of the call', async () => {
@@ -109,7 +109,7 @@ test('edited, foreign and arbitrary tokens are refused and never logged', async 
     .filter((edited) => edited.trim().replaceAll('+', '-').replaceAll('/', '_').replace(/=+$/, '') !== token);
   const bytes = fc.uint8Array({ maxLength: 80, size: 'max' }).map((each) => Buffer.from(each).toString('base64url'));
   await fc.assert(
-    fc.asyncProperty(fc.oneof(edits, bytes, fc.string(), fc.constant(foreign)), (text) =>
+    fc.property(fc.oneof(edits, bytes, fc.string(), fc.constant(foreign)), (text) =>
       assert.rejects(async () => node.callerOf(text), refused),
     ),
     { numRuns: 2_000 },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { deriveCredential } from '@fleetmq/security/scram';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { rfc7677 } from '../scram/testing/rfc7677.ts';
 import { decodeMessage, parseClientFinal, parseClientFirst, parsePlain, verifyProof } from './sasl.ts';
 
@@ -53,16 +53,16 @@ test('a message must be UTF-8 of at most 16 KiB', () => {
   assert.throws(() => decodeMessage(new Uint8Array(16_385)), { code: 'INVALID_REQUEST', message: /16385 bytes/ });
 });
 
-test('every user name survives escaping', () => {
+test('every user name survives escaping', async () => {
   const names = fc.string({ unit: fc.constantFrom('=', ',', '2C', '3D', 'n', 'é', '🔑'), minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(names, (name) => {
       assert.equal(parseClientFirst(`n,,n=${name.replaceAll('=', '=3D').replaceAll(',', '=2C')},r=x`).name, name);
     }),
   );
 });
 
-test('any input is parsed or refused with INVALID_REQUEST', () => {
+test('any input is parsed or refused with INVALID_REQUEST', async () => {
   const edited = fc
     .tuple(
       fc.constantFrom(rfc7677.clientFirst, rfc7677.clientFinal, '\0user\0pencil'),
@@ -72,7 +72,7 @@ test('any input is parsed or refused with INVALID_REQUEST', () => {
     )
     .map(([text, at, removed, added]) => Buffer.from([...text].toSpliced(at % text.length, removed, added).join('')));
   const parsers = fc.constantFrom(parseClientFirst, parseClientFinal, parsePlain);
-  fc.assert(
+  await fc.assert(
     fc.property(parsers, fc.oneof(edited, fc.uint8Array()), (parse, bytes) => {
       try {
         assert.ok(Object.values(parse(decodeMessage(bytes))).every((field) => field.length > 0));

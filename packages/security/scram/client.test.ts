@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { deriveCredential, ScramClient } from './index.ts';
 import { saslprep } from './saslprep.ts';
 import { rfc7677 } from './testing/rfc7677.ts';
@@ -61,7 +61,7 @@ test('any edit of the first server message is refused with UNAUTHENTICATED', asy
     .map(([at, removed, added]) => serverFirst.slice(0, at) + added + serverFirst.slice(at + removed))
     .filter((edited) => edited !== serverFirst);
   await fc.assert(
-    fc.asyncProperty(fc.oneof(edits, fc.string()), (text) =>
+    fc.property(fc.oneof(edits, fc.string()), (text) =>
       assert.rejects(loginAgainst(text), { code: 'UNAUTHENTICATED' }),
     ),
   );

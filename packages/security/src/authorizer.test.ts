@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testSeed } from '@fleetmq/shared/testing/seed';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Authorizer } from './authorizer.ts';
 import { decodeSubject, encodeSubject } from './subject.ts';
 
-test('a check for any or every resource agrees with checking each name', () => {
+test('a check for any or every resource agrees with checking each name', async () => {
   const grant = fc
     .record({
       operation: fc.constantFrom('READ', 'WRITE', 'ALL'),
@@ -31,7 +31,7 @@ test('a check for any or every resource agrees with checking each name', () => {
       assert.deepEqual([allows(''), allows('*')], [names.some(allows), names.every(allows)]);
     },
   );
-  fc.assert(property, { seed: testSeed, numRuns: 2_000 });
+  await fc.assert(property, { seed: testSeed, numRuns: 2_000 });
 });
 
 test('stored rules for a subject or for CREATE on the cluster begin to apply at level 20', () => {
@@ -55,7 +55,7 @@ test('stored rules for a subject or for CREATE on the cluster begin to apply at 
   assert.deepEqual(stateAt(20), [true, true, true, 20]);
 });
 
-test('a partition follows the rules that include it, and the whole topic needs every possible partition', () => {
+test('a partition follows the rules that include it, and the whole topic needs every possible partition', async () => {
   const grant = fc.record({
     operation: fc.constantFrom('READ', 'WRITE'),
     resourceType: fc.constant('topic'),
@@ -84,5 +84,5 @@ test('a partition follows the rules that include it, and the whole topic needs e
     assert.equal(authorizer.allows(subject, access), expected.every(Boolean));
     assert.equal(authorizer.allowsAnyPartition(subject, access), expected.some(Boolean));
   });
-  fc.assert(property, { seed: testSeed, numRuns: 2_000 });
+  await fc.assert(property, { seed: testSeed, numRuns: 2_000 });
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AclIndex } from '@fleetmq/security';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { aclScript, translateAcls } from './acl-commands.ts';
 import type { SourceAcl } from './kafka-source.ts';
 
@@ -30,7 +30,7 @@ function kafkaAllows(acls: readonly SourceAcl[], principal: string, operation: s
   return !has('deny') && has('allow', impliedBy[operation]);
 }
 
-test('no first part of the commands allows more than Kafka did, and all of them allow its reads and writes', () => {
+test('no first part of the commands allows more than Kafka did, and all of them allow its reads and writes', async () => {
   const anAcl = fc.record({
     principal: fc.constantFrom('User:a', 'User:b', 'User:*', 'Group:g'),
     permission: fc.constantFrom('allow', 'allow', 'deny'),
@@ -62,7 +62,7 @@ test('no first part of the commands allows more than Kafka did, and all of them 
       }
     },
   );
-  fc.assert(property, { numRuns: 3_000 });
+  await fc.assert(property, { numRuns: 3_000 });
 });
 
 test('what cannot be translated is named in a comment of one line', () => {

@@ -3,7 +3,7 @@ import { PassThrough, Readable } from 'node:stream';
 import { test } from 'node:test';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { testSeed } from '@fleetmq/shared/testing/seed';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decompress } from './decompress.ts';
 import { decodeText } from './encoding.ts';
 import { InputError } from './input-error.ts';
@@ -135,20 +135,14 @@ test('JSON values are split from lines, arrays and indented text', async () => {
 
 test('any JSON array splits into its elements, as text', async () => {
   await fc.assert(
-    fc.asyncProperty(
-      fc.array(fc.jsonValue()),
-      fc.nat(2),
-      fc.integer({ min: 1, max: 40 }),
-      async (values, indent, size) => {
-        const text = JSON.stringify(values, undefined, indent);
-        const expected = values.map((value) => JSON.stringify(value));
-        const found = [];
-        for await (const some of splitJson(chunksOf(text, size)))
-          found.push(...some.map(({ bytes }) => readJson(bytes)));
-        assert.deepEqual(found, expected);
-        assert.deepEqual(elementsOf(readJson(Buffer.from(text))), expected);
-      },
-    ),
+    fc.property(fc.array(fc.jsonValue()), fc.nat(2), fc.integer({ min: 1, max: 40 }), async (values, indent, size) => {
+      const text = JSON.stringify(values, undefined, indent);
+      const expected = values.map((value) => JSON.stringify(value));
+      const found = [];
+      for await (const some of splitJson(chunksOf(text, size))) found.push(...some.map(({ bytes }) => readJson(bytes)));
+      assert.deepEqual(found, expected);
+      assert.deepEqual(elementsOf(readJson(Buffer.from(text))), expected);
+    }),
     { seed: testSeed },
   );
 });

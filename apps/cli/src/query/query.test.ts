@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import stringWidth from 'string-width';
 import { collectExpressions } from './arguments.ts';
 import { TableLayout } from './table.ts';
@@ -37,7 +37,7 @@ test('a table shortens its widest text, and never a number', () => {
   assert.ok(layout.hasShortened);
 });
 
-test('no line of a table is wider than the terminal or holds a control character', () => {
+test('no line of a table is wider than the terminal or holds a control character', async () => {
   const cell = fc.oneof(fc.json(), fc.string({ unit: 'binary', size: 'medium' }).map(JSON.stringify));
   const rows = fc.array(fc.tuple(cell, cell, cell), { maxLength: 4 });
   const property = fc.property(rows, fc.integer({ min: 1, max: 100 }), (cells, width) =>
@@ -45,5 +45,5 @@ test('no line of a table is wider than the terminal or holds a control character
       .format(cells, width)
       .every((line) => stringWidth(line) <= width && !/\p{Cc}/u.test(line)),
   );
-  fc.assert(property, { seed: 1, numRuns: 60 });
+  await fc.assert(property, { seed: 1, numRuns: 60 });
 });

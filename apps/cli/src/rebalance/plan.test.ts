@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seededRandom } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { addedBy, type Broker, type Layout, type Partition, planRebalance } from './plan.ts';
 import { Spread } from './spread.ts';
 
@@ -79,8 +79,8 @@ function movesMin(layout: Layout): number {
   );
 }
 
-test('without racks, replica counts differ by at most one, and by at most two within a topic', () => {
-  fc.assert(
+test('without racks, replica counts differ by at most one, and by at most two within a topic', async () => {
+  await fc.assert(
     fc.property(layouts([''], ['active']), (layout) => {
       const { after } = planRebalance(layout);
       assert.ok(gapOf(replicaCounts(after)) <= 1);
@@ -90,9 +90,9 @@ test('without racks, replica counts differ by at most one, and by at most two wi
   );
 });
 
-test('new brokers get an even share of replicas and leaders, with nearly the fewest moves', () => {
+test('new brokers get an even share of replicas and leaders, with nearly the fewest moves', async () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 60 }), { minLength: 1, maxLength: 40, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 3, max: 6 }),
       fc.integer({ min: 1, max: 3 }),
@@ -114,8 +114,8 @@ test('new brokers get an even share of replicas and leaders, with nearly the few
   );
 });
 
-test('every partition spans as many racks as it can, and the brokers of a rack are even', () => {
-  fc.assert(
+test('every partition spans as many racks as it can, and the brokers of a rack are even', async () => {
+  await fc.assert(
     fc.property(layouts(['a', 'b', 'c'], ['active']), (layout) => {
       const { partitions } = planRebalance(layout).after;
       const racks = Map.groupBy(layout.brokers, ({ rack }) => rack);
@@ -131,8 +131,8 @@ test('every partition spans as many racks as it can, and the brokers of a rack a
   );
 });
 
-test('only active brokers gain, only they and full ones lose, and skipped partitions stay', () => {
-  fc.assert(
+test('only active brokers gain, only they and full ones lose, and skipped partitions stay', async () => {
+  await fc.assert(
     fc.property(anyLayout, (layout) => {
       const stateOf = (id = 0) => layout.brokers[id - 1]?.state ?? '';
       const racksOf = (ids: readonly number[]) => new Set(ids.map((id) => layout.brokers[id - 1]?.rack || id)).size;
@@ -150,8 +150,8 @@ test('only active brokers gain, only they and full ones lose, and skipped partit
   );
 });
 
-test('a second run changes nothing', () => {
-  fc.assert(
+test('a second run changes nothing', async () => {
+  await fc.assert(
     fc.property(fc.oneof(anyLayout, layouts(['a', 'b', 'c', 'd'], ['active'])), (layout) => {
       const { moves, leaderChanges } = planRebalance(planRebalance(layout).after);
       assert.deepEqual([moves, leaderChanges], [[], 0]);

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { recordToJson } from '@fleetmq/client/formats';
 import { testSeed } from '@fleetmq/shared/testing/seed';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { escapeBytes } from '../output/escape.ts';
 import { compileFormat } from './format.ts';
 import { RecordReader } from './record-reader.ts';
@@ -54,7 +54,7 @@ test('every record that consume prints is read back unchanged', async () => {
     timestampMs: fc.oneof(fc.integer(), fc.constant(1_796_083_200_000)),
   });
   await fc.assert(
-    fc.asyncProperty(stored, async (record) => {
+    fc.property(stored, async (record) => {
       const fields = { keyBytes: record.key ?? undefined, valueBytes: record.value ?? undefined };
       const { records, notes } = await read(recordToJson({ ...record, ...fields, topic: 'source', offset: 3 }), {
         ndjson: true,

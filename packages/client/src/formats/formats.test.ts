@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testSeed } from '@fleetmq/shared/testing/seed';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { previewLoad } from '../load/preview.ts';
 import { csvField, isExport, readExportedRecord, recordToJson } from './index.ts';
 
@@ -26,7 +26,7 @@ test('CSV preserves digits, distinguishes null from empty, and escapes formulas 
   assert.equal(csvField('"+49 30 123"', { formulaGuard: false }), '+49 30 123');
 });
 
-test('every exported record is recognized and read back unchanged', () => {
+test('every exported record is recognized and read back unchanged', async () => {
   const text = fc.oneof(fc.string({ unit: 'binary' }), fc.json(), fc.constantFrom('\ufeff\u2028', '{"base64":"YQ=="}'));
   const blob = fc.oneof(fc.uint8Array(), text.map(bytes));
   const stored = fc.record({
@@ -40,7 +40,7 @@ test('every exported record is recognized and read back unchanged', () => {
     assert.equal(isExport(recordToJson(record), true), true);
     assert.deepEqual(readExportedRecord(recordToJson(record)), record);
   });
-  fc.assert(property, { seed: testSeed });
+  await fc.assert(property, { seed: testSeed });
 });
 
 test('recognizes a file as an export only if it has exactly the exported fields', () => {

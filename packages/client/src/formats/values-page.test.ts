@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ValuesPage } from './values-page.ts';
 
-test('pages stay within their limit, and together hold the newest value of each key in order', () => {
+test('pages stay within their limit, and together hold the newest value of each key in order', async () => {
   const written = fc.record({
     keyBytes: fc.uint8Array({ maxLength: 2, max: 3 }),
     valueBytes: fc.constantFrom(new Uint8Array(1000), undefined),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(written, { maxLength: 80, size: 'max' }), fc.nat(8000), (writes, bytesMax) => {
       const records = writes.map((fields, offset) => ({
         ...fields,

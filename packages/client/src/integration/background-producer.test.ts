@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Codec } from '@fleetmq/record';
 import { lz4 } from '@fleetmq/record/codecs/node';
 import { DomainError, seededRandom } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { codec, connect } from '../node.ts';
 import { clientWith, HeldCodec, type Job, turn } from '../testing/background.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
@@ -196,7 +196,7 @@ test('each partition keeps its order and content for random sizes, completion or
   let runs = 0;
   const record = fc.record({ partition: fc.nat(2), size: fc.constantFrom(1, 90, 700, 3000) });
   await fc.assert(
-    fc.asyncProperty(fc.array(record, { minLength: 1, maxLength: 60 }), fc.nat(), async (records, seed) => {
+    fc.property(fc.array(record, { minLength: 1, maxLength: 60 }), fc.nat(), async (records, seed) => {
       const topic = `t${runs++}`;
       cluster.addTopic(topic, 3);
       const random = seededRandom(seed);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decodeHistoryCursor, encodeHistoryCursor } from '@fleetmq/shared/internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ViewList } from './view-list.ts';
 
 const keys = ['a', 'b', 'c'];
@@ -69,7 +69,7 @@ function write(log, { kind, key, partition, back }) {
   else if (kind === 'erase' && earlier) log.erase(earlier);
 }
 
-test('however pages and the feed interleave, the list ends up with the newest records of the log', () => {
+test('however pages and the feed interleave, the list ends up with the newest records of the log', async () => {
   const property = fc.property(
     steps,
     steps,
@@ -122,7 +122,7 @@ test('however pages and the feed interleave, the list ends up with the newest re
       assert.ok(hasOlder || expected.length === originals.length);
     },
   );
-  fc.assert(property, { numRuns: 1_000 });
+  await fc.assert(property, { numRuns: 1_000 });
 });
 
 function listOf(log, capacity) {

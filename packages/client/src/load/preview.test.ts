@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { clean, savedAs } from '@fleetmq/record/testing/saved-csv';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { previewLoad } from './preview.ts';
 
 const preview = (text, csv = {}, more = {}) => previewLoad(Buffer.from(text), { format: 'csv', csv, ...more });
@@ -191,7 +191,7 @@ test('cells survive quoting, wherever the input is cut', async () => {
   const cell = fc
     .string({ unit: fc.constantFrom('a', 'é', ' ', ',', ';', '"', '\n', '\r'), maxLength: 5 })
     .map((text) => `x${text}`);
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(fc.tuple(cell, cell), { maxLength: 5 }),
     fc.integer({ min: 1, max: 9 }),
     async (rows, size) => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError, type ErrorName, errorCatalogue, seededRandom } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { finalError, InFlightWindow, type WindowEntry } from './window.ts';
 
 /** Models a broker's rules for one partition, with the producer state table of KIP-98. */
@@ -29,8 +29,8 @@ class ModelLog {
   }
 }
 
-test('under any faults, acknowledged records are in the log once and in order, and rejected ones are absent', () => {
-  fc.assert(
+test('under any faults, acknowledged records are in the log once and in order, and rejected ones are absent', async () => {
+  await fc.assert(
     fc.property(fc.integer(), fc.integer({ min: 1, max: 5 }), fc.integer({ min: 0, max: 60 }), (seed, size, faults) => {
       runModel(seed, size, faults / 100);
     }),

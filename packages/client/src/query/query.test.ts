@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { DomainError, errorNumber } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { compareValues } from './compare-values.ts';
 import { inOrder, lost, recordEvent, scriptedGateway } from './testing/scripted-gateway.ts';
 
@@ -57,7 +57,7 @@ const scenario = fc.record({
 
 for (const paging of ['limit', 'break']) {
   test(`pages that end by ${paging} hold every record once, wherever the streams fail`, async () => {
-    const property = fc.asyncProperty(scenario, async ({ partitions, faults, newestFirst, pageSize }) => {
+    const property = fc.property(scenario, async ({ partitions, faults, newestFirst, pageSize }) => {
       const log = partitions.map((partition, index) => [partition, newestFirst ? 100 - index : index]);
       const gateway = flakyGateway(log, [...faults]);
       const pages = [];

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toLatin1 } from '@fleetmq/shared/internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { codec } from '../values/serde.ts';
 import { Entries } from './entries.ts';
 import { planBatch, recordOf } from './write-plan.ts';
@@ -95,10 +95,10 @@ test('reports a tombstone in the wrong partition, unless it removes a duplicate 
   );
 });
 
-test('a table that follows the records agrees with one that loads them later, compacted and in another order', () => {
+test('a table that follows the records agrees with one that loads them later, compacted and in another order', async () => {
   const written = fc.tuple(fc.constantFrom('a', 'b'), fc.constantFrom('1', '2', '{', undefined), fc.nat(2));
   const lenient = { onInvalid: () => undefined };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(written), (writes) => {
       const records = writes.map((fields, offset) => record(offset, ...fields));
       const following = entriesOf([], lenient);

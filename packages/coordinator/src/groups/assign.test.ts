@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { assignPartitions } from './assign.ts';
 import type { Assignor, PartitionSet } from './values.ts';
 
@@ -21,8 +21,8 @@ function setOf(partitions: readonly TopicPartitionName[]): PartitionSet {
   return new Map(partitions.map((each) => [formatTopicPartition(each.topic, each.partition), each]));
 }
 
-test('every subscribed partition is assigned to exactly one of its subscribers', () => {
-  fc.assert(
+test('every subscribed partition is assigned to exactly one of its subscribers', async () => {
+  await fc.assert(
     fc.property(assignor, subscribers, partitionCounts, (how, members, counts) => {
       const targets = assignPartitions(how, members, counts);
       const given = members.flatMap(({ memberId, topics }) => {
@@ -40,8 +40,8 @@ test('every subscribed partition is assigned to exactly one of its subscribers',
   );
 });
 
-test('uniform: no move would improve the balance, and a balanced assignment is unchanged', () => {
-  fc.assert(
+test('uniform: no move would improve the balance, and a balanced assignment is unchanged', async () => {
+  await fc.assert(
     fc.property(subscribers, partitionCounts, (members, counts) => {
       const targets = assignPartitions('uniform', members, counts);
       const sizeOf = (memberId: string): number => targets.get(memberId)?.size ?? 0;
@@ -61,8 +61,8 @@ test('uniform: no move would improve the balance, and a balanced assignment is u
   );
 });
 
-test('uniform: a new member with the same subscription takes its share from the others, and nothing else moves', () => {
-  fc.assert(
+test('uniform: a new member with the same subscription takes its share from the others, and nothing else moves', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 8 }), partitionCounts, (count, counts) => {
       const topics = [...counts.keys()];
       const members = Array.from({ length: count }, (_, index) => ({
@@ -80,8 +80,8 @@ test('uniform: a new member with the same subscription takes its share from the 
   );
 });
 
-test('uniform: members read from their own rack if the leaders are distributed like the members', () => {
-  fc.assert(
+test('uniform: members read from their own rack if the leaders are distributed like the members', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 4 }), fc.integer({ min: 1, max: 5 }), (perRack, share) => {
       const counts = new Map([['t', racks.length * perRack * share]]);
       const members = racks.flatMap((rackId) =>
@@ -92,8 +92,8 @@ test('uniform: members read from their own rack if the leaders are distributed l
   );
 });
 
-test('uniform: the partitions that move to a new member have their leaders in its rack', () => {
-  fc.assert(
+test('uniform: the partitions that move to a new member have their leaders in its rack', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 9 }), (share) => {
       const counts = new Map([['t', racks.length * share]]);
       let members: ReturnType<typeof newMember>[] = [];

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { isDomainError, type TopicPartitionName } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ReplayingCoordinator } from '../testing/replaying.ts';
 import { subscribedBy } from './subscriptions.ts';
 import type { CommittedOffset } from './values.ts';
@@ -249,8 +249,8 @@ class History {
 }
 
 describe('groups, in any history', () => {
-  test('have one owner per partition, replay to the same state, and converge', () => {
-    fc.assert(
+  test('have one owner per partition, replay to the same state, and converge', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 60, size: 'max' }), (steps) => {
         const history = new History();
         for (const each of steps) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { jobDelayMaxMs } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { bytes, defaults, Harness, offsetsOf } from '../testing/queue-harness.ts';
 import { QueueCoordinator } from './coordinator.ts';
 import { jobOfRecord } from './jobs/new-job.ts';
@@ -331,7 +331,7 @@ describe('storage', () => {
   });
 });
 
-test('in any history, exactly the jobs that a reference model allows are leased, even after a failover', () => {
+test('in any history, exactly the jobs that a reference model allows are leased, even after a failover', async () => {
   const step = fc.record({
     kind: fc.constantFrom(
       'add',
@@ -387,10 +387,10 @@ test('in any history, exactly the jobs that a reference model allows are leased,
       }
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
-test('no window has more starts than the rate limit allows, through failovers, and little of it is wasted', () => {
+test('no window has more starts than the rate limit allows, through failovers, and little of it is wasted', async () => {
   const step = fc.tuple(fc.integer({ min: 0, max: 90 }), fc.integer({ min: 1, max: 6 }), fc.boolean());
   const property = fc.property(fc.array(step, { minLength: 100 }), (steps) => {
     const here = new Harness({ rateLimit: { max: 10, perMs: 640 } });
@@ -407,7 +407,7 @@ test('no window has more starts than the rate limit allows, through failovers, a
       if (failsOver) here.failOver();
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 10 });
+  await fc.assert(property, { seed: 1, numRuns: 10 });
 });
 
 test('a postponed job keeps its attempts and its key, and jitter shortens a backoff', () => {
@@ -773,7 +773,7 @@ describe('the options of metadata.version 20', () => {
     );
   });
 
-  test('the runs name exactly the unfinished and unread offsets', () => {
+  test('the runs name exactly the unfinished and unread offsets', async () => {
     const property = fc.property(
       fc.array(fc.boolean(), { maxLength: 300 }),
       fc.nat(310),
@@ -792,6 +792,6 @@ describe('the options of metadata.version 20', () => {
         assert.equal(needed.countBefore(start), range(0, start).filter(isNeeded).length);
       },
     );
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    await fc.assert(property, { seed: 1, numRuns: 300 });
   });
 });

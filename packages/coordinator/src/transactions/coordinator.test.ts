@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { isDomainError } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Decision } from '../groups/requests.ts';
 import type { ProducerIdentity } from './requests.ts';
 import { storedTransactions } from './testing/stored.ts';
@@ -125,8 +125,8 @@ const doubledAfterMove = (['init', 'abort', 'write', 'init', 'finish', 'abort', 
 );
 
 describe('a transaction coordinator', () => {
-  test('keeps its invariants for any sequence of events', () => {
-    fc.assert(
+  test('keeps its invariants for any sequence of events', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
         const history = new History();
         for (const each of steps) history.run(each);

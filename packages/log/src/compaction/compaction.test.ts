@@ -4,7 +4,7 @@ import { mock, test } from 'node:test';
 import { gapFrame, openBatch, splitFrames, viewRecords } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { tableChecksum, toOffset } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { LogConfig, PartitionLog } from '../index.ts';
 import { at, openTestLog, readAll } from '../testing/batches.ts';
 import { compact, compactRequest, type KeyedRecord, keyedBatch, recordsIn } from '../testing/keyed.ts';
@@ -290,7 +290,7 @@ function textOf({ key, value, size }: { key: number; value: number | null; size:
 
 test("for any appends, only obsolete records are removed, the log's state is preserved, and every replica can follow it", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(batchInput, { minLength: 10, maxLength: 60 }), fc.nat(100), async (inputs, cut) => {
+    fc.property(fc.array(batchInput, { minLength: 10, maxLength: 60 }), fc.nat(100), async (inputs, cut) => {
       const disk = new MemoryDisk();
       let log = await openTestLog(disk, config);
       const written: KeyedRecord[] = [];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { KeyMap } from './key-map.ts';
 
 const mib = 2 ** 20;
@@ -11,10 +11,10 @@ function keyOf(number: number, length: number): Uint8Array {
   return key;
 }
 
-test('the key map distinguishes all keys, however many share a bucket', () => {
+test('the key map distinguishes all keys, however many share a bucket', async () => {
   const key = fc.oneof(fc.array(fc.nat(2), { maxLength: 4 }), fc.array(fc.nat(255), { maxLength: 1 }));
   const keyLists = fc.array(key, { maxLength: 200, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(keyLists, keyLists, fc.constantFrom(-1, 1, 3, 1000), (noted, others, keysMax) => {
       const keys = new KeyMap(mib, keysMax);
       const model = new Map<string, number>();

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nodeChecksum } from '@fleetmq/shared/node';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MemoryDisk } from '../testing/memory-disk.ts';
 import { MarkerCounts } from './marker-counts.ts';
 import { MarkerSet } from './marker-set.ts';
 
 const keyOf = (number) => Uint8Array.of(number);
 
-test('a set of markers covers exactly their records, in whatever order they arrive', () => {
+test('a set of markers covers exactly their records, in whatever order they arrive', async () => {
   const marker = fc.record({ key: fc.nat(2), offset: fc.nat(30), isWholeKey: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(marker), fc.nat(2), fc.nat(30), (markers, key, offset) => {
       const set = new MarkerSet();
       for (const each of markers) {

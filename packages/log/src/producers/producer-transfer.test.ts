@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError, tableChecksum, toOffset } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defaultLogConfig } from '../config.ts';
 import type { PartitionLog } from '../index.ts';
 import { at, batch, openTestLog, readAll } from '../testing/batches.ts';
@@ -208,7 +208,7 @@ test("P15: after any writes and deletions, a reset replica that has caught up ha
       assert.deepEqual([answer.kind, answer.baseOffset], ['duplicate', offset]);
     }
   };
-  await fc.assert(fc.asyncProperty(fc.array(anyStep, { maxLength: 40 }), run), { numRuns: 200 });
+  await fc.assert(fc.property(fc.array(anyStep, { maxLength: 40 }), run), { numRuns: 200 });
 });
 
 /** Returns a replica that was reset to this leader's log start and has then caught up. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type DomainError, tableChecksum, toOffset } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defaultLogConfig } from '../config.ts';
 import { at, batch, contentOf, openTestLog } from '../testing/batches.ts';
 import { MemoryDisk } from '../testing/memory-disk.ts';
@@ -184,7 +184,7 @@ test('until it expires, an idempotency key returns the original result for the s
   assert.equal(window.check('', content, at(0)), undefined);
 });
 
-test('a snapshot round-trips, and is rejected if any byte changes', () => {
+test('a snapshot round-trips, and is rejected if any byte changes', async () => {
   const input = fc.record({
     producerId: fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }),
     producerEpoch: fc.nat(3),
@@ -194,7 +194,7 @@ test('a snapshot round-trips, and is rejected if any byte changes', () => {
     idempotencyKey: fc.constantFrom('', 'a', 'ü', 'some longer key'),
     crc: fc.nat(2 ** 32 - 1),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(input, { maxLength: 30 }), fc.nat(), (inputs, flip) => {
       const memory = new ProducerMemory(defaultLogConfig);
       inputs.forEach((one, i) => {

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { WireReader, WireWriter } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { RecencyMap } from './recency-map.ts';
 
 const kinds = ['set', 'set', 'set', 'set', 'set', 'set', 'delete', 'evict', 'copy', 'reload'];
 const steps = fc.array(fc.tuple(fc.constantFrom(...kinds), fc.nat(40), fc.nat()), { maxLength: 200, size: 'max' });
 
-test('it behaves like an ordered Map, however its keys collide', () => {
+test('it behaves like an ordered Map, however its keys collide', async () => {
   const property = fc.property(fc.constantFrom(1, 3, 100), steps, (hashes, all) => {
     const codec = {
       hash: (key) => key % hashes,
@@ -45,5 +45,5 @@ test('it behaves like an ordered Map, however its keys collide', () => {
     }
     assert.deepEqual([...map.entries()], [...model]);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { attribute, FrameCursor, readBatchHeader } from '@fleetmq/record';
 import { DomainError, type Offset, toOffset } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PartitionLog } from '../partition-log.ts';
 import { batch, epoch, openTestLog, readAll } from '../testing/batches.ts';
 import { compact, keyedBatch, recordsIn } from '../testing/keyed.ts';
@@ -81,7 +81,7 @@ const steps = fc.array(
 describe('transactions in a log', () => {
   test('their state matches their history after restarts and truncations, and on replicas', async () => {
     await fc.assert(
-      fc.asyncProperty(steps, fc.array(fc.double({ min: 0, max: 1, noNaN: true }), { minLength: 1 }), runSteps),
+      fc.property(steps, fc.array(fc.double({ min: 0, max: 1, noNaN: true }), { minLength: 1 }), runSteps),
       { numRuns: 150 },
     );
   });

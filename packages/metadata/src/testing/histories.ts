@@ -8,7 +8,7 @@ import type {
   PartitionId,
   TopicId,
 } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type BrokerImage, type MetadataEvent, MetadataImage, type PartitionImage, type TopicImage } from '../index.ts';
 import type { RemoteLog } from '../remote-log.ts';
 import { type SecurityEntry, securityKey } from '../security.ts';

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { isCelError, isCelList, isCelMap, run } from '@bufbuild/cel';
 import { strings } from '@bufbuild/cel/ext';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { chunkOf, scanJob } from '../testing/jobs.ts';
 import { runJob } from './run-job.ts';
 
@@ -104,7 +104,7 @@ function toPlain(value) {
 
 const toMaps = (_, value) => (value?.constructor === Object ? new Map(Object.entries(value)) : value);
 
-test('the subset agrees with @bufbuild/cel on results and on failures', () => {
+test('the subset agrees with @bufbuild/cel on results and on failures', async () => {
   const typed = ['bool', 'bool', 'int', 'double', 'string', 'numbers', 'strings'].map((type) =>
     expressions[type].map((expression) => ({ type, expression })),
   );
@@ -131,6 +131,6 @@ test('the subset agrees with @bufbuild/cel on results and on failures', () => {
     const [cell] = chunks[0].matches[0].content;
     if (firstFailure === '') assert.deepEqual(type === 'int' ? cell : JSON.parse(cell), toPlain(expected));
   });
-  fc.assert(property, { numRuns: 3_000 });
+  await fc.assert(property, { numRuns: 3_000 });
   assert.ok(outcomes.results > 1_000 && outcomes.failures > 100, JSON.stringify(outcomes));
 });

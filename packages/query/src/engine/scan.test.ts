@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { GroupTable } from '../group-table.ts';
 import { inlineEvaluator } from '../inline-evaluator.ts';
 import { evaluateKeys } from '../keys.ts';
@@ -24,14 +24,14 @@ function aggregate(query, ...jobs) {
 }
 const rowsOf = (table) => table.takeChanges().map(({ cells }) => cells.join(' '));
 
-test('scans that stop at any limit and resume see each record once, in either direction', () => {
+test('scans that stop at any limit and resume see each record once, in either direction', async () => {
   const chunk = chunkOf(numbered(20));
   const limits = fc.record({
     isBackward: fc.boolean(),
     matchesMax: fc.integer({ min: 1, max: 9 }),
     matchBytesMax: fc.integer({ min: 1, max: 2_000 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(limits, fc.nat(10), fc.integer({ min: 11, max: 20 }), fc.nat(300), (fields, low, high, stepMs) => {
       const offsets = [];
       let scanned = 0;
@@ -107,11 +107,11 @@ test('aggregates ignore null and missing values, and sort their groups', () => {
   assert.deepEqual(rowsOf(aggregate({ select: ['count()', 'sum(offset)'] })), ['0 null']);
 });
 
-test('sums, extremes and groups of integers are exact however the records are divided', () => {
+test('sums, extremes and groups of integers are exact however the records are divided', async () => {
   const integers = fc.array(fc.oneof(fc.bigInt(-(2n ** 63n), 2n ** 64n), fc.bigInt(2n ** 53n - 2n, 2n ** 53n + 2n)), {
     minLength: 1,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(integers, integers, (first, second) => {
       const all = [...first, ...second].sort((left, right) => Number(left - right));
       const jobs = [first.map(String), second.map(String)];
@@ -125,11 +125,11 @@ test('sums, extremes and groups of integers are exact however the records are di
   );
 });
 
-test('min and max prefer numbers, and count each record of another type once, however the records are divided', () => {
+test('min and max prefer numbers, and count each record of another type once, however the records are divided', async () => {
   const cell = fc.constantFrom(12, 30, -1, 'NA', 'x', true, null);
   const rows = fc.array(fc.record({ a: cell, b: cell }), { minLength: 1 });
   const query = { select: ['min(value.a)', 'count()', 'max(value.a)', 'max(value.b)'] };
-  fc.assert(
+  await fc.assert(
     fc.property(rows, rows, (first, second) => {
       const all = [...first, ...second];
       const [a, b] = ['a', 'b'].map((name) => {

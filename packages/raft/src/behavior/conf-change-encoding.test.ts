@@ -1,7 +1,7 @@
 /** The bytes of configuration changes, which are on disk and must never change, and the helpers that classify changes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   asJointChange,
   type ConfChange,
@@ -62,14 +62,14 @@ for (const [what, type, hex] of malformed) {
   });
 }
 
-test('any change survives encoding, and its context does not share the encoded bytes', () => {
+test('any change survives encoding, and its context does not share the encoded bytes', async () => {
   const operation = fc
     .tuple(fc.constantFrom(addVoter, addLearner, remove, update), fc.maxSafeNat())
     .map(([create, id]) => create(id));
   const joint = fc
     .tuple(fc.constantFrom(auto, implicit, explicit), fc.array(operation))
     .map(([create, operations]) => create(...operations));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(operation.map(oneStep), joint),
       fc.uint8Array({ maxLength: 200, size: 'max' }),

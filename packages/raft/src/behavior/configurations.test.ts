@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AssertionFailure } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type ConfChange, type ConfState, leaveJointChange, memberIds } from '../index.ts';
 import { settledFollower, settledLeader, TestNode } from './testing/test-node.ts';
 import {
@@ -112,8 +112,8 @@ function isQuorum({ voters, votersOutgoing }: ConfState, nodes: readonly number[
   return halves.every((half) => 2 * half.filter((id) => nodes.includes(id)).length > half.length);
 }
 
-test('no quorum of a configuration is disjoint from a quorum of the next', () => {
-  fc.assert(
+test('no quorum of a configuration is disjoint from a quorum of the next', async () => {
+  await fc.assert(
     fc.property(anyChanges, (changes) => {
       walk(changes, ({ confState }, before) => {
         for (let mask = 0; mask < 2 ** ids.length; mask++) {
@@ -126,8 +126,8 @@ test('no quorum of a configuration is disjoint from a quorum of the next', () =>
   );
 });
 
-test('every configuration is valid, has progress for exactly its members, and survives a restart', () => {
-  fc.assert(
+test('every configuration is valid, has progress for exactly its members, and survives a restart', async () => {
+  await fc.assert(
     fc.property(anyChanges, (changes) => {
       walk(changes, ({ confState, status }) => {
         const { voters, votersOutgoing, learners, learnersNext } = confState;

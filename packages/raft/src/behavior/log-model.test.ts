@@ -3,7 +3,7 @@
  * and its writes and applies complete late.
  */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Entry, MessageType } from '../index.ts';
 import { testBothModes } from './testing/expect.ts';
 import { settledFollower, type TestNode } from './testing/test-node.ts';
@@ -99,8 +99,8 @@ const step = fc.tuple(
   fc.integer({ min: 1, max: 4 }),
 );
 
-testBothModes('a follower stores and applies exactly the log of its leaders', ({ asyncStorageWrites }) => {
-  fc.assert(
+testBothModes('a follower stores and applies exactly the log of its leaders', async ({ asyncStorageWrites }) => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
       const model = new Model(asyncStorageWrites);
       for (const [name, count] of steps) {

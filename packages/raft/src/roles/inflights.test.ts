@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Inflights } from './inflights.ts';
 
-test('the in-flight window matches a simple list model', () => {
+test('the in-flight window matches a simple list model', async () => {
   const op = fc.oneof(
     fc.record({ kind: fc.constant('add' as const), gap: fc.integer({ min: 1, max: 3 }), bytes: fc.nat(20) }),
     fc.record({ kind: fc.constant('free' as const), back: fc.integer({ min: -1, max: 6 }) }),
     fc.record({ kind: fc.constant('reset' as const) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(op, { maxLength: 60 }), (ops) => {
       const window = new Inflights(4, 50);
       let list: { index: number; bytes: number }[] = [];

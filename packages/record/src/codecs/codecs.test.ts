@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { runInNewContext } from 'node:vm';
 import { constants, zstdCompressSync } from 'node:zlib';
 import { seededRandom } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Codec, defaultInflationLimits, inflateRecords, inflateRecordsInBackground } from '../index.ts';
 import * as node from './node.ts';
 import * as web from './web.ts';
@@ -19,8 +19,8 @@ const content = fc.oneof(
   }),
 );
 
-test('every implementation of a codec reads the output of every other', () => {
-  fc.assert(
+test('every implementation of a codec reads the output of every other', async () => {
+  await fc.assert(
     fc.property(content, (bytes) => {
       for (const writer of writers) {
         const carried = writer.compress(bytes);
@@ -37,7 +37,7 @@ test('every implementation of a codec reads the output of every other', () => {
 
 test('background codecs interoperate with the other implementations', async () => {
   await fc.assert(
-    fc.asyncProperty(content, async (bytes) => {
+    fc.property(content, async (bytes) => {
       for (const writer of writers) {
         const carried = (await writer.background?.compress(bytes)) ?? writer.compress(bytes);
         for (const reader of readers) {
@@ -123,7 +123,7 @@ test('corrupt frames yield a DomainError or output below the cap, in bounded tim
   const edit = fc.tuple(fc.nat(), fc.nat(255));
   const limits = { ...defaultInflationLimits, ratioFreeBytes: 5000, inflatedBytesMax: 5000 };
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom(...carried),
       fc.array(edit, { minLength: 1, maxLength: 3 }),
       async ({ writer, bytes }, edits) => {

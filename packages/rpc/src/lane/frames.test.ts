@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { isDomainError } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FrameReader, messageLength, writeFrame } from './frames.ts';
 import { frame } from './testing/lane.ts';
 
@@ -29,9 +29,9 @@ function cut(bytes: Uint8Array, sizes: readonly number[]): Uint8Array[] {
 
 const hasCode = (code: string) => (error: unknown) => isDomainError(error) && error.code === code;
 
-test('messages survive any cutting of the byte stream', () => {
+test('messages survive any cutting of the byte stream', async () => {
   const message = fc.oneof(fc.uint8Array({ maxLength: 40 }), fc.uint8Array({ minLength: 1_000, maxLength: 5_000 }));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(message, { maxLength: 8 }),
       fc.array(fc.integer({ min: 1, max: 3_000 }), { maxLength: 5 }),

@@ -3,7 +3,7 @@ import * as net from 'node:net';
 import { test } from 'node:test';
 import { isDomainError } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createLaneTransport } from './client.ts';
 import { bidiMethod, bytesOf, type FixtureHandlers, startLane, textOf, unaryMethod } from './testing/lane.ts';
 
@@ -107,7 +107,7 @@ test('no sequence of HTTP/2 frames harms the process or leaves a call behind', a
     });
   const runs = Number(process.env['FUZZ_RUNS'] ?? 150);
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(anyRequestFrame, { minLength: 1, maxLength: 12 }),
       fc.boolean(),
       async (frames, inOneWrite) => {
@@ -152,7 +152,7 @@ test('no sequence of HTTP/2 frames harms a client: each call ends with an answer
   const baseUrl = `http://127.0.0.1:${(server.address() as net.AddressInfo).port}`;
   const runs = Number(process.env['FUZZ_RUNS'] ?? 150);
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(anyResponseFrame, { minLength: 1, maxLength: 12 }),
       fc.boolean(),
       async (frames, inOneWrite) => {

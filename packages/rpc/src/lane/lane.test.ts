@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { CallObservation } from '../call/environment.ts';
 import type { RawContext } from '../call/routes.ts';
 import {
@@ -21,7 +21,7 @@ test('unary calls of any size echo, many at a time on one connection', async () 
   await using server = await startLane({ unary: async (request) => [request.subarray(0, 3), request.subarray(3)] });
   await using client = connect(server.url);
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.integer({ min: 0, max: 60_000 }), { maxLength: 20 }), async (sizes) => {
+    fc.property(fc.array(fc.integer({ min: 0, max: 60_000 }), { maxLength: 20 }), async (sizes) => {
       const answers = await Promise.all(
         sizes.map((size, index) => client.rawUnary(unaryMethod, Buffer.alloc(size, index))),
       );

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FrameReader } from './frames.ts';
 import { letGoOfChunk } from './received-memory.ts';
 
@@ -40,7 +40,7 @@ const part = fc.record({
 
 describe('memory of received data', { skip: letGoOfChunk === undefined && 'this Node takes the plain path' }, () => {
   test('a slab is given back when all that is in it was let go, in whatever order', async () => {
-    const property = fc.asyncProperty(fc.array(part, { minLength: 1, maxLength: 8 }), fc.nat(), async (parts, turn) => {
+    const property = fc.property(fc.array(part, { minLength: 1, maxLength: 8 }), fc.nat(), async (parts, turn) => {
       const own = parts.map((each) => ({ ...each, kind: 'own' as const }));
       const slab = slabOf(0, own, 0);
       const middle = turn % slab.own.length;
@@ -52,14 +52,10 @@ describe('memory of received data', { skip: letGoOfChunk === undefined && 'this 
   });
 
   test('a slab with data of others, with other frames, or with an unread rest is never given back', async () => {
-    const property = fc.asyncProperty(
-      fc.array(part, { minLength: 1, maxLength: 8 }),
-      fc.nat(8),
-      async (parts, tail) => {
-        fc.pre(tail > 0 || parts.some(({ kind }) => kind !== 'own'));
-        assert.equal(await isGivenBack(slabOf(0, parts, tail)), false);
-      },
-    );
+    const property = fc.property(fc.array(part, { minLength: 1, maxLength: 8 }), fc.nat(8), async (parts, tail) => {
+      fc.pre(tail > 0 || parts.some(({ kind }) => kind !== 'own'));
+      assert.equal(await isGivenBack(slabOf(0, parts, tail)), false);
+    });
     await fc.assert(property);
   });
 
@@ -70,7 +66,7 @@ describe('memory of received data', { skip: letGoOfChunk === undefined && 'this 
     assert.equal(await isGivenBack({ buffer, own: [new Uint8Array(buffer, 4)] }), true);
   });
 
-  test('a reader lets go of chunks whose messages it has copied, and of no chunk that a message is a view of', () => {
+  test('a reader lets go of chunks whose messages it has copied, and of no chunk that a message is a view of', async () => {
     const message = (length: number): Buffer => {
       const frame = Buffer.alloc(5 + length, 1);
       frame[0] = 0;
@@ -102,6 +98,6 @@ describe('memory of received data', { skip: letGoOfChunk === undefined && 'this 
       assert.equal(new Set(letGo).size, letGo.length);
       for (const chunk of chunks) assert.equal(letGo.includes(chunk), !inUse.has(chunk.buffer));
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError, type ErrorName, errorCatalogue } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   decodeStatusMessage,
   encodeStatusMessage,
@@ -29,8 +29,8 @@ test('every error of the catalogue survives the trailers', () => {
   }
 });
 
-test('any text is safe in grpc-message and comes back', () => {
-  fc.assert(
+test('any text is safe in grpc-message and comes back', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'grapheme' }), (text) => {
       const encoded = encodeStatusMessage(text);
       assert.match(encoded, /^[\x20-\x7e]*$/);
@@ -60,7 +60,7 @@ test('a status without detail, or with a broken one, is mapped by its number', (
   assert.equal(errorOfHttpStatus(404).code, 'UNIMPLEMENTED');
 });
 
-test('timeouts: every unit is read, and what is written is never shorter', () => {
+test('timeouts: every unit is read, and what is written is never shorter', async () => {
   const table: [string, number][] = [
     ['1H', 3_600_000],
     ['2M', 120_000],
@@ -75,7 +75,7 @@ test('timeouts: every unit is read, and what is written is never shorter', () =>
   for (const header of ['', '1', 'm', '-1m', '1.5S', '123456789m', '1mm', ' 1m']) {
     assert.throws(() => parseTimeout(header), { code: 'INVALID_REQUEST' }, header);
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.double({ min: -10, max: 2 ** 31 - 1, noNaN: true }), (ms) => {
       const read = parseTimeout(formatTimeout(ms));
       assert.ok(read >= ms && read <= Math.max(1, ms + 1_000));

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connectNodeAdapter } from '@connectrpc/connect-node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ListenerLimits, NodeHandler } from './rpc-server-limits.ts';
 import { createSniffingServer, type SniffingServer } from './rpc-server-listener.ts';
 
@@ -111,7 +111,7 @@ test('a client that sends nothing or an incomplete request times out', async () 
 test('garbage closes only its own connection', async () => {
   await using fixture = await start({ firstBytesMs: 500 });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.oneof(
         fc.uint8Array({ minLength: 1, maxLength: 200 }),
         fc

@@ -1,7 +1,7 @@
 /** What each compatibility mode allows, above all inside unions. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { compileJsonSchema } from '../json-validator.ts';
 import { compareJsonSchemas } from './json-schema.ts';
 
@@ -106,7 +106,7 @@ function build(choices, offset = 0, depth = 2) {
   );
 }
 
-test('the validator confirms every compatible verdict on unions', (t) => {
+test('the validator confirms every compatible verdict on unions', async (t) => {
   const scalars = [null, 0, 1, 1.5, 2, 3, '', 'a', 'b', 'ab', 'abc'];
   const wrap = (values) => [
     ...scalars,
@@ -134,7 +134,7 @@ test('the validator confirms every compatible verdict on unions', (t) => {
     choice,
     (choices, at, value) => confirm(copy(build(choices)), copy(build(choices.with(at % choices.length, value)))),
   );
-  fc.assert(property, { numRuns: 2_500 });
+  await fc.assert(property, { numRuns: 2_500 });
   assert.ok(counts.full >= 20 && counts.backward >= 100, JSON.stringify(counts));
   t.diagnostic(JSON.stringify(counts));
 });

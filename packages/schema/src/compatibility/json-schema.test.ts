@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Ajv2020 } from 'ajv/dist/2020.js';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { compareJsonSchemas } from './json-schema.ts';
 
 const [string, number] = [{ type: 'string' }, { type: 'number' }];
@@ -181,7 +181,7 @@ function mutate(document, { position, operation, donor }) {
 }
 
 for (const mode of ['full', 'backward'])
-  test(`the validator confirms every compatible verdict, for records without a new property (${mode})`, (t) => {
+  test(`the validator confirms every compatible verdict, for records without a new property (${mode})`, async (t) => {
     const { record } = fc.letrec((tie) => ({
       record: fc.oneof(
         { maxDepth: 3, depthSize: 'xlarge' },
@@ -190,7 +190,7 @@ for (const mode of ['full', 'backward'])
         fc.dictionary(fc.constantFrom(...names, 'other'), tie('record'), { maxKeys: 3, noNullPrototype: true }),
       ),
     }));
-    const records = [...scalars, {}, { a: 1 }, [1], ...fc.sample(record, 1500)];
+    const records = [...scalars, {}, { a: 1 }, [1], ...(await fc.sample(record, 1500))];
     const ajv = new Ajv2020({ strict: false, validateSchema: false, code: { optimize: false } });
     const verdicts = (document) => {
       const validate = ajv.compile(document);
@@ -224,7 +224,7 @@ for (const mode of ['full', 'backward'])
       );
       assert.equal(witness, undefined, JSON.stringify({ before, after, witness }));
     });
-    fc.assert(property, { numRuns: 1500 });
+    await fc.assert(property, { numRuns: 1500 });
     assert.ok(
       Object.values(counts).every((seen) => seen >= 50),
       JSON.stringify(counts),

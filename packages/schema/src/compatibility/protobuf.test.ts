@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { createFileRegistry, fromBinary } from '@bufbuild/protobuf';
 import { FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { compareProtobuf } from './protobuf.ts';
 import { protoCase, renderProto } from './testing/proto-cases.ts';
 
@@ -57,9 +57,9 @@ function subjectOf({ type: rule, message }, line, old, now) {
   return `${old.typeName}.${member.name}`;
 }
 
-test('the findings are those of buf breaking with WIRE_JSON', (t) => {
+test('the findings are those of buf breaking with WIRE_JSON', async (t) => {
   using scratch = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-buf-'));
-  const cases = fc.sample(protoCase, 400);
+  const cases = await fc.sample(protoCase, 400);
   const [oldSources, newSources] = ['before', 'after'].map((side) =>
     cases.map((pair, index) => renderProto(`p${index}`, pair[side])),
   );
@@ -105,7 +105,8 @@ test('the findings are those of buf breaking with WIRE_JSON', (t) => {
     '--format=json',
     `--config=${config}`,
   );
-  const relevant = rules.map(({ id }) => id).filter((id) => !/^(RPC|FILE)_/.test(id));
+  // Releases have accepted a changed JSON name of an enum value, so FleetMQ does not apply that rule.
+  const relevant = rules.map(({ id }) => id).filter((id) => !/^(RPC_|FILE_|ENUM_VALUE_SAME_JSON_NAME$)/.test(id));
   assert.deepEqual([...exercised].sort(), relevant.sort());
   assert.ok(counts.compatible >= 20 && counts.unreached > 0, JSON.stringify(counts));
   t.diagnostic(`${cases.length} cases, ${counts.compatible} of them changed compatibly`);

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { openNodeDisk } from './node-disk.ts';
 import { NodeFile, skipBytes } from './node-file.ts';
 
@@ -180,8 +180,8 @@ describe('a file on node:fs', () => {
     assert.equal((await disk.readFile('a'))?.length, 4 * large.length);
   });
 
-  test('skipBytes returns exactly the remainder of a short write', () => {
-    fc.assert(
+  test('skipBytes returns exactly the remainder of a short write', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 9 }), { maxLength: 9 }), fc.nat(), (buffers, seed) => {
         const whole = Buffer.concat(buffers);
         const count = whole.length === 0 ? 0 : seed % (whole.length + 1);

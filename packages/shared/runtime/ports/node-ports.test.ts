@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tableChecksum } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nodeChecksum } from './node-checksum.ts';
 import { nodeRandom } from './node-random.ts';
 
-test('the checksum matches the table implementation for short, long and incremental input', () => {
+test('the checksum matches the table implementation for short, long and incremental input', async () => {
   assert.equal(nodeChecksum.crc32(new TextEncoder().encode('123456789')), 0xcbf43926);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 4_000, size: 'max' }), fc.nat(4_000), (bytes, cut) => {
       const whole = nodeChecksum.crc32(bytes);
       assert.equal(whole, tableChecksum.crc32(bytes));

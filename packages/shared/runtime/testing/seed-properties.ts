@@ -1,5 +1,5 @@
 /** Seeds every fast-check property. The test runner loads this module before each test file. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { testSeed } from './seed.ts';
 
 fc.configureGlobal({ seed: testSeed });

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { seededRandom } from '../ports/prng.ts';
 import { backoffMs } from './backoff.ts';
 
 describe('delays between attempts', () => {
   const options = { baseMs: 100, maxMs: 5_000 };
 
-  test('are between 50% and 100% of a limit that doubles up to the maximum', () => {
-    fc.assert(
+  test('are between 50% and 100% of a limit that doubles up to the maximum', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 5_000 }),
         fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),

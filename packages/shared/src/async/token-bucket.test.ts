@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TokenBucket } from './token-bucket.ts';
 
 test('a bucket allows its burst at once, and then its rate', () => {
@@ -23,9 +23,9 @@ test('a debt outlasts a change of rate, and is then repaid at the new rate', () 
   assert.equal(bucket.balance(5_000), 1_000);
 });
 
-test('a sender that waits out its debt sends at most the rate, one burst and one message in any period', () => {
+test('a sender that waits out its debt sends at most the rate, one burst and one message in any period', async () => {
   const sends = fc.array(fc.record({ waitMs: fc.nat(500), bytes: fc.integer({ min: 1, max: 5_000 }) }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 100_000 }), sends, (perSecond, messages) => {
       const burst = perSecond / 10;
       const bucket = new TokenBucket({ burst, perSecond }, 0);

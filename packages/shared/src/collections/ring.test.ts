@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Ring } from './ring.ts';
 
 describe('the ring', () => {
-  test('is a bounded first-in-first-out queue, like an array with a limit', () => {
+  test('is a bounded first-in-first-out queue, like an array with a limit', async () => {
     const command = fc.oneof(fc.nat(99), fc.constant('shift' as const));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 40 }), fc.array(command, { maxLength: 200 }), (capacity, commands) => {
         const ring = new Ring<number>(capacity);
         const model: number[] = [];

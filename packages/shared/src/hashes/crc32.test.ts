@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { crc32 } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { combineCrc32, tableChecksum } from './crc32.ts';
 
 test('matches the standard check value', () => {
@@ -9,8 +9,8 @@ test('matches the standard check value', () => {
   assert.equal(tableChecksum.crc32(new Uint8Array()), 0);
 });
 
-test('matches zlib, both in one pass and incrementally', () => {
-  fc.assert(
+test('matches zlib, both in one pass and incrementally', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 500 }), fc.nat(500), (bytes, cut) => {
       assert.equal(tableChecksum.crc32(bytes), crc32(bytes));
       const begun = tableChecksum.crc32(bytes.subarray(0, cut));
@@ -19,9 +19,9 @@ test('matches zlib, both in one pass and incrementally', () => {
   );
 });
 
-test('combines the CRCs of two ranges of any length', () => {
+test('combines the CRCs of two ranges of any length', async () => {
   const stretch = fc.uint8Array({ maxLength: 300 });
-  fc.assert(
+  await fc.assert(
     fc.property(stretch, stretch, (first, second) => {
       assert.equal(combineCrc32(crc32(first), crc32(second), second.length), crc32(Buffer.concat([first, second])));
     }),

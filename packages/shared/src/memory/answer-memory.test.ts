@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { AnswerMemory } from './answer-memory.ts';
 
 const kibibyte = 1024;
@@ -166,9 +166,9 @@ describe('response memory', () => {
     assert.equal(memory.bytes, (bytesMax * 5) / 8);
   });
 
-  test('bytes is the sum of the held responses, and each is released once', () => {
+  test('bytes is the sum of the held responses, and each is released once', async () => {
     const act = fc.record({ holder: fc.nat(3), bytes: fc.nat(200 * kibibyte), release: fc.nat(5), wait: fc.nat(600) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(act, { maxLength: 60 }), (acts) => {
         const { memory, wait } = start();
         const holders = [{}, {}, {}, {}];

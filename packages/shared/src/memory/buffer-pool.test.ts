@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BufferPool, type Lease, poisonByte } from './buffer-pool.ts';
 
 const kib = 1024;
@@ -63,13 +63,13 @@ test('buffers of unused sizes are evicted in favor of sizes in use', () => {
   assert.equal(pool.idleBytes, 96 * kib, 'what can never be kept drives nothing out');
 });
 
-test('concurrent leases never share memory, and waste at most 20%', () => {
+test('concurrent leases never share memory, and waste at most 20%', async () => {
   const sizes: number[] = [];
   const allocate = (length: number): Uint8Array => {
     sizes.push(length);
     return new Uint8Array(length);
   };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 32 * kib, max: 300 * kib }), { minLength: 1, maxLength: 30 }), (lengths) => {
       const pool = new BufferPool({ allocate });
       const lent = new Map<ArrayBufferLike, Lease>();

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { seededRandom } from './prng.ts';
 
 describe('the seeded random source', () => {
-  test('is deterministic for one seed, and differs between seeds', () => {
+  test('is deterministic for one seed, and differs between seeds', async () => {
     const draw = (seed: number): readonly number[] => {
       const random = seededRandom(seed);
       return [random.next(), random.next(), ...random.bytes(8)];
     };
     assert.deepEqual(draw(1), draw(1));
-    fc.assert(fc.property(fc.integer(), (seed) => assert.notDeepEqual(draw(seed), draw(seed + 1))));
+    await fc.assert(fc.property(fc.integer(), (seed) => assert.notDeepEqual(draw(seed), draw(seed + 1))));
   });
 
   test('is uniform over [0, 1)', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   fieldTag,
   varintSize,
@@ -38,8 +38,8 @@ describe('varints', () => {
     }
   });
 
-  test('round-trip with the size that varintSize predicts', () => {
-    fc.assert(
+  test('round-trip with the size that varintSize predicts', async () => {
+    await fc.assert(
       fc.property(safe, (value) => {
         const target = new Uint8Array(12);
         const end = writeVarint(target, 1, value);
@@ -51,8 +51,8 @@ describe('varints', () => {
     );
   });
 
-  test("round-trip at 64 bits, with negative values in two's complement", () => {
-    fc.assert(
+  test("round-trip at 64 bits, with negative values in two's complement", async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 64n - 1n }), (value) => {
         const reader = new WireReader(new WireWriter().varint64(value).finish());
         assert.equal(reader.varint64(), BigInt.asUintN(64, value));
@@ -61,8 +61,8 @@ describe('varints', () => {
     );
   });
 
-  test('signed ones keep their sign at every length', () => {
-    fc.assert(
+  test('signed ones keep their sign at every length', async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.integer(), fc.maxSafeInteger()), (value) => {
         const reader = new WireReader(new WireWriter().varint64(BigInt(value)).finish());
         assert.equal(reader.signedVarint(), value);
@@ -71,8 +71,8 @@ describe('varints', () => {
     );
   });
 
-  test('can be padded to a given width without changing their value', () => {
-    fc.assert(
+  test('can be padded to a given width without changing their value', async () => {
+    await fc.assert(
       fc.property(fc.nat(2 ** 28 - 1), fc.integer({ min: 4, max: 10 }), (value, width) => {
         const target = new Uint8Array(width).fill(0xaa);
         assert.equal(writePaddedVarint(target, 0, value, width), width);
@@ -136,8 +136,8 @@ function read(reader: WireReader): Field {
 }
 
 describe('fields', () => {
-  test('round-trip for any initial capacity and buffer position', () => {
-    fc.assert(
+  test('round-trip for any initial capacity and buffer position', async () => {
+    await fc.assert(
       fc.property(fc.array(anyField, { maxLength: 20 }), fc.nat(40), fc.nat(9), (fields, capacity, offset) => {
         const writer = new WireWriter(capacity);
         for (const field of fields) write(writer, field);
@@ -153,8 +153,8 @@ describe('fields', () => {
     );
   });
 
-  test('are skipped to exactly the next one', () => {
-    fc.assert(
+  test('are skipped to exactly the next one', async () => {
+    await fc.assert(
       fc.property(anyField, (field) => {
         const writer = new WireWriter();
         write(writer, field);
@@ -165,9 +165,9 @@ describe('fields', () => {
     );
   });
 
-  test('with the same tag are skipped as a run, and a truncated one is rejected', () => {
+  test('with the same tag are skipped as a run, and a truncated one is rejected', async () => {
     const values = fc.array(fc.uint8Array({ maxLength: 200 }), { minLength: 1, maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(values, (run) => {
         const writer = new WireWriter();
         for (const value of run) writer.bytesField(7, value);
@@ -181,8 +181,8 @@ describe('fields', () => {
     );
   });
 
-  test('are rejected if truncated at any byte, without reading past the end', () => {
-    fc.assert(
+  test('are rejected if truncated at any byte, without reading past the end', async () => {
+    await fc.assert(
       fc.property(anyField, fc.nat(), (field, seed) => {
         const writer = new WireWriter();
         write(writer, field);
@@ -207,9 +207,9 @@ describe('fields', () => {
   });
 });
 
-test('transient writers do not overwrite each other, even when they outgrow their capacity', () => {
+test('transient writers do not overwrite each other, even when they outgrow their capacity', async () => {
   const cases = fc.array(fc.tuple(fc.nat(1_100), fc.uint8Array({ maxLength: 2_000, size: 'max' })), { size: 'medium' });
-  fc.assert(
+  await fc.assert(
     fc.property(cases, (messages) => {
       const writers = messages.map(([capacity]) => WireWriter.transient(capacity));
       const written = writers.map((writer, i) => writer.raw(messages[i][1]).finish());
@@ -228,8 +228,8 @@ test('views share the memory of the message', () => {
   assert.equal(viewOf(message.subarray(2)).getUint8(0), 9);
 });
 
-test('random bytes either parse or fail with INVALID_REQUEST', () => {
-  fc.assert(
+test('random bytes either parse or fail with INVALID_REQUEST', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
       const reader = new WireReader(bytes);
       try {
@@ -242,9 +242,9 @@ test('random bytes either parse or fail with INVALID_REQUEST', () => {
   );
 });
 
-test('textField writes UTF-8 wherever the first non-ASCII character is', () => {
+test('textField writes UTF-8 wherever the first non-ASCII character is', async () => {
   const beyond = fc.oneof(fc.constantFrom('', '\x7f', '\x80', '\ud800'), fc.string({ unit: 'binary' }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ maxLength: 300, size: 'max' }), beyond, (head, tail) => {
       const writer = () => new WireWriter(1).varintField(1, 7);
       const expected = writer().bytesField(2, new TextEncoder().encode(head + tail));

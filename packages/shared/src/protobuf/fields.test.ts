@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { errorNumber } from '../errors/codes.ts';
 import { DomainError } from '../errors/errors.ts';
 import { fieldTag, WireReader, WireWriter, wireFixed32, wireVarint } from './bytes.ts';
@@ -140,8 +140,8 @@ describe('common messages', () => {
     assert.deepEqual(encodeMs(1_500.2), encodeMs(1_501));
   });
 
-  test('durations and timestamps round-trip', () => {
-    fc.assert(
+  test('durations and timestamps round-trip', async () => {
+    await fc.assert(
       fc.property(fc.nat(), (ms) => {
         const read = () => readerOf((writer) => writer.bytesField(1, encodeMs(ms)));
         assert.equal(readDurationMs(read(), 'max_wait'), ms);
@@ -150,8 +150,8 @@ describe('common messages', () => {
     );
   });
 
-  test('topic partitions round-trip', () => {
-    fc.assert(
+  test('topic partitions round-trip', async () => {
+    await fc.assert(
       fc.property(fc.string({ maxLength: 100 }), fc.nat(), (topic, partition) => {
         const name = { topic: topic.toWellFormed(), partition };
         const reader = readerOf((writer) => writer.bytesField(1, encodeTopicPartition(name)));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { checkHistory } from './check-history.ts';
 import type { Operation } from './history.ts';
 import { checkLinearizable, type SearchLimits } from './linearizable.ts';
@@ -128,22 +128,22 @@ describe('compared with a brute-force search', () => {
     assert.equal(checkLinearizable(model, operations, limits).kind, expected);
   };
 
-  test('arbitrary small histories of a register', () => {
-    fc.assert(
+  test('arbitrary small histories of a register', async () => {
+    await fc.assert(
       fc.property(anyRegisterHistory, (operations) => agree(registerModel, operations)),
       { numRuns: 3_000 },
     );
   });
 
-  test('arbitrary small histories of the setting, with unread values pruned', () => {
-    fc.assert(
+  test('arbitrary small histories of the setting, with unread values pruned', async () => {
+    await fc.assert(
       fc.property(anySettingHistory, (operations) => agree(settingModel(operations), operations)),
       { numRuns: 3_000 },
     );
   });
 
-  test('reports the shortest non-linearizable prefix', () => {
-    fc.assert(
+  test('reports the shortest non-linearizable prefix', async () => {
+    await fc.assert(
       fc.property(anyRegisterHistory, (operations) => {
         const verdict = checkLinearizable(registerModel, operations, limits);
         if (verdict.kind !== 'violation') return;

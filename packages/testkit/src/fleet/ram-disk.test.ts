@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { diskSuite } from '../testing/disk-suite.ts';
 import { RamDisk, RamSpace } from './ram-disk.ts';
 import { RamFile } from './ram-file.ts';
@@ -49,13 +49,13 @@ describe('the space of in-memory disks', () => {
   });
 });
 
-test('a chunked file behaves like one contiguous buffer', () => {
+test('a chunked file behaves like one contiguous buffer', async () => {
   const place = fc.integer({ min: 0, max: 200_000 });
   const step = fc.oneof(
     fc.record({ write: fc.integer({ min: 1, max: 150_000 }), at: place }),
     fc.record({ size: place }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 8 }), (steps) => {
       const file = new RamFile();
       let expected: Buffer = Buffer.alloc(0);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BoundedWall } from './bounded-wall.ts';
 
 const minute = 60_000;
@@ -52,9 +52,9 @@ test('a lasting jump that corrects the clock is eventually adopted', () => {
   assert.equal(behind, -0);
 });
 
-test('P23: whatever the wall clock does, no age is overestimated by more than 5%', () => {
+test('P23: whatever the wall clock does, no age is overestimated by more than 5%', async () => {
   const step = fc.record({ elapsedMs: fc.nat(hour), offsetMs: fc.integer({ min: -1_000 * hour, max: 1_000 * hour }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 20 }), (steps) => {
       const now = { monotonicMs: 0, offsetMs: 0 };
       const wallMs = (): number => 1_700_000_000_000 + now.monotonicMs + now.offsetMs;

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CommitHistory } from './commit-history.ts';
 
-test('P23: only old enough records are reported, and each one soon after it is old enough', () => {
+test('P23: only old enough records are reported, and each one soon after it is old enough', async () => {
   const ageMs = 1_600;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.nat(2), { maxLength: 600, size: 'max' }), (appends) => {
       const history = new CommitHistory();
       const committedAt = [];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ackLevel, ackPoint, ackRule, needsInsyncReplicas } from './custom-acks.ts';
 import { unconfirmed } from './high-watermark.ts';
 
@@ -39,9 +39,9 @@ test('a committed record waits for the counted replicas too', () => {
   assert.equal(ackPoint(ackRule(ackLevel.custom, 3, 3), shrunk), unconfirmed);
 });
 
-test('P3: a custom count can only delay an ack, and no level above LEADER acknowledges past the high watermark', () => {
+test('P3: a custom count can only delay an ack, and no level above LEADER acknowledges past the high watermark', async () => {
   const end = fc.integer({ min: -1, max: 50 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(end, { minLength: 1, maxLength: 7 }), fc.nat(50), (ends, watermark) => {
       const state = { highWatermark: watermark, leaderDurableEnd: ends[0] as number, durableEnds: ends };
       const replicas = ends.length;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gapFrame } from '@fleetmq/record';
 import { tableChecksum } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ModelLog } from '../testing/model-log.ts';
 import { followerStep, type LeaderMessage } from './follower.ts';
 import { PartitionState } from './partition.ts';
@@ -199,11 +199,11 @@ function apply(out: LeaderMessage, follower: ModelLog, state: PartitionState) {
   return step;
 }
 
-test("P6, P13: the follower ends up with exactly the leader's log, whatever history they share", () => {
+test("P6, P13: the follower ends up with exactly the leader's log, whatever history they share", async () => {
   const batch = fc.record({ jump: fc.nat(2), records: fc.integer({ min: 1, max: 4 }) });
   const tail = fc.array(batch, { maxLength: 6 });
   const noise = fc.array(fc.nat(100), { maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(tail, tail, tail, fc.nat(30), fc.nat(30), noise, (shared, left, right, deleted, trimmed, late) => {
       const leader = new ModelLog();
       let epoch = 1;

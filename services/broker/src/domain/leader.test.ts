@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ackLevel, ackRule } from './custom-acks.ts';
 import { unconfirmed } from './high-watermark.ts';
 import { type LeaderStart, LeaderState } from './leader.ts';
@@ -188,7 +188,7 @@ test('a joining follower that falls behind again is withdrawn by a new proposal'
   assert.deepEqual(leader.isr.maximal, [1, 2, 3]);
 });
 
-test('P7, P9: in any history, the high watermark never decreases or passes a valid durable end in the maximal ISR', () => {
+test('P7, P9: in any history, the high watermark never decreases or passes a valid durable end in the maximal ISR', async () => {
   const broker = fc.constantFrom(2, 3);
   const step = fc.oneof(
     fc.record({ kind: fc.constant('local' as const), by: fc.nat(20) }),
@@ -198,7 +198,7 @@ test('P7, P9: in any history, the high watermark never decreases or passes a val
     fc.record({ kind: fc.constant('answer' as const), accept: fc.boolean() }),
     fc.record({ kind: fc.constant('min' as const), value: fc.integer({ min: 1, max: 3 }) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const leader = leaderOf();
       const epochs = new Map([

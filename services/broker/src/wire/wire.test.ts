@@ -19,7 +19,7 @@ import { type AcknowledgmentLevel, type CompressionType, RecordBatchSchema } fro
 import { readBatchHeader } from '@fleetmq/record';
 import { DomainError, errorNumber, isDomainError, WireWriter } from '@fleetmq/shared';
 import { fetchResponses, produceResponses } from '@fleetmq/shared/internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { buildLooseBatch } from '../domain/produce.ts';
 import { decodeFetch, decodeFetchBatch, decodeSubscribe, fetchMessage } from './fetch.ts';
 import {
@@ -51,7 +51,7 @@ const msOf = ({ seconds, nanos }: { seconds: bigint; nanos: number }) => Number(
 
 const join = (pieces: readonly Uint8Array[]): Uint8Array => new Uint8Array(Buffer.concat(pieces));
 
-test('a Produce request from the generated code is decoded, and its records are passed on unchanged', () => {
+test('a Produce request from the generated code is decoded, and its records are passed on unchanged', async () => {
   const record = fc.record({
     key: fc.option(bytes, { nil: undefined }),
     value: fc.option(bytes, { nil: undefined }),
@@ -71,7 +71,7 @@ test('a Produce request from the generated code is decoded, and its records are 
     baseSequence: fc.nat(2 ** 31 - 1),
     transactional: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(request, (fields) => {
       const message = create(ProduceRequestSchema, fields as never);
       const ask = decodeProduce(toBinary(ProduceRequestSchema, message));
@@ -98,8 +98,8 @@ test('a Produce request from the generated code is decoded, and its records are 
   );
 });
 
-test('a ProduceBatch request keeps the bytes of its batches', () => {
-  fc.assert(
+test('a ProduceBatch request keeps the bytes of its batches', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(target, bytes), { maxLength: 5 }), fc.nat(4), (entries, level) => {
       const acks = level as AcknowledgmentLevel;
       const partitions = entries.map(([topicPartition, value]) => ({
@@ -148,7 +148,7 @@ test('the generated code decodes produce responses', () => {
   );
 });
 
-test('read requests from the generated code are decoded', () => {
+test('read requests from the generated code are decoded', async () => {
   const codecs = fc.uniqueArray(fc.constantFrom<CompressionType>(1, 2, 3), { maxLength: 3 });
   const partition = fc.record({
     topicPartition: target,
@@ -156,7 +156,7 @@ test('read requests from the generated code are decoded', () => {
     partitionMaxBytes: uint32,
     currentLeaderEpoch: uint32,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(partition, { maxLength: 4 }),
       duration,
@@ -309,7 +309,7 @@ test('replication messages match the contract in both directions', () => {
   assert.throws(() => decodeMany(257), { code: 'INVALID_REQUEST' });
 });
 
-test('arbitrary bytes either decode as a request or fail with a DomainError', () => {
+test('arbitrary bytes either decode as a request or fail with a DomainError', async () => {
   const decoders = [
     (input: Uint8Array) => decodeProduce(input),
     (input: Uint8Array) => decodeProduceBatch(input, anyCount),
@@ -320,7 +320,7 @@ test('arbitrary bytes either decode as a request or fail with a DomainError', ()
     (input: Uint8Array) => decodeReplicateGroup(input),
     (input: Uint8Array) => decodeReplicateAnswers(input),
   ];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), fc.constantFrom(...decoders), (input, decode) => {
       try {
         decode(input);
@@ -340,7 +340,7 @@ function readBothWays(summarizer, message) {
   return [summarizer.read(copy), summarizer.read(join(message.pieces))];
 }
 
-test("a response's summary equals what parsing it returns", () => {
+test("a response's summary equals what parsing it returns", async () => {
   const frames = fc
     .array(fc.uint8Array({ maxLength: 300, size: 'max' }), { maxLength: 3 })
     .map((all) => join(all.map((batch) => new WireWriter().bytesField(6, batch).finish())));
@@ -355,7 +355,7 @@ test("a response's summary equals what parsing it returns", () => {
     leaderEpoch: uint32,
     aborted: fc.array(fc.record({ producerId: fc.constant(2n ** 60n), firstOffset: position }), { maxLength: 2 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(answer, { maxLength: 4 }), bytes, (answers, cursor) => {
       assert.deepEqual(...readBothWays(fetchResponses, fetchMessage(answers, cursor)));
     }),

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { ErrorName, PartitionId } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { id, Machine, shape, topicId } from '../testing/machine.ts';
 
 const level = 4;
@@ -297,14 +297,14 @@ class Records {
   }
 }
 
-test('P11, P14: every electable replica has all committed records after any stops, failures, reassignments and settings', () => {
+test('P11, P14: every electable replica has all committed records after any stops, failures, reassignments and settings', async () => {
   const step: fc.Arbitrary<Step> = fc.record({
     action: fc.nat(20),
     broker: fc.integer({ min: 1, max: 4 }),
     count: fc.nat(5),
     flag: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 150, size: 'max' }), (steps) => {
       const records = new Records();
       for (const each of steps) records.take(each);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeMembership, encodeMembership } from '../wire/membership.ts';
 import { judgeLearner } from './catch-up.ts';
 import {
@@ -81,7 +81,7 @@ describe('controller membership', () => {
     assert.equal(membership.retired[0]?.controllerId, 6);
   });
 
-  test('round-trips through the wire and storage formats', () => {
+  test('round-trips through the wire and storage formats', async () => {
     const ids = fc.integer({ min: 1, max: 2 ** 31 - 1 });
     const plain = { noNullPrototype: true } as const;
     const members = fc.record(
@@ -97,7 +97,9 @@ describe('controller membership', () => {
       },
       plain,
     );
-    fc.assert(fc.property(memberships, (each) => assert.deepEqual(decodeMembership(encodeMembership(each)), each)));
+    await fc.assert(
+      fc.property(memberships, (each) => assert.deepEqual(decodeMembership(encodeMembership(each)), each)),
+    );
     assert.throws(() => decodeMembership(Uint8Array.of(7, 7, 7)), { code: 'INVALID_REQUEST' });
   });
 

@@ -15,7 +15,7 @@ import {
 import type { EndpointImage } from '@fleetmq/metadata';
 import { type ConfChange, createMessage, type Entry, encodeConfChange, type Message } from '@fleetmq/raft';
 import type { BrokerEpoch, BrokerId, LogIndex, MetadataVersion, PartitionId, Term, TopicId } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { MetadataCommand } from '../domain/commands.ts';
 import { decodeCommand, encodeCommand } from './commands.ts';
 import { joinEntryData, splitEntryData } from './entry-data.ts';
@@ -81,8 +81,8 @@ function assertSame(actual: Message, expected: Message): void {
 }
 
 describe('Raft on the wire', () => {
-  test('entries of every kind round-trip', () => {
-    fc.assert(
+  test('entries of every kind round-trip', async () => {
+    await fc.assert(
       fc.property(entries, (entry) => {
         const message = fromBinary(LogEntrySchema, toBinary(LogEntrySchema, entryToProto(entry)));
         assert.deepEqual(entryFromProto(message), entry);
@@ -90,7 +90,7 @@ describe('Raft on the wire', () => {
     );
   });
 
-  test('configurations', () => {
+  test('configurations', async () => {
     const ids = fc.array(nodeIds, { maxLength: 3 });
     const states = fc.record(
       {
@@ -102,7 +102,7 @@ describe('Raft on the wire', () => {
       },
       { noNullPrototype: true },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(states, (state) => {
         const sent = toBinary(RaftConfigurationSchema, configurationToProto(state));
         assert.deepEqual(configurationFromProto(fromBinary(RaftConfigurationSchema, sent)), state);
@@ -110,8 +110,8 @@ describe('Raft on the wire', () => {
     );
   });
 
-  test('votes and pre-votes', () => {
-    fc.assert(
+  test('votes and pre-votes', async () => {
+    await fc.assert(
       fc.property(terms, indexes, terms, fc.boolean(), (term, index, logTerm, transfer) => {
         const vote = createMessage('MsgVote', { ...ends, term, index, logTerm, transfer });
         const sent = toBinary(VoteRequestSchema, wire.voteRequest(vote, envelope));
@@ -127,9 +127,9 @@ describe('Raft on the wire', () => {
     );
   });
 
-  test('appends, heartbeats and their responses', () => {
+  test('appends, heartbeats and their responses', async () => {
     const readSequences = fc.integer({ min: 0, max: 1e9 });
-    fc.assert(
+    await fc.assert(
       fc.property(terms, indexes, terms, indexes, fc.array(entries, { maxLength: 3 }), readSequences, (...values) => {
         const [term, index, logTerm, commit, list, readSequence] = values;
         const through = (message: Message): Message => {

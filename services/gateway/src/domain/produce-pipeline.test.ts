@@ -4,7 +4,7 @@ import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { ProduceRequestSchema, ProduceResponseSchema } from '@fleetmq/gen/client/producer';
 import type { ErrorCode } from '@fleetmq/gen/common/errors';
 import { DomainError, type ErrorName, errorNumber } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { produceError, readProduce, readProduceCode } from '../wire/produce.ts';
 import { type PipelinedRequest, type PipelineResponse, ProducePipeline } from './produce-pipeline.ts';
 import { failureInBody } from './retry.ts';
@@ -335,8 +335,8 @@ describe('a pipeline under random faults', () => {
   });
 
   for (const isSafe of [false, true]) {
-    test(`${isSafe ? 'idempotent' : 'plain'} writes are ordered, never duplicated and correctly reported`, () => {
-      fc.assert(
+    test(`${isSafe ? 'idempotent' : 'plain'} writes are ordered, never duplicated and correctly reported`, async () => {
+      await fc.assert(
         fc.property(steps, (sequence) => {
           const world = new World(isSafe);
           for (const [kind, value] of sequence) world.step(kind, value);

@@ -5,7 +5,7 @@ import { FetchResponseSchema } from '@fleetmq/gen/client/consumer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { decodeCursor } from '@fleetmq/metadata';
 import { errorName, type TopicId, tableChecksum } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readSubscribeResponse } from '../wire/subscribe.ts';
 import { type Reader, SubscriptionState } from './subscription.ts';
 
@@ -104,12 +104,12 @@ describe('a subscription', () => {
     assert.equal(state.isOver, true);
   });
 
-  test('never moves backward, for any ownership changes and response order', () => {
+  test('never moves backward, for any ownership changes and response order', async () => {
     const upstreams = [{}, {}, {}];
     const events = fc.array(fc.tuple(fc.constantFrom('answer', 'move'), fc.nat(2), fc.nat(2), fc.nat(50)), {
       maxLength: 60,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(events, (steps) => {
         const readers = [0, 1, 2].map((partition) => reader(partition, upstreams[0]));
         const state = new SubscriptionState(readers, tableChecksum);

@@ -9,7 +9,7 @@ import {
 } from '@fleetmq/gen/client/producer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { DomainError, WireWriter } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   countSuccesses,
   errorResult,
@@ -54,8 +54,8 @@ const requests = fc
   );
 
 describe('a request that is split by leader', () => {
-  test('equals the original when its parts are joined', () => {
-    fc.assert(
+  test('equals the original when its parts are joined', async () => {
+    await fc.assert(
       fc.property(requests, (request) => {
         const split = splitRequest(toBinary(ProduceBatchRequestSchema, request), produceBatchLayout, {
           entriesMax: 20,
@@ -73,8 +73,8 @@ describe('a request that is split by leader', () => {
     );
   });
 
-  test('gives each leader the common fields and its own entries, byte for byte', () => {
-    fc.assert(
+  test('gives each leader the common fields and its own entries, byte for byte', async () => {
+    await fc.assert(
       fc.property(requests, fc.integer({ min: 1, max: 4 }), (request, leaders) => {
         const split = splitRequest(toBinary(ProduceBatchRequestSchema, request), produceBatchLayout, {
           entriesMax: 20,
@@ -122,7 +122,7 @@ describe('a request that is split by leader', () => {
     );
   });
 
-  test('is refused if it has no entries, too many entries, an unsupported version or invalid bytes', () => {
+  test('is refused if it has no entries, too many entries, an unsupported version or invalid bytes', async () => {
     const split = (message: Uint8Array, entriesMax = 2) => splitRequest(message, produceBatchLayout, { entriesMax });
     const encode = (init: Parameters<typeof create<typeof ProduceBatchRequestSchema>>[1]): Uint8Array =>
       toBinary(ProduceBatchRequestSchema, create(ProduceBatchRequestSchema, init));
@@ -132,7 +132,7 @@ describe('a request that is split by leader', () => {
       message: /more than 2/,
     });
     assert.throws(() => split(encode({ version: { major: 2 }, partitions: [{}] })), { code: 'UNSUPPORTED_VERSION' });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (garbage) => {
         try {
           split(garbage);
@@ -147,8 +147,8 @@ describe('a request that is split by leader', () => {
 });
 
 describe('merged responses', () => {
-  test('are in request order, whichever leader responded', () => {
-    fc.assert(
+  test('are in request order, whichever leader responded', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.nat(1_000_000), { minLength: 1, maxLength: 12 }),
         fc.integer({ min: 1, max: 4 }),

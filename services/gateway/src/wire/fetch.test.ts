@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { create, fromBinary, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import { FetchPartitionResponseSchema, FetchRequestSchema } from '@fleetmq/gen/client/consumer';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   encodeBudget,
   type Fetched,
@@ -81,12 +81,12 @@ describe('a merged fetch response', () => {
     assert.equal(kept.topicPartition?.topic, 'a');
   });
 
-  test('respects its size limit unless one partition exceeds it, omits no partition, and serves them in turn', () => {
+  test('respects its size limit unless one partition exceeds it, omits no partition, and serves them in turn', async () => {
     const sizes = fc.array(fc.array(fc.integer({ min: 1, max: 400 }), { maxLength: 3 }), {
       minLength: 1,
       maxLength: 8,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, fc.integer({ min: 1, max: 1_500 }), fc.nat(100), (all, maxBytes, turn) => {
         const results = all.map((batches, offset) => result(offset, batches));
         const fitted = fitResults(results, maxBytes, turn).map(summarize);

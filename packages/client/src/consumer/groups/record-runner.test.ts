@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { PartitionProgress } from '../progress.ts';
 import { RecordRunner } from './record-runner.ts';
 
@@ -52,12 +52,10 @@ async function runAll(lanes: readonly number[], concurrency: number, choose: (co
 
 test('keeps each lane in order, and settles up to the first unfinished record', async () => {
   const lanes = fc.array(fc.nat(3), { minLength: 1, maxLength: 60 });
+  const choices = fc.iterator(fc.nat(1000), { minLength: 60 });
   await fc.assert(
-    fc.asyncProperty(
-      lanes,
-      fc.integer({ min: 1, max: 5 }),
-      fc.infiniteStream(fc.nat(1000)),
-      (given, concurrency, stream) => runAll(given, concurrency, (count) => (stream.next().value as number) % count),
+    fc.property(lanes, fc.integer({ min: 1, max: 5 }), choices, (given, concurrency, stream) =>
+      runAll(given, concurrency, (count) => (stream.next().value as number) % count),
     ),
   );
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Evicting } from '../../testing/evicting-harness.ts';
 import { bytes } from '../../testing/queue-harness.ts';
 import { MemoryPool } from '../memory/memory-pool.ts';
@@ -27,7 +27,7 @@ function work(here, count, afterEach = () => undefined) {
   }
 }
 
-test('in any history, a queue that spills its IDs drops exactly the jobs that one does that keeps them', () => {
+test('in any history, a queue that spills its IDs drops exactly the jobs that one does that keeps them', async () => {
   const kinds = [
     'add',
     'add',
@@ -101,7 +101,7 @@ test('in any history, a queue that spills its IDs drops exactly the jobs that on
     here.evict();
     assert.deepEqual([here.queue.spilledIds.bytes, here.queue.losses.counts.ids], [0, 0]);
   });
-  fc.assert(property, { seed: 1, numRuns: 12, endOnFailure: true });
+  await fc.assert(property, { seed: 1, numRuns: 12, endOnFailure: true });
   assert.ok(spilledCount > 20_000, `only ${spilledCount} IDs were spilled`);
 });
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Evicting } from '../../testing/evicting-harness.ts';
 import { bytes } from '../../testing/queue-harness.ts';
 import { isVersioned } from '../storage/stored-slots.ts';
@@ -43,7 +43,7 @@ function eraseResultsAndRemains(here, user) {
   here.evict();
 }
 
-test("erasing leaves nothing of a user's jobs in any state, and the others as if that user had never existed", () => {
+test("erasing leaves nothing of a user's jobs in any state, and the others as if that user had never existed", async () => {
   const user = fc.constantFrom('annabel', 'bob');
   const state = fc.constantFrom('delayed', 'running', 'failed', 'rejected', 'completed');
   const read = fc.array(fc.tuple(user, state), { maxLength: 150, size: 'max' });
@@ -94,7 +94,7 @@ test("erasing leaves nothing of a user's jobs in any state, and the others as if
       dead: count('rejected'),
     });
   });
-  fc.assert(property, { numRuns: 40 });
+  await fc.assert(property, { numRuns: 40 });
 });
 
 test("a cancelled unread job's record stays for as long as its result would, and a replacement's until it is read", () => {

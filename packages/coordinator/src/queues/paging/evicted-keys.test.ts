@@ -1,7 +1,7 @@
 /** Due jobs that are unlisted: they leave the wait lists of their keys when they are evicted. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Evicting } from '../../testing/evicting-harness.ts';
 import { offsetsOf } from '../../testing/queue-harness.ts';
 
@@ -87,7 +87,7 @@ test("a job does not wait for the pages of its key's later jobs, although those 
   assert.ok(here.loadCount <= 1, `${here.loadCount} loads`);
 });
 
-test('in any history with many keys, jobs start in the order in which they do without eviction', () => {
+test('in any history with many keys, jobs start in the order in which they do without eviction', async () => {
   const step = fc.record({
     kind: fc.constantFrom('add', 'add', 'run', 'run', 'report', 'pass', 'pass', 'retry', 'failOver'),
     numbers: fc.array(fc.nat(9_999), { minLength: 130, maxLength: 130 }),
@@ -142,6 +142,6 @@ test('in any history with many keys, jobs start in the order in which they do wi
       unlistedCount += Number(!queues[1].queue.table.evictedKeys.isEmpty);
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 30, endOnFailure: true });
+  await fc.assert(property, { seed: 1, numRuns: 30, endOnFailure: true });
   assert.ok(unlistedCount > 200, `jobs were unlisted in only ${unlistedCount} steps`);
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Evicting } from '../../testing/evicting-harness.ts';
 import { offsetsOf } from '../../testing/queue-harness.ts';
 import { firstUnfinishedOffset, overviewOf, unfinishedOffsets } from '../jobs/overview.ts';
@@ -8,7 +8,7 @@ import { rankOf } from '../scheduling/order.ts';
 import { encodeQueueRecord } from '../storage/record-codec.ts';
 import { entriesOf } from '../storage/table-page.ts';
 
-test('in any history, a queue that evicts its pages does exactly what one does that keeps them', () => {
+test('in any history, a queue that evicts its pages does exactly what one does that keeps them', async () => {
   const kinds = ['add', 'add', 'add', 'run', 'run', 'report', 'pass', 'retry', 'discard', 'drop', 'look', 'failOver'];
   const step = fc.record({
     kind: fc.constantFrom(...kinds),
@@ -70,7 +70,7 @@ test('in any history, a queue that evicts its pages does exactly what one does t
     assert.deepEqual(fields(evicting), fields(plain));
     loadCount += evicting.loadCount;
   });
-  fc.assert(property, { seed: 1, numRuns: 25, endOnFailure: true });
+  await fc.assert(property, { seed: 1, numRuns: 25, endOnFailure: true });
   assert.ok(loadCount > 1_000, `only ${loadCount} pages were loaded`);
 });
 
@@ -152,7 +152,7 @@ test('a new coordinator loads one page for its first overdue job, and no others'
   assert.deepEqual([offsetsOf(here.lease(1)), here.loadCount], [[0], 1]);
 });
 
-test('no job passes a higher priority, whatever has yet to be loaded', () => {
+test('no job passes a higher priority, whatever has yet to be loaded', async () => {
   const job = fc.record({ priority: fc.constantFrom(1, 2, 3), delay: fc.nat(300).map(String), partition: fc.nat(1) });
   const jobs = fc.array(job, { minLength: 100, maxLength: 100 });
   const property = fc.property(jobs, fc.boolean(), (added, hasChangeRecords) => {
@@ -180,7 +180,7 @@ test('no job passes a higher priority, whatever has yet to be loaded', () => {
       else pending.delete(`${partition}:${offset}`);
     }
   });
-  fc.assert(property, { numRuns: 10, endOnFailure: true });
+  await fc.assert(property, { numRuns: 10, endOnFailure: true });
 });
 
 test('an evicted page that was stored without its cursor is read again, and no job runs twice', () => {

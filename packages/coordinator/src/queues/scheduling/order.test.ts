@@ -1,7 +1,7 @@
 /** The order of a key's jobs against a model, jobs that were meant for the same time, and promotion. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Evicting } from '../../testing/evicting-harness.ts';
 import { offsetsOf } from '../../testing/queue-harness.ts';
 import { pageOffsets } from '../storage/record-codec.ts';
@@ -71,7 +71,7 @@ class Model {
   }
 }
 
-test("in any history, a key's due jobs have one total order, and start in it", () => {
+test("in any history, a key's due jobs have one total order, and start in it", async () => {
   const kinds = ['plain', 'delay', 'at', 'at', 'at', 'pass', 'promote', 'park', 'failOver', 'run'];
   const step = fc.record({
     kind: fc.constantFrom(...kinds),
@@ -126,7 +126,7 @@ test("in any history, a key's due jobs have one total order, and start in it", (
     assert.deepEqual(model.jobs, []);
     loadCount += here.loadCount;
   });
-  fc.assert(property, { numRuns: 400 });
+  await fc.assert(property, { numRuns: 400 });
   assert.ok(loadCount > 1_000, `only ${loadCount} pages were loaded`);
 });
 
@@ -138,7 +138,7 @@ const senders = {
   publish: (atMs, nowMs) => ({ delay: `${atMs - nowMs}` }),
 };
 
-test('jobs for the same time start in the order of adding, and other times by time, whoever sends them', () => {
+test('jobs for the same time start in the order of adding, and other times by time, whoever sends them', async () => {
   const step = fc.record({
     sender: fc.constantFrom(...Object.keys(senders)),
     second: fc.nat(2),
@@ -165,7 +165,7 @@ test('jobs for the same time start in the order of adding, and other times by ti
     }
     assert.deepEqual(ran, offsetsOf(added.sort((left, right) => left.second - right.second)));
   });
-  fc.assert(property, { numRuns: 200 });
+  await fc.assert(property, { numRuns: 200 });
 });
 
 test('a job waits for a slow predecessor even if their time has passed meanwhile', () => {
@@ -217,7 +217,7 @@ test('a series of closely spaced times starts by time, also across failovers', (
   }
 });
 
-test('whatever the delays, a job is put off by at most the tolerance, and equal delays keep their order', () => {
+test('whatever the delays, a job is put off by at most the tolerance, and equal delays keep their order', async () => {
   const step = fc.record({
     delayMs: fc.integer({ min: 500, max: 515 }).map((count) => 10 * count),
     pauseMs: fc.constantFrom(0, 0, 1, 20),
@@ -235,7 +235,7 @@ test('whatever the delays, a job is put off by at most the tolerance, and equal 
       event?.(here);
     }
   });
-  fc.assert(property, { numRuns: 200 });
+  await fc.assert(property, { numRuns: 200 });
 });
 
 test('jobs with the same delay keep their order when only the first is for the time of a slow job', () => {

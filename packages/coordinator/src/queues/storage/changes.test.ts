@@ -1,7 +1,7 @@
 /** What a queue writes from metadata.version 22, and what a failover or a restore makes of it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Evicting } from '../../testing/evicting-harness.ts';
 import { offsetsOf } from '../../testing/queue-harness.ts';
 import { QueueCoordinator } from '../coordinator.ts';
@@ -69,7 +69,7 @@ test('no change repeats an error, and folds add less than half', () => {
   assert.ok(valueBytes(here) < 3_600 * 128, `${valueBytes(here) / 128} bytes`);
 });
 
-test('every prefix of the log has the jobs of a commit, also when it is compacted, evicted or restored in any order', () => {
+test('every prefix of the log has the jobs of a commit, also when it is compacted, evicted or restored in any order', async () => {
   const step = fc.constantFrom('add', 'add', 'completed', 'failed', 'failed', 'rejected', 'released', 'purge', 'pass');
   let changeCount = 0;
   const property = fc.property(fc.array(step, { minLength: 30, maxLength: 30 }), fc.nat(9), (steps, upgradeAt) => {
@@ -96,7 +96,7 @@ test('every prefix of the log has the jobs of a commit, also when it is compacte
       changeCount += here.queue.table.pagesOf(0)[0]?.changeSlots.length ?? 0;
     }
   });
-  fc.assert(property, { numRuns: 8 });
+  await fc.assert(property, { numRuns: 8 });
   assert.ok(changeCount > 100, `the pages had only ${changeCount} changes`);
 });
 

@@ -10,7 +10,10 @@ export function assertHas(actual: object | undefined, expected: Record<string, u
 }
 
 /** Runs a test once in each storage mode. The test passes `mode` on as part of its nodes' options. */
-export function testBothModes(name: string, body: (mode: { asyncStorageWrites: boolean }) => void): void {
+export function testBothModes(
+  name: string,
+  body: (mode: { asyncStorageWrites: boolean }) => void | Promise<void>,
+): void {
   test(`${name} (synchronous storage)`, () => body({ asyncStorageWrites: false }));
   test(`${name} (asynchronous storage)`, () => body({ asyncStorageWrites: true }));
 }

@@ -2,7 +2,7 @@
  * Generates pairs of `.proto` files. A file is a flat record of choices, and its second version redraws a few of them.
  * Rendering skips the choices that the syntax does not allow, so every file compiles.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const keyTypes = 'int32 uint32 int64 uint64 sint32 sint64 fixed32 sfixed32 fixed64 sfixed64 bool string'.split(' ');
 const scalars = [...keyTypes, 'bytes', 'float', 'double'];
@@ -41,6 +41,7 @@ const choices = Object.fromEntries([
 const anyKey = fc.oneof(
   { weight: 30, arbitrary: fc.constantFrom(...Object.keys(choices)) },
   { weight: 10, arbitrary: fc.constantFrom(...Object.keys(choices).filter((key) => /(type|absent)$/.test(key))) },
+  { weight: 5, arbitrary: fc.constantFrom(...enums.flatMap((type) => [`${type}/1/absent`, `${type}/2/absent`])) },
   { weight: 1, arbitrary: fc.constantFrom('file/syntax', 'file/jsonFormat') },
 );
 const mutation = anyKey.chain((key) => fc.tuple(fc.constant(key), choices[key]));

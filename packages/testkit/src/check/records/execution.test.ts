@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { seededRandom } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { checkRecords } from './check-records.ts';
 import { type FindingName, findingNames } from './findings.ts';
 import { Execution } from './testing/execution.ts';
@@ -11,7 +11,7 @@ const steps = 300;
 const seed = fc.integer();
 
 describe('random executions', () => {
-  test('a correct execution has no findings', () => {
+  test('a correct execution has no findings', async () => {
     let [exempt, unknown, failed] = [0, 0, 0];
     const property = fc.property(seed, (each) => {
       const { findings, anomalies, counts } = checkRecords(new Execution(each).run(steps).events);
@@ -21,13 +21,13 @@ describe('random executions', () => {
       failed += counts.failed;
       exempt += anomalies['lost-write'].exempt + anomalies.unseen.exempt;
     });
-    fc.assert(property, { numRuns: 200 });
+    await fc.assert(property, { numRuns: 200 });
     assert.ok(exempt > 200, 'acknowledgments of the lower levels were lost');
     assert.ok(unknown > 200 && failed > 200, `${unknown} of unknown outcome, ${failed} failed`);
   });
 
   for (const [name, plant] of Object.entries(plants) as [FindingName, (typeof plants)['unseen'] & object][]) {
-    test(`finds an injected ${name}`, () => {
+    test(`finds an injected ${name}`, async () => {
       let planted = 0;
       const property = fc.property(seed, (each) => {
         const events = structuredClone(new Execution(each).run(steps).events);
@@ -37,7 +37,7 @@ describe('random executions', () => {
         const found = findingNames.filter((other) => anomalies[other].found > 0);
         assert.ok(found.includes(name), `found: ${found.join(', ')}`);
       });
-      fc.assert(property, { numRuns: 40 });
+      await fc.assert(property, { numRuns: 40 });
       assert.ok(planted >= 10, `planted ${planted} times`);
     });
   }

@@ -1,6 +1,6 @@
 /** Histories for testing the checker: explicit examples, arbitrary ones, and those of an atomic object. */
 import { type Random, seededRandom } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Operation, Outcome } from '../history.ts';
 import type { RegisterOperation } from '../register.ts';
 import type { SettingOperation } from '../settings.ts';

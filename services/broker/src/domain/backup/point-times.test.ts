@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BoundedWall } from '../bounded-wall.ts';
 import { History } from './history.ts';
 
@@ -45,7 +45,7 @@ test('if the clock may have been either ahead or behind, a restore gets the late
   }
 });
 
-test('a restore ends in no point from before its time, whenever the clock was days ahead or behind', () => {
+test('a restore ends in no point from before its time, whenever the clock was days ahead or behind', async () => {
   const errors = fc.array(fc.constantFrom(0, 0, 0, 500, 800, -500, -800), { minLength: 1, maxLength: 12 });
   const property = fc.property(errors, fc.nat(), (errorHours, pick) => {
     const trueHours = [0, ...errorHours].map((_, index) => 1_000 + index);
@@ -54,7 +54,7 @@ test('a restore ends in no point from before its time, whenever the clock was da
     const { point } = history.at((trueHours[index] + 0.5) * hour, (trueHours.at(-1) + 1) * hour);
     assert.ok(history.points.indexOf(point) >= Math.min(index + 1, trueHours.length - 1));
   });
-  fc.assert(property, { numRuns: 2_000 });
+  await fc.assert(property, { numRuns: 2_000 });
 });
 
 test('a misdated point expires with the next correctly dated one', () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { MetadataImage, PartitionImage } from '@fleetmq/metadata';
 import type { BrokerEpoch, LeaderEpoch, PartitionEpoch, PartitionId } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { id, Machine, topicId, topicOn } from '../../testing/machine.ts';
 import { decodeImage, encodeImage } from '../../wire/snapshot.ts';
 import type { MetadataCommand } from '../commands.ts';
@@ -155,8 +155,8 @@ function checkChange(command: MetadataCommand, before: PartitionImage, after: Pa
 }
 
 describe('properties of the state machine', () => {
-  test('P12: leaders are in sync and in service, epochs only increase, and only the leader expands the ISR', () => {
-    fc.assert(
+  test('P12: leaders are in sync and in service, epochs only increase, and only the leader expands the ISR', async () => {
+    await fc.assert(
       fc.property(fc.array(stepArbitrary, { maxLength: 120 }), fc.constantFrom(1, 3, 4), (steps, level) => {
         const machine = Machine.at(level);
         for (const step of steps) {
@@ -183,8 +183,8 @@ describe('properties of the state machine', () => {
     );
   });
 
-  test('restoring a snapshot from any point gives the same bytes as a replay', () => {
-    fc.assert(
+  test('restoring a snapshot from any point gives the same bytes as a replay', async () => {
+    await fc.assert(
       fc.property(fc.array(stepArbitrary, { maxLength: 80 }), fc.nat(80), (steps, cut) => {
         const [whole, restored] = [Machine.at(3), Machine.at(3)];
         for (const [position, step] of steps.entries()) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { BrokerId } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type BrokerLoad, placePartitions } from './placement.ts';
 
 function broker(brokerId: number, rackId = '', more: Partial<BrokerLoad> = {}): BrokerLoad {
@@ -28,8 +28,8 @@ const countsOf = (ids: readonly BrokerId[], brokers: readonly BrokerLoad[]): rea
 const spread = (counts: readonly number[]): number => Math.max(...counts) - Math.min(...counts);
 
 describe('placement', () => {
-  test('each partition gets distinct brokers, active ones first, and uses every rack before it reuses one', () => {
-    fc.assert(
+  test('each partition gets distinct brokers, active ones first, and uses every rack before it reuses one', async () => {
+    await fc.assert(
       fc.property(requests, (request) => {
         const byId = new Map(request.brokers.map((each) => [each.brokerId, each]));
         const active = request.brokers.filter(({ isActive }) => isActive);
@@ -49,8 +49,8 @@ describe('placement', () => {
     );
   });
 
-  test('without racks, replica counts differ by at most one, and leader counts by at most two', () => {
-    fc.assert(
+  test('without racks, replica counts differ by at most one, and leader counts by at most two', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 9 }),
         fc.integer({ min: 1, max: 60 }),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { PartitionId } from '@fleetmq/shared';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { id, Machine, shape, topicId } from '../../testing/machine.ts';
 import { planEmptying, planReassignment, type ReassignmentTarget } from './plan-reassignment.ts';
 
@@ -186,7 +186,7 @@ describe('reassignment plans', () => {
     assert.equal(shape(machine.partition), '2: 2');
   });
 
-  test('from any initial state, a plan uses distinct brokers in service, and a second plan is empty', () => {
+  test('from any initial state, a plan uses distinct brokers in service, and a second plan is empty', async () => {
     const clusters = fc.integer({ min: 2, max: 6 }).chain((brokers) =>
       fc.record({
         brokers: fc.constant(brokers),
@@ -199,7 +199,7 @@ describe('reassignment plans', () => {
         ),
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(clusters, ({ brokers, assignments }) => {
         const machine = cluster(brokers, assignments);
         const wishes = assignments.map((_, position) => wish(`t${position}`));

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { createMessage, type Entry, type Message } from '@fleetmq/raft';
 import type { LogIndex, Term } from '@fleetmq/shared';
 import { nodeTimers } from '@fleetmq/shared/node';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { joinMessages, RaftOutbox } from './raft-outbox.ts';
 
 function entry(index: number, bytes = 1): Entry {
@@ -123,7 +123,7 @@ describe('the Raft outbox', () => {
   test('entries arrive intact and in order, however messages are merged', async () => {
     const steps = fc.array(fc.oneof(fc.nat(3), fc.constant('end' as const)), { maxLength: 60 });
     await fc.assert(
-      fc.asyncProperty(steps, async (history) => {
+      fc.property(steps, async (history) => {
         const calls = new Calls();
         const outbox = create(calls);
         let index = 0;

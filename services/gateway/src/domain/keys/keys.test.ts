@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { selectsKey } from '@fleetmq/shared/internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { OpenBlock, SealedBlock } from './block.ts';
 import { BlockCache } from './block-cache.ts';
 import { SubscriberMap } from './subscriber-map.ts';
@@ -19,9 +19,9 @@ function blockOf(keys, from = 0, valueBytes = 3) {
   return block;
 }
 
-test('an open and a sealed block select what a filter does', () => {
+test('an open and a sealed block select what a filter does', async () => {
   const withoutKeys = (records) => records.map(({ key: _, ...match }) => match);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(key, { size: 'medium' }), selection, fc.nat(50), (keys, wanted, from) => {
       const open = blockOf(keys);
       const expected = open.records.filter(({ key, offset }) => offset >= from && selectsKey(wanted, key));
@@ -31,8 +31,8 @@ test('an open and a sealed block select what a filter does', () => {
   );
 });
 
-test('the map finds exactly the current subscribers of a key', () => {
-  fc.assert(
+test('the map finds exactly the current subscribers of a key', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.record({ selection, leaves: fc.boolean() })), key, (subscribers, written) => {
       const map = new SubscriberMap();
       for (const each of subscribers) map.add(each);

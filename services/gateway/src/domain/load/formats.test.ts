@@ -4,7 +4,7 @@ import { afterValue, cellsOf, readNdjsonRow, scanRow } from '@fleetmq/record/row
 import { clean, savedAs } from '@fleetmq/record/testing/saved-csv';
 import { atOnce } from '@fleetmq/shared/internal';
 import { parse } from 'csv-parse/sync';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { noProgress } from './checkpoint.ts';
 import { csvReader } from './csv.ts';
 import { findHeader } from './csv-header.ts';
@@ -100,7 +100,7 @@ test('a file that is not usable CSV is refused with the cause', () => {
   assert.match(readCsv('a,b\n1,2', { textColumns: ['c'] })[0], /"c", which is not in the header/);
 });
 
-test('rows and cells agree with csv-parse, wherever the input is cut', () => {
+test('rows and cells agree with csv-parse, wherever the input is cut', async () => {
   const cell = fc.string({ unit: fc.constantFrom('a', 'é', ' ', ',', ';', '"', '\n', '\r'), maxLength: 5 });
   const table = fc.array(fc.array(cell, { minLength: 2, maxLength: 4 }), { minLength: 1, maxLength: 5 });
   const written = (text) => (/[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text);
@@ -116,7 +116,7 @@ test('rows and cells agree with csv-parse, wherever the input is cut', () => {
     }
     assert.deepEqual(found, parse(bytes, { relax_column_count: true, record_delimiter: ending }));
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
 test('NDJSON lines are stored as written, up to the first invalid one', () => {

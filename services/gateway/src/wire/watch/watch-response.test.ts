@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromBinary, fromJsonString, toJson } from '@bufbuild/protobuf';
 import { WatchResponseSchema } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { PlacedMessage } from './placed-message.ts';
 import { encodeDetails } from './responses.ts';
 import { responseTo } from './watch-response.ts';
@@ -36,9 +36,9 @@ const cursor = fc.stringMatching(/^[\w.-]*$/);
 const decoded = ({ pieces }) => fromBinary(WatchResponseSchema, Uint8Array.from(Buffer.concat(pieces)));
 const jsonOf = (response) => String(Buffer.concat(response.json()));
 
-test("a response's JSON is what the protobuf library writes for its protobuf", () => {
+test("a response's JSON is what the protobuf library writes for its protobuf", async () => {
   const update = fc.record({ cursor, messages: messagesWith(optional(bytes)), lag: fc.nat(), details });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(999), update, fc.boolean(), (feed, each, asText) => {
       const response = responseTo(feed, each, asText);
       const expected = JSON.stringify(toJson(WatchResponseSchema, decoded(response), { alwaysEmitImplicit: true }));
@@ -47,9 +47,9 @@ test("a response's JSON is what the protobuf library writes for its protobuf", (
   );
 });
 
-test('compact chunks keep their bytes and their boundaries, in protobuf and in JSON', () => {
+test('compact chunks keep their bytes and their boundaries, in protobuf and in JSON', async () => {
   const update = fc.record({ cursor, messages: messagesWith(bytes), details, isCompact: fc.constant(true) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(999), update, fc.boolean(), (feed, each, asText) => {
       const response = responseTo(feed, each, asText);
       const [{ chunks: { texts = [], data = [] } = {}, messages }] = decoded(response).updates;
