@@ -861,6 +861,9 @@ importers:
       '@fleetmq/cli':
         specifier: workspace:*
         version: link:../apps/cli
+      '@fleetmq/gen':
+        specifier: workspace:*
+        version: link:../gen
       '@fleetmq/metadata':
         specifier: workspace:*
         version: link:../packages/metadata

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { create, toBinary } from '@bufbuild/protobuf';
 import { BinaryReader } from '@bufbuild/protobuf/wire';
-import { RecordBatchSchema } from '../gen/es/common/types_pb.ts';
-import * as tables from '../gen/fields/index.ts';
+import { RecordBatchSchema } from '@fleetmq/gen/common/types';
+import * as tables from '@fleetmq/gen/internal';
 import { root, runTool } from './tools.ts';
 
 test('the tags of a batch, which has every wire type, are those that the library writes', () => {

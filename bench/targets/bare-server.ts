@@ -143,7 +143,7 @@ const server = http2.createServer({ settings });
 server.on('session', (session) => session.setLocalWindowSize(64 << 20));
 server.on('stream', (stream, headers) => {
   stream.on('error', () => stream.close());
-  serve(stream, headers[':path'] ?? '');
+  serve(stream as http2.ServerHttp2Stream, headers[':path'] ?? '');
 });
 server.listen(0, '127.0.0.1', () => {
   process.stdout.write(`${(server.address() as AddressInfo).port}\n`);

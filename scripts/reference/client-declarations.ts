@@ -53,7 +53,7 @@ const signatureWidth = 100;
 export function readDeclarations(config: string, entryPoints: readonly string[]): Declaration[] {
   const api = new API();
   try {
-    const [project] = api.updateSnapshot({ openProjects: [config] }).getProjects();
+    const [project] = api.createSnapshot({ openProjects: [config] }).getProjects();
     if (project === undefined) throw new Error(`the compiler cannot open ${config}`);
     const { checker, program } = project;
     const exported = new Set<CompilerSymbol>();

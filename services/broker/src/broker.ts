@@ -138,8 +138,7 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
   addBudgetMetric(watching.registry, ports.memoryBudget);
   addDiskMetrics(watching.registry, config.data.folder);
   const pool = opened.use(security.createPool({ keepalive }));
-  const waitingMax = config.limits['inflations-waiting'];
-  const inflater = opened.use(new Inflater({ limits: defaultInflationLimits, waitingMax, logger }));
+  const inflater = opened.use(createInflater(config, logger));
   const node = opened.use(
     await createBrokerNode(config, folder, {
       ...ports,
@@ -200,6 +199,11 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
     [Symbol.asyncDispose]: () => broker.stop(),
   };
   return broker;
+}
+
+function createInflater(config: BrokerConfig, logger: Logger): Inflater {
+  const waitingMax = config.limits['inflations-waiting'];
+  return new Inflater({ limits: defaultInflationLimits, waitingMax, logger });
 }
 
 function internalUrlOf(endpoints: readonly EndpointImage[]): string {

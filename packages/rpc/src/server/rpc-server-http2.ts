@@ -88,7 +88,7 @@ export class Http2Half {
     this.#server.on('session', (session) => this.#onSession(session, this.#accepting as Socket));
     this.#server.on('sessionError', (error, session) => this.#onSessionError(error, session));
     this.#server.on('stream', (stream, headers, _flags, rawHeaders) => {
-      this.#onStream(stream, headers, rawHeaders as unknown as string[]);
+      this.#onStream(stream as http2.ServerHttp2Stream, headers, rawHeaders);
     });
     this.#watch = setInterval(() => this.#watchSessions(), options.limits.checkMs);
     this.#watch.unref();

@@ -95,7 +95,7 @@ export class RawHttp2 {
   private constructor(socket: net.Socket) {
     this.socket = socket;
     socket.on('error', () => socket.destroy());
-    socket.on('data', (chunk) => this.#read(chunk));
+    socket.on('data', (chunk: Buffer) => this.#read(chunk));
     this.closed = new Promise((resolve) => socket.once('close', () => resolve()));
   }
 

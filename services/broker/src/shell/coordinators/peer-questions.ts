@@ -90,7 +90,7 @@ export class PeerQuestions {
           (rest) => this.offsetsAt(rest, latest, signal, watermarkTimeoutMs),
         ),
       resumePoints: (offsets) =>
-        localFirst(
+        localFirst<OffsetAnswer, ResumePoint | undefined>(
           offsets,
           ({ target, offset = 0 }) => {
             const replica = ledHere(target);
