@@ -8,7 +8,7 @@ const mebibyte = 2 ** 20;
 
 test('only a limit below 512 MiB trades speed for memory, with the flags that its version of Node has', () => {
   assert.deepEqual(tightLimitFlags(256 * mebibyte, '24.24.0'), ['--no-sparkplug', '--no-separate-gc-phases']);
-  assert.deepEqual(tightLimitFlags(256 * mebibyte, '26.8.0'), ['--no-sparkplug']);
+  assert.deepEqual(tightLimitFlags(256 * mebibyte, '26.8.0'), ['--no-sparkplug', '--no-incremental-marking']);
   assert.deepEqual(tightLimitFlags(512 * mebibyte, '24.24.0'), []);
   assert.deepEqual(tightLimitFlags(undefined, '24.24.0'), []);
 });

@@ -25,8 +25,9 @@ export function tightLimitFlags(limitBytes: number | undefined, nodeVersion: str
   if (limitBytes === undefined || limitBytes >= 512 * 2 ** 20) return [];
   // V8 keeps the baseline compiler's code, and the bytecode that it came from, for every function that has once been warm.
   const flags = ['--no-sparkplug'];
+  if (nodeVersion === undefined) return flags;
   // While V8 marks for a full collection, it lets the young generation grow far past its limit instead of collecting it.
-  // Later versions of Node no longer have the flag that prevents this, and would refuse to start with it.
-  if (nodeVersion?.startsWith('24.')) flags.push('--no-separate-gc-phases');
+  // Only Node 24 has a flag that prevents this. Later versions must mark in one pause instead.
+  flags.push(nodeVersion.startsWith('24.') ? '--no-separate-gc-phases' : '--no-incremental-marking');
   return flags;
 }
