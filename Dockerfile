@@ -1,6 +1,6 @@
 # One image for the services and the CLI. Its entry point is `fleetmq`; see docs/operating/containers.md.
 # Node is pinned to a version in packages/rpc/src/tested-node.ts.
-FROM node:24.24.0-bookworm-slim AS build
+FROM node:26.15.1-bookworm-slim AS build
 WORKDIR /app
 RUN npm install --global --silent pnpm@12.31.0
 COPY package.json pnpm-workspace.yaml pnpm-lock.yaml ./
@@ -42,7 +42,7 @@ RUN cd /source && pnpm install --prod --frozen-lockfile --ignore-scripts \
       --filter @fleetmq/scripts --filter @fleetmq/console... && node scripts/build-console.ts && node scripts/build-manual.ts
 RUN node /source/scripts/image-sources.ts /source /app
 
-FROM node:24.24.0-bookworm-slim
+FROM node:26.15.1-bookworm-slim
 # As PID 1, Node would miss a SIGTERM until it has installed its handler, and would never reap orphaned processes.
 RUN apt-get update && apt-get install -y --no-install-recommends tini && rm -rf /var/lib/apt/lists/*
 ENV NODE_ENV=production

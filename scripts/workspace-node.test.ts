@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempDisposableSync, realpathSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
@@ -38,6 +39,13 @@ describe('the Node of the workspace', { skip: process.platform === 'win32' && 'n
     for (const current of [...old.map((node) => running(node)), running('24.22.0', join(modules, 'old', 'node'))]) {
       assert.equal(workspaceNode(modules, current), realpathSync(join(modules, '.bin', 'node')));
     }
+  });
+
+  test('is Node 24 where the pinned one does not run, as on a Linux without libatomic', (t) => {
+    const npm = `${installsNodeThatExits(127)}
+      if grep -q '"24 - ' package.json; then printf '#!/bin/sh\\necho 24' >$bin/node; fi`;
+    const binary = workspaceNode(workspace(t, npm), running('20.20.2'));
+    assert.equal(execFileSync(binary, { encoding: 'utf8' }), '24\n');
   });
 
   test('must be installed by the user if the download does not run, as on Alpine', (t) => {

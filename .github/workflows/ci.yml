@@ -33,9 +33,9 @@ jobs:
           - { stage: release, name: tests of the last release, conda: true, languages: true, docker: --privileged --volume /dev:/dev }
           - { stage: conformance, name: Kafka clients, languages: true }
           - { stage: simulations, name: simulations }
-    # The stages install Debian packages as root. Under Node 20, the workspace downloads its pinned Node.
+    # The stages install Debian packages as root.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --init --shm-size 1g ${{ matrix.docker }}
     steps:
       - uses: actions/checkout@v5
@@ -52,10 +52,17 @@ jobs:
       - if: matrix.languages
         uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - if: matrix.languages
-        run: apt-get update && apt-get install -y --no-install-recommends python3-pip python3-venv
+        uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - if: matrix.languages
+        uses: actions/setup-python@v6
+        with:
+          python-version: "3.15"
       - run: .ci/run ${{ inputs.scope }} ${{ matrix.stage }}
 
   # This uses the runner's own Docker, whose published ports a job in a container could not reach.
@@ -77,6 +84,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      # Under Node 20, the workspace downloads its pinned Node.
       - uses: actions/setup-node@v5
         with:
           node-version: 20

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * The installed `fleetmq` command. FleetMQ needs Node 24, so on Node 20 or 22 this file runs itself again under a private
- * copy of Node 24. It does the same on a later Node whose HTTP/2 can hang, if it can get that copy. It avoids recent syntax,
+ * The installed `fleetmq` command. FleetMQ needs Node 24 or later, so on Node 20 or 22 this file runs itself again under a private
+ * copy of Node. It does the same on a later Node whose HTTP/2 can hang, if it can get that copy. It avoids recent syntax,
  * so that even Node 12 reaches the version check.
  */
 const major = parseInt(process.versions.node, 10);

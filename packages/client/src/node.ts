@@ -56,7 +56,7 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
   if (zlib.crc32 === undefined) {
     throw new DomainError(
       'INVALID_CONFIG',
-      `Node ${process.versions.node} is not supported; install the latest Node 20, 22 or 24`,
+      `Node ${process.versions.node} is not supported; install the latest Node 20, 22, 24 or 26`,
     );
   }
   const checked = checkConnectOptions(options, {

@@ -8,7 +8,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { privateNode } from '../../../apps/cli/bin/node-runtime.mjs';
+import { fallbackVersion, privateNode } from '../../../apps/cli/bin/node-runtime.mjs';
 import { root } from '../../../scripts/tools.ts';
 import { version } from '../../../scripts/version.ts';
 import { connectWire } from '../../kafka/testing/wire-client.ts';
@@ -20,6 +20,8 @@ const { npm_node_execpath: npmNode, npm_config_user_agent: agent = '', PATH = ''
 
 /** The Node that runs npm if it is Node 20, and a downloaded one otherwise. */
 const node20: string = npmNode && agent.includes('node/v20.') ? npmNode : privateNode('20.20.2', cache);
+/** The oldest major version that runs servers and the test kit. */
+const node24: string = privateNode(fallbackVersion, cache);
 
 const environment = {
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_(?!config_)|^NODE_ENV$/.test(name))),
@@ -62,9 +64,9 @@ export class Project {
     await this.run(`cp "${from}"/*.json . && mkdir node_modules && (${copy('-Rl')} || ${copy('-Rn')})`);
   }
 
-  /** Starts a Bash command line. `$NODE24` is the workspace's Node, and `$CLONE` is the checkout. */
+  /** Starts a Bash command line. `$NODE24` is a Node 24, and `$CLONE` is the checkout. */
   start(command: string): ChildProcess {
-    const env = { ...environment, NODE24: process.execPath, CLONE: root };
+    const env = { ...environment, NODE24: node24, CLONE: root };
     return spawn('bash', ['-c', command], { cwd: this.directory, env, stdio: ['ignore', 'pipe', 'pipe'] });
   }
 
