@@ -51,9 +51,9 @@ export interface Program {
 
 /** grpcio and its generated stubs, in a virtual environment of their own. */
 export function pythonClient(): Program {
-  const folder = prepared('python-1.85.1', (target) => {
+  const folder = prepared('python-1.86.1', (target) => {
     run('python3', ['-m', 'venv', 'venv'], target);
-    run('venv/bin/pip', ['-q', 'install', 'grpcio==1.85.1', 'grpcio-tools==1.85.1'], target);
+    run('venv/bin/pip', ['-q', 'install', 'grpcio==1.86.1', 'grpcio-tools==1.86.1'], target);
     mkdirSync(join(target, 'stubs'));
     const protos = ['client/producer', 'client/consumer', 'client/metadata', 'common/types', 'common/errors'];
     run(
@@ -78,7 +78,7 @@ export function pythonClient(): Program {
 
 /** grpc-go and its generated stubs, built into one program. */
 export function goClient(): Program {
-  const folder = prepared('go-1.75.0-with-load', (target) => {
+  const folder = prepared('grpc-go-1.86.0', (target) => {
     cpSync(join(here, 'go'), target, { recursive: true });
     const bin = { GOBIN: join(target, 'bin'), GOFLAGS: '-buildvcs=false' };
     run('go', ['install', 'google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12'], target, bin);
@@ -110,7 +110,7 @@ export function pythonEventReader(): Program {
 
 /** A SCRAM login with xdg-go/scram. */
 export function goScramClient(): Program {
-  const folder = prepared('go-scram-1.2.0', (target) => {
+  const folder = prepared('go-scram-1.4.1', (target) => {
     cpSync(join(here, 'go-scram'), target, { recursive: true });
     run('go', ['build', '-o', 'login', '.'], target, { GOFLAGS: '-buildvcs=false' });
   });

@@ -1,11 +1,10 @@
 module example.com/login
 
-go 1.24
+go 1.27
 
-require github.com/xdg-go/scram v1.2.0
+require github.com/xdg-go/scram v1.4.1
 
 require (
-	github.com/xdg-go/pbkdf2 v1.0.0 // indirect
-	github.com/xdg-go/stringprep v1.0.4 // indirect
-	golang.org/x/text v0.3.8 // indirect
+	github.com/xdg-go/stringprep v1.0.5 // indirect
+	golang.org/x/text v0.45.0 // indirect
 )

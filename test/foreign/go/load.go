@@ -39,9 +39,7 @@ func load(address, topic string, callers, recordBytes int, length, warmUp time.D
 	errors := 0
 	var running sync.WaitGroup
 	for range callers {
-		running.Add(1)
-		go func() {
-			defer running.Done()
+		running.Go(func() {
 			var own []time.Duration
 			failed := 0
 			for start := time.Now(); start.Before(until); start = time.Now() {
@@ -59,7 +57,7 @@ func load(address, topic string, callers, recordBytes int, length, warmUp time.D
 			defer mutex.Unlock()
 			latencies = append(latencies, own...)
 			errors += failed
-		}()
+		})
 	}
 	running.Wait()
 	slices.Sort(latencies)
