@@ -1,8 +1,9 @@
-/** Fetches Kafka's jars from Maven Central, and runs Java programs with them. It needs a JDK 17 and Maven. */
+/** Fetches Kafka's jars from Maven Central, and runs Java programs with them. It needs JDK 25 and Maven 3.10. */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { copyJarsArguments } from '../../../scripts/programs.ts';
 import type { SuiteContext } from '../suite.ts';
@@ -67,12 +68,15 @@ export async function startConnect(directory: string, mainClass: string, propert
   const file = join(directory, 'worker.properties');
   writeFileSync(file, properties);
   const args = [...jvmFlags, '-cp', await classPathOf(pom), `org.apache.kafka.connect.${mainClass}`, file];
-  const stop = new AbortController();
-  const ended = tryRun('java', args, { signal: stop.signal });
+  // Aborting `tryRun` would send SIGTERM and return at once, while the worker keeps working through its shutdown.
+  const log = openSync(join(directory, 'java.log'), 'a');
+  const worker = spawn('java', args, { stdio: ['ignore', 'ignore', log] });
+  closeSync(log);
+  const exited = once(worker, 'exit');
   return {
     async [Symbol.asyncDispose]() {
-      stop.abort();
-      appendFileSync(join(directory, 'java.log'), (await ended).stderr);
+      worker.kill('SIGKILL');
+      await exited;
     },
   };
 }
