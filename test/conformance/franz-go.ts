@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { SuiteContext } from './suite.ts';
 import { cached, type RunOptions, run, tryRun } from './tools.ts';
 
-export const version = '1.22.4';
+export const version = '1.22.6';
 
 export async function buildTests(): Promise<string> {
   const directory = await cached(`franz-go-${version}`, async (cwd) => {

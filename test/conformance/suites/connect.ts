@@ -9,7 +9,7 @@ import { jvmWait } from '../java/java.ts';
 import type { Suite } from '../suite.ts';
 
 export const suite: Suite = {
-  client: 'Kafka Connect 4.3.1',
+  client: 'Kafka Connect 4.4.0',
   covers: 'A distributed worker with an exactly-once file source and a file sink, killed and replaced',
   async run({ directory, startCluster, check }) {
     const { address, fleet } = await startCluster();

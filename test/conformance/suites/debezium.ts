@@ -34,7 +34,7 @@ function summarize({ key, value }): string {
 }
 
 export const suite: Suite = {
-  client: 'Debezium 3.7.1',
+  client: 'Debezium 3.8.0',
   covers:
     'A snapshot and the changes of a PostgreSQL table, exactly once, while the worker is killed and replaced, and a row of 3.5 MB',
   async run({ directory, startCluster, check }) {

@@ -31,7 +31,7 @@ const recordsOf = (partition: number, from: number, to: number) =>
   }));
 
 export const suite: Suite = {
-  client: 'MirrorMaker 2 4.3.1',
+  client: 'MirrorMaker 2 4.4.0',
   covers: 'A topic, its settings and its group offsets, copied from Kafka 4.4.0 and back',
   async run(context) {
     const { directory, startCluster, check } = context;

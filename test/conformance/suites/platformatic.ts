@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Suite } from '../suite.ts';
 import { cached, run } from '../tools.ts';
 
-const version = '2.15.0';
+const version = '2.20.0';
 const program = join(import.meta.dirname, '../programs/platformatic.mjs');
 
 export const suite: Suite = {
