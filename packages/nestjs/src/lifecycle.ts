@@ -53,4 +53,6 @@ function move(modules: ModulesContainer, type: unknown, distance: number): void 
     throw new DomainError('UNSUPPORTED_VERSION', 'FleetMQModule cannot order its hooks in this version of NestJS');
   }
   module.distance = distance;
+  // Nest 12.9 sorts by this first. It is positive for global modules and those that they inject from, and 0 for the others.
+  module.hooksPriority = distance;
 }
