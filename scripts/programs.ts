@@ -10,7 +10,7 @@ export interface RunOptions {
   readonly cwd?: string;
   readonly env?: Readonly<Record<string, string>>;
   readonly input?: string;
-  /** Kills the program. */
+  /** Sends the program SIGTERM, and does not wait for it to exit. */
   readonly signal?: AbortSignal;
   /** Default: ten minutes. */
   readonly timeoutMs?: number;

@@ -5,7 +5,7 @@
 import { existsSync, globSync, readdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { run } from './programs.ts';
-import { blackBoxTests, changedImports, isLeftOut } from './release-tests.ts';
+import { blackBoxTests, isLeftOut, replacements } from './release-tests.ts';
 import { root } from './tools.ts';
 
 /** These get nothing from this checkout but their dependencies. */
@@ -19,7 +19,8 @@ export async function buildOverlay(commit: string, target: string): Promise<stri
   await hideNewRpcs(commit, target);
   // The links would add this checkout's tests to the list.
   const files = globSync(blackBoxTests, { cwd: target }).map((file) => file.replaceAll(sep, '/'));
-  for (const file of files) updateImports(join(target, file));
+  for (const file of new Set([...files, ...globSync('test/**/testing/*.ts', { cwd: target })]))
+    adapt(join(target, file));
   linkMissing(target, '');
   return files.filter((file) => !isLeftOut(file)).sort();
 }
@@ -43,9 +44,9 @@ async function hideNewRpcs(commit: string, target: string): Promise<void> {
   writeFileSync(join(directory, 'contract.ts'), wrapper);
 }
 
-function updateImports(file: string): void {
+function adapt(file: string): void {
   let text = readFileSync(file, 'utf8');
-  for (const [from, to] of Object.entries(changedImports)) text = text.replaceAll(from, to);
+  for (const [from, to] of Object.entries(replacements)) text = text.replaceAll(from, to);
   writeFileSync(file, text);
 }
 

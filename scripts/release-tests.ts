@@ -122,12 +122,13 @@ export const excuses: readonly Excuse[] = [
   },
 ];
 
-/** The imports in the release's tests that no longer work, because an internal file has moved or a library has changed. */
-export const changedImports: Readonly<Record<string, string>> = {
+/** The text in the release's tests that no longer works, because an internal file has moved, or Node or a library has changed. */
+export const replacements: Readonly<Record<string, string>> = {
   'shell/backup/identity.ts': 'shell/backup/continuity/identity.ts',
   'shell/backup/restore-plans.ts': 'shell/backup/restoring/restore-plans.ts',
   'shell/backup/restorer.ts': 'shell/backup/restoring/restorer.ts',
   "import fc from 'fast-check'": "import * as fc from 'fast-check'",
+  "'grpc.enable_http_proxy': 0,": "'grpc.enable_http_proxy': 0, 'grpc.ssl_target_name_override': 'localhost',",
 };
 
 /** Tests that use the product from outside, as globs that git also understands. */

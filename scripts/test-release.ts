@@ -1,6 +1,6 @@
 /**
  * `npm run test:release -- [--sample] [--commit COMMIT] [--journal DIRECTORY] [PATH ...]` runs the last release's black-box
- * tests, unchanged, against this checkout. release-tests.ts selects the tests and lists the excused failures.
+ * tests against this checkout. release-tests.ts selects the tests, and lists the excused failures and the few changes to their text.
  *
  * - `--sample` selects about a minute of them, and PATH the files whose path contains it.
  * - `--commit` takes the tests from another commit, and excuses nothing.

@@ -37,7 +37,13 @@ for (const Service of services) {
 
 /** Returns every RPC of `definitions`, on a connection of its own. Unary calls return promises. */
 export function stubsOf(url, channelOptions = {}, channelCredentials = credentials.createInsecure()) {
-  const options = { 'grpc.use_local_subchannel_pool': 1, 'grpc.enable_http_proxy': 0, ...channelOptions };
+  const options = {
+    'grpc.use_local_subchannel_pool': 1,
+    'grpc.enable_http_proxy': 0,
+    // grpc-js would give TLS the IP address as the server's name, which Node 26 refuses.
+    'grpc.ssl_target_name_override': 'localhost',
+    ...channelOptions,
+  };
   const channel = new Channel(new URL(url).host, channelCredentials, options);
   const calls = { [Symbol.dispose]: () => channel.close() };
   for (const [key, { Service, name, requestStream, responseStream }] of Object.entries(definitions)) {
