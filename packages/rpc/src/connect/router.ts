@@ -146,7 +146,7 @@ export function connectHandler(parts: ConnectParts, logger: Logger): NodeHandler
       return;
     }
     if (parts.serveStream?.(request, response) === true) return;
-    // This throws if the authority is not valid in a URL. The listener then returns 400.
+    checkAuthority(request);
     const values = parts.contextValues(request).set(abandonKey, () => exchangeOf(request, response).reset(true));
     const universal = universalRequestFromNodeRequest(request, response, undefined, values);
     handler({ ...universal, body: requestBody(request, response) })
@@ -160,6 +160,12 @@ export function connectHandler(parts: ConnectParts, logger: Logger): NodeHandler
         logger.debug({ err: error, path }, 'a response was not delivered');
       });
   };
+}
+
+/** Throws if the request's host is missing or not valid in a URL. The listener then returns 400. */
+function checkAuthority(request: Parameters<NodeHandler>[0]): void {
+  const authority = 'authority' in request ? request.authority : request.headers.host;
+  if (!URL.canParse(`http://${authority ?? ''}`)) throw new Error("the request's host is not valid in a URL");
 }
 
 function setProtocolHeaders(method: DescMethod | undefined, ...[request, response]: Parameters<NodeHandler>): void {
