@@ -31,7 +31,7 @@ jobs:
           - { stage: extended, name: extended tests, conda: true, languages: true, docker: --privileged --cgroupns host --volume /dev:/dev }
           - { stage: pre-release, name: pre-release tests, conda: true, languages: true, docker: --privileged --cgroupns host --volume /dev:/dev }
           - { stage: release, name: tests of the last release, conda: true, languages: true, docker: --privileged --volume /dev:/dev }
-          - { stage: conformance, name: Kafka clients, languages: true }
+          - { stage: conformance, name: Kafka clients, conda: true, languages: true }
           - { stage: simulations, name: simulations }
     # The stages install Debian packages as root.
     container:
