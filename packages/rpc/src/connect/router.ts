@@ -43,6 +43,7 @@ import {
 import { withEarlyHeaders } from './early-headers.ts';
 import { withGrpcWebText } from './grpc-web-text.ts';
 import { defaultOptions, ownOptionsOf } from './method-options.ts';
+import { withResetReason } from './reset-reason.ts';
 import { sendResponse } from './send-response.ts';
 import { serverStreamHandler } from './server-stream.ts';
 import { rawContextOf, withDeadline } from './standalone.ts';
@@ -149,7 +150,8 @@ export function connectHandler(parts: ConnectParts, logger: Logger): NodeHandler
     checkAuthority(request);
     const values = parts.contextValues(request).set(abandonKey, () => exchangeOf(request, response).reset(true));
     const universal = universalRequestFromNodeRequest(request, response, undefined, values);
-    handler({ ...universal, body: requestBody(request, response) })
+    const signal = withResetReason(universal.signal, request);
+    handler({ ...universal, signal, body: requestBody(request, response) })
       .then((answer) => {
         const refusal = answer.body === undefined ? refusalOf(answer.status, handler.method, request) : undefined;
         if (refusal === undefined) return sendResponse(answer, response);
