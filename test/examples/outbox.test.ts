@@ -256,7 +256,8 @@ describe('the PostgreSQL outbox', needsPostgres, () => {
     await using _relay = relayInProcess();
     await until('the refusals', async () => (await count('outbox WHERE error IS NOT NULL')) === 2);
     await outbox.add(database, 'replace', 'newer', { jobId: 'id', ifPending: 'replace' });
-    await until('the newer job', async () => runs.length === 1 && (await count('outbox')) < 3);
+    // The relay deletes the replaced row and the newer one in separate transactions.
+    await until('the newer job', async () => runs.length === 1 && (await count('outbox')) < 2);
     assert.deepEqual((await database.query('SELECT options FROM outbox')).rows, [
       { options: { jobId: 'other', ifPending: 'replace' } },
     ]);
