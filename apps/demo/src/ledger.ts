@@ -1,11 +1,15 @@
 /** What was acknowledged, or read: per partition the records by offset, their count, bytes and a checksum in offset order. */
-import { crc32 } from 'node:zlib';
+import { nodeChecksum } from '@fleetmq/shared/node';
 
 export interface LedgerEntry {
   readonly offset: number;
   readonly key: string;
   readonly crc: number;
   readonly bytes: number;
+}
+
+function crc32(data: string | Uint8Array, seed?: number): number {
+  return nodeChecksum.crc32(typeof data === 'string' ? Buffer.from(data) : data, seed);
 }
 
 export class Ledger {

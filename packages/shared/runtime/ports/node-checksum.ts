@@ -6,7 +6,13 @@
  */
 import { createRequire } from 'node:module';
 import zlib from 'node:zlib';
-import type { Checksum } from '@fleetmq/shared';
+import { type Checksum, tableChecksum } from '@fleetmq/shared';
+
+/**
+ * V8 keeps an array of up to this length on its heap, and allocates a buffer for it during zlib's call. That can start a garbage
+ * collection, and Node 26 aborts if the collection deoptimizes the caller.
+ */
+const onHeapBytesMax = 64;
 
 /** The length from which the addon is faster despite its call overhead. */
 const longBytes = 1_024;
@@ -26,5 +32,8 @@ const crc32ByZlib = zlib.crc32;
 const crc32OfLong = loadAddon()?.crc32 ?? crc32ByZlib;
 
 export const nodeChecksum: Checksum = {
-  crc32: (bytes, seed = 0) => (bytes.length < longBytes ? crc32ByZlib(bytes, seed) : crc32OfLong(bytes, seed)),
+  crc32(bytes, seed = 0) {
+    if (bytes.length <= onHeapBytesMax) return tableChecksum.crc32(bytes, seed);
+    return bytes.length < longBytes ? crc32ByZlib(bytes, seed) : crc32OfLong(bytes, seed);
+  },
 };

@@ -1,5 +1,5 @@
 /**
- * A table-driven CRC-32 (IEEE 802.3) for browsers and the simulator; Node uses `zlib.crc32` through the same port. It
+ * A table-driven CRC-32 (IEEE 802.3) for browsers and the simulator; Node uses it only for short inputs. It
  * also combines the CRCs of two adjacent ranges, so that bytes with a known CRC are not read again.
  */
 import type { Checksum } from '../ports/ports.ts';
