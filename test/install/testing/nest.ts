@@ -202,6 +202,9 @@ it('creates one pool for each tenant', async () => {
   expect(pools).toEqual([{ tenantId: 'a' }, { tenantId: 'b' }, { tenantId: 'c' }]);
 }, 120_000);`;
 
+/** Nest 10 warns if a busy machine makes it take over 10 ms to serialize a module. */
+const withoutTimingWarnings = (stdout) => stdout.replaceAll(/^.*\[ModuleTokenFactory\].*\n/gm, '');
+
 export function testNestGuide(version: keyof typeof nestProjects): void {
   const { compilerOptions, jest } = nestProjects[version];
   const project = new Project();
@@ -245,7 +248,7 @@ export function testNestGuide(version: keyof typeof nestProjects): void {
       await project.run('node node_modules/typescript/bin/tsc -p tsconfig.build.json');
       const { stdout, stderr } = await project.attempt('exec node dist/main.js');
       assert.equal(stderr, '');
-      assert.deepEqual(stdout.trimEnd().split('\n'), [
+      assert.deepEqual(withoutTimingWarnings(stdout).trimEnd().split('\n'), [
         'has a worker: false',
         'has a worker: false',
         'welcome, ann@example.com',
@@ -261,7 +264,8 @@ export function testNestGuide(version: keyof typeof nestProjects): void {
         const result = await project.attempt(
           `exec node dist/relay.js postgresql://postgres@127.0.0.1:${postgres.port}`,
         );
-        assert.partialDeepStrictEqual(result, { stdout: 'welcome, eve@example.com\nrows left: 0\n', stderr: '' });
+        assert.equal(result.stderr, '');
+        assert.equal(withoutTimingWarnings(result.stdout), 'welcome, eve@example.com\nrows left: 0\n');
       });
 
       // Its test needs no server.
