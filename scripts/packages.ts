@@ -18,7 +18,7 @@ const dualPackages = withDependencies('@fleetmq/nestjs');
 
 /** The servers have no CommonJS build, so this entry point of the test kit has Node itself load them. */
 const testkitLoader = `if (Number.parseInt(process.versions.node) < 24) {
-  throw new Error('${testkitName} needs Node 24, but this is ' + process.version + ': run your tests with "npx -y -p node@26 npm test"');
+  throw new Error('${testkitName} needs Node 24, but this is ' + process.version + ': run your tests with "npx -y -p node@24 npm test"');
 }
 // Jest replaces require(), createRequire() and process with versions that cannot load an ES module.
 const { createRequire } = require('node:vm').runInThisContext('process').getBuiltinModule('node:module');
