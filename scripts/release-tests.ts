@@ -13,7 +13,7 @@ export interface Excuse {
   readonly error: RegExp;
   /** Why no program that was written against the release is affected. */
   readonly reason: string;
-  /** The failure depends on timing, so the excuse is not stale if the test passes. */
+  /** The failure depends on timing or on the date, so the excuse is not stale if the test passes. */
   readonly mayPass?: boolean;
 }
 
@@ -92,6 +92,14 @@ export const excuses: readonly Excuse[] = [
     name: 'a backlog gives the next slot to a new queue, and nothing is leased that cannot start',
     error: /fair\.new to have \{"waiting":1,"running":0,"workers":0\}/,
     reason: 'The test waits for a miscount: a prefix worker without a free slot was missing from `workers`.',
+  },
+  {
+    file: 'test/erasure/batches.test.ts',
+    name: 'with a deadline of 20 days, a month of daily erasures keeps the store within three times the topic',
+    // The error lists each day's ratio. Only the first seven may have reached 3.
+    error: /\s(([12]\.|3\.0)\d*,){7}([12]\.0\d*,){23}[12]\.0/,
+    reason: 'The release fails this test too, on the dates when a rewrite period begins within the next week.',
+    mayPass: true,
   },
   {
     file: 'test/browser/small-download.test.ts',

@@ -65,7 +65,8 @@ test('a file of subjects is read as people save it, and each erasure is audited 
   assert.doesNotMatch(JSON.stringify(lines), /lobby|text of/);
 });
 
-test('with a deadline of 20 days, a month of daily erasures keeps the store within three copies of the topic', async (t) => {
+/** Erases users daily for a month, with a deadline of 20 days. Returns the store's size on each day, in copies of the topic. */
+async function storeSizesOfMonth(t, firstRewriteDay) {
   const messageCount = Number(process.env.FLEET_TEST_MESSAGES ?? 10_000);
   const usersPerDay = messageCount / 10_000;
   using store = storeDirectory();
@@ -75,6 +76,9 @@ test('with a deadline of 20 days, a month of daily erasures keeps the store with
     'broker.compaction-bytes-per-second': '1 GiB',
   };
   await using fleet = await startBackedUp(store.path, { topics: { messages }, broker });
+  // Rewrite periods are counted from 1970, so without this step the sizes would depend on today's date.
+  const periodMs = 11.75 * dayMs;
+  fleet.clock.advance(periodMs - (Math.floor(fleet.clock.wallMs() + firstRewriteDay * dayMs) % periodMs));
   const { admin } = fleet.client;
   const producer = fleet.client.producer({ compression: 'none' });
   for (let first = 0; first < messageCount; first += 1_000)
@@ -107,6 +111,20 @@ test('with a deadline of 20 days, a month of daily erasures keeps the store with
     );
   }
   t.diagnostic(`the store on each day, in copies of the topic: ${ratios.map((each) => each.toFixed(2)).join(' ')}`);
-  // Indexes and markers add a few percent to the copies.
-  assert.ok(Math.max(...ratios) <= 3.1, String(ratios));
+  return ratios;
+}
+
+/** Indexes and markers add a few percent to the copies. */
+function assertAtMost(copies, ratios) {
+  assert.ok(Math.max(...ratios) < copies + 0.1, `expected at most ${copies} copies: ${ratios}`);
+}
+
+test('with a deadline of 20 days, a month of daily erasures keeps the store within two copies of the topic', async (t) => {
+  assertAtMost(2, await storeSizesOfMonth(t, 9.5));
+});
+
+test('a rewrite in the week after the writes adds a third copy only until the tails with those writes expire', async (t) => {
+  const ratios = await storeSizesOfMonth(t, 3.5);
+  assertAtMost(3, ratios.slice(0, 7));
+  assertAtMost(2, ratios.slice(7));
 });
