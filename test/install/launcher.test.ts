@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { before, describe, test } from 'node:test';
-import { nodeVersion } from '../../apps/cli/bin/node-runtime.mjs';
+import { fallbackVersion, nodeVersion } from '../../apps/cli/bin/node-runtime.mjs';
 import { earlyNode24, earlyVersion } from './testing/tools.ts';
 import { Project } from './testing/user.ts';
 
@@ -25,6 +25,8 @@ before(async () => {
        console.log('waiting');
      }`,
   );
+  project.write('npm', '#!/bin/sh\necho attempt >>"$ATTEMPTS"\nexit 1');
+  await project.run('mkdir failing && mv npm failing && chmod +x failing/npm');
 });
 
 test('downloads the pinned version of Node', {
@@ -81,8 +83,6 @@ describe(`on Node ${earlyVersion}`, { skip: process.platform !== 'linux' && 'may
   });
 
   test('runs silently without the download, and attempts it only once a day', async () => {
-    project.write('npm', '#!/bin/sh\necho attempt >>"$ATTEMPTS"\nexit 1');
-    await project.run('mkdir failing && mv npm failing && chmod +x failing/npm');
     const command = `ATTEMPTS="$PWD/attempts" PATH="$PWD/failing:$PATH" XDG_CACHE_HOME="$PWD/daily" ${early} bin/fleetmq.mjs version`;
     assert.deepEqual(await project.attempt(command), { code: 0, stdout: earlyVersion, stderr: '' });
     assert.equal(await project.run(`${command} && cat attempts`), `${earlyVersion}attempt\n`);
@@ -114,6 +114,37 @@ describe(`on Node ${earlyVersion}`, { skip: process.platform !== 'linux' && 'may
       const command = `chmod +x ${copy}/node && XDG_CACHE_HOME="$PWD/other" ${early} bin/fleetmq.mjs version`;
       assert.equal(await project.run(command), earlyVersion);
     }
+  });
+});
+
+describe('after an upgrade without a registry', {
+  skip: process.platform !== 'linux' && 'may get other versions',
+}, () => {
+  const early = `"${earlyNode24()}"`;
+  const copyIn = (cache, version) => `${cache}/fleetmq/node-${version}-linux-${process.arch}`;
+  const addCopy = (cache, version, binary) =>
+    project.run(`mkdir -p ${copyIn(cache, version)} && ln -s ${binary} ${copyIn(cache, version)}/node`);
+  const offline = (cache) =>
+    `ATTEMPTS="$PWD/${cache}/attempts" PATH="$PWD/failing:$PATH" XDG_CACHE_HOME="$PWD/${cache}"`;
+
+  for (const [cache, node] of [
+    ['from-20', 'node'],
+    ['from-24', early],
+  ]) {
+    test(`${cache}: uses the copy of an earlier release, and attempts the download only once a day`, async () => {
+      await addCopy(cache, fallbackVersion, '"$NODE24"');
+      await addCopy(cache, '25.0.0', '/bin/false');
+      const command = `${offline(cache)} ${node} bin/fleetmq.mjs version`;
+      assert.deepEqual(await project.attempt(command), { code: 0, stdout: fallbackVersion, stderr: '' });
+      assert.equal(await project.run(`${command} && cat ${cache}/attempts`), `${fallbackVersion}attempt\n`);
+    });
+  }
+
+  test('does not use a copy that can hang', async () => {
+    await addCopy('hanging', earlyVersion, early);
+    const { code, stderr } = await project.attempt(`${offline('hanging')} node bin/fleetmq.mjs version`);
+    assert.equal(code, 1);
+    assert.match(stderr, /could not be downloaded/);
   });
 });
 

@@ -14,7 +14,7 @@ if (major >= 20) {
 
 function launch(runtime) {
   if (major < 24) {
-    relaunch(runtime, runtime.privateNode(), []);
+    relaunch(runtime, runtime.requiredPrivateNode(), []);
     return;
   }
   const binary = runtime.isRecent(process.versions.node) ? undefined : runtime.optionalPrivateNode();
