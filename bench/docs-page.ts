@@ -8,10 +8,9 @@ import { obstaclesIn } from './destination.ts';
 import { formatFigures } from './figures.ts';
 import { formatHeadline } from './headline/table.ts';
 import { countRounds, formatOrigins } from './origins.ts';
-import { formatCount, formatNumber, formatRows } from './page.ts';
+import { formatCount, formatRows } from './page.ts';
 import { peerCharts } from './plot/peer-charts.ts';
 import { type CaseReport, loadReport } from './results.ts';
-import { median } from './statistics.ts';
 import {
   drawSteadyChart,
   formatSteadyFigures,
@@ -122,13 +121,9 @@ function describeRun(reports: readonly CaseReport[]): string {
   const counts = countRounds(reports);
   const rounds = [...new Set([Math.min(...counts), Math.max(...counts)])].join(' to ');
   const peers = reports.flatMap(({ versions = {} }) => Object.entries(versions).map((each) => each.join(' ')));
-  const programs = new Set([...reports.map(({ node }) => `Node ${node}`), ...peers]);
   const minutes = (reports.reduce((sum, { seconds }) => sum + seconds, 0) / 60).toFixed(1);
-  const syncMs = formatNumber(median(reports.map(({ syncMs }) => syncMs)));
-  return [
-    `The published run took ${minutes} minutes, with ${rounds} rounds for each load. It used ${[...programs].join(', ')}.`,
-    `A synced write of 1 KiB took ${syncMs} ms.`,
-  ].join('\n');
+  const versions = peers.length === 0 ? '' : ` It used ${[...new Set(peers)].join(', ')}.`;
+  return `The published run took ${minutes} minutes, with ${rounds} rounds for each load.${versions}`;
 }
 
 function formatWarmUps(reports: Reports): string {

@@ -1,6 +1,6 @@
 /** Summarizes rounds as Markdown tables, in which every figure is a median with its confidence interval. */
 import type { Comparison } from './apps/app-case.ts';
-import { formatEstimate, formatRows } from './page.ts';
+import { formatEstimate, formatRatio, formatRows } from './page.ts';
 import { type Rounds, type Row, ratiosOfPairs, samplesOf, valuesIn } from './results.ts';
 import { median } from './statistics.ts';
 
@@ -33,7 +33,7 @@ export function cellsOf(samples: Samples): Record<string, string> {
     ...label,
     Measured: formatEstimate(pairs.map(({ value }) => value)),
     Baseline: formatEstimate(pairs.map(({ baseline }) => baseline)),
-    Ratio: formatEstimate(ratiosOfPairs(pairs)),
+    Ratio: formatEstimate(ratiosOfPairs(pairs), formatRatio),
   };
 }
 

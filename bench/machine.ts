@@ -35,6 +35,6 @@ function git(...parameters: readonly string[]): string | undefined {
 export function refuseMemoryFolder(folder: string): void {
   const memoryFileSystems = [0x0102_1994, 0x8584_58f6];
   if (memoryFileSystems.includes(statfsSync(folder).type)) {
-    throw new Error(`${folder} lies in memory: name a folder on a disk with --folder`);
+    throw new Error(`${folder} is in memory: name a directory on a disk with --folder`);
   }
 }

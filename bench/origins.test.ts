@@ -6,17 +6,19 @@ const report = (commit, rounds = 6) => ({
   commit,
   at: '2027-01-03T10:00:00Z',
   machine: 'two cores',
+  node: 'v26.0.0',
+  syncMs: 0.21,
   rounds: Array(rounds).fill([{ title: 'Writes' }]),
 });
 const originsOf = (cases) => formatOrigins(new Map(Object.entries(cases))).split('\n');
 
 test('cases are named only if they come from different commits', () => {
   assert.deepEqual(originsOf({ a: report('c1'), b: report('c1') }), [
-    'Measured at commit `c1` on 2027-01-03 (two cores).',
+    'Measured at commit `c1` on 2027-01-03, with Node v26.0.0 (two cores). A synced write of 1 KiB took 0.21 ms.',
   ]);
   assert.deepEqual(originsOf({ a: report('c1'), b: report('c2'), c: report('c1') }), [
-    'The cases `a` and `c` were measured at commit `c1` on 2027-01-03 (two cores).',
-    'The case `b` was measured at commit `c2` on 2027-01-03 (two cores).',
+    'The cases `a` and `c` were measured at commit `c1` on 2027-01-03, with Node v26.0.0 (two cores). A synced write of 1 KiB took 0.21 ms.',
+    'The case `b` was measured at commit `c2` on 2027-01-03, with Node v26.0.0 (two cores). A synced write of 1 KiB took 0.21 ms.',
   ]);
 });
 

@@ -1,15 +1,17 @@
 /** Describes where the figures of a table come from, and how far their intervals can be trusted. */
-import { formatCount } from './page.ts';
+import { formatCount, formatNumber } from './page.ts';
 import { type CaseReport, samplesOf } from './results.ts';
-import { rangeConfidence, samplesMin } from './statistics.ts';
+import { median, rangeConfidence, samplesMin } from './statistics.ts';
 
-/** `reports` are those of one suite, by case. Cases are named only if they differ in their commit or machine. */
+/** `reports` are those of one suite, by case. Cases are named only if they differ in their commit, machine or Node. */
 export function formatOrigins(reports: ReadonlyMap<string, CaseReport>): string {
-  const groups = Map.groupBy(reports, ([, { commit, machine }]) => `${commit} ${machine}`);
+  const groups = Map.groupBy(reports, ([, { commit, machine, node }]) => `${commit} ${machine} ${node}`);
   const lines = [...groups.values()].map((group) => {
-    const [, { commit, at, machine }] = group[0] as [string, CaseReport];
+    const [, { commit, at, machine, node }] = group[0] as [string, CaseReport];
     const subject = groups.size === 1 ? 'Measured' : `${nameCases(group.map(([name]) => name))} measured`;
-    return `${subject} at commit \`${commit}\` on ${at.slice(0, 10)} (${machine}).`;
+    const syncMs = formatNumber(median(group.map(([, report]) => report.syncMs)));
+    const origin = `at commit \`${commit}\` on ${at.slice(0, 10)}, with Node ${node} (${machine})`;
+    return `${subject} ${origin}. A synced write of 1 KiB took ${syncMs} ms.`;
   });
   const fewest = Math.min(...countRounds([...reports.values()]));
   if (fewest < samplesMin) {

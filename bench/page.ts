@@ -30,13 +30,20 @@ export function formatNumber(value: number): string {
   return value === 0 ? '0' : twoDigits.format(value);
 }
 
-/** Formats the median of the rounds, with its confidence interval if there are several. */
-export function formatEstimate(values: readonly number[]): string {
-  const estimate = estimateOf(values);
-  const middle = formatNumber(estimate.median);
-  return values.length < 2 ? middle : `${middle} ${formatInterval(estimate)}`;
+/** Adds digits to a ratio that would round to 1, because the side of 1 that it is on decides between a win, a tie and a loss. */
+export function formatRatio(ratio: number): string {
+  let text = formatNumber(ratio);
+  for (let digits = 3; ratio !== 1 && Number(text) === 1; digits++) text = ratio.toPrecision(digits);
+  return text;
 }
 
-export function formatInterval({ low, high }: Estimate): string {
-  return `(${formatNumber(low)} to ${formatNumber(high)})`;
+/** Formats the median of the rounds, with its confidence interval if there are several. */
+export function formatEstimate(values: readonly number[], format: (value: number) => string = formatNumber): string {
+  const estimate = estimateOf(values);
+  const middle = format(estimate.median);
+  return values.length < 2 ? middle : `${middle} ${formatInterval(estimate, format)}`;
+}
+
+export function formatInterval({ low, high }: Estimate, format: (value: number) => string): string {
+  return `(${format(low)} to ${format(high)})`;
 }

@@ -1,5 +1,7 @@
 /** The `queues` suite runs no-op jobs on `fleetmq server` and on BullMQ, and measures what parked jobs cost. */
 import { randomUUID } from 'node:crypto';
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, type CreateQueueOptions, codec, connect } from '@fleetmq/client/node';
 import type { AppCase, AppContext, Comparison, Round } from './apps/app-case.ts';
@@ -51,7 +53,9 @@ interface DrainLoad {
   /** Follows the concurrency in the title. */
   readonly variant: string;
   readonly queues: readonly [ours: JobQueue, theirs: JobQueue];
-  readonly atLeast: number;
+  readonly atLeast?: number;
+  /** Follows "against" in the title. */
+  readonly rival?: string;
   /** Whether the handler returns a result. */
   readonly returns?: boolean;
 }
@@ -113,13 +117,24 @@ const bullmq: AppCase<Node> = {
 
 export const manyJobs: AppCase<Node> = {
   name: 'jobs',
-  method: "This is the first load from the `queues` suite's `bullmq`.",
+  method:
+    "This is the first load from the `queues` suite's `bullmq`. It also runs against a second Redis with " +
+    '`appendfsync everysec`, which can lose the last second of jobs in a power cut.',
   async prepare(context) {
     const client = context.stack.use(await connect({ url: context.target.url }));
-    const { redis, openBullQueue } = await startBull(context);
-    const queues = [await openFleetQueue(client), openBullQueue('jobs', true)] as const;
-    const drains = compareDrains(context, redis, { ...manyAtOnce, queues });
-    await warmUpServers(drains);
+    const ours = await openFleetQueue(client);
+    const syncing = await startBull(context);
+    const lagging = await startBull(context, 'everysec');
+    const drains = [
+      compareDrains(context, syncing.redis, { ...manyAtOnce, queues: [ours, syncing.openBullQueue('jobs', true)] }),
+      compareDrains(context, lagging.redis, {
+        concurrency: 64,
+        variant: '',
+        rival: 'BullMQ with a sync each second',
+        queues: [ours, lagging.openBullQueue('jobs', true)],
+      }),
+    ];
+    for (const measure of drains) await warmUpServers(measure);
     return drains;
   },
 };
@@ -131,11 +146,12 @@ async function warmUpServers(measure: Round): Promise<void> {
 
 /** The CPU time includes adding the jobs, whereas the rate does not. */
 function compareDrains({ target, scale }: AppContext<Node>, redis: Target, load: DrainLoad): Round<Comparison> {
-  const { concurrency, variant, queues, atLeast, returns } = load;
+  const { concurrency, variant, queues, atLeast, returns, rival = 'BullMQ' } = load;
   const count = Math.ceil(jobsPerRound[concurrency] * scale);
   const measure = (servers: Target, queue: JobQueue) => (): Promise<Rate> =>
     withServerCpu(servers, count, () => drain(queue, concurrency, count, returns));
-  const row = { title: `Concurrency ${concurrency}${variant} against BullMQ`, unit: 'jobs/s', target: { atLeast } };
+  const title = `Concurrency ${concurrency}${variant} against ${rival}`;
+  const row = { title, unit: 'jobs/s', ...(atLeast !== undefined && { target: { atLeast } }) };
   return async (round) =>
     compareRates(row, ...(await measurePair(round, measure(target, queues[0]), measure(redis, queues[1]))));
 }
@@ -234,12 +250,13 @@ function fleetQueue(client: Client, name = 'jobs', { isRanked, hasIds, prefetch 
 type OpenBullQueue = (name: string, removeOnComplete: true | number, variant?: Variant) => JobQueue;
 
 /** Starts Redis, and returns it with a function that opens a queue there. */
-async function startBull({
-  folder,
-  stack,
-  onPeer,
-}: AppContext<Node>): Promise<{ redis: Target; openBullQueue: OpenBullQueue }> {
-  const redis = stack.use(await redisWith('always')(folder));
+async function startBull(
+  { folder, stack, onPeer }: AppContext<Node>,
+  appendfsync: 'always' | 'everysec' = 'always',
+): Promise<{ redis: Target; openBullQueue: OpenBullQueue }> {
+  const directory = join(folder, `redis-${appendfsync}`);
+  await mkdir(directory);
+  const redis = stack.use(await redisWith(appendfsync)(directory));
   const driver = redis.entrances['direct']?.drivers[0];
   const { modules, port } = driver as { readonly modules: string; readonly port: number };
   const { Queue, Worker } = loadBullMq(modules);

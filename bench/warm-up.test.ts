@@ -10,6 +10,12 @@ test('a JVM has levelled off once its rate has stopped rising and its compilers 
   assert.equal(judge([100, 100], 0), false);
 });
 
+test('one quiet pass between bursts of compiling does not end the warm-up', () => {
+  const judge = (...shares) => hasLevelledOff(shares.map((compilerShare) => ({ perSecond: 100, compilerShare })));
+  assert.equal(judge(0.1, 0.14, 0.04), false);
+  assert.equal(judge(0.3, 0.06, 0.02, 0.02), true);
+});
+
 test('each load gets its own fastest client', async () => {
   const loadOf = (...rates) => rates.map((perSecond) => async () => ({ perSecond }));
   const [writes, reads] = [loadOf(1, 2), loadOf(4, 3)];

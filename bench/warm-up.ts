@@ -63,10 +63,14 @@ export async function warmUp<Figures extends { readonly perSecond: number }>(
   return loads.map((load) => load.reduce((best, run) => (recentRate(run) > recentRate(best) ? run : best)));
 }
 
-/** Rates alone are too noisy to decide by, and can stall while the compilers still take a core. */
+/**
+ * Rates alone are too noisy to decide by, and can stall while the compilers still take a core. The compilers work in bursts, so
+ * one quiet pass is not enough either.
+ */
 export function hasLevelledOff(passes: readonly Pass[]): boolean {
   if (passes.length < 3) return false;
   const last = passes.at(-1) as Pass;
   const earlier = mean(passes.slice(-3, -1).map(({ perSecond }) => perSecond));
-  return last.perSecond <= earlier * (1 + gainMax) && last.compilerShare <= compilerShareMax;
+  const compilerShare = mean(passes.slice(-3).map((pass) => pass.compilerShare));
+  return last.perSecond <= earlier * (1 + gainMax) && compilerShare <= compilerShareMax;
 }

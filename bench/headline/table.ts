@@ -2,10 +2,10 @@
  * The README's table. It compares each workload with the best of its rivals, and with Kafka's default if that was
  * measured. It must never name a winner unless the interval of the paired ratios excludes 1.
  */
-import { formatInterval, formatNumber, formatRows } from '../page.ts';
+import { formatInterval, formatNumber, formatRatio, formatRows } from '../page.ts';
 import { type Measurement, type Rounds, type Row, ratiosBetween, samplesOf, valuesIn } from '../results.ts';
 import { cpuRowOf } from '../server-cpu.ts';
-import { estimateOf, median } from '../statistics.ts';
+import { type Estimate, estimateOf, median } from '../statistics.ts';
 
 interface Workload {
   /** The title of its row in the results. */
@@ -123,7 +123,9 @@ export function judge(ratios: readonly number[], unit: string): Verdict {
   const gain = estimateOf(isRate(unit) ? ratios : inverses);
   const loss = estimateOf(isRate(unit) ? inverses : ratios);
   const [better, worse] = isRate(unit) || unit === 'ms' ? ['as fast', 'as slow'] : ['as cheap', 'as costly'];
-  if (gain.low > 1) return { outcome: 'wins', text: `${formatNumber(gain.median)}× ${better} ${formatInterval(gain)}` };
-  if (loss.low > 1) return { outcome: 'loses', text: `${formatNumber(loss.median)}× ${worse} ${formatInterval(loss)}` };
-  return { outcome: 'ties', text: `tie ${formatInterval(gain)}` };
+  const describe = (estimate: Estimate, comparison: string): string =>
+    `${formatRatio(estimate.median)}× ${comparison} ${formatInterval(estimate, formatRatio)}`;
+  if (gain.low > 1) return { outcome: 'wins', text: describe(gain, better) };
+  if (loss.low > 1) return { outcome: 'loses', text: describe(loss, worse) };
+  return { outcome: 'ties', text: `tie ${formatInterval(gain, formatRatio)}` };
 }

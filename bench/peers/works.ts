@@ -1,4 +1,5 @@
 /** The loads that every system gets. Their client processes stay warm between rounds. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type AppContext, appWorkload } from '../apps/app-case.ts';
 import { ClientProcess } from '../client-process.ts';
 import { settleDisk } from '../page-cache.ts';
@@ -30,6 +31,8 @@ export type Work = (context: AppContext<Target>, endpoint: Endpoint) => Promise<
 
 const [bulkSeconds, latencySeconds] = [0.75, 1];
 const [firstCount, countMin] = [30_000, 2_000];
+/** Kafka removes a deleted topic's files 100 ms later (kafka.ts), which must not fall into its next measurement. */
+const deletionMs = 250;
 
 let topics = 0;
 
@@ -45,6 +48,7 @@ export function bulk(title: string, size: number, seconds: number = bulkSeconds)
         if (job.count > 0) await client.deleteTopic(job.topic, workload);
         job = { topic: `bench-${++topics}`, workload, count: Math.ceil(Math.max(countMin, wanted * context.scale)) };
         await client.createTopic(job.topic, workload);
+        await sleep(deletionMs);
         await settleDisk(context.folder);
         const readCpu = startCpuMeter(endpoint.target);
         const perSecond = job.count / (await client.produce(job));

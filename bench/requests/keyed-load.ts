@@ -7,7 +7,7 @@ import { formatCount, formatNumber } from '../page.ts';
 import { cpuSeconds, totalCpuSeconds } from '../processes.ts';
 import { say } from '../say.ts';
 import { cpuRowOf } from '../server-cpu.ts';
-import { compareSlices, type Side, sliceSeconds } from '../slices.ts';
+import { type Side, sliceSeconds } from '../slices.ts';
 import { mean } from '../statistics.ts';
 import type { Target } from '../targets/target.ts';
 import { type Load, warmUp } from '../warm-up.ts';
@@ -104,13 +104,13 @@ export function compareKeyed(
   value: readonly KeyedFigures[],
   baseline: readonly KeyedFigures[],
 ): Omit<Comparison, 'title' | 'target'> {
+  const [own, other] = [meansOf(value), meansOf(baseline)];
   return {
     unit: figure === 'perSecond' ? 'records/s' : 'µs',
-    ...compareSlices(
-      value.map((slice) => slice[figure]),
-      baseline.map((slice) => slice[figure]),
-    ),
-    details: { value: meansOf(value), baseline: meansOf(baseline) },
+    value: own[figure],
+    baseline: other[figure],
+    slices: { value: value.map((slice) => slice[figure]), baseline: baseline.map((slice) => slice[figure]) },
+    details: { value: own, baseline: other },
   };
 }
 
@@ -124,8 +124,11 @@ export function compareKeyedRates(
   return [rates, { ...compareKeyed('serverUs', value, baseline), ...cpuRowOf(rates) }];
 }
 
-function meansOf(slices: readonly KeyedFigures[]): object {
-  const figures = ['perSecond', 'serverUs', 'clientUs'] as const;
-  const means = figures.map((figure) => [figure, mean(slices.map((slice) => slice[figure]))]);
-  return { client: slices[0]?.client, ...Object.fromEntries(means) };
+/** Slices last equally long, so a cost per record is weighted by the rate. A stalled slice would otherwise outweigh the rest. */
+function meansOf(slices: readonly KeyedFigures[]): KeyedFigures {
+  const perSecond = mean(slices.map((slice) => slice.perSecond));
+  const costOf = (figure: 'serverUs' | 'clientUs'): number =>
+    mean(slices.map((slice) => slice[figure] * slice.perSecond)) / perSecond;
+  const { client } = slices[0] as KeyedFigures;
+  return { client, perSecond, serverUs: costOf('serverUs'), clientUs: costOf('clientUs') };
 }
