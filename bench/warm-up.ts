@@ -59,7 +59,9 @@ export async function warmUp<Figures extends { readonly perSecond: number }>(
     say(`  warm-up after ${formatCount(elapsed)} s: ${formatCount(perSecond)}/s${compilers}`);
   }
   if (isJvm) onJvmWarmUp?.(passes);
-  const recentRate = (run: () => Promise<Figures>): number => mean(rates.get(run)?.slice(-2) ?? []);
+  // The last passes alone are so noisy that they could give a system its slower client.
+  const recentCount = Math.max(2, Math.ceil(passes.length / 2));
+  const recentRate = (run: () => Promise<Figures>): number => mean(rates.get(run)?.slice(-recentCount) ?? []);
   return loads.map((load) => load.reduce((best, run) => (recentRate(run) > recentRate(best) ? run : best)));
 }
 

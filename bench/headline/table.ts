@@ -40,6 +40,12 @@ const workloads: readonly Workload[] = [
     clients: { FleetMQ: '@fleetmq/client', 'BullMQ on Redis, syncing': 'bullmq' },
   },
   {
+    title: 'Concurrency 64 against BullMQ with a sync each second',
+    description: 'The same worker, against a Redis that syncs once a second',
+    baseline: 'BullMQ on Redis',
+    clients: { FleetMQ: '@fleetmq/client', 'BullMQ on Redis': 'bullmq' },
+  },
+  {
     title: 'CPU time of 200 B to everyone',
     description: "The server's CPU time for pushing 200 B to 2,000 pages",
     clients: { FleetMQ: 'node:http2', Centrifugo: 'centrifuge', 'Socket.IO': 'socket.io-client' },
