@@ -13,6 +13,7 @@ import { peerCharts } from './plot/peer-charts.ts';
 import { type CaseReport, loadReport } from './results.ts';
 import {
   drawSteadyChart,
+  formatP99Verdicts,
   formatSteadyFigures,
   formatSustainedRates,
   type SteadyReports,
@@ -62,7 +63,10 @@ export function generatePages(reports: Reports): Record<string, string> {
     'README.md': { headline: headline('.') },
     'docs/benchmarks.md': {
       headline: headline('docs'),
-      steady: withOrigins('steady', `${steadyChart}\n\n${formatSustainedRates(steady)}`),
+      steady: withOrigins(
+        'steady',
+        [steadyChart, formatSustainedRates(steady), formatP99Verdicts(steady)].join('\n\n'),
+      ),
       ...Object.fromEntries(['queues', 'visitors', 'availability'].map((name) => [name, withOrigins(name)])),
     },
     'bench/README.md': { 'warm-up': formatWarmUps(reports), ...Object.fromEntries(methods) },

@@ -17,7 +17,7 @@ interface Workload {
   readonly clients?: Readonly<Record<string, string>>;
 }
 
-const kafkaDefault = 'Kafka, default';
+export const kafkaDefault = 'Kafka, default';
 
 const workloads: readonly Workload[] = [
   { title: 'Produce 100 B', description: 'Bulk writes of 100 B to one partition' },

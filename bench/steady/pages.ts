@@ -1,10 +1,11 @@
 /** Presents the results of the `steady` suite as tables and a chart. */
 import { cellsOf, formatFigures } from '../figures.ts';
+import { judge, kafkaDefault } from '../headline/table.ts';
 import { describeOrigins } from '../origins.ts';
 import { formatCount, formatRows } from '../page.ts';
 import { drawLineChart, type Series } from '../plot/line-chart.ts';
 import type { CaseReport, Rounds } from '../results.ts';
-import { highestSustained, isReference, medianOf, type Point, sustainedP99Ms } from './ladder.ts';
+import { highestSustained, isReference, medianOf, type Point, type Sample, sustainedP99Ms } from './ladder.ts';
 import { pointsOf } from './rows.ts';
 
 /** The results of `one-node` and `three-nodes`. */
@@ -33,6 +34,26 @@ export function formatSustainedRates(reports: readonly [Rounds, Rounds]): string
     ...systems.map((system) => describeSustained(points.get(system) ?? [])),
   ]);
   return formatRows({ columns: [`Highest rate with a p99 under ${sustainedP99Ms} ms, records/s`, ...systems], rows });
+}
+
+/** Sorts the rates by the verdict of their paired rounds, because a sustained rate can suggest a win where there is a tie. */
+export function formatP99Verdicts(reports: readonly [Rounds, Rounds]): string {
+  const rows = reports.map((report, index) => {
+    const points = pointsOf(report);
+    const verdicts = (points.get('FleetMQ') ?? []).flatMap(({ perSecond, samples }) => {
+      const rival = points.get(kafkaDefault)?.find((point) => point.perSecond === perSecond);
+      if (rival === undefined) return [];
+      const ratios = samples.map(({ p99 }, round) => p99 / (rival.samples[round] as Sample).p99);
+      return [{ rate: formatCount(perSecond), outcome: judge(ratios, 'ms').outcome }];
+    });
+    const cells = ['wins', 'ties', 'loses'].map((wanted) => {
+      const rates = verdicts.filter(({ outcome }) => outcome === wanted).map(({ rate }) => rate);
+      return rates.join('; ') || '-';
+    });
+    return [titles[index] as string, ...cells];
+  });
+  const columns = ["FleetMQ's p99 compared with default Kafka's, at records/s", 'Lower', 'Tie', 'Higher'];
+  return formatRows({ columns, rows });
 }
 
 /** The points of the systems that were offered every rate until they were overloaded. */
