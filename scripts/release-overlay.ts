@@ -16,6 +16,7 @@ export async function buildOverlay(commit: string, target: string): Promise<stri
   const paths = [...wholeDirectories, 'README.md', ...blackBoxTests.map((glob) => `:(glob)${glob}`)];
   await run('git', ['archive', '--output', join(target, 'release.tar'), commit, ...paths], { cwd: root });
   await run('tar', ['-xf', 'release.tar'], { cwd: target });
+  await borrowHistory(target);
   await hideNewRpcs(commit, target);
   // The links would add this checkout's tests to the list.
   const files = globSync(blackBoxTests, { cwd: target }).map((file) => file.replaceAll(sep, '/'));
@@ -23,6 +24,13 @@ export async function buildOverlay(commit: string, target: string): Promise<stri
     adapt(join(target, file));
   linkMissing(target, '');
   return files.filter((file) => !isLeftOut(file)).sort();
+}
+
+/** The shop starts on an earlier release, which it takes from git. An empty repository can read our commits without writing to ours. */
+async function borrowHistory(target: string): Promise<void> {
+  const objects = await run('git', ['rev-parse', '--path-format=absolute', '--git-path', 'objects'], { cwd: root });
+  await run('git', ['init', '--quiet'], { cwd: target });
+  writeFileSync(join(target, '.git/objects/info/alternates'), objects);
 }
 
 /**
