@@ -57,10 +57,18 @@ test('a client of the brokers finds the coordinator of each queue', async () => 
 
 test('a queue that has filled its memory names the setting', async () => {
   await queues.create('full');
-  const jobs = Array.from({ length: 10_000 }, (_, index) => ({ value: 'x', key: `${index % 200}` }));
-  // Each page has 128 keys, so evicting it frees nothing.
+  // Even an evicted job keeps about 30 bytes for its key, so only about 35,000 of these fit.
+  const jobs = Array.from({ length: 60_000 }, (_, index) => ({ value: 'x', key: `${index % 200}` }));
   await client.queue('full').addMany(jobs);
-  assert.match((await queues.describe('full')).problem, /1048576 bytes of memory \(see queues.memory-bytes\)/);
+  // A queue can also be full for a moment, until a commit lets it evict jobs. Each `describe` commits.
+  const full = await waitFor('the queue stops reading', async () => {
+    const before = await queues.describe('full');
+    const after = await queues.describe('full');
+    return after.problem !== undefined && after.unread === before.unread && after;
+  });
+  assert.match(full.problem, /1048576 bytes of memory \(see queues.memory-bytes\)/);
+  assert.equal(full.waiting, 60_000);
+  assert.ok(full.unread > 0);
   await queues.delete('full');
 });
 
