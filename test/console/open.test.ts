@@ -237,14 +237,19 @@ describe('the console of an open cluster', needsChromium, () => {
     await tab.audit();
   });
 
-  test("lists each topic's kind and records, and looks up only the rows in view", async () => {
+  test("lists each topic's kind and records, and looks up only the rows in view", async (t) => {
     const { admin } = client;
+    // An open list would look the new topics up as they appear, before this test counts the requests.
+    await tab.click('Groups', 'link');
+    await tab.sees('No consumer groups yet');
+    const many = Array.from({ length: 80 }, (_, index) => `many.${index + 10}`);
+    const created = [...many, 'kinds.jobs', 'kinds.log', 'kinds.rows'];
+    t.after(() => Promise.all(created.map((name) => admin.deleteTopic(name))));
     await admin.queues.create('kinds.jobs');
     await admin.createTopic('kinds.log', { partitions: 3 });
     await admin.createTopic('kinds.rows', { config: { 'cleanup.policy': 'compact' } });
     await Promise.all(['a', 'b', 'c'].map((key) => producer.send('kinds.log', 'text', { key })));
     await producer.send('kinds.rows', 'text', { key: 'a' });
-    const many = Array.from({ length: 80 }, (_, index) => `many.${index + 10}`);
     await Promise.all(many.map((name) => admin.createTopic(name, { replicationFactor: 1 })));
     const described = new Set();
     const onRequest = (request) => {
@@ -255,9 +260,8 @@ describe('the console of an open cluster', needsChromium, () => {
     const expected = ['kinds.jobs Queue 0', 'kinds.log Topic 3', 'kinds.rows Table 1', 'many.10 Topic 0'];
     await tab.seesRows('Topics', (rows) => columns(0, 1, 4)(rows.slice(0, 4)), expected);
     tab.page.off('request', onRequest);
-    assert.ok(described.has('many.10') && !described.has('many.89'), [...described].join());
+    assert.ok(described.has('many.10') && !described.has('many.89'), `looked up: [${[...described]}]`);
     await tab.audit();
-    await Promise.all([...many, 'kinds.jobs', 'kinds.log', 'kinds.rows'].map((name) => admin.deleteTopic(name)));
   });
 
   test("shows a group's lag and members, and resets its offsets after a preview", async () => {
@@ -350,11 +354,11 @@ describe('the console of an open cluster', needsChromium, () => {
     const spread = (rows) => columns(0, 1, 4)(rows.filter(([name]) => name === 'spread'));
     await tab.seesRows('Topics', spread, ['spread Topic –']);
     await tab.page.getByTitle('A partition has no leader.').first().waitFor({ state: 'attached' });
-    await tab.go('overview');
   });
 
   for (const service of ['gateway', 'controller']) {
     test(`the overview does not keep a stale health status when the only ${service} stops`, async () => {
+      await tab.go('overview');
       await tab.seesRows('Brokers', columns(0, 3), ['1 Active', '2 Fenced']);
       await fleet.processes.kill(service, 1, 'SIGKILL');
       await tab.sees(service === 'gateway' ? 'its health is unknown' : 'NO_CONTROLLER_LEADER');
