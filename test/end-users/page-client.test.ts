@@ -306,6 +306,21 @@ test('a reader that is far behind loses no chunk, and does not hold up the other
   assert.equal(text, Array.from({ length: 400 }, (_, index) => `${index} `).join(''));
 });
 
+test("a page's first streams finish before its last feed begins, so new feeds cannot keep restarting them all", async () => {
+  await backend.admin.queues.create('busy', { streamTopic: 'output', keepResultsMs: 600_000 });
+  await using _worker = backend.queue('busy', json).work((job) => job.write('done'), { concurrency: 50 });
+  const queue = (await pageOf('joy')).queue('busy', json);
+  const jobs = await Promise.all(Array.from({ length: 300 }, (_, n) => queue.add(n, { key: `joy/${n}` })));
+  await Promise.all(jobs.map((job) => queue.result(job)));
+
+  let finishedCount = 0;
+  const streams = jobs.map((job) => Array.fromAsync(queue.stream(job)).then(() => finishedCount++));
+  // A result takes the gateway one call to a broker, and a stream takes several.
+  const finishedEarlier = await queue.result(jobs[0]).then(() => finishedCount);
+  await Promise.all(streams);
+  assert.ok(finishedEarlier > 150, `${finishedEarlier} streams had finished`);
+});
+
 test('a page polls behind a proxy that buffers, and reports an outage', async () => {
   let isDown = false;
   async function buffering(address, init) {

@@ -1,12 +1,12 @@
 /** What the feeds of one Watch share. A GetJob has the same. */
 import { type RawContext, streamsResponses } from '@fleetmq/rpc';
-import { Semaphore } from '@fleetmq/shared';
 import type { Update } from '../../wire/watch/watch-response.ts';
 import type { Sending } from '../feeds/merged-stream.ts';
 import { type Account, accountOf } from '../keys/key-calls.ts';
 import { type MessageContext, within } from '../messages/calls.ts';
 import type { GatewayNode } from '../node.ts';
 import type { ScopedLimits } from '../scoped-limits.ts';
+import { FeedTurns } from './feed-turns.ts';
 
 export type SendUpdate = (update: Update) => Sending;
 
@@ -20,6 +20,8 @@ export interface FeedCall {
   readonly account: Account;
   /** Runs calls to brokers as if the caller had made them itself, a few at a time and within its limits. */
   limited<Result>(work: (context: MessageContext) => Promise<Result>): Promise<Result>;
+  /** Returns the copy that one feed uses. See `FeedTurns`. */
+  forFeed(): FeedCall;
 }
 
 const callsAtOnce = 4;
@@ -35,17 +37,21 @@ export function feedCallOf(
 ): FeedCall {
   const context = { signal, draining: signal, deadlineMs: undefined, values: outer.values, header: outer.header };
   const account = accountOf(node.gate, context, clientId);
-  const turns = new Semaphore(Math.min(callsAtOnce, node.config.limits['calls-per-subject']));
+  const turns = new FeedTurns(Math.min(callsAtOnce, node.config.limits['calls-per-subject']));
   // A unary call has waited for its quota already.
   const isStream = streamsResponses(outer.method);
-  const limited: FeedCall['limited'] = (work) =>
-    turns.run(async () => {
-      if (isStream) await awaitQuota(node, () => account.charge(0), signal);
-      signal.throwIfAborted();
-      using _admitted = limits.admitBrokerCall(outer);
-      return await work(within(context, timeoutMs));
-    });
-  return { node, context, clientId, asText, account, limited };
+  const admitted: FeedCall['limited'] = async (work) => {
+    if (isStream) await awaitQuota(node, () => account.charge(0), signal);
+    signal.throwIfAborted();
+    using _admitted = limits.admitBrokerCall(outer);
+    return await work(within(context, timeoutMs));
+  };
+  const forFeed = (): FeedCall => {
+    const inTurn = turns.addFeed();
+    const limited: FeedCall['limited'] = (work) => inTurn(() => admitted(work));
+    return { node, context, clientId, asText, account, limited, forFeed };
+  };
+  return forFeed();
 }
 
 /** Resolves once `debtMs` returns 0, or the signal has aborted. */

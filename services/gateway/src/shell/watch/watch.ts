@@ -81,12 +81,13 @@ export class WatchCall {
   }
 
   #follow(feed: WatchedFeed, send: SendUpdate): Promise<void> {
-    if (feed.kind === 'messages') return watchMessages(this.#call, feed, this.#params.continuesOnError, send);
-    if (feed.kind === 'job') return watchJob(this.#call, feed, send);
+    const call = this.#call.forFeed();
+    if (feed.kind === 'messages') return watchMessages(call, feed, this.#params.continuesOnError, send);
+    if (feed.kind === 'job') return watchJob(call, feed, send);
     if (feed.enter !== undefined) {
       const lifetimeMs = presenceMs.min + presenceMs.spread * this.#node.ports.random.next();
       this.#stream.endAfter(lifetimeMs, new DomainError('NOT_AVAILABLE', `to stay in the room, ${resume}`));
     }
-    return watchRoom(this.#call, feed, send);
+    return watchRoom(call, feed, send);
   }
 }
