@@ -20,7 +20,7 @@ export interface FeedCall {
   readonly account: Account;
   /** Runs calls to brokers as if the caller had made them itself, a few at a time and within its limits. */
   limited<Result>(work: (context: MessageContext) => Promise<Result>): Promise<Result>;
-  /** Returns the copy that one feed uses. See `FeedTurns`. */
+  /** Returns a copy for one feed, whose calls of `limited` take turns with those of the other feeds. See `FeedTurns`. */
   forFeed(): FeedCall;
 }
 

@@ -3,8 +3,8 @@
  * a page replaces its Watch whenever it adds a feed. If all feeds advanced together, a page that keeps adding feeds would lose
  * that work each time, and none would ever finish.
  *
- * Invariant: in each round, every feed that is under way gets one turn, and only one new feed begins. So how long the first feeds
- * take does not depend on how many follow them.
+ * Invariant: the feeds in flight are served round-robin, and each round starts only one new feed. The latency of the first feeds
+ * therefore does not depend on how many follow them.
  */
 import { Semaphore } from '@fleetmq/shared';
 
