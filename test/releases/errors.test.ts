@@ -26,6 +26,7 @@ const commits = {
   '0.6.0': '571d92d8',
   '0.7.0': '51b52005',
   '0.8.0': 'bdd0ea92',
+  '0.9.0': '6f9300a9',
 };
 const known = MetadataService.method.getClusterMetadata;
 const unknownMethods = [

@@ -8,8 +8,7 @@ import { connect } from '@fleetmq/client/node';
 import { startFleetProcesses } from '@fleetmq/shared/runtime/fleet';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { mainOf } from '@fleetmq/testkit';
-import { lastRelease } from '../../scripts/release-tests.ts';
-import { checkOut, hasCommit } from './testing/checkout.ts';
+import { checkOut, hasCommit, lastRelease } from './testing/checkout.ts';
 
 const ids = [1, 2, 3];
 const snapshotEntries = 10;

@@ -6,9 +6,9 @@ import { globSync, mkdtempDisposableSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { installOnce, run } from '../../scripts/programs.ts';
-import { lastRelease } from '../../scripts/release-tests.ts';
 import { root } from '../../scripts/tools.ts';
 import { builtArchives } from '../install/testing/user.ts';
+import { lastRelease } from '../releases/testing/checkout.ts';
 import { projectOf } from './installs.ts';
 import { missingRequirement } from './requirements.ts';
 

@@ -1,7 +1,6 @@
 import { spawnSync } from 'node:child_process';
-import { lastRelease } from '../../scripts/release-tests.ts';
 import { needsChromium } from '../browser/testing/chromium.ts';
-import { hasCommit } from '../releases/testing/checkout.ts';
+import { hasCommit, lastRelease } from '../releases/testing/checkout.ts';
 import { createRunGroup, removeGroup } from './site/cgroups.ts';
 
 const programs = ['traefik', 'weed', 'ip', 'mkfs.ext4', 'unshare', 'nsenter'];

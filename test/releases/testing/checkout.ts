@@ -8,6 +8,9 @@ import { dirname, join } from 'node:path';
 
 const root = join(import.meta.dirname, '../../..');
 
+/** The commit of 0.9.0. */
+export const lastRelease = '6f9300a9293927c5857a1671efd989a606da379c';
+
 /** False in a shallow clone or a source archive. */
 export function hasCommit(commit) {
   return spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: root }).status === 0;

@@ -220,3 +220,23 @@ export const transactionalIds = ['named', 'keyed', 'interrupted'];
 /** Since 0.8.0, an eleventh cluster is one secured server. Each of these users has created an invitation, and the last was then deleted. */
 export const inviters = ['kept', 'deleted'];
 export const inviterRuleOf = (name) => ({ principal: `User:${name}`, operation: 'ALTER', resourceType: 'cluster' });
+
+/** Since 0.9.0, a twelfth cluster has the data of `metadata.version` 24. The topic `large` has these records, and so does the backup. */
+export const largeRecords = [
+  { value: 'large'.padEnd(4.5 * 2 ** 20, '.'), headers: [] },
+  { value: 'many headers', headers: Array(1_500).fill(['attempt', '1']) },
+];
+
+/** This group has committed offset 1 of the topic `orders`, and its only member was reading through `Subscribe`. */
+export const longGroupId = 'group'.padEnd(1_024, 'g');
+export const orders = ['read', 'unread'];
+
+/**
+ * This producer has committed the first of `payments` to the topic `payments`, and has the second in an open transaction. Only its
+ * records name the transaction, so it ends each one with its first epoch.
+ */
+export const longTransactionalId = 'transaction'.padEnd(1_024, 't');
+export const payments = ['committed', 'open'];
+
+/** The queue `answers` has forgotten one job of each of these keys. Only a header of their chunks in `answers-output` names that key. */
+export const chunkOwners = ['ann', 'bob'];

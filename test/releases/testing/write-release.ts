@@ -1,8 +1,7 @@
 /**
  * `npm run freeze -- CHECKOUT VERSION`, in `test/`: writes `test/releases/VERSION.json.gz` with the code of a release.
- * CHECKOUT is a clone at the release's commit, with its dependencies installed. The file holds the release's exported
- * names and a data directory with the contents of `contents.ts`. Write it once for each release, and never change it
- * afterwards.
+ * CHECKOUT is a clone at the release's commit, with its dependencies installed. The file holds data directories with the
+ * contents of `contents.ts`. Write it once for each release, and never change it afterwards.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -28,9 +27,10 @@ import {
   updates,
   user,
 } from './contents.ts';
-import { exportedNames, pack } from './release.ts';
+import { pack } from './release.ts';
 import { writeChanged } from './write-changed.ts';
 import { writeInvited } from './write-invited.ts';
+import { writeLarge } from './write-large.ts';
 import { writeParked } from './write-parked.ts';
 import { writePruned } from './write-pruned.ts';
 import { writeRestored } from './write-restored.ts';
@@ -148,10 +148,10 @@ const servers = await writeServers(checkout);
 const spilled = await writeSpilled(startFleet);
 const pruned = await writePruned(startFleet);
 const invited = await writeInvited(checkout);
-const clusters = { withStore, restored, parked, secured, changed, rewritten, servers, spilled, pruned, invited };
-const exports = await exportedNames(checkout);
+const large = await writeLarge(startFleet);
+const clusters = { withStore, restored, parked, secured, changed, rewritten, servers, spilled, pruned, invited, large };
 const target = new URL(`../${version}.json.gz`, import.meta.url);
-writeFileSync(target, gzipSync(JSON.stringify({ exports, files, ...clusters })));
+writeFileSync(target, gzipSync(JSON.stringify({ files, ...clusters })));
 rmSync(folder, { recursive: true });
 console.log(`wrote ${paths.length} files of release ${version} to ${target.pathname}`);
 process.exit(0);
