@@ -48,9 +48,9 @@ export async function bundlePrograms(directory: string): Promise<void> {
   });
 }
 
-/** The variables that make a process load `test-loader.mjs`, with the bundles in `directory`. */
-export function loaderEnvironment(directory: string): NodeJS.ProcessEnv {
+/** The flag that makes a process load `test-loader.mjs`, with the bundles in `directory`. */
+export function loaderFlag(directory: string): string {
   const loader = new URL('./test-loader.mjs', import.meta.url);
   loader.searchParams.set('directory', directory);
-  return { NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --import=${loader}` };
+  return `--import=${loader}`;
 }

@@ -8,5 +8,11 @@ import '../packages/shared/runtime/testing/seed-properties.ts';
 const { createHook } = asyncHooks;
 const idle = { enable: () => idle, disable: () => idle };
 asyncHooks.createHook = () => idle;
-await import('node:test');
+const { before } = await import('node:test');
 asyncHooks.createHook = createHook;
+
+// The first hook makes Node read this variable. A test runner that the file starts must not inherit it, or it would run nothing.
+if (process.env.NODE_TEST_CONTEXT !== undefined) {
+  before(() => undefined);
+  delete process.env.NODE_TEST_CONTEXT;
+}

@@ -69,12 +69,6 @@ export const preparations: readonly Preparation[] = [
   },
 ];
 
-export const preparationTimeoutMs = 3_600_000;
-
-export function prepare(
-  { program }: Preparation,
-  cwd: string = root,
-  timeoutMs: number = preparationTimeoutMs,
-): Promise<RunResult> {
-  return tryRun(process.execPath, [join(cwd, program)], { cwd, timeoutMs });
+export function prepare({ program }: Preparation): Promise<RunResult> {
+  return tryRun(process.execPath, [join(root, program)], { cwd: root, timeoutMs: 1_800_000 });
 }

@@ -6,164 +6,132 @@ import { root } from './tools.ts';
 /** The pure packages and the `domain/` of every service: their tests need no sockets, processes or real disks. */
 const unitPath = /^(packages\/(coordinator|log|metadata|raft|record|shared)\/src|services\/[^/]+\/src\/domain)\//;
 
-/**
- * The tests that `npm test` leaves to `.ci/run`, as directories or as files without `.test.ts`. CONTRIBUTING.md names the features
- * that must keep an end-to-end test that is not listed here.
- */
+/** What `.ci/run` adds to `npm test`, as directories or as files without `.test.ts`. This list outranks the next one. */
 export const extendedTests: readonly string[] = [
+  // The stored data of every release, and the rolling upgrade from the last one.
+  'test/releases/{backups,changed,expiry,invited,large,parked,pruned,releases,restored,rewritten,secured,servers,spilled,stored-formats,with-store}',
+  'test/releases/upgrade-0.9.0',
+  // The end-to-end tests that ARCHITECTURE.md's table of features names, unless `npm test` has them.
+  'test/client/proxy-outages',
+  'test/console/schemas',
+  'test/controllers/membership',
+  'test/end-users/{live,rooms}',
+  'test/erasure/erase',
+  'test/kafka/import',
+  'test/load/load',
+  'test/metrics/usage',
+  'test/reassignment/rebalance',
+  'test/records/{bad-records,codecs}',
+  'test/replication/failover',
+  'test/servers/join',
+  'test/storage/maintenance',
+  'test/tracing/traces',
+  // Permissions.
+  'test/{end-users,messages}/access',
+  'test/messages/work-access',
+  'test/{kafka,queues}/security',
+  'test/query/query-access',
+  'test/security/login',
+  // Killed processes, and the restore of a lost cluster.
+  'test/backup/disaster',
+  'test/replication/kill',
+  'test/transactions/transactions-kill',
+  // The manual's programs, a browser and an install.
+  'test/docs/{examples,manual,tutorial}',
+  'test/docs/guides/{queues,records}',
+  'test/browser/{browser,old-browsers}',
+  'test/install/readme',
+  // The test runner itself.
+  'scripts/test-run',
+];
+
+/** What only `.ci/run full` runs. A test that neither list has is part of `npm test`. */
+export const fullTests: readonly string[] = [
   // Installs, other languages and another Node, which download packages.
-  'test/foreign',
-  'test/install',
+  'test/{foreign,install}',
+  'test/examples/{backlog,languages,workers}',
   'test/queues/newest-node',
-  // The operator's guides, and upgrades.
-  'test/docs/guides/{containers,install,monitoring,proxy,tiered-storage,tracing}',
+  'test/stubs/{examples,languages}',
+  // The code of earlier releases.
   'test/releases',
+  // The manual's other guides and examples.
+  'test/docs/guides/{authentication,backup,browsers,containers,data,deployment,erasing,install,kafka,monitoring,other-languages,outbox,proxy}',
+  'test/docs/guides/{runbooks,runbooks-servers,security,servers,settings,start-cluster,tiered-storage,tracing}',
+  'test/docs/{operations,other-languages}',
+  'test/examples/{assistant,chat,examples}',
   // Tests that need root, Compose, Helm, PostgreSQL, Prometheus or SeaweedFS.
-  'packages/testkit/src/chaos/slot',
-  'packages/testkit/src/power/image-disk',
-  'test/backup/stores',
+  'packages/testkit/src/{chaos/slot,power/image-disk}',
+  'services/broker/src/stores/{s3-store,stores}',
+  'test/backup/{object-lock,stores,versioning}',
   'test/chaos',
+  'test/shop/{cluster,erasing,growth,memory,server}{,.short}',
   'test/deploy/{compose-secured,helm}',
   'test/examples/outbox{,-table}',
   'test/metrics/prometheus',
-  'test/shop/server',
   'test/storage/disk-full',
   // Long fault and load tests.
+  'packages/coordinator/src/queues/memory/memory',
   'packages/log/src/{crash,crash-cut,damage,repair,compaction/compaction{,-crash},journal/journal,keys/cost}',
   'packages/simulator',
-  'packages/coordinator/src/queues/memory/memory',
-  'services/broker/src/{compaction,full-disk,groups,reset,silence}',
-  'test/backup/takeover',
-  'test/controllers/membership',
-  'test/deploy/{pruned-release,server,windows}',
-  'test/lifecycle',
-  'test/liveness/killed',
-  'test/reassignment/{drain,rebalance}',
-  'test/replication/{failover,unclean-election}',
-  'test/servers',
-  'test/storage/last-copy',
-  'test/stubs/claims/{edge-values,ordinary-actions}',
-  'test/stubs/{progress,retries}',
-  'test/transactions/exactly-once',
-  // Exhaustive tests that start many programs or a browser.
-  'apps/cli/src/{program,commands/{admin,bench,rebalance}}',
+  'services/broker/src/{catch-up,compaction,faults,full-disk,groups,minimum,named-cases,reset,silence}',
+  'services/controller/src/{controller,membership,replacement}',
+  'test/backup/{faults,histories,idle-clients,parked-jobs,self-restore,status,takeover}',
+  'test/client/isolation',
+  'test/controllers/{lost-metadata,quorum-lost}',
+  'test/data-path/{hostile,live-load,memory,scale}',
+  'test/deploy/{bad-start,pruned-release,server,windows}',
+  'test/kafka/{isolation,large-requests}',
+  'test/{lifecycle,servers}',
+  'test/liveness/{faults,killed}',
+  'test/load/load-kill',
+  'test/query/{client,oracle,query-processes}',
+  'test/queues/faults',
+  'test/reassignment/{drain,migrate,moves}',
+  'test/replication/{all-brokers,controlled-shutdown,rolling-restart,slow-broker,unclean-election}',
+  'test/schemas/restarts',
+  'test/storage/{last-copy,lost-files}',
+  'test/stubs/claims/{backups,edge-values,many,ordinary-actions,outages}',
+  'test/stubs/{progress,response-size,retries}',
+  'test/tables/table-counters',
+  'test/tiering/{capacity,clones,costs,faults,kafka,readers,restore,status,upkeep}',
+  'test/transactions/{exactly-once,group-transactions}',
+  // Exhaustive tests that start many programs or visit every screen.
+  'apps/cli/src/{dev,dev-secure,program,commands/{admin,bench,load,queue,rebalance,schema},rebalance/plan}',
   'packages/shared/runtime/ops/lifecycle',
-  'test/browser',
-  'test/docs/guides/{outbox,queues,records}',
-  'test/docs/{examples,manual,operations,other-languages,tutorial}',
-  'test/examples/{assistant,examples}',
-  'test/streams',
+  'packages/testkit/src/{processes,fleet/fleet}',
+  'test/{backup,security}/cli',
+  'test/{browser,streams}',
+  'test/console/{backup,open,queues,records,secured}',
   // Smaller features, and the slower variants of those that have other end-to-end tests.
   'apps/cli/src/{commands/{consume,produce},import/changing-source,query/commands}',
   'packages/client/src/integration/{background-producer,consumer-places,linger,many-partitions,producer-retries}',
   'packages/kafka/src/transcoding',
   'packages/query/src/{engine/{oracle,scan},process-evaluator}',
   'packages/rpc/src/{lane/{conformance-clients,gzip,received-memory-lane},tested-node}',
-  'packages/schema/src/compatibility/protobuf',
+  'packages/schema/src/compatibility/{json-modes,json-schema,protobuf}',
   'packages/testkit/src/check/records/execution',
-  'scripts/test-file',
+  'services/broker/src/shell/tiering/piece-reader',
   'services/controller/src/{moves,shell/metadata/security-maintenance}',
   'services/gateway/src/{membership,stalled-member}',
-  'test/backup/{backup-frees-disk,erase,erased,left-out,queues}',
-  'test/client/proxy-outages',
-  'test/console/schemas',
-  'test/contract/lag-and-size',
-  'test/data-path/message-cost',
-  'test/end-users/{access,authors,denials,imported-rooms,jobs,limits,live,revocation,rooms,writes}',
-  'test/erasure/{batches,erase,readers}',
-  'test/groups/group-subscribe',
-  'test/kafka/{append-time,closed-connections,fetch,import,protocol,security,topics,transactions}',
-  'test/large-records/{clients,level,storage,unread}',
-  'test/load/{load,load-grpc,load-security}',
-  'test/messages/{access,idle,work-access}',
-  'test/metrics/{label-limits,usage}',
-  'test/query/{events,query-access}',
-  'test/queues/{admin,control,copies,costs,idle,ids,joint-polls,linger,order,outages,pause,poll-queues,progress,refused-writes,security,suspects,writes}',
-  'test/records/{bad-records,codecs}',
-  'test/security/{call-stream,login,oidc,partitions,password-rotation,rotation,trusted-proxies}',
-  'test/storage/{journal,maintenance}',
-  'test/tracing',
-];
-
-/**
- * The tests of which `.ci/run` runs those that fit, as test-priority.ts decides. This list outranks the one above. It must not have
- * the end-to-end tests that ARCHITECTURE.md's table names for each feature.
- */
-export const preReleaseTests: readonly string[] = [
-  // Older releases, and the ways to install that the README does not show.
-  'test/install/{archives,client,declarations,git,global,launcher,managers,nestjs,nestjs-versions,nextjs,outbox-recipes,release,vendored}',
-  'test/releases/{errors,expiry,idle-workers-0.6.0,pages,prefix-0.{7,8}.0,upgrade-0.{1,2,3,4,5,6,7}.0}',
-  // The longest fault and load tests.
-  'services/broker/src/{catch-up,faults,minimum,named-cases}',
-  'services/controller/src/{controller,membership,replacement}',
-  'test/backup/{disaster,faults,histories,idle-clients,parked-jobs,self-restore,status}',
-  'test/chaos/{controllers,fleet,gateway-cuts,groups}',
-  'test/client/isolation',
-  'test/controllers/{lost-metadata,quorum-lost}',
-  'test/data-path/{hostile,live-load,memory,scale}',
-  'test/deploy/bad-start',
-  'test/examples/backlog',
-  'test/kafka/{isolation,large-requests}',
-  'test/large-records/memory',
-  'test/load/load-kill',
-  'test/query/{client,oracle,query-processes}',
-  'test/reassignment/moves',
-  'test/replication/{all-brokers,controlled-shutdown,kill,rolling-restart}',
-  'test/schemas/restarts',
-  'test/servers/{disks,events,impaired,timeouts}',
-  'test/shop/{cluster,erasing,growth,memory}',
-  'test/storage/lost-files',
-  'test/tables/table-counters',
-  'test/tiering/{capacity,clones,costs,faults,kafka,readers,restore,status,upkeep}',
-  'test/transactions/{group-transactions,transactions-kill}',
-  'test/{liveness,queues}/faults',
-  // The short forms of the four longest tests.
-  'test/{install/managers,shop/{cluster,growth,memory}}.short',
-  // These run whole seeds of the simulator.
-  'packages/simulator/src/fleet/{backends,backup,health,illness,kafka,queues,rooms,stubs,tables,tiering}',
-  'packages/simulator/src/{main,controllers/controllers,fleet/{cases/load,changed,coordinated,fleet,habits,operated}}',
-  // Exhaustive tests that start many programs or visit every screen.
-  'apps/cli/src/{dev-secure,commands/{load,queue,schema},rebalance/plan}',
-  'packages/testkit/src/{processes,fleet/fleet}',
-  'test/browser/{download,live,proxy}',
-  'test/console/{backup,open,queues,records,secured}',
-  'test/docs/guides/{authentication,backup,browsers,data,deployment,erasing,kafka,other-languages,runbooks,runbooks-servers,security,servers,settings,start-cluster}',
-  'test/examples/{chat,languages,workers}',
-  'test/{backup,security}/cli',
-  // The slowest variants of features that have other end-to-end tests.
-  'apps/cli/src/dev',
-  'packages/schema/src/compatibility/{json-modes,json-schema}',
-  'services/broker/src/{shell/tiering/piece-reader,stores/{s3-store,stores}}',
-  'test/backup/{clocks,erasure-status,object-lock,outcomes,versioning}',
-  'test/contract/{error-messages,versions}',
-  'test/data-path/old-generation',
-  'test/end-users/{offline,shared-stream}',
-  'test/foreign/scram',
-  'test/groups/group-run',
+  'test/backup/{backup-frees-disk,clocks,erase,erased,erasure-status,left-out,outcomes,queues}',
+  'test/contract/{error-messages,lag-and-size,versions}',
+  'test/data-path/{message-cost,old-generation}',
+  'test/end-users/{authors,denials,imported-rooms,jobs,limits,offline,revocation,shared-stream,writes}',
+  'test/erasure/{batches,readers}',
+  'test/groups/{group-run,group-subscribe}',
   'test/health/{console,host,nodes,operator-slips,queues}',
-  'test/kafka/import-logins',
-  'test/kafka/{gateways,import-cutover,import-space,monitoring,read-ahead}',
-  'test/query/{browser,query-follow}',
-  'test/queues/{erasing,following,options,parked,prefix-worker}',
-  'test/reassignment/migrate',
-  'test/replication/slow-broker',
-  'test/security/sha512-upgrade',
-  'test/security/{client,nodes,quota,streams}',
-  'test/storage/corrupt-batch',
-  'test/stubs/claims/{backups,many,outages}',
-  'test/stubs/{examples,languages,response-size}',
+  'test/kafka/{append-time,closed-connections,fetch,gateways,import-cutover,import-logins,import-space,monitoring,protocol,read-ahead,topics,transactions}',
+  'test/large-records/{clients,level,memory,storage,unread}',
+  'test/load/{load-grpc,load-security}',
+  'test/messages/idle',
+  'test/metrics/label-limits',
+  'test/query/{browser,events,query-follow}',
+  'test/queues/{admin,control,copies,costs,erasing,following,idle,ids,joint-polls,linger,options,order,outages,parked,pause,poll-queues}',
+  'test/queues/{prefix-worker,progress,refused-writes,suspects,writes}',
+  'test/security/{call-stream,client,nodes,oidc,partitions,password-rotation,quota,rotation,sha512-upgrade,streams,trusted-proxies}',
+  'test/storage/{corrupt-batch,journal}',
   'test/topics/{partition-limits,recreated-topic}',
-  'test/tracing/servers',
-];
-
-/** The pre-release tests that a run with a deadline leaves to `.ci/run full`, because it covers their subjects in less time. */
-export const fullOnlyTests: readonly string[] = [
-  // Each of these takes about a quarter of an hour, and has a short form beside it.
-  'test/{install/managers,shop/{cluster,growth,memory}}',
-  // These run random seeds of a scenario, as the `simulations` stage does, and its seeds show every outcome that they require.
-  // A file with a scripted case, a seed that once failed or a rarer outcome does not belong here.
-  'packages/simulator/src/controllers/controllers',
-  'packages/simulator/src/fleet/{backends/backends,coordinated,fleet,health/health,queues/queues,stubs/stubs}',
+  'test/tracing',
 ];
 
 export function findTestFiles(): string[] {
@@ -177,13 +145,21 @@ export function isUnitTest(file: string): boolean {
   return unitPath.test(file);
 }
 
-export function tierOf(file: string): 'default' | 'extended' | 'pre-release' {
-  if (isListed(file, preReleaseTests)) return 'pre-release';
-  return isListed(file, extendedTests) ? 'extended' : 'default';
+export function tierOf(file: string): 'default' | 'extended' | 'full' {
+  if (isListed(file, extendedTests)) return 'extended';
+  return isListed(file, fullTests) ? 'full' : 'default';
 }
 
-export function isFullOnly(file: string): boolean {
-  return isListed(file, fullOnlyTests);
+/** The shop's rush saturates both cores, and its smaller server needs its share of them to collect garbage in time. */
+export function runsAlone(file: string): boolean {
+  return file.startsWith('test/shop/memory.');
+}
+
+/** The longest kinds of files start first, so that no worker is idle for long at the end of a run. */
+export function inStartOrder(files: readonly string[]): string[] {
+  const kinds = ['test/shop/', 'test/install/', 'test/', ''];
+  const rankOf = (file: string): number => kinds.findIndex((kind) => file.startsWith(kind));
+  return files.toSorted((left, right) => rankOf(left) - rankOf(right));
 }
 
 export function isListed(file: string, patterns: readonly string[]): boolean {

@@ -7,10 +7,10 @@ on:
   pull_request:
   workflow_call:
     inputs:
-      scope:
-        description: Set it to "full" to add what is needed only before a release.
-        type: string
-        default: ""
+      full:
+        description: Adds the stages of `.ci/run full`, which are needed only before a release.
+        type: boolean
+        default: false
 
 permissions:
   contents: read
@@ -19,7 +19,7 @@ jobs:
   stage:
     name: ${{ matrix.name }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
@@ -27,16 +27,12 @@ jobs:
           - { stage: check, name: static checks }
           - { stage: contract, name: buf breaking }
           - { stage: test, name: tests, conda: true }
-          # The fault tests need network namespaces and loop devices, and the shop also needs the host's cgroups.
-          - { stage: extended, name: extended tests, conda: true, languages: true, docker: --privileged --cgroupns host --volume /dev:/dev }
-          - { stage: pre-release, name: pre-release tests, conda: true, languages: true, docker: --privileged --cgroupns host --volume /dev:/dev }
-          - { stage: release, name: tests of the last release, conda: true, languages: true, docker: --privileged --volume /dev:/dev }
-          - { stage: conformance, name: Kafka clients, conda: true, languages: true }
+          - { stage: extended, name: extended tests, conda: true }
           - { stage: simulations, name: simulations }
     # The stages install Debian packages as root.
     container:
       image: node:26-bookworm
-      options: --init --shm-size 1g ${{ matrix.docker }}
+      options: --init --shm-size 1g
     steps:
       - uses: actions/checkout@v5
         with:
@@ -49,21 +45,45 @@ jobs:
         uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - if: matrix.languages
-        uses: actions/setup-go@v6
+      - run: .ci/run ${{ matrix.stage }}
+
+  full:
+    name: full (${{ matrix.stage }})
+    if: inputs.full
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [long, mutants, conformance]
+    # Python comes from the image, because setup-python has no builds for Debian. The other setup actions install portable builds.
+    container:
+      image: python:3.15-bookworm
+      # The fault tests need network namespaces and loop devices, and the shop also needs the host's cgroups.
+      options: --init --shm-size 1g --privileged --cgroupns host --volume /dev:/dev
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - name: Let root use the runner's checkout
+        run: chown -R root:root "$GITHUB_WORKSPACE" "$HOME"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
+          package-manager-cache: false
+      - uses: actions/setup-go@v6
         with:
           go-version: "1.27"
           cache: false
-      - if: matrix.languages
-        uses: actions/setup-java@v5
+      - uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: 25
-      - if: matrix.languages
-        uses: actions/setup-python@v6
-        with:
-          python-version: "3.15"
-      - run: .ci/run ${{ inputs.scope }} ${{ matrix.stage }}
+      - run: .ci/run ${{ matrix.stage }}
 
   # This uses the runner's own Docker, whose published ports a job in a container could not reach.
   compose:
@@ -74,6 +94,10 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
+          package-manager-cache: false
       - run: .ci/run compose
 
   macos:
@@ -84,10 +108,9 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      # Under Node 20, the workspace downloads its pinned Node.
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
           package-manager-cache: false
       - run: npm run demo
       - run: npm test

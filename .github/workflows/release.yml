@@ -13,9 +13,9 @@ jobs:
   ci:
     uses: ./.github/workflows/ci.yml
     with:
-      scope: full
+      full: true
 
-  # The runner has Node, Docker and Helm.
+  # The runner has Docker and Helm.
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
@@ -23,6 +23,10 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
+          package-manager-cache: false
       - run: .ci/package "$GITHUB_REF_NAME"
         env:
           # Where you will push the image, such as ghcr.io/OWNER/fleetmq. The default is the local name `fleetmq`.

@@ -42,7 +42,7 @@ for (const { name, tests, endToEndTests } of features) {
     assert.notDeepEqual(endToEndTests, []);
     for (const file of endToEndTests) {
       assert.match(file, /\.test\.ts$/, 'a directory may have the tests of other features');
-      assert.notEqual(tierOf(file), 'pre-release', file);
+      assert.notEqual(tierOf(file), 'full', file);
       assert.ok(
         tests.some((path) => file.startsWith(path)),
         `${file} is not among the feature's tests`,

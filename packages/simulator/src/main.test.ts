@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
@@ -9,17 +7,10 @@ function simulate(...flags: readonly string[]) {
   return spawnSync(process.execPath, [join(import.meta.dirname, 'main.ts'), ...flags], { encoding: 'utf8' });
 }
 
-test('a run with a journal resumes where the last one ended, and reports on both', (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'fleetmq-sim-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const path = join(folder, 'seeds.jsonl');
-  assert.equal(simulate('--seeds', '1', '--journal', path).status, 0);
-  const report = JSON.parse(simulate('--seeds', '2', '--journal', path, '-o', 'json').stdout);
-  const lines = readFileSync(path, 'utf8').trim().split('\n');
-  const [first, second] = lines.map((line) => JSON.parse(line));
-  assert.deepEqual([lines.length, first.task.seed, second.task.seed], [2, 1, 2]);
-  assert.deepEqual([report.seeds, report.events], [2, first.events + second.events]);
-  assert.deepEqual(report.earlierSeeds, { [first.commit]: 1 });
+test('a run reports its seeds as JSON', () => {
+  const { status, stdout } = simulate('--seeds', '2', '-o', 'json');
+  assert.equal(status, 0);
+  assert.partialDeepStrictEqual(JSON.parse(stdout), { scenario: 'controllers', from: 1, seeds: 2 });
 });
 
 test('a non-numeric seed count is rejected instead of passing as an empty run', () => {

@@ -8,8 +8,6 @@
  * - `--trace` prints every event.
  * - `--mutants [name,...]` applies each mutant in turn and runs seeds until the failure that it names occurs. Without
  *   `--from`, the search starts at the mutant's own seed. The exit code is 1 if a mutant survives `--seeds` seeds.
- * - `--mutants --sample` applies only the scenario's fixed sample of mutants, which nearly every seed catches.
- * - `--journal FILE` records each seed or mutant and skips those that have already passed, so an interrupted run can resume.
  * - `--workers N` uses N threads, `--seconds T` starts no seed after that time, and `--keep-going` continues after a failure.
  * - `-o json` prints one JSON value instead of text.
  *
@@ -20,7 +18,6 @@
  * invalid arguments.
  */
 import { readArguments } from '@fleetmq/testkit/harness';
-import { currentCommit, Journal } from './journal.ts';
 import { describeMutant } from './mutants/describe.ts';
 import { performAll } from './pool.ts';
 import { describeFailure, Report } from './report.ts';
@@ -36,12 +33,10 @@ const { values, positionals } = readArguments('sim', {
     trace: { type: 'boolean', default: false },
     twice: { type: 'boolean', default: false },
     mutants: { type: 'boolean', default: false },
-    sample: { type: 'boolean', default: false },
     'faults-ms': { type: 'string' },
     seconds: { type: 'string', default: '86400' },
     workers: { type: 'string', default: '1' },
     'keep-going': { type: 'boolean', default: false },
-    journal: { type: 'string' },
     output: { type: 'string', short: 'o', default: 'text' },
   },
   allowPositionals: true,
@@ -67,8 +62,6 @@ const chosenScenarios = scenarios.filter(({ name }) => values.scenario === name 
 if (chosenScenarios.length === 0) {
   const expected = scenarios.map(({ name }) => name).join(', ');
   refuse(`unknown scenario "${values.scenario}": expected all, or one of ${expected}`);
-} else if (values.sample && (!values.mutants || positionals.length > 0)) {
-  refuse('--sample needs --mutants, without names');
 } else if (values.mutants) {
   process.exitCode = (await catchMutants()) ? 0 : 1;
 } else {
@@ -77,18 +70,16 @@ if (chosenScenarios.length === 0) {
 
 async function runSeeds(): Promise<number> {
   const report = new Report();
-  const journal = openJournal();
   if (values.fresh && !isJson) print(`fresh seeds, starting at ${from}`);
   const isTerminal = process.stderr.isTTY === true;
   const showProgress = (): void => {
     process.stderr.write(isTerminal ? `\r${report.progress} ` : `${report.progress}\n`);
   };
   const progress = setInterval(showProgress, isTerminal ? 1_000 : progressEveryMs);
-  await performAll(seedTasks(journal, report), {
+  await performAll(seedTasks(), {
     workers,
     print: values.trace ? print : undefined,
     onDone: (done) => {
-      journal?.append(done);
       const failed = report.add(done as SeedDone);
       if (failed === undefined) return true;
       if (!isJson) print(describeFailure(failed));
@@ -102,43 +93,25 @@ async function runSeeds(): Promise<number> {
   return report.exitCode;
 }
 
-function openJournal(): Journal | undefined {
-  try {
-    return values.journal === undefined ? undefined : new Journal(values.journal, currentCommit());
-  } catch (error) {
-    return refuse((error as Error).message);
-  }
-}
-
-/** Yields the seeds that still have to run. Seeds that passed according to the journal go straight into the report. */
-function* seedTasks(journal: Journal | undefined, report: Report): Generator<SeedTask> {
+function* seedTasks(): Generator<SeedTask> {
   for (let seed = from; seed < from + seeds && Date.now() < untilMs; seed++) {
     for (const { name: scenario } of chosenScenarios) {
-      const task: SeedTask = { kind: 'seed', scenario, seed, twice: values.twice, faultsMs };
-      const earlier = journal?.passed(task);
-      if (earlier === undefined) yield task;
-      else report.addEarlier(earlier);
+      yield { kind: 'seed', scenario, seed, twice: values.twice, faultsMs };
     }
   }
 }
 
 /** Returns true if all mutants are caught. */
 async function catchMutants(): Promise<boolean> {
-  const names = values.sample
-    ? chosenScenarios.flatMap(({ sample }) => sample)
-    : positionals.flatMap((text) => text.split(','));
+  const names = positionals.flatMap((text) => text.split(','));
   const known = chosenScenarios.flatMap(mutantTasks);
   const unknown = names.filter((name) => !known.some((task) => task.name === name));
   if (unknown.length > 0) refuse(`unknown mutant ${unknown.join(', ')}`);
   const tasks = known.filter(({ name }) => names.length === 0 || names.includes(name));
-  const journal = openJournal();
-  const results: MutantDone[] = tasks.flatMap((task) => journal?.passed(task) ?? []);
-  const remaining = tasks.filter((task) => journal?.passed(task) === undefined);
-  if (results.length > 0 && !isJson) print(`${results.length} mutants come from the journal`);
-  await performAll(remaining, {
+  const results: MutantDone[] = [];
+  await performAll(tasks, {
     workers,
     onDone: (done) => {
-      journal?.append(done);
       results.push(done as MutantDone);
       if (!isJson) print(describeMutant(done as MutantDone, values.trace));
       return true;

@@ -1,7 +1,6 @@
 /** Sums up the coverage and failures of a series of seeds, as text for people or JSON for programs. */
 import { Counts } from './counts.ts';
 import { exitCodes, type Failure } from './failure.ts';
-import type { JournalEntry } from './journal.ts';
 import type { SeedDone, SeedTask } from './tasks.ts';
 
 export interface FailedSeed extends Failure {
@@ -14,8 +13,6 @@ export interface FailedSeed extends Failure {
 
 export class Report {
   readonly #counts = new Counts();
-  /** Seeds of earlier runs, by commit. */
-  readonly #earlier = new Counts();
   readonly #startedMs = performance.now();
   readonly failures: FailedSeed[] = [];
   #seeds = 0;
@@ -36,12 +33,6 @@ export class Report {
     return failed;
   }
 
-  /** Adds a seed that passed in an earlier run. It counts toward everything except seeds per second. */
-  addEarlier(entry: JournalEntry<SeedDone>): void {
-    this.add(entry);
-    this.#earlier.add(entry.commit);
-  }
-
   /** The exit code of the first failure, or 0. */
   get exitCode(): number {
     const first = this.failures[0];
@@ -60,9 +51,6 @@ export class Report {
     const secondsEach = (totalMs: number): number => totalMs / 1_000 / Math.max(1, seeds);
     return [
       ...this.#counts.entries().map(([name, count]) => `${name.padEnd(44)} ${count}`),
-      ...this.#earlier
-        .entries()
-        .map(([commit, count]) => `${count} seeds come from the journal, run at commit ${commit}`),
       `${seeds} seeds, ${this.#events} events, ${(this.#virtualMs / 1_000).toFixed(0)} virtual seconds in ` +
         `${seconds.toFixed(1)} s: ${seedsPerSecond.toFixed(1)} seeds/s, ` +
         `${secondsEach(this.#virtualMs).toFixed(1)} virtual seconds and ` +
@@ -78,7 +66,6 @@ export class Report {
       events: this.#events,
       virtualSeconds: this.#virtualMs / 1_000,
       processorSeconds: this.#processorMs / 1_000,
-      earlierSeeds: Object.fromEntries(this.#earlier.entries()),
       counts: Object.fromEntries(this.#counts.entries()),
       failures: this.failures,
     };
@@ -86,8 +73,7 @@ export class Report {
 
   #rates(): { readonly seeds: number; readonly seconds: number; readonly seedsPerSecond: number } {
     const seconds = (performance.now() - this.#startedMs) / 1_000;
-    const earlier = this.#earlier.entries().reduce((sum, [, count]) => sum + count, 0);
-    return { seeds: this.#seeds, seconds, seedsPerSecond: (this.#seeds - earlier) / seconds };
+    return { seeds: this.#seeds, seconds, seedsPerSecond: this.#seeds / seconds };
   }
 }
 

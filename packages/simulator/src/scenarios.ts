@@ -52,8 +52,6 @@ export interface Scenario {
   readonly name: string;
   readonly run: (options: ScenarioRun) => Promise<RunResult>;
   readonly mutants: readonly MutantBase[];
-  /** The mutants that `--sample` runs. Nearly every seed must catch them, so that no change of timing fails the run. */
-  readonly sample: readonly string[];
   readonly catchMutant: (name: string, options: CatchOptions) => Promise<CatchResult>;
 }
 
@@ -72,91 +70,78 @@ export const scenarios: readonly Scenario[] = [
     name: 'controllers',
     run: ({ seed, faultsMs, print }) => runControllers({ seed, fixed: lasting(faultsMs), print }),
     mutants,
-    sample: ['answered-before-durable', 'vote-for-shorter-log', 'joint-election-by-one-half', 'old-terms-committed'],
     catchMutant: (name, options) => catchMutant(named(mutants, name), options),
   },
   {
     name: 'fleet',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...illness(seed), ...lasting(faultsMs) }, print }),
     mutants: fleetMutants,
-    sample: ['acknowledged-at-once', 'watermark-over-committed', 'truncated-by-offset', 'in-hand-is-committed'],
     catchMutant: (name, options) => catchFleetMutant(named(fleetMutants, name), options),
   },
   {
     name: 'secured',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...secured, ...lasting(faultsMs) }, print }),
     mutants: accessMutants,
-    sample: ['write-not-checked', 'cluster-not-checked'],
     catchMutant: (name, options) => catchFleetMutant(named(accessMutants, name), options),
   },
   {
     name: 'kafka',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...kafka, ...lasting(faultsMs) }, print }),
     mutants: kafkaMutants,
-    sample: ['sequences-not-continued', 'kept-epoch-survives-timeout'],
     catchMutant: (name, options) => catchFleetMutant(named(kafkaMutants, name), options),
   },
   {
     name: 'backup',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...backup(seed), ...lasting(faultsMs) }, print }),
     mutants: backupScenarioMutants,
-    sample: ['plans-latest-history', 'restarts-lost-backup', 'consumers-get-erased-records'],
     catchMutant: (name, options) => catchFleetMutant(named(backupScenarioMutants, name), options),
   },
   {
     name: 'queues',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...queues(seed), ...lasting(faultsMs) }, print }),
     mutants: allQueueMutants,
-    sample: ['delay-ends-early', 'retries-without-backoff'],
     catchMutant: (name, options) => catchFleetMutant(named(allQueueMutants, name), options),
   },
   {
     name: 'tables',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...tables(seed), ...lasting(faultsMs) }, print }),
     mutants: tableMutants,
-    sample: ['condition-ignored', 'stalled-feed-served'],
     catchMutant: (name, options) => catchFleetMutant(named(tableMutants, name), options),
   },
   {
     name: 'backends',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...backends(seed), ...lasting(faultsMs) }, print }),
     mutants: backendMutants,
-    sample: ['pull-commits-on-delivery', 'pull-releases-during-handling', 'work-retry-completes-next-jobs'],
     catchMutant: (name, options) => catchFleetMutant(named(backendMutants, name), options),
   },
   {
     name: 'stubs',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...stubs(seed), ...lasting(faultsMs) }, print }),
     mutants: stubMutants,
-    sample: ['sequence-alone-is-retry', 'window-unlimited'],
     catchMutant: (name, options) => catchFleetMutant(named(stubMutants, name), options),
   },
   {
     name: 'tiering',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...tiering(seed), ...lasting(faultsMs) }, print }),
     mutants: tieringMutants,
-    sample: ['evicts-before-archiving', 'evicts-before-commit'],
     catchMutant: (name, options) => catchFleetMutant(named(tieringMutants, name), options),
   },
   {
     name: 'health',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...health(seed), ...lasting(faultsMs) }, print }),
     mutants: allHealthMutants,
-    sample: ['condition-never-ends', 'working-queue-reported', 'repair-gives-up-unasked'],
     catchMutant: (name, options) => catchFleetMutant(named(allHealthMutants, name), options),
   },
   {
     name: 'rooms',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...rooms(seed), ...lasting(faultsMs) }, print }),
     mutants: roomMutants,
-    sample: ['membership-ignores-tombstones', 'lookups-ignore-markers'],
     catchMutant: (name, options) => catchFleetMutant(named(roomMutants, name), options),
   },
   {
     name: 'servers',
     run: runServers,
     mutants: serverMutants,
-    sample: ['second-server-votes', 'second-server-gets-replicas'],
     catchMutant: (name, options) => catchServerMutant(named(serverMutants, name), options),
   },
 ];

@@ -78,10 +78,9 @@ export async function freePorts(size: FleetSize): Promise<FleetPorts> {
 
 /**
  * The range is below the ephemeral ports, so that an outgoing connection never takes the port of a process that is restarting.
- * For the same reason, each of the four workers of FleetMQ's test runner gets its own quarter. Its variable has no `FLEETMQ_`
- * prefix, because the services would take it for a setting.
+ * For the same reason, each of the first four workers of `node --test` gets its own quarter.
  */
-const testWorker = ['0', '1', '2', '3'].indexOf(process.env['FLEET_TEST_WORKER'] ?? '');
+const testWorker = ['1', '2', '3', '4'].indexOf(process.env['NODE_TEST_WORKER_ID'] ?? '');
 const range = testWorker < 0 ? { first: 15_000, count: 17_000 } : { first: 15_000 + 4_250 * testWorker, count: 4_250 };
 let turn = Math.floor(nodeRandom.next() * range.count);
 
