@@ -9,7 +9,7 @@ import { readFileSync, writeSync } from 'node:fs';
 import { relative, sep } from 'node:path';
 
 const options = new URL(import.meta.url).searchParams;
-const preload = new URL('./test-preload.mjs', import.meta.url);
+const preload = new URL('../packages/shared/runtime/testing/seed-properties.ts', import.meta.url);
 const file = process.argv[1];
 /** On Windows, a process's children end with it unless they are detached, and services stop when their stdin closes. */
 const hasProcessGroups = process.platform !== 'win32';

@@ -10,6 +10,8 @@ import { run as runProgram } from './programs.ts';
 const directory = mkdtempSync(join(tmpdir(), 'fleetmq-test-run-'));
 after(() => rmSync(directory, { recursive: true, force: true }));
 let fileCount = 0;
+// Node has read this, and a runner that inherited it would run nothing.
+delete process.env.NODE_TEST_CONTEXT;
 
 const defaults = { concurrency: 1, timeoutMs: 300_000, loader: '', isStrict: false };
 
@@ -19,7 +21,7 @@ function fileWith(body) {
   return file;
 }
 
-/** The runner needs a process of its own, because Node passes this one's flags on to the files that it runs. */
+/** The runner needs a process of its own, because Node refuses to start one inside a test. */
 function runnerOf(bodies, options = {}) {
   return fileWith(`import { runTestFiles } from ${JSON.stringify(import.meta.resolve('./test-run.ts'))};
     const ends = [];
@@ -107,7 +109,7 @@ test('an error after the tests, or in a hook, is one failure', async () => {
 });
 
 test('a subtest that is cancelled fails its file', async () => {
-  const result = await run(`test('a', (t) => { t.test('b', () => new Promise(() => {})); });`);
+  const result = await run(`test('a', { timeout: 10 }, (t) => t.test('b', () => new Promise(() => {})));`);
   assert.ok(result.failures.length > 0);
 });
 
