@@ -1,6 +1,4 @@
 /** A Raft core without I/O. packages/raft/README.md specifies it, and credits its sources. */
-export * from './describe/members.ts';
-export * from './describe/messages.ts';
 export type { Ready } from './host/ready.ts';
 export { MemoryStorage } from './log/memory-storage.ts';
 export type { RaftStorage } from './log/storage.ts';
