@@ -1,7 +1,6 @@
 /** What a node reports about itself. A status is a copy, so it does not change when the node does. */
 import type { LogIndex } from '@fleetmq/shared';
 import type { JointConfig } from './membership/quorum.ts';
-import type { Inflights } from './roles/inflights.ts';
 import type { NodeId } from './values/ids.ts';
 import type { HardState, SoftState } from './values/state.ts';
 
@@ -42,16 +41,9 @@ export interface Progress {
   /** Where the member's next append will start. */
   next: LogIndex;
   state: ProgressState;
-  /** In StateSnapshot, the index of the snapshot that was sent. */
-  pendingSnapshot: LogIndex;
   /** Whether the member has responded since the last quorum check. */
   recentActive: boolean;
-  /** Whether the leader waits for a response before it sends another append. */
-  appendsPaused: boolean;
   isLearner: boolean;
-  readonly inflights: Inflights;
-  /** Whether the state is StateSnapshot or `appendsPaused` is set. */
-  readonly isPaused: boolean;
-  /** Returns a deep copy. */
-  clone(): Progress;
+  /** Whether the leader waits for a response or for the outcome of a snapshot before it sends another append. */
+  isPaused: boolean;
 }

@@ -24,7 +24,7 @@ const pair = { voters: [1, 2] };
 test('a probe waits for a response, and each heartbeat response repeats it', () => {
   const leader = new TestNode(pair);
   assert.deepEqual(contents(leader.win()), [[11]]);
-  assertHas(leader.progress(2), { state: 'StateProbe', match: 0, next: 11, appendsPaused: true, recentActive: false });
+  assertHas(leader.progress(2), { state: 'StateProbe', match: 0, next: 11, isPaused: true, recentActive: false });
   assert.deepEqual(propose(leader, 'a', 'b'), []);
   assert.deepEqual(contents(leader.receive('MsgHeartbeatResp')), [[11, 12, 13]]);
   assert.deepEqual(propose(leader, 'c'), []);
@@ -37,7 +37,6 @@ test('an acknowledged probe starts the pipeline', () => {
   assert.deepEqual(contents(leader.receive('MsgAppResp', { index: 11 })), [[12, 13]]);
   assert.deepEqual(propose(leader, 'c', 'de'), [[14], [15]]);
   assertHas(leader.progress(2), { state: 'StateReplicate', match: 11, next: 16, isPaused: false });
-  assertHas(leader.progress(2)?.inflights, { count: 3, bytes: 5, isFull: false });
 });
 
 // Each of the entries has an encoded size of 10 bytes.
@@ -63,13 +62,13 @@ test('`maxInflightMsgs` holds back entries until an acknowledgment frees a place
   assert.deepEqual(propose(leader, 'a', 'b', 'c', 'd', 'e'), [[12], [13], [14]]);
   assertHas(leader.progress(2), { next: 15, isPaused: true });
   assert.deepEqual(contents(leader.receive('MsgAppResp', { index: 12 })), [[15, 16]]);
-  assertHas(leader.progress(2)?.inflights, { count: 3, isFull: true });
+  assertHas(leader.progress(2), { next: 17, isPaused: true });
 });
 
 test('`maxInflightBytes` counts payload, and one append may overshoot it', () => {
   const leader = settledLeader({ ...pair, maxSizePerMsg: 0, maxInflightBytes: 5 });
   assert.deepEqual(propose(leader, '1234', '567', '8'), [[12], [13]]);
-  assertHas(leader.progress(2)?.inflights, { bytes: 7, isFull: true });
+  assertHas(leader.progress(2), { next: 14, isPaused: true });
   assert.deepEqual(contents(leader.receive('MsgAppResp', { index: 12 })), [[14]]);
 });
 
@@ -98,7 +97,6 @@ test('a rejection in the pipeline restarts after `match`, whatever its hint says
   const sent = leader.receive('MsgAppResp', { index: 13, reject: true, rejectHint: 12, logTerm: 2 });
   assert.deepEqual(contents(sent), [[12, 13, 14]]);
   assertHas(leader.progress(2), { state: 'StateProbe', next: 12 });
-  assertHas(leader.progress(2)?.inflights, { count: 0, bytes: 0 });
 });
 
 test('stale responses cause nothing', () => {

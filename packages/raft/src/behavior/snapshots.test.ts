@@ -33,7 +33,7 @@ describe('a leader', () => {
     leader.raft.reportUnreachable(3);
     leader.step('MsgHeartbeatResp', { from: 3 });
     assert.deepEqual(routes(leader.tick()), ['MsgApp to 2', 'MsgHeartbeat to 2', 'MsgHeartbeat to 3']);
-    assertHas(leader.progress(3), { state: 'StateSnapshot', pendingSnapshot: 13, next: 14, isPaused: true });
+    assertHas(leader.progress(3), { state: 'StateSnapshot', next: 14, isPaused: true });
   });
 
   test('retries when storage has no snapshot, but does not ask for one while the member is inactive', (t) => {
@@ -75,7 +75,7 @@ describe('a leader', () => {
     assert.deepEqual(leader.receive('MsgAppResp', { from: 3, index: 13 }), [
       message('MsgApp', { to: 3, index: 13, logTerm: 2, entries: [entry(2, 14, 'c')], commit: 13 }),
     ]);
-    assertHas(leader.progress(3), { state: 'StateReplicate', pendingSnapshot: 0 });
+    assertHas(leader.progress(3), { state: 'StateReplicate' });
   });
 
   test('accepts that the member installed an older snapshot than the one in flight', () => {
@@ -84,7 +84,7 @@ describe('a leader', () => {
     leader.receive('MsgAppResp', { from: 2, index: 14 });
     leader.storage.createSnapshot(14, leader.confState, emptyBytes);
     leader.receive('MsgHeartbeatResp', { from: 3 });
-    assertHas(leader.progress(3), { pendingSnapshot: 14 });
+    assertHas(leader.progress(3), { state: 'StateSnapshot', next: 15 });
     assertHas(leader.receive('MsgAppResp', { from: 3, index: 13 })[0], { type: 'MsgApp', index: 13 });
   });
 
@@ -95,7 +95,7 @@ describe('a leader', () => {
     test(`sends a ${type} at the first heartbeat response after a snapshot has ${outcome}`, () => {
       const leader = leaderSendingSnapshot();
       leader.raft.reportSnapshot(3, outcome);
-      assertHas(leader.progress(3), { state: 'StateProbe', next, pendingSnapshot: 0, isPaused: true });
+      assertHas(leader.progress(3), { state: 'StateProbe', next, isPaused: true });
       leader.raft.propose(bytes('c'));
       assert.deepEqual(routes(leader.drain()), ['MsgApp to 2']);
       assert.deepEqual(routes(leader.receive('MsgHeartbeatResp', { from: 3 })), [`${type} to 3`]);

@@ -1,13 +1,10 @@
 /** What a leader has learned about one member in this term, and which of the flows supplies it. `match` never decreases. */
 import { assert, type LogIndex } from '@fleetmq/shared';
-import type { RaftConfig } from '../options.ts';
 import type { Progress } from '../status.ts';
 import { higherIndex, lowerIndex, type NodeId, noIndex, shift } from '../values/ids.ts';
 import { type Flow, Installing, Searching, Streaming } from './flows.ts';
-import { Inflights } from './inflights.ts';
+import { SendWindow, type WindowLimits } from './send-window.ts';
 import type { Update } from './updates.ts';
-
-type WindowLimits = Pick<RaftConfig, 'maxInflightMsgs' | 'maxInflightBytes'>;
 
 export class MemberProgress {
   readonly id: NodeId;
@@ -51,20 +48,17 @@ export class MemberProgress {
   acknowledged(index: LogIndex, compactedIndex: LogIndex): boolean {
     const lowestNews = this.#flow instanceof Searching ? this.#match : this.#match + 1;
     if (index < lowestNews) return false;
-    const stream = (): Streaming => new Streaming(index, this.#newWindow());
+    const stream = (): Streaming => new Streaming(index, new SendWindow(this.#limits));
     this.#match = index;
     this.#flow = this.#flow.acknowledged({ match: index, canContinue: index >= compactedIndex, stream });
     return true;
   }
 
-  /** Takes the `index` of the rejected append, and where the logs may still match. Returns false if the rejection is stale. */
+  /** Returns false if the rejection is stale. Otherwise the member needs an append at its new position. */
   rejected(index: LogIndex, possibleMatch: LogIndex): boolean {
-    const flow = this.#flow;
-    const isCurrent = flow instanceof Streaming ? index > this.#match : index === flow.position;
-    if (!isCurrent) return false;
-    const guess = higherIndex(this.#match, lowerIndex(possibleMatch, shift(index, -1)));
-    this.#fallBack(flow instanceof Streaming ? new Searching(this.#match) : flow.retryFrom(guess));
-    return true;
+    const search = this.#flow.rejected({ index, possibleMatch, match: this.#match });
+    if (search !== undefined) this.#fallBack(search);
+    return search !== undefined;
   }
 
   /** A stream cannot continue after a gap. */
@@ -75,7 +69,7 @@ export class MemberProgress {
   /** The search begins when the member responds, because it may still be installing the snapshot. */
   snapshotEnded(isDelivered: boolean): void {
     if (!(this.#flow instanceof Installing)) return;
-    const search = new Searching(higherIndex(this.#match, isDelivered ? this.#flow.snapshotIndex : noIndex));
+    const search = new Searching(higherIndex(this.#match, isDelivered ? this.#flow.position : noIndex));
     search.isWaiting = true;
     this.#fallBack(search);
   }
@@ -86,36 +80,19 @@ export class MemberProgress {
   }
 
   report(isLearner: boolean): Progress {
-    const flow = this.#flow;
-    const isPaused = this.openFlow === undefined;
-    return copyOf({
+    return {
       match: this.#match,
-      next: shift(flow.position, 1),
-      state: flow.name,
-      pendingSnapshot: flow instanceof Installing ? flow.snapshotIndex : noIndex,
+      next: shift(this.#flow.position, 1),
+      state: this.#flow.name,
       recentActive: this.isActive,
-      appendsPaused: isPaused && !(flow instanceof Installing),
       isLearner,
-      isPaused,
-      inflights: flow instanceof Streaming ? flow.window : this.#newWindow(),
-    });
+      isPaused: this.openFlow === undefined,
+    };
   }
 
   /** The messages past the new position may be lost, with the commit index that they announced. */
-  #fallBack(flow: Flow): void {
+  #fallBack(flow: Searching): void {
     this.#flow = flow;
     this.announcedCommit = lowerIndex(this.announcedCommit, flow.position);
   }
-
-  #newWindow(): Inflights {
-    return new Inflights(this.#limits.maxInflightMsgs, this.#limits.maxInflightBytes);
-  }
-}
-
-function copyOf(progress: Omit<Progress, 'clone'>): Progress {
-  return { ...progress, inflights: progress.inflights.clone(), clone };
-}
-
-function clone(this: Progress): Progress {
-  return copyOf(this);
 }
