@@ -1,47 +1,28 @@
 /** A Raft core without I/O. packages/raft/README.md specifies it, and credits its sources. */
-export type { Ready } from './host/ready.ts';
 export { MemoryStorage } from './log/memory-storage.ts';
 export type { RaftStorage } from './log/storage.ts';
-export { type RaftLogFields, type RaftLogger, silentRaftLogger } from './logger.ts';
+export type { RaftLogger } from './logger.ts';
 export {
-  asJointChange,
   type ConfChange,
   type ConfChangeSingle,
-  type ConfChangeTransition,
   type ConfChangeType,
-  entersJoint,
-  type JointConfChange,
-  leaveJointChange,
-  leavesJoint,
-  type OneStepConfChange,
+  type ConfStep,
+  operationsOf,
 } from './membership/conf-change.ts';
-export * from './membership/conf-change-codec.ts';
-export * from './membership/quorum.ts';
-export * from './options.ts';
-export * from './raft.ts';
-export type * from './status.ts';
+export { decodeConfChange, encodeConfChange } from './membership/conf-change-codec.ts';
+export type { RaftOptions } from './options.ts';
+export { Raft } from './raft.ts';
+export type { ProgressState, RaftStatus, RaftSummary } from './status.ts';
+export { type Entry, type EntryId, type EntryType, payloadSize } from './values/entry.ts';
+export { appendThread, applyThread, type NodeId, noIndex, noTerm } from './values/ids.ts';
+export { createMessage, type Message, type MessageType } from './values/message.ts';
 export {
-  type Entry,
-  type EntryId,
-  type EntryType,
-  emptyBytes,
-  entriesSize,
-  entrySize,
-  lastIndexOf,
-  limitEntries,
-  payloadSize,
-} from './values/entry.ts';
-export {
-  appendThread,
-  applyThread,
-  higherIndex,
-  isLocalThread,
-  lowerIndex,
-  type NodeId,
-  noIndex,
-  noNode,
-  noTerm,
-  shift,
-} from './values/ids.ts';
-export * from './values/message.ts';
-export * from './values/state.ts';
+  type ConfState,
+  emptyConfState,
+  type HardState,
+  isMember,
+  memberIds,
+  type ReadState,
+  type Role,
+  type Snapshot,
+} from './values/state.ts';

@@ -2,8 +2,8 @@
  * Moves a node between its roles, and gives each message to the role that it concerns. A role holds only its own state, and a change
  * of role replaces it with a new one, so nothing is ever reset.
  */
-import { assert, type DomainError, type LogIndex, type Term } from '@fleetmq/shared';
-import type { JointConfChange } from './membership/conf-change.ts';
+import { assert, type LogIndex, type Term } from '@fleetmq/shared';
+import type { ConfChange } from './membership/conf-change.ts';
 import type { NodeState } from './node-state.ts';
 import { Candidate, type Round } from './roles/candidate.ts';
 import { Follower } from './roles/follower.ts';
@@ -50,7 +50,7 @@ export class Protocol {
     else if (this.#role instanceof Follower) this.#role.leader = noNode;
   }
 
-  campaign(round: Round = this.#node.options.preVote ? 'pre-vote' : 'election'): void {
+  campaign(round: Round = 'pre-vote'): void {
     if (this.#role instanceof Leader) return;
     // With a change left to apply, it would count the wrong voters.
     if (this.#isEligible && !this.#node.applier.hasUnappliedChange()) {
@@ -66,51 +66,37 @@ export class Protocol {
   }
 
   forgetLeader(): void {
-    const { options, logger } = this.#node;
-    if (!(this.#role instanceof Follower)) return;
-    if (options.readOnlyOption === 'lease-based')
-      logger.error('a follower cannot forget its leader, because lease-based reads depend on its lease');
-    else this.#role.leader = noNode;
+    if (this.#role instanceof Follower) this.#role.leader = noNode;
   }
 
-  applyChange(change: JointConfChange, index: LogIndex): void {
+  applyChange(change: ConfChange, index: LogIndex): void {
     const { membership, logger } = this.#node;
     membership.apply(change, index);
     logger.debug('applied a configuration change', { index, ...membership.active.toConfState() });
     this.#afterLeading(this.leader?.reconfigure(change));
   }
 
-  /** Takes a valid message. Returns the error of a forwarded proposal or read. */
-  receive(message: Message): DomainError | undefined {
+  /** Takes a valid message. */
+  receive(message: Message): void {
     const node = this.#node;
     if (message.committedEntry !== undefined) this.#learnCommitted(message.committedEntry);
-    const mayStaySilent = node.options.checkQuorum || node.options.preVote;
-    const verdict = judgeTerm(message, { term: node.term, hasLease: this.#hasLease, mayStaySilent });
+    const verdict = judgeTerm(message, { term: node.term, hasLease: this.#hasLease });
     if (verdict === 'depose') node.sendWhenDurable('MsgAppResp', message.from);
     if (verdict === 'adopt') this.#follow(message.term);
-    return verdict === 'handle' || verdict === 'adopt' ? this.#dispatch(message) : undefined;
+    if (verdict === 'handle' || verdict === 'adopt') this.#dispatch(message);
   }
 
   get #hasLease(): boolean {
-    const { options, timer } = this.#node;
-    const hasLiveLeader = this.#role instanceof Leader || (this.#role.leader !== noNode && timer.isFresh);
-    return options.checkQuorum && hasLiveLeader;
+    return this.#role instanceof Leader || (this.#role.leader !== noNode && this.#node.timer.isFresh);
   }
 
   get #isEligible(): boolean {
     return this.#node.isVoter && this.#node.log.pendingSnapshot === undefined;
   }
 
-  #dispatch(message: Message): DomainError | undefined {
+  #dispatch(message: Message): void {
     const role = this.#role;
     switch (message.type) {
-      case 'MsgProp':
-        return role.requests.propose(message.entries, message.from);
-      case 'MsgReadIndex':
-        return role.requests.read(message.context, message.from);
-      case 'MsgTransferLeader':
-        role.requests.transfer(message.from);
-        break;
       case 'MsgPreVote':
       case 'MsgVote':
         this.#voter.respond(message, role.leader);
@@ -129,33 +115,25 @@ export class Protocol {
       case 'MsgHeartbeatResp':
         this.leader?.receive(message);
         break;
-      case 'MsgReadIndexResp':
-        if (role instanceof Follower) role.completeRead(message);
-        break;
       case 'MsgTimeoutNow':
         if (role instanceof Follower) this.campaign('transfer');
         break;
-      default:
-        this.#receiveLocal(message);
+      case 'MsgStorageAppendResp':
+        this.#written(message);
+        break;
+      case 'MsgStorageApplyResp':
+        this.#applied(lastIndexOf(message.entries), message.entries);
+        break;
+      case 'MsgStorageAppend':
+      case 'MsgStorageApply':
+        assert(false, 'the host does the work of a storage request, and steps only its responses');
     }
-    return undefined;
-  }
-
-  #receiveLocal(message: Message): void {
-    const { type, entries } = message;
-    if (type === 'MsgStorageAppendResp') this.#written(message);
-    if (type === 'MsgStorageApplyResp' && entries.length > 0) this.#applied(lastIndexOf(entries), entries);
-    // These have calls and timers of their own, but are also accepted as messages from one of the host's queues.
-    if (type === 'MsgHup') this.campaign();
-    if (type === 'MsgForgetLeader') this.forgetLeader();
-    if (type === 'MsgBeat') this.leader?.sendHeartbeats();
-    if (type === 'MsgCheckQuorum') this.#afterLeading(this.leader?.checkQuorum());
   }
 
   /** See "Completed writes" in packages/raft/README.md. */
   #written({ term, index, logTerm, snapshot }: Message): void {
     const { log } = this.#node;
-    if (term === noTerm || term === this.#node.term) log.entriesWritten({ index, term: logTerm });
+    if (term === this.#node.term) log.entriesWritten({ index, term: logTerm });
     if (snapshot === undefined) return;
     log.snapshotWritten(snapshot.index);
     this.#applied(snapshot.index, []);

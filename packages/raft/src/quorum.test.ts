@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { jointCommitted, jointVote, jointVoters, majorityCommitted, majorityVote } from './index.ts';
+import { jointCommitted, jointVote, majorityCommitted } from './membership/quorum.ts';
 
 const ids = fc.uniqueArray(fc.integer({ min: 1, max: 9 }), { maxLength: 7 });
 const acks = fc.dictionary(
@@ -42,7 +42,7 @@ test('a vote is pending exactly while the missing responses could decide it eith
     fc.property(joint, votes, (config, values) => {
       const cast = toMap(values);
       const withMissing = (answer: boolean): Map<number, boolean> =>
-        new Map(jointVoters(config).map((id) => [id, cast.get(id) ?? answer]));
+        new Map([...config.incoming, ...config.outgoing].map((id) => [id, cast.get(id) ?? answer]));
       const best = jointVote(config, withMissing(true));
       const worst = jointVote(config, withMissing(false));
       assert.notEqual(best, 'VotePending');
@@ -53,7 +53,7 @@ test('a vote is pending exactly while the missing responses could decide it eith
 });
 
 test('an empty voter set wins every vote and commits every index', () => {
-  assert.equal(majorityVote(new Set(), new Map()), 'VoteWon');
+  assert.equal(jointVote({ incoming: new Set(), outgoing: new Set() }, new Map()), 'VoteWon');
   assert.equal(
     majorityCommitted(new Set(), () => undefined),
     Number.POSITIVE_INFINITY,

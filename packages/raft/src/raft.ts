@@ -2,19 +2,18 @@
 import { DomainError, type LogIndex } from '@fleetmq/shared';
 import { Handover } from './host/handover.ts';
 import type { Ready } from './host/ready.ts';
-import { asJointChange, type ConfChange } from './membership/conf-change.ts';
-import { encodeConfChange } from './membership/conf-change-codec.ts';
+import type { ConfChange } from './membership/conf-change.ts';
 import { faultIn } from './message-checks.ts';
 import { NodeState } from './node-state.ts';
 import { type RaftOptions, resolveConfig } from './options.ts';
 import { Protocol } from './protocol.ts';
+import type { Proposal } from './roles/proposal-gate.ts';
 import type { RaftStatus, RaftSummary } from './status.ts';
-import type { Proposal } from './values/entry.ts';
-import { type NodeId, noIndex, noNode, noTerm } from './values/ids.ts';
+import { type NodeId, noIndex, noNode } from './values/ids.ts';
 import type { Message } from './values/message.ts';
 import type { ConfState } from './values/state.ts';
 
-export type SnapshotOutcome = 'finished' | 'failed';
+type SnapshotOutcome = 'finished' | 'failed';
 
 /** A Raft node: calls go in, and a Ready comes out. It has no promises, timers or I/O, and takes one call at a time. */
 export class Raft {
@@ -45,21 +44,22 @@ export class Raft {
 
   /**
    * Processes a message from another node or a response from a storage queue. Returns INVALID_REQUEST for a malformed
-   * message, a local message type or a response from a non-member. Returns PROPOSAL_DROPPED, LIMIT_EXCEEDED or
-   * NOT_AVAILABLE for a forwarded request that will get no response.
+   * message, a local message type or a response from a non-member.
    */
   step(message: Message): DomainError | undefined {
     const fault = faultIn(message, this.#node.configuration);
-    if (fault === undefined) return this.#protocol.receive(message);
-    return new DomainError('INVALID_REQUEST', `the Raft message from node ${message.from} is invalid: ${fault}`);
+    if (fault !== undefined)
+      return new DomainError('INVALID_REQUEST', `the Raft message from node ${message.from} is invalid: ${fault}`);
+    this.#protocol.receive(message);
+    return undefined;
   }
 
   /**
-   * Asks the leader to make `data` an entry. Returns PROPOSAL_DROPPED if that is refused at once. Otherwise only a committed entry shows
+   * Makes `data` an entry. Returns PROPOSAL_DROPPED if this node does not lead, or refuses it. Otherwise only a committed entry shows
    * that it has succeeded.
    */
   propose(data: Uint8Array): DomainError | undefined {
-    return this.#propose({ type: 'EntryNormal', data });
+    return this.#propose(data);
   }
 
   /**
@@ -67,33 +67,36 @@ export class Raft {
    * becomes an empty entry.
    */
   proposeConfChange(change: ConfChange): DomainError | undefined {
-    return this.#propose(encodeConfChange(change));
+    return this.#propose(change);
   }
 
   /**
    * Activates the change in the committed entry at `index`, and returns the configuration that the host's snapshots need from then on. A
-   * host passes every such entry. Node IDs of 0 turn the operations into no-ops.
+   * host passes every such entry.
    *
    * Returns undefined if the active configuration already includes that index. If that is because a snapshot has overtaken the entry, the
    * host must apply nothing more until the snapshot is installed, and then skip the entries that it covers.
    */
   applyConfChange(change: ConfChange, index: LogIndex): ConfState | undefined {
     if (this.#node.membership.covers(index)) return undefined;
-    this.#protocol.applyChange(asJointChange(change), index);
+    this.#protocol.applyChange(change, index);
     return this.#node.configuration.toConfState();
   }
 
   /**
    * Begins a linearizable read, which the host matches by its `context` with one of a later Ready's `readStates`. Give each read a
-   * timeout, because only two failures are reported: NOT_AVAILABLE without a leader, and LIMIT_EXCEEDED at `maxPendingReads`.
+   * timeout, because only two failures are reported: NOT_AVAILABLE if this node does not lead, and LIMIT_EXCEEDED at `maxPendingReads`.
    */
   readIndex(context: Uint8Array): DomainError | undefined {
-    return this.#protocol.role.requests.read(context, this.id);
+    const { leader } = this.#protocol;
+    if (leader === undefined)
+      return new DomainError('NOT_AVAILABLE', 'the read cannot be confirmed, because this node is not the leader');
+    return leader.read(context);
   }
 
-  /** Asks the leader to transfer leadership to this voter. The attempt is abandoned after one election timeout. */
+  /** If this node leads, it transfers the leadership to this voter. The attempt is abandoned after one election timeout. */
   transferLeader(target: NodeId): void {
-    this.#protocol.role.requests.transfer(target);
+    this.#protocol.leader?.transfer(target);
   }
 
   /** Ends a follower's lease early, for a host that knows by other means that the leader is gone. */
@@ -120,11 +123,6 @@ export class Raft {
     return this.#handover.take();
   }
 
-  /** With synchronous storage, the host calls this when it has done the work of a Ready. */
-  advance(): void {
-    this.#handover.advance();
-  }
-
   /** Returns the full status. It copies each member's progress, so it is meant for occasional calls. */
   status(): RaftStatus {
     const { log, configuration } = this.#node;
@@ -133,7 +131,7 @@ export class Raft {
       ...this.summary(),
       pendingSnapshot: log.pendingSnapshot?.index ?? noIndex,
       leadTransferee: leader?.transferTarget ?? noNode,
-      config: configuration.toStatus(),
+      config: configuration.toConfState(),
       progress: leader?.replicator.report() ?? new Map(),
     };
   }
@@ -145,12 +143,10 @@ export class Raft {
     return { id, role, lead, term, vote, commit: log.commit, applied: applier.applied, lastIndex: log.lastIndex };
   }
 
-  /** Replaces the election timeout, in ticks, until the node next draws one. This is for tests. */
-  setRandomizedElectionTimeout(ticks: number): void {
-    this.#node.timer.timeoutTicks = ticks;
-  }
-
-  #propose({ type, data }: Proposal): DomainError | undefined {
-    return this.#protocol.role.requests.propose([{ term: noTerm, index: noIndex, type, data }], this.id);
+  #propose(proposal: Proposal): DomainError | undefined {
+    const { leader } = this.#protocol;
+    if (leader === undefined)
+      return new DomainError('PROPOSAL_DROPPED', 'the proposal was not accepted, because this node is not the leader');
+    return leader.propose(proposal);
   }
 }

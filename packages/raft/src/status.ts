@@ -1,8 +1,7 @@
 /** What a node reports about itself. A status is a copy, so it does not change when the node does. */
 import type { LogIndex } from '@fleetmq/shared';
-import type { JointConfig } from './membership/quorum.ts';
 import type { NodeId } from './values/ids.ts';
-import type { HardState, SoftState } from './values/state.ts';
+import type { ConfState, HardState, SoftState } from './values/state.ts';
 
 /** The part of the status that can be reported without copying anything. */
 export interface RaftSummary extends SoftState, HardState {
@@ -16,18 +15,10 @@ export interface RaftStatus extends RaftSummary {
   readonly pendingSnapshot: LogIndex;
   /** The target of the leadership transfer in progress, or 0 if there is none. */
   readonly leadTransferee: NodeId;
-  readonly config: TrackerConfig;
+  /** The active configuration. */
+  readonly config: ConfState;
   /** Only a leader has entries here, one for each member. */
   readonly progress: ProgressMap;
-}
-
-export interface TrackerConfig {
-  readonly voters: JointConfig;
-  /** Whether a leader proposes the end of the joint configuration without its host. */
-  readonly autoLeave: boolean;
-  readonly learners: ReadonlySet<NodeId>;
-  /** Demoted nodes, which still vote in the outgoing half. */
-  readonly learnersNext: ReadonlySet<NodeId>;
 }
 
 export type ProgressMap = ReadonlyMap<NodeId, Progress>;

@@ -6,7 +6,8 @@ import type { Message, MessageType } from './values/message.ts';
 /**
  * - `handle`: the node stays in its term, and handles the message.
  * - `adopt`: it becomes a follower in the message's term, and then handles it.
- * - `depose`: it tells the sender, which still believes that it leads, about the newer term.
+ * - `depose`: it tells the sender, which still believes that it leads, about the newer term. Pre-votes and the lease can keep a node
+ *   from requesting votes, which is how that leader would otherwise learn the term.
  */
 export type TermVerdict = 'handle' | 'adopt' | 'depose' | 'ignore';
 
@@ -14,8 +15,6 @@ export interface Receiver {
   readonly term: Term;
   /** Whether it leads, or has heard from a leader so recently that it must not help to replace it. */
   readonly hasLease: boolean;
-  /** Whether its options can keep it from requesting votes, which is how a stale leader would otherwise learn the term. */
-  readonly mayStaySilent: boolean;
 }
 
 /** The handlers of these two compare the terms themselves. All other stale messages are ignored. */
@@ -29,8 +28,7 @@ const staleVerdicts: Partial<Record<MessageType, TermVerdict>> = {
 export function judgeTerm(message: Message, receiver: Receiver): TermVerdict {
   if (message.term === noTerm || message.term === receiver.term) return 'handle';
   if (message.term > receiver.term) return judgeNewer(message, receiver);
-  const verdict = staleVerdicts[message.type] ?? 'ignore';
-  return verdict === 'depose' && !receiver.mayStaySilent ? 'ignore' : verdict;
+  return staleVerdicts[message.type] ?? 'ignore';
 }
 
 function judgeNewer({ type, reject, transfer }: Message, { hasLease }: Receiver): TermVerdict {

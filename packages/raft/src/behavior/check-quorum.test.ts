@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MessageType } from '../index.ts';
-import { assertHas, testBothModes } from './testing/expect.ts';
+import { assertHas } from './testing/expect.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 import { settledFollower, settledLeader, TestNode } from './testing/test-node.ts';
 import { type Fields, message } from './testing/values.ts';
@@ -58,13 +58,6 @@ test('transfer requests do not postpone the check', () => {
   assert.equal(node.status.role, 'StateFollower');
 });
 
-test('without `checkQuorum`, a leader stays, its members stay active, and there is no lease', () => {
-  const leader = settledLeader({ checkQuorum: false });
-  leader.tick(50);
-  assertHas(leader.progress(2), { recentActive: true });
-  assertHas(settledFollower({ checkQuorum: false }).receive('MsgVote', request)[0], { reject: false });
-});
-
 test('a leader and its followers ignore requests for a newer term, unless a transfer caused them', () => {
   for (const node of [settledLeader(), settledFollower()]) {
     assert.deepEqual(node.receive('MsgPreVote', request), []);
@@ -83,8 +76,8 @@ test("the lease ends after `electionTicks`, even if the follower's own timeout i
   assert.deepEqual(node.receive('MsgPreVote', request), [message('MsgPreVoteResp', { to: 3, term: 3 })]);
 });
 
-testBothModes('a node that was cut off rejoins without disturbing the leader', (mode) => {
-  const cluster = new TestCluster(mode);
+test('a node that was cut off rejoins without disturbing the leader', () => {
+  const cluster = new TestCluster();
   cluster.isolate(2);
   cluster.tick(2, 35);
   cluster.heal();
@@ -94,8 +87,8 @@ testBothModes('a node that was cut off rejoins without disturbing the leader', (
   assertHas(cluster.node(2).status, { role: 'StateFollower', term: 2, lead: 1 });
 });
 
-testBothModes('a lost leader is replaced once a majority has timed out, and then steps down', (mode) => {
-  const cluster = new TestCluster(mode);
+test('a lost leader is replaced once a majority has timed out, and then steps down', () => {
+  const cluster = new TestCluster();
   cluster.isolate(1);
   cluster.tick(2, 10);
   assert.deepEqual(cluster.leaders, [1]);
@@ -128,11 +121,4 @@ test('a leader does not forget itself', () => {
   const leader = settledLeader();
   leader.raft.forgetLeader();
   assertHas(leader.status, { role: 'StateLeader', lead: 1 });
-});
-
-test('with lease-based reads, a node that is told to forget its leader still withholds its vote', () => {
-  const node = settledFollower({ readOnlyOption: 'lease-based' });
-  node.raft.forgetLeader();
-  assert.deepEqual(node.receive('MsgVote', request), []);
-  assertHas(node.status, { lead: 2, term: 2 });
 });

@@ -1,7 +1,7 @@
 /** Which acknowledgments commit an entry, and how the members learn of it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assertHas, testBothModes } from './testing/expect.ts';
+import { assertHas } from './testing/expect.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 import { settledLeader, TestNode } from './testing/test-node.ts';
 import { bytes, indexes, message } from './testing/values.ts';
@@ -61,7 +61,7 @@ for (const [first, second] of [
 }
 
 test('the leader counts its own copy only once that is durable', () => {
-  const leader = settledLeader({ asyncStorageWrites: true });
+  const leader = settledLeader();
   leader.isDiskStalled = true;
   leader.raft.propose(bytes('a'));
   assert.equal(commitAfter(leader, 2, 12), 11);
@@ -72,7 +72,7 @@ test('the leader counts its own copy only once that is durable', () => {
 });
 
 test("followers commit and apply an entry while the leader's disk stalls, but the leader does not apply it", () => {
-  const cluster = new TestCluster({ asyncStorageWrites: true });
+  const cluster = new TestCluster();
   const leader = cluster.node(1);
   leader.isDiskStalled = true;
   cluster.propose(1, 'a');
@@ -83,8 +83,8 @@ test("followers commit and apply an entry while the leader's disk stalls, but th
   assert.deepEqual(leader.commands, ['a']);
 });
 
-testBothModes('a node that lacks a committed entry cannot win', (mode) => {
-  const cluster = new TestCluster(mode);
+test('a node that lacks a committed entry cannot win', () => {
+  const cluster = new TestCluster();
   cluster.isolate(3);
   cluster.propose(1, 'committed');
   cluster.isolate(1);

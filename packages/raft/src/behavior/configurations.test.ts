@@ -3,14 +3,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AssertionFailure } from '@fleetmq/shared';
 import * as fc from 'fast-check';
-import { type ConfChange, type ConfState, leaveJointChange, memberIds } from '../index.ts';
+import { type ConfChange, type ConfState, memberIds } from '../index.ts';
 import { settledFollower, settledLeader, TestNode } from './testing/test-node.ts';
 import {
   addLearner,
   addVoter,
-  auto,
-  explicit,
-  implicit,
+  enterJoint,
+  leaveJoint,
   members,
   oneStep,
   remove,
@@ -19,12 +18,12 @@ import {
 } from './testing/values.ts';
 
 const three = { voters: [1, 2, 3] };
-const joint = { voters: [1, 4], votersOutgoing: [1, 2, 3], learnersNext: [3], learners: [5], autoLeave: true };
+const joint = { voters: [1, 4], votersOutgoing: [1, 2, 3], learnersNext: [3], learners: [5] };
 
 const results: [string, Partial<ConfState>, ConfChange, Partial<ConfState>][] = [
   ['adding a voter', three, oneStep(addVoter(10)), { voters: [1, 2, 3, 10] }],
   ['adding the first voter', { voters: [] }, oneStep(addVoter(2)), { voters: [2] }],
-  ['adding a learner', three, auto(addLearner(4)), { ...three, learners: [4] }],
+  ['adding a learner', three, oneStep(addLearner(4)), { ...three, learners: [4] }],
   ['promoting a learner', { voters: [2], learners: [1] }, oneStep(addVoter(1)), { voters: [1, 2] }],
   ['demoting a voter', three, oneStep(addLearner(2)), { voters: [1, 3], learners: [2] }],
   ['removing a voter', three, oneStep(remove(2)), { voters: [1, 3] }],
@@ -32,18 +31,17 @@ const results: [string, Partial<ConfState>, ConfChange, Partial<ConfState>][] = 
   ['adding a voter again', three, oneStep(addVoter(2)), three],
   ['removing a stranger', three, oneStep(remove(9)), three],
   ['an update', three, oneStep(update(9)), three],
-  ['a veto', three, oneStep(addVoter(0)), three],
-  ['several operations', three, auto(remove(2), addLearner(3), addVoter(4), addLearner(5)), joint],
+  ['an operation on ID 0', three, oneStep(addVoter(0)), three],
+  ['several operations', three, enterJoint(remove(2), addLearner(3), addVoter(4), addLearner(5)), joint],
+  ['a joint change with one operation', three, enterJoint(remove(3)), { voters: [1, 2], votersOutgoing: [1, 2, 3] }],
   [
-    'an implicit transition',
-    three,
-    implicit(remove(3)),
-    { voters: [1, 2], votersOutgoing: [1, 2, 3], autoLeave: true },
+    'replacing the only voter',
+    { voters: [1] },
+    enterJoint(remove(1), addVoter(2)),
+    { voters: [2], votersOutgoing: [1] },
   ],
-  ['an explicit transition', three, explicit(remove(3)), { voters: [1, 2], votersOutgoing: [1, 2, 3] }],
-  ['replacing the only voter', { voters: [1] }, explicit(remove(1), addVoter(2)), { voters: [2], votersOutgoing: [1] }],
-  ['undoing a demotion', three, explicit(addLearner(3), addVoter(3)), { ...three, votersOutgoing: [1, 2, 3] }],
-  ['leaving', joint, leaveJointChange, { voters: [1, 4], learners: [3, 5] }],
+  ['undoing a demotion', three, enterJoint(addLearner(3), addVoter(3)), { ...three, votersOutgoing: [1, 2, 3] }],
+  ['leaving', joint, leaveJoint, { voters: [1, 4], learners: [3, 5] }],
 ];
 for (const [what, before, change, after] of results) {
   test(`the result of ${what}`, () => {
@@ -53,12 +51,12 @@ for (const [what, before, change, after] of results) {
 
 const impossible: [string, Partial<ConfState>, ConfChange][] = [
   ['removing the last voter', { voters: [1] }, oneStep(remove(1))],
-  ['demoting all voters', { voters: [1, 2] }, explicit(addLearner(1), addLearner(2))],
+  ['demoting all voters', { voters: [1, 2] }, enterJoint(addLearner(1), addLearner(2))],
   ['a learner as the first member', { voters: [] }, oneStep(addLearner(1))],
-  ['a joint change of an empty configuration', { voters: [] }, explicit(addVoter(1))],
-  ['leaving a configuration that is not joint', three, leaveJointChange],
+  ['a joint change of an empty configuration', { voters: [] }, enterJoint(addVoter(1))],
+  ['leaving a configuration that is not joint', three, leaveJoint],
   ['a simple change of a joint configuration', joint, oneStep(addVoter(6))],
-  ['a joint change of a joint configuration', joint, explicit(addVoter(6))],
+  ['a joint change of a joint configuration', joint, enterJoint(addVoter(6))],
 ];
 for (const [what, before, change] of impossible) {
   test(`a node stops if it must apply ${what}`, () => {
@@ -81,29 +79,24 @@ const ids = [1, 2, 3, 4, 5];
 const operation = fc
   .tuple(fc.constantFrom(addVoter, addLearner, remove, update), fc.constantFrom(0, ...ids))
   .map(([create, id]) => create(id));
-const anyChange = fc
-  .tuple(fc.constantFrom(auto, auto, implicit, explicit), fc.array(operation, { maxLength: 3 }))
-  .map(([create, operations]) => create(...operations));
-const anyChanges = fc.array(fc.oneof(anyChange, fc.constant(leaveJointChange)), { maxLength: 12 });
+const entering = fc.array(operation, { maxLength: 3 }).map((operations) => enterJoint(...operations));
+const anyChanges = fc.array(fc.oneof(operation.map(oneStep), entering, fc.constant(leaveJoint)), { maxLength: 12 });
 
-/** Proposes the changes in turn to a leader that never steps down, and calls `check` after each. */
+/** Proposes the changes in turn, and calls `check` after each. A leader that steps down is replaced by one of the voters. */
 function walk(changes: readonly ConfChange[], check: (leader: TestNode, before: ConfState) => void): void {
-  const leader = settledLeader({ stepDownOnRemoval: false });
+  let leader = settledLeader();
   for (const change of changes) {
-    leader.raft.proposeConfChange(change);
-    // The second round commits the entry that leaves a joint configuration automatically.
-    for (let round = 0; round < 2; round++) {
-      const before = leader.confState;
-      const { progress, lastIndex } = leader.status;
-      for (const from of progress.keys()) {
-        if (from !== 1) leader.step('MsgAppResp', { from, index: lastIndex });
-      }
-      while (leader.status.applied < lastIndex) {
-        assert.ok(leader.raft.hasReady());
-        leader.takeReady();
-      }
-      check(leader, before);
+    const before = leader.confState;
+    assert.equal(leader.raft.proposeConfChange(change), undefined);
+    const { progress, lastIndex } = leader.status;
+    for (const from of progress.keys()) {
+      if (from !== leader.raft.id) leader.step('MsgAppResp', { from, index: lastIndex });
     }
+    leader.drain();
+    assert.equal(leader.status.applied, lastIndex);
+    const { confState, status } = leader;
+    if (status.role !== 'StateLeader') leader = settledLeader({ ...confState, id: confState.voters[0] });
+    check(leader, before);
   }
 }
 

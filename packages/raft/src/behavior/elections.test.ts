@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { appendThread } from '../index.ts';
-import { assertHas, testBothModes } from './testing/expect.ts';
+import { assertHas } from './testing/expect.ts';
 import { settledFollower, settledLeader, TestNode } from './testing/test-node.ts';
 import { addVoter, changeEntry, entry, message, oneStep, routes } from './testing/values.ts';
 
 const five = [1, 2, 3, 4, 5];
 
-testBothModes('an election takes a pre-vote and a vote, and the winner appends an empty entry', (mode) => {
-  const node = new TestNode(mode);
+test('an election takes a pre-vote and a vote, and the winner appends an empty entry', () => {
+  const node = new TestNode();
   const last = { index: 10, logTerm: 1 };
   node.raft.campaign();
   assert.deepEqual(
@@ -33,13 +33,10 @@ testBothModes('an election takes a pre-vote and a vote, and the winner appends a
   assertHas(node.status, { role: 'StateLeader', term: 2, lead: 1 });
 });
 
-test('each timeout raises the term, unless there is a pre-vote', () => {
-  const plain = new TestNode({ preVote: false });
-  const careful = new TestNode();
-  plain.tick(30);
-  careful.tick(30);
-  assertHas(plain.status, { role: 'StateCandidate', term: 4 });
-  assertHas(careful.status, { role: 'StatePreCandidate', term: 1 });
+test('timeouts alone do not raise the term', () => {
+  const node = new TestNode();
+  node.tick(30);
+  assertHas(node.status, { role: 'StatePreCandidate', term: 1 });
 });
 
 test('a candidate that times out returns to the pre-vote, and keeps its term and vote', () => {
@@ -50,8 +47,8 @@ test('a candidate that times out returns to the pre-vote, and keeps its term and
   assertHas(node.status, { role: 'StatePreCandidate', term: 2, vote: 1 });
 });
 
-testBothModes('a sole voter wins only after its own votes have passed through storage', (mode) => {
-  const node = new TestNode({ ...mode, voters: [1] });
+test('a sole voter wins only after its own votes have passed through storage', () => {
+  const node = new TestNode({ voters: [1] });
   node.raft.campaign();
   assert.equal(node.status.role, 'StatePreCandidate');
   node.takeReady();
@@ -67,9 +64,9 @@ test('requests go to the voters of both halves in ascending order, and not to le
 });
 
 test('a joint election needs a majority of each half, and is lost with either', () => {
-  const setup = { voters: [1, 4, 5], votersOutgoing: [1, 2, 3], preVote: false };
+  const setup = { voters: [1, 4, 5], votersOutgoing: [1, 2, 3] };
   const winner = new TestNode(setup);
-  winner.tick(10);
+  winner.stand();
   winner.receive('MsgVoteResp', { from: 4 });
   winner.receive('MsgVoteResp', { from: 5 });
   assert.equal(winner.status.role, 'StateCandidate');
@@ -77,7 +74,7 @@ test('a joint election needs a majority of each half, and is lost with either', 
   assert.equal(winner.status.role, 'StateLeader');
 
   const loser = new TestNode(setup);
-  loser.tick(10);
+  loser.stand();
   loser.receive('MsgVoteResp', { from: 2, reject: true });
   assert.equal(loser.status.role, 'StateCandidate');
   loser.receive('MsgVoteResp', { from: 3, reject: true });
@@ -85,8 +82,8 @@ test('a joint election needs a majority of each half, and is lost with either', 
 });
 
 test('only the first response of each voter counts, and only for the right kind of election', () => {
-  const node = new TestNode({ voters: five, learners: [6], preVote: false });
-  node.tick(10);
+  const node = new TestNode({ voters: five, learners: [6] });
+  node.stand();
   node.receive('MsgVoteResp', { from: 2 });
   node.receive('MsgVoteResp', { from: 2 });
   node.receive('MsgVoteResp', { from: 3, reject: true });
@@ -127,8 +124,8 @@ test('a lost pre-vote leaves the term as it was', () => {
 });
 
 test('a candidate follows the winner of its term', () => {
-  const node = new TestNode({ preVote: false });
-  node.tick(10);
+  const node = new TestNode();
+  node.stand();
   const sent = node.receive('MsgApp', { from: 3, index: 10, logTerm: 1, entries: [entry(2, 11)] });
   assert.deepEqual(sent, [message('MsgAppResp', { to: 3, index: 11 })]);
   assertHas(node.status, { role: 'StateFollower', lead: 3, vote: 1 });
@@ -145,7 +142,7 @@ test('a leader, a learner and a non-member do not campaign', () => {
 });
 
 test('a node does not campaign while a committed configuration change is unapplied', () => {
-  const node = settledFollower({ asyncStorageWrites: true, maxCommittedSizePerReady: 1 });
+  const node = settledFollower({ maxCommittedSizePerReady: 1 });
   node.isApplyStalled = true;
   const entries = [entry(2, 11), entry(2, 12), changeEntry(2, 13, oneStep(addVoter(4)))];
   node.receive('MsgApp', { index: 10, logTerm: 1, entries, commit: 13 });
@@ -157,27 +154,18 @@ test('a node does not campaign while a committed configuration change is unappli
 });
 
 test('unapplied commands and an uncommitted change do not prevent a campaign', () => {
-  const node = settledFollower({ asyncStorageWrites: true });
+  const node = settledFollower();
   node.isApplyStalled = true;
   const entries = [entry(2, 11, 'a'), changeEntry(2, 12, oneStep(addVoter(4)))];
   node.receive('MsgApp', { index: 10, logTerm: 1, entries, commit: 11 });
   assert.deepEqual(routes(node.tick(10)), ['MsgPreVote to 2', 'MsgPreVote to 3']);
 });
 
-test('with `durableVoteRequests`, the requests wait for the write, in order with the own vote', () => {
-  const node = new TestNode({ id: 2, asyncStorageWrites: true, preVote: false });
-  node.raft.campaign();
+test('vote requests wait for the write, in order with the own vote', () => {
+  const node = new TestNode({ id: 2 });
+  node.tick(10);
+  node.step('MsgPreVoteResp', { from: 1, term: 2 });
   const { messages } = node.takeReady();
   assert.deepEqual(routes(messages), [`MsgStorageAppend to ${appendThread}`]);
   assert.deepEqual(routes(messages[0].responses), ['MsgVote to 1', 'MsgVoteResp to 2', 'MsgVote to 3']);
-});
-
-test('without `durableVoteRequests`, the requests leave at once, and the other voters suffice to win', () => {
-  const node = new TestNode({ asyncStorageWrites: true, preVote: false, durableVoteRequests: false });
-  node.isDiskStalled = true;
-  assert.deepEqual(routes(node.tick(10)), ['MsgVote to 2', 'MsgVote to 3']);
-  node.receive('MsgVoteResp', { from: 2 });
-  assert.equal(node.status.role, 'StateCandidate');
-  node.receive('MsgVoteResp', { from: 3 });
-  assert.equal(node.status.role, 'StateLeader');
 });

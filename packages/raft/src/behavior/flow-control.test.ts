@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Message } from '../index.ts';
-import { assertHas, testBothModes } from './testing/expect.ts';
+import { assertHas } from './testing/expect.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 import { settledFollower, settledLeader, TestNode } from './testing/test-node.ts';
 import { bytes, indexes, message } from './testing/values.ts';
@@ -47,8 +47,8 @@ const sizes: [number, number[][]][] = [
   [30, [[12, 13, 14]]],
 ];
 for (const [maxSizePerMsg, expected] of sizes) {
-  testBothModes(`appends of at most ${maxSizePerMsg} bytes span stored and unwritten entries`, (mode) => {
-    const leader = new TestNode({ ...mode, ...pair, maxSizePerMsg });
+  test(`appends of at most ${maxSizePerMsg} bytes span stored and unwritten entries`, () => {
+    const leader = new TestNode({ ...pair, maxSizePerMsg });
     leader.win();
     propose(leader, 'aa');
     leader.raft.propose(bytes('bb'));
@@ -81,8 +81,8 @@ test('a full window gets one empty append for each heartbeat response', () => {
   assert.deepEqual(propose(leader, 'c'), []);
 });
 
-testBothModes('replication recovers when a whole window is lost', (mode) => {
-  const cluster = new TestCluster({ ...mode, maxInflightMsgs: 2 });
+test('replication recovers when a whole window is lost', () => {
+  const cluster = new TestCluster({ maxInflightMsgs: 2 });
   cluster.isolate(3);
   cluster.propose(1, 'a', 'b', 'c', 'd');
   cluster.heal();

@@ -1,52 +1,12 @@
-/** The exported constants, and the small functions for messages, sizes, members and quorums. */
+/** The small functions for messages, sizes, members and quorums. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  appendThread,
-  applyThread,
-  createMessage,
-  emptyBytes,
-  emptyConfState,
-  emptyHardState,
-  entriesSize,
-  entrySize,
-  higherIndex,
-  isEmptyHardState,
-  isEmptySnapshot,
-  isEqualHardState,
-  isLocalThread,
-  isMember,
-  isVoter,
-  jointCommitted,
-  jointVote,
-  jointVoters,
-  lastIndexOf,
-  limitEntries,
-  lowerIndex,
-  majorityCommitted,
-  majorityVote,
-  memberIds,
-  noIndex,
-  noNode,
-  noTerm,
-  payloadSize,
-  shift,
-} from '../index.ts';
-import { entry, indexes, members, snapshot } from './testing/values.ts';
-
-test('the constants have their released values', () => {
-  assert.deepEqual([noNode, noTerm, noIndex, emptyBytes.length], [0, 0, 0, 0]);
-  assert.deepEqual([appendThread, applyThread], [2 ** 53 - 1, 2 ** 53 - 2]);
-  assert.deepEqual([appendThread, applyThread, applyThread - 1, 0].map(isLocalThread), [true, true, false, false]);
-  assert.deepEqual(emptyHardState, { term: 0, vote: 0, commit: 0 });
-  assert.deepEqual(emptyConfState, {
-    voters: [],
-    learners: [],
-    votersOutgoing: [],
-    learnersNext: [],
-    autoLeave: false,
-  });
-});
+import { createMessage, isMember, memberIds, payloadSize } from '../index.ts';
+import { jointCommitted, jointVote, majorityCommitted } from '../membership/quorum.ts';
+import { entriesSize, entrySize, lastIndexOf } from '../values/entry.ts';
+import { higherIndex, lowerIndex, shift } from '../values/ids.ts';
+import { emptyHardState, isEqualHardState } from '../values/state.ts';
+import { entry, members } from './testing/values.ts';
 
 test('a message has every field', () => {
   assert.deepEqual(createMessage('MsgApp'), {
@@ -65,23 +25,16 @@ test('a message has every field', () => {
     committedEntry: undefined,
     transfer: false,
     readSequence: 0,
-    context: undefined,
     responses: [],
   });
 });
 
 test('hard states are compared by all three fields', () => {
-  assert.equal(isEmptyHardState({ ...emptyHardState }), true);
   for (const field of ['term', 'vote', 'commit']) {
     const state = { ...emptyHardState, [field]: 1 };
-    assert.equal(isEmptyHardState(state), false);
     assert.equal(isEqualHardState(state, emptyHardState), false);
     assert.equal(isEqualHardState(state, { ...state }), true);
   }
-});
-
-test('a snapshot is empty if it is missing or has index 0', () => {
-  assert.deepEqual([undefined, snapshot(1, 0), snapshot(0, 1)].map(isEmptySnapshot), [true, true, false]);
 });
 
 test('indexes are shifted and compared', () => {
@@ -96,27 +49,12 @@ test('the encoded size grows with the term, the index and the data, and the payl
   assert.equal(payloadSize(entries), 129);
 });
 
-test('a limit cuts a list of entries, but never to nothing', () => {
-  const entries = [entry(1, 1), entry(1, 2, 'large'), entry(1, 3)];
-  assert.deepEqual(
-    [0, 18, 19, 25].map((limit) => indexes(limitEntries(entries, limit))),
-    [[1], [1], [1, 2], [1, 2, 3]],
-  );
-  assert.deepEqual(limitEntries([], 0), []);
-});
-
 test('the members are the voters of both halves and the learners', () => {
   const state = members({ voters: [10, 2], votersOutgoing: [2, 3], learnersNext: [3], learners: [1] });
   assert.deepEqual(memberIds(state), [1, 2, 3, 10]);
   assert.deepEqual(
     [1, 3, 4, 10].map((id) => isMember(state, id)),
     [true, true, false, true],
-  );
-  const voters = { incoming: new Set([10, 2]), outgoing: new Set([2, 3]) };
-  assert.deepEqual(jointVoters(voters), [2, 3, 10]);
-  assert.deepEqual(
-    [1, 3, 10].map((id) => isVoter(voters, id)),
-    [false, true, true],
   );
 });
 
@@ -140,9 +78,9 @@ test('a tie loses a vote, and votes from outside do not count', () => {
     [3, true],
     [9, true],
   ]);
-  assert.equal(majorityVote(new Set([1, 2]), votes), 'VoteLost');
-  assert.equal(majorityVote(new Set([1, 2, 3]), votes), 'VoteWon');
-  assert.equal(majorityVote(new Set([1, 2, 3, 4]), votes), 'VotePending');
+  assert.equal(jointVote({ incoming: new Set([1, 2]), outgoing: new Set() }, votes), 'VoteLost');
+  assert.equal(jointVote({ incoming: new Set([1, 2, 3]), outgoing: new Set() }, votes), 'VoteWon');
+  assert.equal(jointVote({ incoming: new Set([1, 2, 3, 4]), outgoing: new Set() }, votes), 'VotePending');
   assert.equal(jointVote({ incoming: new Set([1]), outgoing: new Set([4]) }, votes), 'VotePending');
   assert.equal(jointVote({ incoming: new Set([4]), outgoing: new Set([2]) }, votes), 'VoteLost');
 });

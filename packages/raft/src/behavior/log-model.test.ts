@@ -3,22 +3,18 @@
  * and its writes and applies complete late.
  */
 import assert from 'node:assert/strict';
+import { test } from 'node:test';
 import * as fc from 'fast-check';
 import type { Entry, MessageType } from '../index.ts';
-import { testBothModes } from './testing/expect.ts';
-import { settledFollower, type TestNode } from './testing/test-node.ts';
+import { settledFollower } from './testing/test-node.ts';
 import { entry, type Fields, snapshot } from './testing/values.ts';
 
 class Model {
-  readonly node: TestNode;
+  readonly node = settledFollower({ maxCommittedSizePerReady: 40 });
   /** The entry at each index from 10 onward, including those that the node has only as part of a snapshot. */
   readonly #log: Entry[] = [entry(1, 10)];
   #term = 2;
   #commit = 10;
-
-  constructor(asyncStorageWrites: boolean) {
-    this.node = settledFollower({ asyncStorageWrites, maxCommittedSizePerReady: 40 });
-  }
 
   get #last(): Entry {
     return this.#log[this.#log.length - 1];
@@ -99,10 +95,10 @@ const step = fc.tuple(
   fc.integer({ min: 1, max: 4 }),
 );
 
-testBothModes('a follower stores and applies exactly the log of its leaders', async ({ asyncStorageWrites }) => {
+test('a follower stores and applies exactly the log of its leaders', async () => {
   await fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
-      const model = new Model(asyncStorageWrites);
+      const model = new Model();
       for (const [name, count] of steps) {
         actions[name](model, count);
         model.check();

@@ -1,8 +1,8 @@
 /** What happens to a running cluster when members are added, promoted, replaced and removed. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type ConfChange, leaveJointChange } from '../index.ts';
-import { assertHas, testBothModes } from './testing/expect.ts';
+import type { ConfChange } from '../index.ts';
+import { assertHas } from './testing/expect.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 import { settledLeader, TestNode } from './testing/test-node.ts';
 import {
@@ -10,7 +10,8 @@ import {
   addVoter,
   bytes,
   changeEntry,
-  explicit,
+  enterJoint,
+  leaveJoint,
   members,
   oneStep,
   remove,
@@ -33,8 +34,8 @@ test("a new member counts as active, and is probed with the leader's last entry"
   assertHas(leader.progress(4), { state: 'StateProbe', match: 0, next: 12, recentActive: true, isLearner: true });
 });
 
-testBothModes('a node with empty storage joins through a snapshot, and is promoted', (mode) => {
-  const cluster = new TestCluster(mode);
+test('a node with empty storage joins through a snapshot, and is promoted', () => {
+  const cluster = new TestCluster();
   const newcomer = cluster.join(4);
   change(cluster, oneStep(addLearner(4)));
   cluster.node(1).compact();
@@ -49,37 +50,33 @@ test('a member keeps its progress through a demotion, but not through a removal'
   const leader = settledLeader({ learners: [4] });
   leader.raft.applyConfChange(oneStep(addLearner(3)), 11);
   assertHas(leader.progress(3), { state: 'StateReplicate', match: 11, isLearner: true });
-  leader.raft.applyConfChange(explicit(remove(4), addLearner(4)), 12);
+  leader.raft.applyConfChange(enterJoint(remove(4), addLearner(4)), 12);
   assertHas(leader.progress(4), { state: 'StateProbe', match: 0 });
 });
 
-testBothModes(
-  "the vote of a node that still takes itself for a learner counts in its candidate's configuration",
-  (mode) => {
-    const candidate = new TestNode({ ...mode, voters: [1, 5, 6, 7, 8], preVote: false });
-    const promoted = [7, 8].map((id) => new TestNode({ ...mode, id, voters: [1, 5, 6], learners: [7, 8] }));
-    candidate.raft.campaign();
-    const requests = candidate.drain();
-    for (const node of promoted) {
-      assert.equal(candidate.status.role, 'StateCandidate');
-      node.raft.step(requests.find(({ to }) => to === node.raft.id));
-      for (const response of node.drain()) candidate.raft.step(response);
-    }
-    assert.equal(candidate.status.role, 'StateLeader');
-  },
-);
+test("the vote of a node that still takes itself for a learner counts in its candidate's configuration", () => {
+  const candidate = new TestNode({ voters: [1, 5, 6, 7, 8] });
+  const promoted = [7, 8].map((id) => new TestNode({ id, voters: [1, 5, 6], learners: [7, 8] }));
+  const requests = candidate.stand();
+  for (const node of promoted) {
+    assert.equal(candidate.status.role, 'StateCandidate');
+    node.raft.step(requests.find(({ to }) => to === node.raft.id));
+    for (const response of node.drain()) candidate.raft.step(response);
+  }
+  assert.equal(candidate.status.role, 'StateLeader');
+});
 
-testBothModes('an explicit joint configuration needs both halves until the host leaves it', (mode) => {
-  const cluster = new TestCluster({ ...mode, learners: [4] });
+test('a joint configuration needs both halves until the host leaves it', () => {
+  const cluster = new TestCluster({ learners: [4] });
   const leader = cluster.node(1);
-  change(cluster, explicit(remove(2), addVoter(4)));
+  change(cluster, enterJoint(remove(2), addVoter(4)));
   assert.deepEqual(leader.confState, members({ voters: [1, 3, 4], votersOutgoing: [1, 2, 3] }));
   cluster.isolate(1, 4);
   cluster.propose(1, 'joint');
   assert.deepEqual(leader.commands, []);
   cluster.heal();
   cluster.tick(1);
-  change(cluster, leaveJointChange);
+  change(cluster, leaveJoint);
   assert.equal(leader.progress(2), undefined);
   cluster.isolate(1, 4);
   cluster.propose(1, 'alone');
@@ -88,7 +85,7 @@ testBothModes('an explicit joint configuration needs both halves until the host 
 
 test('leaving a joint configuration commits what only its outgoing half was holding back', () => {
   const leader = settledLeader({ voters: [1, 4, 5], votersOutgoing: [1, 2, 3] });
-  leader.raft.proposeConfChange(leaveJointChange);
+  leader.raft.proposeConfChange(leaveJoint);
   for (const command of ['x', 'y', 'z']) leader.raft.propose(bytes(command));
   leader.receive('MsgAppResp', { from: 5, index: 14 });
   assert.equal(leader.status.commit, 11);
@@ -100,8 +97,8 @@ for (const [what, operation] of [
   ['removed', remove(1)],
   ['demoted', addLearner(1)],
 ] as const) {
-  testBothModes(`a ${what} leader steps down, stays passive, and is replaced`, (mode) => {
-    const cluster = new TestCluster(mode);
+  test(`a ${what} leader steps down, stays passive, and is replaced`, () => {
+    const cluster = new TestCluster();
     change(cluster, oneStep(operation));
     cluster.tick(1, 30);
     assertHas(cluster.node(1).status, { role: 'StateFollower', lead: 0, term: 2 });
@@ -113,33 +110,14 @@ for (const [what, operation] of [
 
 test('a leader that is an outgoing voter leads until the joint configuration is left', () => {
   const cluster = new TestCluster();
-  change(cluster, explicit(addLearner(1)));
+  change(cluster, enterJoint(addLearner(1)));
   assertHas(cluster.node(1).progress(1), { isLearner: false });
-  change(cluster, leaveJointChange);
+  change(cluster, leaveJoint);
   assert.deepEqual(cluster.leaders, []);
 });
 
-test('without `stepDownOnRemoval`, a removed leader sends heartbeats but rejects proposals', () => {
-  const cluster = new TestCluster({ stepDownOnRemoval: false });
-  change(cluster, oneStep(remove(1)));
-  const leader = cluster.node(1);
-  assertHas(leader.raft.propose(bytes('a')), { code: 'PROPOSAL_DROPPED', leaderHint: undefined });
-  assert.deepEqual(routes(leader.tick()), ['MsgHeartbeat to 2', 'MsgHeartbeat to 3']);
-});
-
-test('without `stepDownOnRemoval`, a demoted leader accepts proposals but does not count itself', () => {
-  const cluster = new TestCluster({ stepDownOnRemoval: false });
-  change(cluster, oneStep(addLearner(1)));
-  cluster.isolate(3);
-  cluster.propose(1, 'a');
-  assert.deepEqual(cluster.node(1).commands, []);
-  cluster.heal();
-  cluster.tick(1);
-  assert.deepEqual(cluster.node(1).commands, ['a']);
-});
-
-testBothModes("the last voter learns from a removed leader's rejection that it may continue alone", (mode) => {
-  const cluster = new TestCluster({ ...mode, voters: [1, 2] });
+test("the last voter learns from a removed leader's rejection that it may continue alone", () => {
+  const cluster = new TestCluster({ voters: [1, 2] });
   // Node 2 receives the change, but neither the entry after it nor the news that the change is committed.
   cluster.loses = ({ type, index }) => type === 'MsgApp' && index >= 12;
   cluster.node(1).raft.proposeConfChange(oneStep(remove(1)));

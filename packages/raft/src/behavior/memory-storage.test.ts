@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AssertionFailure } from '@fleetmq/shared';
-import { type Entry, emptyBytes, emptyConfState, emptyHardState, MemoryStorage } from '../index.ts';
+import { type Entry, emptyConfState, MemoryStorage } from '../index.ts';
+import { emptyBytes } from '../values/entry.ts';
+import { emptyHardState } from '../values/state.ts';
 import { bytes, entry, members, snapshot } from './testing/values.ts';
 
 const log = [entry(2, 11, 'aa'), entry(2, 12, 'bb'), entry(3, 13, 'cc')];

@@ -2,15 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { inspect } from 'node:util';
-import {
-  appendThread,
-  applyThread,
-  MemoryStorage,
-  Raft,
-  type RaftOptions,
-  resolveConfig,
-  silentRaftLogger,
-} from '../index.ts';
+import { appendThread, applyThread, MemoryStorage, Raft, type RaftOptions } from '../index.ts';
+import { silentRaftLogger } from '../logger.ts';
+import { resolveConfig } from '../options.ts';
 import { assertHas } from './testing/expect.ts';
 import { TestNode } from './testing/test-node.ts';
 
@@ -21,22 +15,13 @@ test('omitted options get their defaults', () => {
     ...required,
     logger: silentRaftLogger,
     electionTicks: 10,
-    heartbeatTicks: 1,
     applied: 0,
-    asyncStorageWrites: false,
     maxSizePerMsg: 2 ** 20,
     maxCommittedSizePerReady: 4 * 2 ** 20,
     maxUncommittedEntriesSize: 64 * 2 ** 20,
     maxInflightMsgs: 256,
     maxInflightBytes: 16 * 2 ** 20,
     maxPendingReads: 4096,
-    checkQuorum: true,
-    preVote: true,
-    durableVoteRequests: true,
-    readOnlyOption: 'safe',
-    disableProposalForwarding: true,
-    disableConfChangeValidation: false,
-    stepDownOnRemoval: true,
   });
 });
 
@@ -45,9 +30,6 @@ const invalid: Partial<RaftOptions>[] = [
   { id: 2.5 },
   { id: appendThread },
   { id: applyThread },
-  { heartbeatTicks: 0 },
-  { heartbeatTicks: 1.5 },
-  { heartbeatTicks: 10 },
   { electionTicks: 1 },
   { electionTicks: Infinity },
   { applied: -1 },
@@ -61,7 +43,6 @@ const invalid: Partial<RaftOptions>[] = [
   { maxInflightBytes: 99, maxSizePerMsg: 100 },
   { maxInflightBytes: 0, maxSizePerMsg: 0 },
   { maxPendingReads: 0 },
-  { readOnlyOption: 'lease-based', checkQuorum: false },
 ];
 for (const options of invalid) {
   test(`${inspect(options)} is rejected`, () => {
@@ -72,12 +53,11 @@ for (const options of invalid) {
 
 const valid: Partial<RaftOptions>[] = [
   { id: applyThread - 1 },
-  { electionTicks: 4, heartbeatTicks: 3 },
+  { electionTicks: 2 },
   { maxSizePerMsg: 0, maxInflightBytes: 1 },
   { maxSizePerMsg: Infinity, maxInflightBytes: Infinity },
   { maxInflightMsgs: Infinity, maxPendingReads: 1.5 },
   { maxCommittedSizePerReady: 1, maxUncommittedEntriesSize: 1 },
-  { readOnlyOption: 'lease-based' },
 ];
 for (const options of valid) {
   test(`${inspect(options)} is accepted`, () => {
@@ -105,7 +85,7 @@ test('an option that is undefined gets its default', () => {
   const needed = { id: 1, storage: new MemoryStorage(), random: () => 0 };
   const config = resolveConfig({
     ...needed,
-    durableVoteRequests: undefined,
+    electionTicks: undefined,
     maxSizePerMsg: undefined,
     logger: undefined,
   });

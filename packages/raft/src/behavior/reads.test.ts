@@ -1,11 +1,10 @@
 /** Linearizable reads: when they complete, with which index, and when they are rejected or lost. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { emptyBytes } from '../index.ts';
-import { assertHas, testBothModes } from './testing/expect.ts';
+import { assertHas } from './testing/expect.ts';
 import { TestCluster } from './testing/test-cluster.ts';
-import { settledLeader, TestNode } from './testing/test-node.ts';
-import { bytes, message, oneStep, remove, routes } from './testing/values.ts';
+import { settledFollower, settledLeader, TestNode } from './testing/test-node.ts';
+import { bytes, message, oneStep, remove } from './testing/values.ts';
 
 const read = (index: number, context: string) => ({ index, context: bytes(context) });
 
@@ -67,11 +66,14 @@ test("reads wait for the leader's first commit, and their heartbeats precede its
   assert.deepEqual(leader.reads, [read(12, 'a'), read(12, 'b')]);
 });
 
-testBothModes('a sole voter needs no confirmation, but waits for its first commit too', (mode) => {
-  const node = new TestNode({ ...mode, voters: [1], preVote: false });
+test('a sole voter needs no confirmation, but waits for its first commit too', () => {
+  const node = new TestNode({ voters: [1] });
   node.raft.campaign();
-  node.takeReady();
-  node.finishWrite();
+  for (const role of ['StateCandidate', 'StateLeader']) {
+    node.takeReady();
+    node.finishWrite();
+    assert.equal(node.status.role, role);
+  }
   assert.equal(node.raft.readIndex(bytes('early')), undefined);
   assert.deepEqual(node.takeReady().readStates, []);
   node.drain();
@@ -80,46 +82,11 @@ testBothModes('a sole voter needs no confirmation, but waits for its first commi
   assert.deepEqual(node.takeReady().readStates, [read(11, 'late')]);
 });
 
-test('lease-based reads need no heartbeats, but wait for the first commit too', () => {
-  const leader = new TestNode({ readOnlyOption: 'lease-based' });
-  leader.win();
-  leader.raft.readIndex(bytes('early'));
-  leader.drain();
-  assert.deepEqual(leader.reads, []);
-  assert.deepEqual(routes(leader.receive('MsgAppResp', { index: 11 })), ['MsgApp to 2']);
-  leader.raft.readIndex(bytes('late'));
-  const sent = leader.receive('MsgReadIndex', { from: 3, term: 0, context: bytes('remote') });
-  assert.deepEqual(sent, [message('MsgReadIndexResp', { to: 3, ...read(11, 'remote') })]);
-  assert.deepEqual(leader.reads, [read(11, 'early'), read(11, 'late')]);
-});
-
-testBothModes("a follower's or learner's read goes through the leader", (mode) => {
-  const cluster = new TestCluster({ ...mode, learners: [4] });
-  cluster.propose(1, 'a');
-  for (const id of [2, 4]) {
-    assert.equal(cluster.node(id).raft.readIndex(bytes('r')), undefined);
-    const sent = cluster.node(id).drain();
-    assert.deepEqual(sent, [message('MsgReadIndex', { from: id, to: 1, term: 0, context: bytes('r') })]);
-    cluster.settle(sent);
-    assert.deepEqual(cluster.node(id).reads, [read(12, 'r')]);
-  }
-  assert.deepEqual(cluster.node(1).reads, []);
-});
-
-test('the append that a heartbeat response causes precedes the reads that it completes', () => {
-  const leader = settledLeader();
-  leader.raft.propose(bytes('a'));
-  leader.receive('MsgReadIndex', { from: 3, term: 0 });
-  const sent = leader.receive('MsgHeartbeatResp', { readSequence: 1 });
-  assert.deepEqual(routes(sent), ['MsgApp to 2', 'MsgReadIndexResp to 3']);
-  assert.deepEqual(sent[1].context, emptyBytes);
-});
-
-test('a node without a leader rejects reads', () => {
-  const node = new TestNode();
+test('a node that does not lead rejects reads', () => {
+  const node = settledFollower();
   assertHas(node.raft.readIndex(bytes('r')), { code: 'NOT_AVAILABLE' });
   node.tick(10);
-  assertHas(node.step('MsgReadIndex', { term: 0 }), { code: 'NOT_AVAILABLE' });
+  assertHas(node.raft.readIndex(bytes('r')), { code: 'NOT_AVAILABLE' });
 });
 
 test('`maxPendingReads` counts a read until a Ready has taken its result', () => {
@@ -129,7 +96,7 @@ test('`maxPendingReads` counts a read until a Ready has taken its result', () =>
   assert.equal(leader.raft.readIndex(bytes('first')), undefined);
   assertHas(leader.raft.readIndex(bytes('before the first commit')), full);
   leader.receive('MsgAppResp', { index: 11 });
-  assertHas(leader.step('MsgReadIndex', { term: 0 }), full);
+  assertHas(leader.raft.readIndex(bytes('before the confirmation')), full);
   leader.step('MsgHeartbeatResp', { readSequence: 1 });
   assertHas(leader.raft.readIndex(bytes('before the Ready')), full);
   leader.drain();

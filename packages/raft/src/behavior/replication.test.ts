@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AssertionFailure } from '@fleetmq/shared';
 import type { Message } from '../index.ts';
-import { assertHas, testBothModes } from './testing/expect.ts';
+import { assertHas } from './testing/expect.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 import { settledFollower, TestNode } from './testing/test-node.ts';
 import { entry, message, routes, snapshot } from './testing/values.ts';
@@ -14,15 +14,15 @@ function storedTerms({ storage }: TestNode): number[] {
   return (storage.entries(11, storage.lastIndex() + 1, Infinity) ?? []).map(({ term }) => term);
 }
 
-testBothModes('a follower skips the entries that it has, and appends the rest', (mode) => {
-  const node = new TestNode({ ...mode, log: [2, 2] });
+test('a follower skips the entries that it has, and appends the rest', () => {
+  const node = new TestNode({ log: [2, 2] });
   node.step('MsgApp', { index: 11, logTerm: 2, entries: [entry(2, 12), entry(2, 13)] });
   assert.deepEqual(node.takeReady().entries, [entry(2, 13)]);
   assert.deepEqual(node.drain(), acknowledgment(13, 2));
 });
 
-testBothModes('a conflict replaces the rest of the log, even with fewer entries', (mode) => {
-  const node = new TestNode({ ...mode, log: [2, 2, 2, 2] });
+test('a conflict replaces the rest of the log, even with fewer entries', () => {
+  const node = new TestNode({ log: [2, 2, 2, 2] });
   const sent = node.receive('MsgApp', { term: 3, index: 10, logTerm: 1, entries: [entry(2, 11), entry(3, 12)] });
   assert.deepEqual(sent, acknowledgment(12, 3));
   assert.deepEqual(storedTerms(node), [2, 3]);
@@ -97,8 +97,8 @@ for (const [rejectHint, logTerm, probe] of probes) {
   });
 }
 
-testBothModes('a long diverging tail is repaired after a single rejection', (mode) => {
-  const cluster = new TestCluster(mode);
+test('a long diverging tail is repaired after a single rejection', () => {
+  const cluster = new TestCluster();
   cluster.isolate(1);
   cluster.propose(1, ...Array.from({ length: 40 }, () => 'lost'));
   cluster.failOverTo(2);
@@ -125,7 +125,7 @@ test("a heartbeat's commit index does not pass what its recipient has acknowledg
 });
 
 test('a heartbeat raises the commit index but never lowers it, and its response does not wait for the disk', () => {
-  const node = new TestNode({ log: [2, 2], asyncStorageWrites: true });
+  const node = new TestNode({ log: [2, 2] });
   node.isDiskStalled = true;
   const sent = node.receive('MsgHeartbeat', { commit: 12, readSequence: 7 });
   assert.deepEqual(sent, [message('MsgHeartbeatResp', { to: 2, readSequence: 7 })]);

@@ -1,8 +1,9 @@
 /** When a leader sends a snapshot and resumes after it, and what a follower does with one. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { emptyBytes, jointVoters, type Snapshot } from '../index.ts';
-import { assertHas, testBothModes } from './testing/expect.ts';
+import type { Snapshot } from '../index.ts';
+import { emptyBytes } from '../values/entry.ts';
+import { assertHas } from './testing/expect.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 import { settledFollower, TestNode } from './testing/test-node.ts';
 import { addLearner, bytes, changeEntry, entry, message, oneStep, remove, routes, snapshot } from './testing/values.ts';
@@ -124,23 +125,23 @@ describe('a follower', () => {
       ]);
       assertHas(node.status, { commit, lastIndex: 13, lead: 2 });
       assert.equal(node.storage.firstIndex(), 11);
-      assert.deepEqual(jointVoters(node.status.config.voters), [1, 2, 3]);
+      assert.deepEqual(node.status.config.voters, [1, 2, 3]);
     });
   }
 
-  testBothModes('replaces a longer, conflicting log and its configuration', (mode) => {
-    const node = new TestNode({ ...mode, log: [1, 1, 1] });
+  test('replaces a longer, conflicting log and its configuration', () => {
+    const node = new TestNode({ log: [1, 1, 1] });
     const offered = snapshot(2, 12, { voters: [2, 4], votersOutgoing: [1, 2] });
     node.step('MsgSnap', { term: 2, snapshot: offered });
     assertHas(node.status, { commit: 12, lastIndex: 12, applied: 10, pendingSnapshot: 12 });
-    assert.deepEqual(node.status.config.voters, { incoming: new Set([2, 4]), outgoing: new Set([1, 2]) });
+    assert.deepEqual(node.status.config, offered.confState);
     assertHas(node.takeReady(), { snapshot: offered, entries: [], committedEntries: [] });
     assert.deepEqual(node.drain(), [message('MsgAppResp', { to: 2, index: 12 })]);
     assertHas(node.status, { applied: 12, pendingSnapshot: 0 });
   });
 
-  testBothModes('writes a snapshot together with the entries after it, and applies those afterward', (mode) => {
-    const node = settledFollower(mode);
+  test('writes a snapshot together with the entries after it, and applies those afterward', () => {
+    const node = settledFollower();
     node.step('MsgApp', { index: 10, logTerm: 1, entries: [entry(2, 11, 'covered')], commit: 11 });
     node.step('MsgSnap', { snapshot: snapshot(2, 20) });
     node.step('MsgApp', { index: 20, logTerm: 2, entries: [entry(2, 21, 'a')], commit: 21 });
@@ -150,7 +151,7 @@ describe('a follower', () => {
   });
 
   test('does not campaign until the snapshot is installed', () => {
-    const node = settledFollower({ asyncStorageWrites: true });
+    const node = settledFollower();
     node.isDiskStalled = true;
     node.receive('MsgSnap', { snapshot: snapshot(2, 20) });
     assert.deepEqual(node.tick(10), []);
@@ -161,8 +162,8 @@ describe('a follower', () => {
   });
 });
 
-testBothModes('a follower catches up although its first snapshot is lost', (mode) => {
-  const cluster = new TestCluster(mode);
+test('a follower catches up although its first snapshot is lost', () => {
+  const cluster = new TestCluster();
   cluster.isolate(3);
   cluster.propose(1, 'a', 'b');
   cluster.node(1).compact();

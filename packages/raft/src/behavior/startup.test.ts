@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AssertionFailure } from '@fleetmq/shared';
 import { type ConfState, MemoryStorage, Raft } from '../index.ts';
-import { assertHas, testBothModes } from './testing/expect.ts';
+import { assertHas } from './testing/expect.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 import { TestNode } from './testing/test-node.ts';
 import { entry, snapshot } from './testing/values.ts';
@@ -46,13 +46,10 @@ test('a bootstrapped node is in term 0, and counts its snapshot as applied', () 
 test('a node resumes with its term and vote, and hands out the committed entries after `applied`', () => {
   const raft = start(storageWith(13), 11);
   assertHas(raft.summary(), { role: 'StateFollower', term: 4, vote: 3, commit: 13, applied: 11, lastIndex: 14 });
-  assertHas(raft.ready(), {
-    softState: undefined,
-    hardState: undefined,
-    entries: [],
-    committedEntries: [entry(2, 12), entry(3, 13)],
-    mustSync: false,
-  });
+  const ready = raft.ready();
+  assertHas(ready, { softState: undefined, hardState: undefined });
+  assert.equal(ready.messages.length, 1);
+  assertHas(ready.messages[0], { type: 'MsgStorageApply', entries: [entry(2, 12), entry(3, 13)] });
 });
 
 test('applied and compacted entries are committed, even if the stored commit index is lower', () => {
@@ -78,7 +75,6 @@ const contradictions: Partial<ConfState>[] = [
   { voters: [1, 2], learners: [2] },
   { voters: [1], learners: [2], votersOutgoing: [1, 2] },
   { voters: [1], learnersNext: [2] },
-  { voters: [1], autoLeave: true },
 ];
 for (const lists of contradictions) {
   test(`a node refuses the stored configuration ${JSON.stringify(lists)}`, () => {
@@ -86,8 +82,8 @@ for (const lists of contradictions) {
   });
 }
 
-testBothModes('a restarted leader is a follower, and replays its committed log', (mode) => {
-  const cluster = new TestCluster(mode);
+test('a restarted leader is a follower, and replays its committed log', () => {
+  const cluster = new TestCluster();
   cluster.propose(1, 'a', 'b');
   const node = cluster.node(1);
   node.restart();

@@ -21,23 +21,13 @@ test('the summary shows the state in memory, before it is durable', () => {
 });
 
 test("a follower's status adds the configuration, and no progress", () => {
-  const node = settledFollower({
-    voters: [1, 2],
-    votersOutgoing: [2, 3],
-    learnersNext: [3],
-    learners: [4],
-    autoLeave: true,
-  });
+  const config = { voters: [1, 2], votersOutgoing: [2, 3], learnersNext: [3], learners: [4] };
+  const node = settledFollower(config);
   assert.deepEqual(node.status, {
     ...node.raft.summary(),
     pendingSnapshot: 0,
     leadTransferee: 0,
-    config: {
-      voters: { incoming: new Set([1, 2]), outgoing: new Set([2, 3]) },
-      learners: new Set([4]),
-      learnersNext: new Set([3]),
-      autoLeave: true,
-    },
+    config,
     progress: new Map(),
   });
 });
@@ -56,7 +46,7 @@ test('a status does not change with the node', () => {
   leader.raft.propose(bytes('a'));
   leader.receive('MsgAppResp', { index: 12 });
   assertHas(progress.get(2), { match: 11, next: 12 });
-  assert.deepEqual(config.voters.incoming, new Set([1, 2, 3]));
+  assert.deepEqual(config.voters, [1, 2, 3]);
 });
 
 test('changing a reported progress does not affect the node', () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MessageType } from '../index.ts';
-import { assertHas, testBothModes } from './testing/expect.ts';
+import { assertHas } from './testing/expect.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 import { settledFollower, settledLeader, TestNode } from './testing/test-node.ts';
 import { bytes, entry, type Fields, message, snapshot } from './testing/values.ts';
@@ -13,38 +13,32 @@ const newer: [MessageType, Fields, lead: number][] = [
   ['MsgSnap', { snapshot: snapshot(1, 10) }, 2],
   ['MsgAppResp', {}, 0],
   ['MsgHeartbeatResp', {}, 0],
-  ['MsgVote', {}, 0],
+  ['MsgVote', { transfer: true }, 0],
   ['MsgVoteResp', {}, 0],
   ['MsgPreVoteResp', { reject: true }, 0],
-  ['MsgReadIndexResp', {}, 0],
-  ['MsgTransferLeader', {}, 0],
 ];
 for (const [type, fields, lead] of newer) {
   test(`a ${type} of a newer term deposes a leader and clears its vote`, () => {
-    const node = settledLeader({ checkQuorum: false });
+    const node = settledLeader();
     node.receive(type, { ...fields, term: 7 });
     assertHas(node.status, { role: 'StateFollower', term: 7, vote: 0, lead, progress: new Map() });
   });
 }
 
 test('a pre-vote request or grant for a newer term deposes nobody', () => {
-  const node = settledLeader({ checkQuorum: false });
-  node.receive('MsgPreVote', { term: 7, index: 11, logTerm: 2 });
+  const node = settledLeader();
+  node.receive('MsgPreVote', { term: 7, index: 11, logTerm: 2, transfer: true });
   node.receive('MsgPreVoteResp', { term: 7 });
   assertHas(node.status, { role: 'StateLeader', term: 2 });
 });
 
-for (const checkQuorum of [true, false]) {
-  for (const preVote of [true, false]) {
-    test(`the response to a stale leader, with checkQuorum ${checkQuorum} and preVote ${preVote}`, () => {
-      const node = new TestNode({ checkQuorum, preVote, log: [4] });
-      const expected = checkQuorum || preVote ? [message('MsgAppResp', { to: 2, term: 4 })] : [];
-      assert.deepEqual(node.receive('MsgHeartbeat', { term: 3, commit: 11 }), expected);
-      assert.deepEqual(node.receive('MsgApp', { term: 3, index: 10, logTerm: 1, entries: [entry(3, 11)] }), expected);
-      assertHas(node.status, { lead: 0, commit: 10 });
-    });
-  }
-}
+test('a stale leader is told the current term', () => {
+  const node = new TestNode({ log: [4] });
+  const expected = [message('MsgAppResp', { to: 2, term: 4 })];
+  assert.deepEqual(node.receive('MsgHeartbeat', { term: 3, commit: 11 }), expected);
+  assert.deepEqual(node.receive('MsgApp', { term: 3, index: 10, logTerm: 1, entries: [entry(3, 11)] }), expected);
+  assertHas(node.status, { lead: 0, commit: 10 });
+});
 
 test('a stale pre-vote is rejected with the current term', () => {
   const node = new TestNode({ log: [4] });
@@ -56,27 +50,20 @@ test('other stale messages are ignored', () => {
   const node = settledLeader();
   node.raft.propose(bytes('a'));
   node.drain();
-  const fields = { term: 1, index: 12, logTerm: 2, snapshot: snapshot(1, 20), entries: [entry(0, 0)] };
-  for (const type of [
-    'MsgVote',
-    'MsgSnap',
-    'MsgAppResp',
-    'MsgHeartbeatResp',
-    'MsgTransferLeader',
-    'MsgProp',
-  ] as const) {
+  const fields = { term: 1, index: 12, logTerm: 2, snapshot: snapshot(1, 20) };
+  for (const type of ['MsgVote', 'MsgSnap', 'MsgAppResp', 'MsgHeartbeatResp'] as const) {
     assert.equal(node.step(type, fields), undefined);
     assert.equal(node.raft.hasReady(), false, type);
   }
 });
 
 test('each role ignores the messages of its term that are meant for another', () => {
-  const candidate = new TestNode({ preVote: false });
-  candidate.tick(10);
+  const candidate = new TestNode();
+  candidate.stand();
   const cases: [TestNode, MessageType[]][] = [
     [settledFollower(), ['MsgAppResp', 'MsgHeartbeatResp', 'MsgVoteResp', 'MsgPreVoteResp']],
-    [candidate, ['MsgAppResp', 'MsgHeartbeatResp', 'MsgReadIndexResp', 'MsgTimeoutNow', 'MsgTransferLeader']],
-    [settledLeader(), ['MsgApp', 'MsgHeartbeat', 'MsgVoteResp', 'MsgReadIndexResp', 'MsgTimeoutNow']],
+    [candidate, ['MsgAppResp', 'MsgHeartbeatResp', 'MsgTimeoutNow']],
+    [settledLeader(), ['MsgApp', 'MsgHeartbeat', 'MsgVoteResp', 'MsgTimeoutNow']],
   ];
   for (const [node, types] of cases) {
     for (const type of types) {
@@ -96,8 +83,8 @@ test('messages that were created before a change of term are still sent', () => 
   ]);
 });
 
-testBothModes('a leader that missed an election learns of it from the responses to its heartbeats', (mode) => {
-  const cluster = new TestCluster(mode);
+test('a leader that missed an election learns of it from the responses to its heartbeats', () => {
+  const cluster = new TestCluster();
   cluster.isolate(1);
   cluster.failOverTo(3);
   assert.deepEqual(cluster.leaders, [1, 3]);

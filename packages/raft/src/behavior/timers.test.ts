@@ -72,15 +72,6 @@ test('the timeout is drawn once for each reset, and at no other time', () => {
   );
 });
 
-test('an overridden timeout lasts through pre-votes, until the next reset', () => {
-  const node = new TestNode();
-  node.raft.setRandomizedElectionTimeout(3);
-  assert.equal(ticksUntilCampaign(node), 3);
-  assert.equal(ticksUntilCampaign(node), 3);
-  node.receive('MsgHeartbeat');
-  assert.equal(ticksUntilCampaign(node), 10);
-});
-
 const upToDate = { index: 10, logTerm: 1 };
 const contacts: [string, MessageType, Fields, number][] = [
   ['a heartbeat', 'MsgHeartbeat', {}, 10],
@@ -89,7 +80,6 @@ const contacts: [string, MessageType, Fields, number][] = [
   ['a vote request that it grants', 'MsgVote', upToDate, 10],
   ['a vote request that it rejects', 'MsgVote', { index: 9, logTerm: 1 }, 3],
   ['a pre-vote request that it grants', 'MsgPreVote', { ...upToDate, term: 2 }, 3],
-  ['the result of a read', 'MsgReadIndexResp', { index: 10 }, 3],
 ];
 for (const [what, type, fields, ticks] of contacts) {
   test(`a follower that gets ${what} after 7 ticks campaigns ${ticks} ticks later`, () => {
@@ -122,12 +112,11 @@ for (const [what, setup] of [
   });
 }
 
-test('a leader sends heartbeats every `heartbeatTicks`, whatever reads it serves in between', () => {
-  const leader = settledLeader({ heartbeatTicks: 3 });
-  assert.deepEqual(leader.tick(2), []);
-  leader.raft.readIndex(bytes('read'));
-  leader.drain();
-  assert.deepEqual(routes(leader.tick()), ['MsgHeartbeat to 2', 'MsgHeartbeat to 3']);
-  assert.deepEqual(leader.tick(2), []);
-  assert.equal(leader.tick().length, 2);
+test('a leader sends heartbeats on every tick, whatever reads it serves in between', () => {
+  const leader = settledLeader();
+  for (const context of ['first', 'second']) {
+    assert.deepEqual(routes(leader.tick()), ['MsgHeartbeat to 2', 'MsgHeartbeat to 3']);
+    leader.raft.readIndex(bytes(context));
+    leader.drain();
+  }
 });

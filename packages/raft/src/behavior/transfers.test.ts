@@ -1,13 +1,13 @@
 /** Leadership transfers: how they begin, what they block, and how they end. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assertHas, testBothModes } from './testing/expect.ts';
+import { assertHas } from './testing/expect.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 import { settledFollower, settledLeader, TestNode } from './testing/test-node.ts';
-import { addLearner, auto, bytes, explicit, message, remove, routes } from './testing/values.ts';
+import { addLearner, bytes, enterJoint, leaveJoint, message, remove, routes } from './testing/values.ts';
 
-testBothModes('a target that is up to date takes over despite the lease, without a pre-vote', (mode) => {
-  const cluster = new TestCluster(mode);
+test('a target that is up to date takes over despite the lease, without a pre-vote', () => {
+  const cluster = new TestCluster();
   cluster.node(1).raft.transferLeader(3);
   const sent = cluster.node(1).drain();
   assert.deepEqual(sent, [message('MsgTimeoutNow', { to: 3 })]);
@@ -33,8 +33,8 @@ test('a lagging target is told to campaign only when it has the whole log', () =
   assert.deepEqual(leader.receive('MsgAppResp', { index: 13 }), []);
 });
 
-testBothModes('a target that missed entries gets them, and then takes over', (mode) => {
-  const cluster = new TestCluster(mode);
+test('a target that missed entries gets them, and then takes over', () => {
+  const cluster = new TestCluster();
   cluster.isolate(2);
   cluster.propose(1, 'a', 'b');
   cluster.heal();
@@ -49,7 +49,7 @@ test('a transfer blocks proposals but not reads, for `electionTicks` from its ow
   leader.tick(6);
   leader.raft.transferLeader(2);
   leader.tick(9);
-  assertHas(leader.raft.propose(bytes('a')), { code: 'PROPOSAL_DROPPED', leaderHint: undefined });
+  assertHas(leader.raft.propose(bytes('a')), { code: 'PROPOSAL_DROPPED' });
   assert.equal(leader.raft.readIndex(bytes('read')), undefined);
   leader.tick();
   assert.equal(leader.status.leadTransferee, 0);
@@ -80,24 +80,15 @@ test('a transfer lasts while its target is an outgoing voter, and proposals resu
   const leader = new TestNode({ voters: [1, 2, 3, 4, 5] });
   leader.win();
   leader.raft.transferLeader(5);
-  leader.raft.applyConfChange(explicit(addLearner(5), remove(4)), 11);
+  leader.raft.applyConfChange(enterJoint(addLearner(5), remove(4)), 11);
   assertHas(leader.raft.propose(bytes('a')), { code: 'PROPOSAL_DROPPED' });
-  leader.raft.applyConfChange(auto(), 12);
+  leader.raft.applyConfChange(leaveJoint, 12);
   assert.equal(leader.status.leadTransferee, 0);
   assert.equal(leader.raft.propose(bytes('a')), undefined);
 });
 
-test('a follower forwards a request in the name of the target', () => {
-  const cluster = new TestCluster();
-  cluster.node(2).raft.transferLeader(3);
-  const sent = cluster.node(2).drain();
-  assert.deepEqual(sent, [message('MsgTransferLeader', { from: 3, to: 1 })]);
-  cluster.settle(sent);
-  assert.deepEqual(cluster.leaders, [3]);
-});
-
-test('a node without a leader ignores a request', () => {
-  const { raft } = new TestNode();
+test('a follower ignores a request', () => {
+  const { raft } = settledFollower();
   raft.transferLeader(2);
   assert.equal(raft.hasReady(), false);
 });

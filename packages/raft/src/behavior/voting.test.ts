@@ -1,8 +1,8 @@
 /** Elections from the voter's side: who gets a vote, and what a rejection carries. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { emptyHardState } from '../index.ts';
-import { assertHas, testBothModes } from './testing/expect.ts';
+import { emptyHardState } from '../values/state.ts';
+import { assertHas } from './testing/expect.ts';
 import { settledFollower, TestNode } from './testing/test-node.ts';
 import { changeEntry, entry, message, oneStep, remove, routes } from './testing/values.ts';
 
@@ -27,10 +27,10 @@ for (const [logTerm, index, reject] of lastEntries) {
   });
 }
 
-testBothModes('a node has one vote in a term, even across a restart, and repeats it on request', (mode) => {
-  const node = new TestNode(mode);
+test('a node has one vote in a term, even across a restart, and repeats it on request', () => {
+  const node = new TestNode();
   node.step('MsgVote', { from: 3, term: 6, ...upToDate });
-  assertHas(node.takeReady(), { hardState: { term: 6, vote: 3, commit: 10 }, mustSync: true });
+  assertHas(node.takeReady(), { hardState: { term: 6, vote: 3, commit: 10 } });
   node.drain();
   node.restart();
   assertHas(node.receive('MsgVote', { from: 2, ...upToDate })[0], { to: 2, reject: true });
@@ -39,7 +39,7 @@ testBothModes('a node has one vote in a term, even across a restart, and repeats
 });
 
 test('grants and rejections wait for the disk', () => {
-  const node = new TestNode({ asyncStorageWrites: true });
+  const node = new TestNode();
   node.isDiskStalled = true;
   assert.deepEqual(node.receive('MsgVote', { from: 2, term: 2, ...upToDate }), []);
   assert.deepEqual(node.receive('MsgVote', { from: 3, term: 2, ...upToDate }), []);

@@ -1,8 +1,7 @@
 /**
- * Collects a node's outstanding work into a Ready, each piece once. Some messages are due only when that work is done. With asynchronous
- * storage, they travel with the work, and the host delivers them. With synchronous storage, those for the node itself wait here for `advance()`.
+ * Collects a node's outstanding work into a Ready, each piece once. Writes and entries to apply are messages to the host's two queues.
+ * The messages that are due only when such work is done travel with it, and the host delivers them.
  */
-import { assert } from '@fleetmq/shared';
 import type { NodeState } from '../node-state.ts';
 import type { Protocol } from '../protocol.ts';
 import { appendThread, applyThread } from '../values/ids.ts';
@@ -10,20 +9,11 @@ import { createMessage, type Message } from '../values/message.ts';
 import { type HardState, isEqualHardState, type SoftState } from '../values/state.ts';
 import type { Ready } from './ready.ts';
 
-type Work = Omit<Ready, 'messages'>;
-
-/** The messages to deliver when the Ready's writes are durable, and when its entries are applied. */
-interface Completions {
-  readonly written: readonly Message[];
-  readonly applied: readonly Message[];
-}
-
 export class Handover {
   readonly #node: NodeState;
   readonly #protocol: Protocol;
   #reportedSoft: SoftState;
   #reportedHard: HardState;
-  #untilAdvance: readonly Message[] = [];
 
   constructor(node: NodeState, protocol: Protocol) {
     this.#node = node;
@@ -38,32 +28,13 @@ export class Handover {
   }
 
   take(): Ready {
-    assert(this.#untilAdvance.length === 0, 'the host must call advance() before it takes the next Ready');
-    const { outbox, log, applier, options } = this.#node;
-    const { immediate, held, readStates } = outbox.take();
-    const { entries, snapshot } = log.takeUnwritten();
-    const { term, vote } = this.#reportedHard;
-    const work: Work = {
-      softState: this.#isSoftChanged ? this.#protocol.softState : undefined,
-      hardState: this.#isHardChanged ? this.#node.hardState : undefined,
-      readStates,
-      entries,
-      snapshot,
-      committedEntries: applier.takeBatch(),
-      mustSync: entries.length > 0 || term !== this.#node.term || vote !== this.#node.vote,
-    };
-    this.#reportedSoft = work.softState ?? this.#reportedSoft;
-    this.#reportedHard = work.hardState ?? this.#reportedHard;
-    const completions = this.#completionsOf(work, held);
-    const later = options.asyncStorageWrites ? this.#storageRequests(work, completions) : this.#keepOwn(completions);
-    return { ...work, messages: [...immediate, ...later] };
-  }
-
-  advance(): void {
-    assert(!this.#node.options.asyncStorageWrites, 'only a synchronous host has anything to advance');
-    const messages = this.#untilAdvance;
-    this.#untilAdvance = [];
-    for (const message of messages) this.#protocol.receive(message);
+    const { immediate, held, readStates } = this.#node.outbox.take();
+    const softState = this.#isSoftChanged ? this.#protocol.softState : undefined;
+    const hardState = this.#isHardChanged ? this.#node.hardState : undefined;
+    this.#reportedSoft = softState ?? this.#reportedSoft;
+    this.#reportedHard = hardState ?? this.#reportedHard;
+    const requests = [this.#takeWrite(hardState, held), this.#takeBatch()].filter((request) => request !== undefined);
+    return { softState, hardState, readStates, messages: [...immediate, ...requests] };
   }
 
   get #isSoftChanged(): boolean {
@@ -75,40 +46,28 @@ export class Handover {
     return !isEqualHardState(this.#node.hardState, this.#reportedHard);
   }
 
-  /** Each completion names the end of the whole log, so it also covers any earlier write whose completion was ignored after a change of term. */
-  #completionsOf({ snapshot, committedEntries: entries }: Work, held: readonly Message[]): Completions {
-    const { id: to, term, log } = this.#node;
+  /** A held message needs a write even if that is empty, because it must wait for the earlier ones. */
+  #takeWrite(hardState: HardState | undefined, held: readonly Message[]): Message | undefined {
+    const { id, term, log } = this.#node;
+    if (held.length === 0 && hardState === undefined && !log.hasUnwritten) return undefined;
+    const { entries, snapshot } = log.takeUnwritten();
+    const responses = [...held];
+    // The completion names the end of the whole log, so it also covers any earlier write whose completion was ignored after a change of term.
     const last = log.stableIndex < log.lastIndex ? log.last : undefined;
-    const written = [...held];
     if (last !== undefined || snapshot !== undefined) {
       const position = last && { index: last.index, logTerm: last.term };
-      written.push(createMessage('MsgStorageAppendResp', { to, from: appendThread, term, snapshot, ...position }));
+      const completion = { to: id, from: appendThread, term, snapshot, ...position };
+      responses.push(createMessage('MsgStorageAppendResp', completion));
     }
-    const applied =
-      entries.length > 0 ? [createMessage('MsgStorageApplyResp', { to, from: applyThread, entries })] : [];
-    return { written, applied };
+    const write = { to: appendThread, from: id, ...hardState, entries, snapshot, responses };
+    return createMessage('MsgStorageAppend', write);
   }
 
-  #storageRequests(work: Work, { written, applied }: Completions): Message[] {
-    const { entries, snapshot, hardState, committedEntries } = work;
-    const from = this.#node.id;
-    const requests: Message[] = [];
-    const hasPromise = written.some((message) => message.from === from);
-    if (hasPromise || entries.length > 0 || snapshot !== undefined || hardState !== undefined) {
-      const fields = { to: appendThread, from, ...hardState, entries, snapshot, responses: written };
-      requests.push(createMessage('MsgStorageAppend', fields));
-    }
-    if (applied.length > 0) {
-      const fields = { to: applyThread, from, entries: committedEntries, responses: applied };
-      requests.push(createMessage('MsgStorageApply', fields));
-    }
-    return requests;
-  }
-
-  /** Returns the messages to other nodes, which a synchronous host sends after it has written the Ready. */
-  #keepOwn({ written, applied }: Completions): Message[] {
-    const isOwn = ({ to }: Message): boolean => to === this.#node.id;
-    this.#untilAdvance = [...written.filter(isOwn), ...applied];
-    return written.filter((message) => !isOwn(message));
+  #takeBatch(): Message | undefined {
+    const { id, applier } = this.#node;
+    const entries = applier.takeBatch();
+    if (entries.length === 0) return undefined;
+    const responses = [createMessage('MsgStorageApplyResp', { to: id, from: applyThread, entries })];
+    return createMessage('MsgStorageApply', { to: applyThread, from: id, entries, responses });
   }
 }

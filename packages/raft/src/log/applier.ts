@@ -8,7 +8,7 @@ import { type Entry, entriesSize, isConfChange, lastIndexOf } from '../values/en
 import { higherIndex, lowerIndex, shift } from '../values/ids.ts';
 import type { Log } from './log.ts';
 
-type ApplierOptions = Pick<RaftConfig, 'asyncStorageWrites' | 'maxCommittedSizePerReady'>;
+type ApplierOptions = Pick<RaftConfig, 'maxCommittedSizePerReady'>;
 
 /** The entries after one index, up to and including another. */
 interface Range {
@@ -82,7 +82,7 @@ export class Applier {
   #due(): Range | undefined {
     const { commit, stableIndex, pendingSnapshot } = this.#log;
     // A host's two queues are independent, so it could apply an unwritten entry, crash, and restart with a log that lacks it.
-    const last = this.#options.asyncStorageWrites ? lowerIndex(commit, stableIndex) : commit;
+    const last = lowerIndex(commit, stableIndex);
     const after = this.#backlog.last;
     return after < last && this.#budgetBytes > 0 && pendingSnapshot === undefined ? { after, last } : undefined;
   }

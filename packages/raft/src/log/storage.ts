@@ -12,8 +12,9 @@ export interface RaftStorage {
    */
   initialState(): { readonly hardState: HardState; readonly confState: ConfState };
   /**
-   * Reads from `low` to just before `high`, and cuts the result as `limitEntries` does. The range is never empty, and never reaches past the
-   * log's end. Returns undefined if compaction has removed its start. Neither side may modify the result.
+   * Reads from `low` to just before `high`, as far as `maxBytes` of encoded size allow, but at least one entry. The range is never empty,
+   * and never reaches past the log's end. Returns undefined if compaction has removed its start.
+   * Neither side may modify the result.
    */
   entries(low: LogIndex, high: LogIndex, maxBytes: number): readonly Entry[] | undefined;
   /** The storage knows the terms of its entries, and of the one just before them. For any other index, it returns undefined. */

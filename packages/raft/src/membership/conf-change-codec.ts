@@ -2,27 +2,17 @@
 import { ConfChangeSingleTag, ConfChangeTag, JointConfChangeTag } from '@fleetmq/gen/internal';
 import { DomainError, WireReader, WireWriter } from '@fleetmq/shared';
 import { type EntryType, emptyBytes } from '../values/entry.ts';
-import type {
-  ConfChange,
-  ConfChangeSingle,
-  ConfChangeTransition,
-  ConfChangeType,
-  JointConfChange,
-  OneStepConfChange,
-} from './conf-change.ts';
+import { type ConfChange, type ConfChangeSingle, type ConfChangeType, operationsOf } from './conf-change.ts';
 
-/** The position in each list is the stored number. */
+/** The position in this list is the stored number. */
 const types: readonly ConfChangeType[] = [
   'ConfChangeAddNode',
   'ConfChangeRemoveNode',
   'ConfChangeUpdateNode',
   'ConfChangeAddLearnerNode',
 ];
-const transitions: readonly ConfChangeTransition[] = [
-  'ConfChangeTransitionAuto',
-  'ConfChangeTransitionJointImplicit',
-  'ConfChangeTransitionJointExplicit',
-];
+/** The stored transition of each kind of joint change. */
+const transitions = { 'leave-joint': 0, 'enter-joint': 2 } as const;
 
 /** A one-step change and an operation of a joint change both have a type and a node ID, but under different field numbers. */
 type OperationTags = Readonly<Record<keyof ConfChangeSingle, number>>;
@@ -39,8 +29,8 @@ export function encodeConfChange(change: ConfChange): { readonly type: EntryType
     writeOperation(writer, ConfChangeTag, change);
     return { type: 'EntryConfChange', data: finish(ConfChangeTag.context) };
   }
-  writer.varint(JointConfChangeTag.transition).varint(transitions.indexOf(change.transition));
-  for (const operation of change.changes) {
+  writer.varint(JointConfChangeTag.transition).varint(transitions[change.kind]);
+  for (const operation of operationsOf(change)) {
     const nested = writeOperation(new WireWriter(32), ConfChangeSingleTag, operation);
     writeBytes(writer, JointConfChangeTag.changes, nested.finish());
   }
@@ -63,7 +53,7 @@ export function decodeConfChange(type: EntryType, data: Uint8Array): ConfChange 
   throw new DomainError('INVALID_REQUEST', `an entry of type ${type} has no configuration change`);
 }
 
-function readOneStep(reader: WireReader): OneStepConfChange {
+function readOneStep(reader: WireReader): ConfChange {
   let context = emptyBytes;
   const readContext = (): void => {
     context = new Uint8Array(reader.view());
@@ -72,13 +62,13 @@ function readOneStep(reader: WireReader): OneStepConfChange {
   return { kind: 'one-step', ...operation, context };
 }
 
-function readJoint(reader: WireReader): JointConfChange {
-  let transition: ConfChangeTransition = 'ConfChangeTransitionAuto';
+function readJoint(reader: WireReader): ConfChange {
+  let transition = 0;
   let context = emptyBytes;
   const changes: ConfChangeSingle[] = [];
   readTags(reader, {
     [JointConfChangeTag.transition]: () => {
-      transition = readName(reader, transitions, 'transition');
+      transition = reader.varint();
     },
     [JointConfChangeTag.changes]: () => {
       changes.push(readOperation(new WireReader(reader.view()), ConfChangeSingleTag));
@@ -87,7 +77,10 @@ function readJoint(reader: WireReader): JointConfChange {
       context = new Uint8Array(reader.view());
     },
   });
-  return { kind: 'joint', transition, changes, context };
+  if (transition === transitions['enter-joint']) return { kind: 'enter-joint', changes, context };
+  if (transition === transitions['leave-joint'] && changes.length === 0) return { kind: 'leave-joint', context };
+  const text = `a change with transition ${transition} and ${changes.length} operations is not supported`;
+  throw new DomainError('INVALID_REQUEST', text);
 }
 
 type TagReaders = Readonly<Record<number, () => void>>;
@@ -98,7 +91,7 @@ function readOperation(reader: WireReader, tags: OperationTags, others: TagReade
   readTags(reader, {
     ...others,
     [tags.type]: () => {
-      type = readName(reader, types, 'configuration change type');
+      type = readType(reader);
     },
     [tags.nodeId]: () => {
       nodeId = reader.varint();
@@ -117,9 +110,10 @@ function readTags(reader: WireReader, readers: TagReaders): void {
   }
 }
 
-function readName<Name>(reader: WireReader, names: readonly Name[], what: string): Name {
+function readType(reader: WireReader): ConfChangeType {
   const number = reader.varint();
-  const name = names[number];
-  if (name === undefined) throw new DomainError('INVALID_REQUEST', `${number} is not a valid ${what}`);
-  return name;
+  const type = types[number];
+  if (type === undefined)
+    throw new DomainError('INVALID_REQUEST', `${number} is not a valid configuration change type`);
+  return type;
 }

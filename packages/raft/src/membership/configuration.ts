@@ -6,11 +6,10 @@
  * long as it is in the outgoing half, and a `ConfState` then lists it in `learnersNext`.
  */
 import { assert } from '@fleetmq/shared';
-import type { TrackerConfig } from '../status.ts';
 import { type NodeId, noNode, sortedIds } from '../values/ids.ts';
 import { type ConfState, memberIds } from '../values/state.ts';
-import { type ConfChangeSingle, effectOf, type JointConfChange } from './conf-change.ts';
-import { type AckedLookup, isVoter, type JointConfig, jointCommitted, jointVote, type VoteResult } from './quorum.ts';
+import { type ConfChangeSingle, type ConfStep, operationsOf } from './conf-change.ts';
+import { type AckedLookup, type JointConfig, jointCommitted, jointVote, type VoteResult } from './quorum.ts';
 
 type Standings = ReadonlyMap<NodeId, 'voter' | 'learner'>;
 
@@ -18,16 +17,13 @@ export class Configuration {
   readonly voters: JointConfig;
   /** In ascending order. */
   readonly members: readonly NodeId[];
-  readonly autoLeave: boolean;
   readonly #standings: Standings;
 
-  private constructor(standings: Standings, outgoing: Iterable<NodeId>, autoLeave: boolean) {
+  private constructor(standings: Standings, outgoing: Iterable<NodeId>) {
     this.#standings = standings;
     this.voters = { incoming: new Set(idsWith(standings, 'voter')), outgoing: new Set(outgoing) };
     this.members = sortedIds(standings.keys(), outgoing);
-    this.autoLeave = autoLeave;
     assert(this.voters.incoming.size > 0 || this.members.length === 0, 'a configuration with members has a voter');
-    assert(this.isJoint || !autoLeave, 'only a joint configuration is left automatically');
   }
 
   /** The caller must first check the state with `contradictionIn`. */
@@ -35,7 +31,7 @@ export class Configuration {
     const standings = new Map<NodeId, 'voter' | 'learner'>();
     for (const id of state.voters) standings.set(id, 'voter');
     for (const id of [...state.learners, ...state.learnersNext]) standings.set(id, 'learner');
-    return new Configuration(standings, state.votersOutgoing, state.autoLeave);
+    return new Configuration(standings, state.votersOutgoing);
   }
 
   get isJoint(): boolean {
@@ -43,7 +39,7 @@ export class Configuration {
   }
 
   isVoter(id: NodeId): boolean {
-    return isVoter(this.voters, id);
+    return this.voters.incoming.has(id) || this.voters.outgoing.has(id);
   }
 
   isMember(id: NodeId): boolean {
@@ -65,18 +61,18 @@ export class Configuration {
   }
 
   /** Returns the configuration that follows from the change, or the reason why it does not apply to this one. */
-  after(change: JointConfChange): Configuration | string {
-    const effect = effectOf(change);
-    if (effect === 'leave')
+  after(change: ConfStep): Configuration | string {
+    if (change.kind === 'leave-joint')
       return this.isJoint
-        ? new Configuration(this.#standings, [], false)
+        ? new Configuration(this.#standings, [])
         : 'nothing is left to leave, because there is no outgoing half';
     if (this.isJoint) return 'the previous change still has its outgoing voters';
-    if (effect !== 'simple' && this.members.length === 0) return 'there are no voters who could form an outgoing half';
-    const standings = changed(this.#standings, change.changes);
+    if (change.kind === 'enter-joint' && this.members.length === 0)
+      return 'there are no voters who could form an outgoing half';
+    const standings = changed(this.#standings, operationsOf(change));
     if (idsWith(standings, 'voter').length === 0) return 'no voter would remain';
-    const outgoing = effect === 'simple' ? [] : this.voters.incoming;
-    return new Configuration(standings, outgoing, effect === 'enter-and-leave');
+    const outgoing = change.kind === 'one-step' ? [] : this.voters.incoming;
+    return new Configuration(standings, outgoing);
   }
 
   toConfState(): ConfState {
@@ -87,17 +83,6 @@ export class Configuration {
       learners: learners.filter((id) => !outgoing.has(id)),
       votersOutgoing: sortedIds(outgoing),
       learnersNext: learners.filter((id) => outgoing.has(id)),
-      autoLeave: this.autoLeave,
-    };
-  }
-
-  toStatus(): TrackerConfig {
-    const { voters, votersOutgoing, learners, learnersNext, autoLeave } = this.toConfState();
-    return {
-      voters: { incoming: new Set(voters), outgoing: new Set(votersOutgoing) },
-      autoLeave,
-      learners: new Set(learners),
-      learnersNext: new Set(learnersNext),
     };
   }
 }
@@ -119,7 +104,7 @@ function changed(before: Standings, operations: readonly ConfChangeSingle[]): St
 
 /** Describes why no sequence of changes leads to this state, or returns undefined if it is valid. */
 export function contradictionIn(state: ConfState): string | undefined {
-  const { voters, votersOutgoing, learners, learnersNext, autoLeave } = state;
+  const { voters, votersOutgoing, learners, learnersNext } = state;
   const members = memberIds(state);
   const standings = [...voters, ...learners, ...learnersNext];
   if (members.includes(noNode)) return 'it has a node with ID 0';
@@ -127,7 +112,6 @@ export function contradictionIn(state: ConfState): string | undefined {
   if (hasDuplicate(standings) || hasDuplicate(votersOutgoing)) return 'it lists a node twice';
   if (learners.some((id) => votersOutgoing.includes(id))) return 'a learner is also an outgoing voter';
   if (learnersNext.some((id) => !votersOutgoing.includes(id))) return 'a future learner is not an outgoing voter';
-  if (autoLeave && votersOutgoing.length === 0) return 'it has autoLeave, but is not joint';
   return undefined;
 }
 

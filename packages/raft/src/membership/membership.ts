@@ -5,7 +5,7 @@
 import { assert, type LogIndex } from '@fleetmq/shared';
 import { type NodeId, noIndex } from '../values/ids.ts';
 import { isMember, type Snapshot } from '../values/state.ts';
-import type { JointConfChange } from './conf-change.ts';
+import type { ConfChange } from './conf-change.ts';
 import { Configuration } from './configuration.ts';
 
 export class Membership {
@@ -29,7 +29,7 @@ export class Membership {
     return index <= this.#index;
   }
 
-  apply(change: JointConfChange, index: LogIndex): void {
+  apply(change: ConfChange, index: LogIndex): void {
     assert(!this.covers(index), 'a configuration change is applied once');
     const before = this.#active;
     const after = before.after(change);

@@ -1,7 +1,7 @@
 /** The arithmetic of majorities (dissertation, section 4.3). Every decision reduces to the highest number that a quorum has reached. */
-import { type NodeId, sortedIds } from '../values/ids.ts';
+import type { NodeId } from '../values/ids.ts';
 
-export type MajorityConfig = ReadonlySet<NodeId>;
+type MajorityConfig = ReadonlySet<NodeId>;
 
 export interface JointConfig {
   readonly incoming: MajorityConfig;
@@ -25,26 +25,9 @@ export function jointCommitted({ incoming, outgoing }: JointConfig, acked: Acked
   return Math.min(majorityCommitted(incoming, acked), majorityCommitted(outgoing, acked));
 }
 
-const noVoters: MajorityConfig = new Set();
-
-/** Decides an election among these voters. Anyone else's vote is ignored. */
-export function majorityVote(config: MajorityConfig, votes: ReadonlyMap<NodeId, boolean>): VoteResult {
-  return jointVote({ incoming: config, outgoing: noVoters }, votes);
-}
-
 /** The vote is decided if the missing responses cannot change its result. */
 export function jointVote(config: JointConfig, votes: ReadonlyMap<NodeId, boolean>): VoteResult {
   const winsIfOthers = (grant: boolean): boolean => jointCommitted(config, (id) => Number(votes.get(id) ?? grant)) > 0;
   if (winsIfOthers(false)) return 'VoteWon';
   return winsIfOthers(true) ? 'VotePending' : 'VoteLost';
-}
-
-/** Returns the voters of both halves, in ascending order. */
-export function jointVoters({ incoming, outgoing }: JointConfig): NodeId[] {
-  return sortedIds(incoming, outgoing);
-}
-
-/** Whether `id` is in either half. */
-export function isVoter({ incoming, outgoing }: JointConfig, id: NodeId): boolean {
-  return incoming.has(id) || outgoing.has(id);
 }

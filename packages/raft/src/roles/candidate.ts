@@ -7,7 +7,6 @@ import type { VoteResult } from '../membership/quorum.ts';
 import type { NodeState } from '../node-state.ts';
 import { type NodeId, noNode } from '../values/ids.ts';
 import type { Message } from '../values/message.ts';
-import { leaderless, type RequestHandler } from './requests.ts';
 
 /** In a `transfer`, the leader has asked for the election, so the voters disregard its lease. */
 export type Round = 'pre-vote' | 'election' | 'transfer';
@@ -15,7 +14,6 @@ export type Round = 'pre-vote' | 'election' | 'transfer';
 export class Candidate {
   readonly name: 'StatePreCandidate' | 'StateCandidate';
   readonly leader: NodeId = noNode;
-  readonly requests: RequestHandler = leaderless;
   readonly #node: NodeState;
   readonly #round: Round;
   readonly #votes = new Map<NodeId, boolean>();
@@ -34,18 +32,20 @@ export class Candidate {
     return this.isPreVote ? 'MsgPreVoteResp' : 'MsgVoteResp';
   }
 
-  /** The node's own vote is a promise like any other, so it counts only once it is durable. */
+  /**
+   * The node's own vote is a promise like any other, so it counts only once it is durable. The vote requests wait too. Otherwise a candidate
+   * could crash, restart with a shorter log, campaign in the same term, and win with votes that were granted to its longer log.
+   */
   requestVotes(): void {
     const node = this.#node;
-    const { configuration, log, options } = node;
+    const { configuration, log } = node;
     const term = (this.isPreVote ? node.term + 1 : node.term) as Term;
     const { index, term: logTerm } = log.last;
     const request = { term, index, logTerm, transfer: this.#round === 'transfer' };
     for (const id of configuration.members.filter((member) => configuration.isVoter(member))) {
       if (id === node.id) node.sendWhenDurable(this.#responseType, id, { term });
       else if (this.isPreVote) node.send('MsgPreVote', id, request);
-      else if (options.durableVoteRequests) node.sendWhenDurable('MsgVote', id, request);
-      else node.send('MsgVote', id, request);
+      else node.sendWhenDurable('MsgVote', id, request);
     }
   }
 

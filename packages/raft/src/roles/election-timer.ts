@@ -4,8 +4,8 @@ import type { RaftConfig } from '../options.ts';
 type TimerOptions = Pick<RaftConfig, 'electionTicks' | 'random'>;
 
 export class ElectionTimer {
-  timeoutTicks = 0;
   readonly #options: TimerOptions;
+  #timeoutTicks = 0;
   #elapsedTicks = 0;
 
   constructor(options: TimerOptions) {
@@ -21,7 +21,7 @@ export class ElectionTimer {
   /** Returns whether the timeout has passed, and then starts again. */
   tick(): boolean {
     this.#elapsedTicks++;
-    if (this.#elapsedTicks < this.timeoutTicks) return false;
+    if (this.#elapsedTicks < this.#timeoutTicks) return false;
     this.restart();
     return true;
   }
@@ -33,7 +33,7 @@ export class ElectionTimer {
   /** Restarts with a new timeout. */
   redraw(): void {
     const { electionTicks, random } = this.#options;
-    this.timeoutTicks = electionTicks + Math.floor(random() * electionTicks);
+    this.#timeoutTicks = electionTicks + Math.floor(random() * electionTicks);
     this.restart();
   }
 }

@@ -2,13 +2,11 @@
  * A follower copies the log of its term's leader (dissertation, sections 3.5 and 5.1). It acknowledges only what it knows to match
  * that log, and only once it is durable.
  */
-import { DomainError, type LogIndex } from '@fleetmq/shared';
+import type { LogIndex } from '@fleetmq/shared';
 import type { NodeState } from '../node-state.ts';
-import { emptyBytes } from '../values/entry.ts';
 import { lowerIndex, type NodeId, noIndex, noNode, noTerm, shift } from '../values/ids.ts';
 import type { Message } from '../values/message.ts';
 import { isMember, type Snapshot } from '../values/state.ts';
-import { leaderless, type RequestHandler } from './requests.ts';
 
 export class Follower {
   readonly name = 'StateFollower';
@@ -20,10 +18,6 @@ export class Follower {
     this.#node = node;
   }
 
-  get requests(): RequestHandler {
-    return this.leader === noNode ? leaderless : forwarderTo(this.leader, this.#node);
-  }
-
   /** Takes an append, a heartbeat or a snapshot of the current term. */
   follow(message: Message): void {
     this.leader = message.from;
@@ -31,10 +25,6 @@ export class Follower {
     if (message.type === 'MsgApp') this.#append(message);
     else if (message.type === 'MsgHeartbeat') this.#heartbeat(message);
     else this.#snapshot(message.snapshot as Snapshot);
-  }
-
-  completeRead({ index, context = emptyBytes }: Message): void {
-    this.#node.outbox.completeRead({ index, context });
   }
 
   #append(append: Message): void {
@@ -89,25 +79,4 @@ export class Follower {
     const logTerm = rejectHint === noIndex ? noTerm : (log.termAt(rejectHint) ?? noTerm);
     this.#node.sendWhenDurable('MsgAppResp', this.leader, { index, reject: true, rejectHint, logTerm });
   }
-}
-
-/** Proposals and reads have no term, because any leader can serve them. */
-function forwarderTo(leader: NodeId, node: NodeState): RequestHandler {
-  return {
-    propose(entries, origin) {
-      if (node.options.disableProposalForwarding) {
-        const text = `only the leader accepts proposals, and that is node ${leader}`;
-        return new DomainError('PROPOSAL_DROPPED', text, { leaderHint: String(leader) });
-      }
-      node.send('MsgProp', leader, { from: origin, term: noTerm, entries });
-      return undefined;
-    },
-    read(context, origin) {
-      node.send('MsgReadIndex', leader, { from: origin, term: noTerm, context });
-      return undefined;
-    },
-    transfer(target) {
-      node.send('MsgTransferLeader', leader, { from: target || node.id });
-    },
-  };
 }

@@ -5,28 +5,22 @@
  * Reads are numbered, and every heartbeat carries the newest number. A response confirms all reads up to that number, so any later
  * heartbeat makes up for a lost one.
  */
-import type { DomainError, LogIndex } from '@fleetmq/shared';
+import type { DomainError } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { NodeState } from '../node-state.ts';
-import { emptyBytes } from '../values/entry.ts';
 import type { NodeId } from '../values/ids.ts';
+import type { ReadState } from '../values/state.ts';
 import type { Replicator } from './replicator.ts';
 
-interface Read {
-  readonly context: Uint8Array;
-  readonly origin: NodeId;
-}
-
-interface NumberedRead extends Read {
-  readonly index: LogIndex;
+interface NumberedRead extends ReadState {
   readonly sequence: number;
 }
 
 export class LeaderReads {
   readonly #node: NodeState;
   readonly #replicator: Replicator;
-  /** Until the leader has committed an entry of its term, its commit index may lag that of an earlier leader. */
-  readonly #early: Read[] = [];
+  /** The contexts of the reads that wait for the leader's first commit, until which its commit index may lag that of an earlier leader. */
+  readonly #early: Uint8Array[] = [];
   readonly #unconfirmed: NumberedRead[] = [];
   /** The highest number that each node has confirmed. */
   readonly #confirmed = new Map<NodeId, number>();
@@ -42,22 +36,21 @@ export class LeaderReads {
     return this.#unconfirmed.at(-1)?.sequence ?? 0;
   }
 
-  add(context: Uint8Array | undefined, origin: NodeId): DomainError | undefined {
+  add(context: Uint8Array): DomainError | undefined {
     const { log, term, outbox, options, logger } = this.#node;
     const limit = options.maxPendingReads;
     if (this.#early.length + this.#unconfirmed.length + outbox.readStateCount >= limit) {
       logger.warn('refused a read, because too many are waiting for confirmation', { limit });
       return new LimitExceeded(`the leader already has ${limit} reads that are waiting for confirmation`);
     }
-    const read = { context: context ?? emptyBytes, origin };
-    if (log.has({ index: log.commit, term })) this.#start(read);
-    else this.#early.push(read);
+    if (log.has({ index: log.commit, term })) this.#start(context);
+    else this.#early.push(context);
     return undefined;
   }
 
   /** Call this when the leader has committed an entry of its term. */
   startEarlyReads(): void {
-    for (const read of this.#early.splice(0)) this.#start(read);
+    for (const context of this.#early.splice(0)) this.#start(context);
   }
 
   /** Takes the number in a heartbeat response. */
@@ -71,7 +64,8 @@ export class LeaderReads {
     const [oldest] = this.#unconfirmed;
     // The numbers are consecutive.
     const count = oldest === undefined ? 0 : Math.max(0, this.confirmedSequence() - oldest.sequence + 1);
-    for (const read of this.#unconfirmed.splice(0, count)) this.#complete(read, read.index);
+    for (const { index, context } of this.#unconfirmed.splice(0, count))
+      this.#node.outbox.completeRead({ index, context });
   }
 
   /** Returns the highest number that a quorum has confirmed. */
@@ -79,24 +73,19 @@ export class LeaderReads {
     return this.#node.configuration.reachedByQuorum((id) => this.#confirmed.get(id));
   }
 
-  #start(read: Read): void {
-    const { id, log, configuration, options } = this.#node;
-    if (options.readOnlyOption === 'lease-based' || configuration.isSoleVoter(id)) {
-      this.#complete(read, log.commit);
+  #start(context: Uint8Array): void {
+    const { id, log, configuration, outbox } = this.#node;
+    if (configuration.isSoleVoter(id)) {
+      outbox.completeRead({ index: log.commit, context });
       return;
     }
     const sequence = ++this.#lastSequence;
-    this.#unconfirmed.push({ ...read, index: log.commit, sequence });
+    this.#unconfirmed.push({ context, index: log.commit, sequence });
     this.#note(id, sequence);
     this.#replicator.sendHeartbeats(sequence);
   }
 
   #note(id: NodeId, sequence: number): void {
     this.#confirmed.set(id, Math.max(sequence, this.#confirmed.get(id) ?? 0));
-  }
-
-  #complete({ context, origin }: Read, index: LogIndex): void {
-    if (origin === this.#node.id) this.#node.outbox.completeRead({ index, context });
-    else this.#node.send('MsgReadIndexResp', origin, { index, context });
   }
 }

@@ -5,28 +5,23 @@
  * All of its state belongs to one term, and is dropped with it.
  */
 import { assert, DomainError, isDomainError, type LogIndex } from '@fleetmq/shared';
-import type { JointConfChange } from '../membership/conf-change.ts';
+import type { ConfChange } from '../membership/conf-change.ts';
 import type { NodeState } from '../node-state.ts';
-import { type Entry, emptyBytes, type Proposal } from '../values/entry.ts';
+import { type Entry, emptyBytes } from '../values/entry.ts';
 import { type NodeId, noNode, noTerm } from '../values/ids.ts';
 import type { Message } from '../values/message.ts';
 import { Searching } from './flows.ts';
 import { LeaderReads } from './leader-reads.ts';
 import type { MemberProgress } from './member-progress.ts';
-import { emptyProposal, ProposalGate } from './proposal-gate.ts';
+import { type Proposal, ProposalGate } from './proposal-gate.ts';
 import { Replicator } from './replicator.ts';
-import type { RequestHandler } from './requests.ts';
 
 /** Whether the node still leads after an event. */
 export type Tenure = 'continues' | 'ends';
 
-/** It decodes as `leaveJointChange`. */
-const leaveJoint: Proposal = { type: 'EntryConfChangeV2', data: emptyBytes };
-
-export class Leader implements RequestHandler {
+export class Leader {
   readonly name = 'StateLeader';
   readonly leader: NodeId;
-  readonly requests: RequestHandler = this;
   readonly replicator: Replicator;
   readonly #node: NodeState;
   readonly #gate: ProposalGate;
@@ -45,7 +40,7 @@ export class Leader implements RequestHandler {
 
   /** Appends an empty entry, with which the inherited entries can be committed. */
   beginTerm(): void {
-    const refusal = this.#append([emptyProposal]);
+    const refusal = this.#append(emptyBytes);
     assert(refusal === undefined, 'every term begins with an entry of its own');
   }
 
@@ -54,17 +49,12 @@ export class Leader implements RequestHandler {
   }
 
   tick(): Tenure {
-    const { checkQuorum, electionTicks, heartbeatTicks } = this.#node.options;
     this.#ticks++;
     if (this.#ticks === this.#transfer?.untilTick) this.#abandonTransfer('it took longer than an election timeout');
-    const isCheckDue = checkQuorum && this.#ticks % electionTicks === 0;
+    const isCheckDue = this.#ticks % this.#node.options.electionTicks === 0;
     if (isCheckDue && this.checkQuorum() === 'ends') return 'ends';
-    if (this.#ticks % heartbeatTicks === 0) this.sendHeartbeats();
-    return 'continues';
-  }
-
-  sendHeartbeats(): void {
     this.replicator.sendHeartbeats(this.#reads.sequence);
+    return 'continues';
   }
 
   /** A leader that has lost its quorum steps down, so that its clients look for another (dissertation, section 6.2). */
@@ -83,18 +73,15 @@ export class Leader implements RequestHandler {
     return hasQuorum ? 'continues' : 'ends';
   }
 
-  propose(proposals: readonly Proposal[]): DomainError | undefined {
-    const { id, configuration } = this.#node;
-    if (!configuration.isMember(id))
-      return new DomainError('PROPOSAL_DROPPED', 'the leader has been removed, and accepts no more proposals');
+  propose(proposal: Proposal): DomainError | undefined {
     // A transfer needs a log that stops growing.
     if (this.#transfer !== undefined)
       return new DomainError('PROPOSAL_DROPPED', `the leadership is being transferred to node ${this.transferTarget}`);
-    return this.#append(proposals);
+    return this.#append(proposal);
   }
 
-  read(context: Uint8Array | undefined, origin: NodeId): DomainError | undefined {
-    return this.#reads.add(context, origin);
+  read(context: Uint8Array): DomainError | undefined {
+    return this.#reads.add(context);
   }
 
   /** The leader brings the target up to date, and then tells it to start an election (dissertation, section 3.10). */
@@ -125,10 +112,10 @@ export class Leader implements RequestHandler {
   }
 
   /** Call this when the change has been applied. */
-  reconfigure(change: JointConfChange): Tenure {
-    const { configuration, isVoter, options } = this.#node;
+  reconfigure(change: ConfChange): Tenure {
+    const { configuration, isVoter } = this.#node;
     this.replicator.reconfigure(change);
-    if (!isVoter) return options.stepDownOnRemoval ? 'ends' : 'continues';
+    if (!isVoter) return 'ends';
     // A smaller quorum may already have agreed, and a new member needs its first probe.
     if (!this.#commit()) for (const member of this.replicator.others) this.replicator.supply(member, 1);
     this.#reads.completeConfirmed();
@@ -139,8 +126,6 @@ export class Leader implements RequestHandler {
   /** Call this when the host has applied these entries, or a snapshot. */
   applied(entries: readonly Entry[]): void {
     this.#gate.applied(entries);
-    // A refusal needs no handling, because the configuration still asks to be left at the next call.
-    if (this.#node.configuration.autoLeave && !this.#gate.isChangeInFlight) this.propose([leaveJoint]);
   }
 
   /** Returns the highest index that a quorum has stored. */
@@ -152,11 +137,11 @@ export class Leader implements RequestHandler {
     return this.#node.log.has({ index, term: this.#node.term });
   }
 
-  #append(proposals: readonly Proposal[]): DomainError | undefined {
+  #append(proposal: Proposal): DomainError | undefined {
     const { id, log } = this.#node;
-    const entries = this.#gate.admit(proposals);
-    if (isDomainError(entries)) return entries;
-    log.merge(entries);
+    const entry = this.#gate.admit(proposal);
+    if (isDomainError(entry)) return entry;
+    log.merge([entry]);
     // The followers write in parallel with the leader (dissertation, section 10.2.1).
     this.#node.sendWhenDurable('MsgAppResp', id, { index: log.lastIndex });
     this.replicator.contact();

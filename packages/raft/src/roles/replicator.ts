@@ -1,6 +1,6 @@
 /** Keeps a leader's progress for each member, and sends them updates and heartbeats. It never decides what is committed. */
-import type { LogIndex } from '@fleetmq/shared';
-import type { JointConfChange } from '../membership/conf-change.ts';
+import { assert, type LogIndex } from '@fleetmq/shared';
+import { type ConfChange, operationsOf } from '../membership/conf-change.ts';
 import type { NodeState } from '../node-state.ts';
 import type { ProgressMap } from '../status.ts';
 import { higherIndex, lowerIndex, type NodeId, noIndex, shift } from '../values/ids.ts';
@@ -9,7 +9,7 @@ import { hasContent, nextUpdate, type Update } from './updates.ts';
 
 export class Replicator {
   readonly #node: NodeState;
-  /** In ascending order of ID. It includes the leader, unless that has been removed. */
+  /** In ascending order of ID. It includes the leader. */
   #members: ReadonlyMap<NodeId, MemberProgress>;
 
   constructor(node: NodeState) {
@@ -17,7 +17,7 @@ export class Replicator {
     this.#node = node;
     this.#members = new Map(configuration.members.map((each) => [each, this.#newProgress(each, log.lastIndex)]));
     const own = this.#members.get(id);
-    if (own === undefined) return;
+    assert(own !== undefined, 'only a member is elected');
     own.isActive = true;
     own.acknowledged(log.lastIndex, noIndex);
   }
@@ -32,12 +32,12 @@ export class Replicator {
   }
 
   /** Follows the change that has just been applied. A node that it removes and adds again starts afresh. */
-  reconfigure({ changes }: JointConfChange): void {
+  reconfigure(change: ConfChange): void {
     const { configuration, log } = this.#node;
-    const removed = changes.filter(({ type }) => type === 'ConfChangeRemoveNode').map(({ nodeId }) => nodeId);
+    const removals = operationsOf(change).filter(({ type }) => type === 'ConfChangeRemoveNode');
     const progressAfter = (id: NodeId): MemberProgress => {
       const known = this.#members.get(id);
-      const hasLeft = removed.includes(id) && !configuration.voters.outgoing.has(id);
+      const hasLeft = removals.some(({ nodeId }) => nodeId === id) && !configuration.voters.outgoing.has(id);
       if (known !== undefined && !hasLeft) return known;
       // The first append then has an entry, and so is sent at once.
       const added = this.#newProgress(id, higherIndex(shift(log.lastIndex, -1), noIndex));

@@ -15,7 +15,7 @@ export class Voter {
     const node = this.#node;
     const { type, from, term, index, logTerm } = request;
     const isUndecided = node.vote === noNode && leader === noNode;
-    const isFree = term === node.term || term === noTerm ? isUndecided || node.vote === from : term > node.term;
+    const isFree = term === node.term ? isUndecided || node.vote === from : term > node.term;
     if (!isFree || node.log.isAheadOf({ index, term: logTerm })) {
       this.#reject(request);
       return;

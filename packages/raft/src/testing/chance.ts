@@ -32,11 +32,6 @@ export type Rules = Omit<RaftOptions, 'id' | 'storage' | 'random'>;
 export function drawRules(dice: Dice): Rules {
   return {
     electionTicks: 5,
-    heartbeatTicks: 1,
-    preVote: dice.coin(),
-    checkQuorum: dice.coin(),
-    asyncStorageWrites: dice.coin(),
-    disableProposalForwarding: dice.coin(),
     maxSizePerMsg: dice.coin() ? 0 : 100,
     maxInflightMsgs: 1 + dice.below(4),
     maxCommittedSizePerReady: dice.coin() ? 1 : 200,

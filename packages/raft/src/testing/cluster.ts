@@ -4,27 +4,22 @@
  * (promises.ts) are checked after each step. `heal` then stops the faults, after which a leader must emerge and all
  * members must converge on the same state (liveness).
  *
- * A crash keeps completed writes and loses the rest. With async writes, it also discards the node's storage queues.
+ * A crash keeps completed writes and loses the rest. It also discards the node's storage queues.
  */
 import { assert, seededRandom } from '@fleetmq/shared';
 import {
-  asJointChange,
-  type ConfChange,
   type ConfChangeSingle,
   type ConfState,
+  type ConfStep,
   decodeConfChange,
   type Entry,
-  emptyBytes,
   emptyConfState,
-  type HardState,
-  isEmptyHardState,
-  isLocalThread,
-  jointVoters,
   type Message,
+  memberIds,
   type NodeId,
   Raft,
-  type Snapshot,
 } from '../index.ts';
+import { emptyBytes } from '../values/entry.ts';
 import { Dice, drawEvent, drawRules, drawWeather, type Rules, type Weather } from './chance.ts';
 import { Disk, firstIndex, type Host, nextState, numberBytes, stateBytes, stateOf } from './host.ts';
 import { Promises } from './promises.ts';
@@ -197,34 +192,23 @@ class Cluster {
     if (!host.raft.hasReady()) return;
     const ready = host.raft.ready();
     for (const { index, context } of ready.readStates) this.#promises.onAnswer(index, context);
-    if (this.#rules.asyncStorageWrites === true) {
-      for (const message of ready.messages) {
-        if (!isLocalThread(message.to)) this.#post(message);
-        else if (message.type === 'MsgStorageAppend') host.appendWork.push(message);
-        else host.applyWork.push(message);
-      }
-      return;
+    for (const message of ready.messages) {
+      if (message.type === 'MsgStorageAppend') host.appendWork.push(message);
+      else if (message.type === 'MsgStorageApply') host.applyWork.push(message);
+      else this.#post(message);
     }
-    this.#write(host, ready.hardState, ready.entries, ready.snapshot);
-    // Simulate a crash after everything is written but before anything is sent.
-    if (this.#isFaulty && this.#dice.below(100) === 0) {
-      this.#restart(host);
-      return;
-    }
-    for (const message of ready.messages) this.#post(message);
-    this.#apply(host, ready.committedEntries);
-    host.raft.advance();
   }
 
   #workQueues(host: Host): void {
     const append = host.appendWork.length > 0 && (host.applyWork.length === 0 || this.#dice.coin());
     const message = append ? host.appendWork.shift() : host.applyWork.shift();
     if (message === undefined) return;
-    if (append) {
-      const { term, vote, commit, entries, snapshot } = message;
-      this.#write(host, { term, vote, commit }, entries, snapshot);
-    } else {
-      this.#apply(host, message.entries);
+    if (append) this.#write(host, message);
+    else this.#apply(host, message.entries);
+    // Simulate a crash after the work is done but before its responses are delivered.
+    if (this.#isFaulty && this.#dice.below(200) === 0) {
+      this.#restart(host);
+      return;
     }
     for (const response of message.responses) {
       if (response.to === host.id) host.raft.step(response);
@@ -232,12 +216,7 @@ class Cluster {
     }
   }
 
-  #write(
-    host: Host,
-    hardState: HardState | undefined,
-    entries: readonly Entry[],
-    snapshot: Snapshot | undefined,
-  ): void {
+  #write(host: Host, { term, vote, commit, entries, snapshot }: Message): void {
     if (snapshot !== undefined) {
       this.#snapshots++;
       host.disk.applySnapshot(snapshot);
@@ -247,7 +226,7 @@ class Cluster {
       this.#promises.onInstalled(snapshot.index, host.state);
     }
     host.disk.append(entries);
-    if (hardState !== undefined && !isEmptyHardState(hardState)) host.disk.setHardState(hardState);
+    if (term > 0) host.disk.setHardState({ term, vote, commit });
   }
 
   #apply(host: Host, entries: readonly Entry[]): void {
@@ -261,7 +240,7 @@ class Cluster {
         const confState = host.raft.applyConfChange(change, entry.index);
         if (confState === undefined) return;
         host.confState = confState;
-        if (asJointChange(change).changes.length > 0) this.#confChanges++;
+        if (change.kind !== 'leave-joint') this.#confChanges++;
       }
       host.applied = entry.index;
       host.state = nextState(host.state, entry);
@@ -287,21 +266,12 @@ class Cluster {
       ]),
       nodeId: 1 + this.#dice.below(this.#hosts.length),
     });
-    const dice = this.#dice.below(5);
-    const change: ConfChange =
-      dice < 2
-        ? { kind: 'one-step', ...single(), context: emptyBytes }
-        : {
-            kind: 'joint',
-            transition: this.#dice.pick([
-              'ConfChangeTransitionAuto',
-              'ConfChangeTransitionJointImplicit',
-              'ConfChangeTransitionJointExplicit',
-            ]),
-            changes: dice === 2 ? [] : Array.from({ length: dice - 2 }, single),
-            context: emptyBytes,
-          };
-    raft.proposeConfChange(change);
+    const step = this.#dice.pick<ConfStep>([
+      { kind: 'one-step', ...single() },
+      { kind: 'enter-joint', changes: Array.from({ length: 1 + this.#dice.below(3) }, single) },
+      { kind: 'leave-joint' },
+    ]);
+    raft.proposeConfChange({ ...step, context: emptyBytes });
   }
 
   #compact({ disk, applied, confState, state }: Host): void {
@@ -333,9 +303,8 @@ class Cluster {
   /** Whether this leader has committed a new entry and all members have applied its whole log. */
   #isSettled(leader: Host, before: number): boolean {
     const { config, commit, lastIndex } = leader.raft.status();
-    const members = [...jointVoters(config.voters), ...config.learners];
     if (commit <= before || commit !== lastIndex || leader.applied !== commit) return false;
-    return members.every((id) => {
+    return memberIds(config).every((id) => {
       const host = this.#hosts[id - 1] as Host;
       return host.applied === leader.applied && host.state === leader.state;
     });

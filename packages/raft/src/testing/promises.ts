@@ -80,8 +80,7 @@ export class Promises {
   onAnswer(index: LogIndex, context: Uint8Array): void {
     const mark = numberOf(context);
     const least = this.#pendingReads.get(mark);
-    // The network may duplicate a forwarded request, which then gets two responses. Only the first is checked.
-    if (least === undefined) return;
+    assert(least !== undefined, 'a read completes once, and only if it was accepted');
     assert(index >= least, `a read got index ${index}, but ${least} was committed when it was asked`);
     this.#pendingReads.delete(mark);
     this.#reads++;

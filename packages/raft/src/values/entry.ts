@@ -23,9 +23,6 @@ export interface EntryId {
   readonly term: Term;
 }
 
-/** An entry that no leader has given a term and an index yet. */
-export type Proposal = Pick<Entry, 'type' | 'data'>;
-
 export const emptyBytes: Uint8Array = new Uint8Array(0);
 
 /** The tags of the type, the term and the index, and the type's value. */
@@ -36,7 +33,7 @@ export function lastIndexOf(entries: readonly Entry[]): LogIndex {
   return (entries.at(-1) as Entry).index;
 }
 
-export function isConfChange({ type }: Proposal): boolean {
+export function isConfChange({ type }: Entry): boolean {
   return type === 'EntryConfChange' || type === 'EntryConfChangeV2';
 }
 
@@ -51,16 +48,6 @@ export function entriesSize(entries: readonly Entry[]): number {
 }
 
 /** Returns the total length of the entries' data. */
-export function payloadSize(entries: readonly Proposal[] | readonly Entry[]): number {
+export function payloadSize(entries: readonly Entry[]): number {
   return entries.reduce((total, { data }) => total + data.length, 0);
-}
-
-/** Cuts a list where its encoded size would pass `maxBytes`. It never cuts before the second entry, so a large entry cannot block the log. */
-export function limitEntries(entries: readonly Entry[], maxBytes: number): readonly Entry[] {
-  let total = 0;
-  const firstExcluded = entries.findIndex((entry, position) => {
-    total += entrySize(entry);
-    return position > 0 && total > maxBytes;
-  });
-  return firstExcluded < 0 ? entries : entries.slice(0, firstExcluded);
 }

@@ -9,15 +9,10 @@ export const noNode: NodeId = 0;
 export const noTerm: Term = 0 as Term;
 export const noIndex: LogIndex = 0 as LogIndex;
 
-/** With asynchronous storage, the core addresses the host's write queue by this reserved ID. */
+/** The core addresses the host's write queue by this reserved ID. */
 export const appendThread: NodeId = Number.MAX_SAFE_INTEGER;
 /** Likewise for the host's queue of entries to apply. */
 export const applyThread: NodeId = Number.MAX_SAFE_INTEGER - 1;
-
-/** Whether the ID is that of one of the host's two queues. */
-export function isLocalThread(id: NodeId): boolean {
-  return id === appendThread || id === applyThread;
-}
 
 /** Returns each ID once, in ascending order. */
 export function sortedIds(...lists: readonly Iterable<NodeId>[]): NodeId[] {

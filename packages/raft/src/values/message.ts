@@ -4,48 +4,21 @@ import type { Entry, EntryId } from './entry.ts';
 import { type NodeId, noIndex, noNode, noTerm } from './ids.ts';
 import type { Snapshot } from './state.ts';
 
-/** A `local` type never comes from another node. A `response` is accepted from another node only if that is a member. */
-const traits = {
-  MsgPreVote: [],
-  MsgPreVoteResp: ['response'],
-  MsgVote: [],
-  MsgVoteResp: ['response'],
-  MsgApp: [],
-  MsgAppResp: ['response'],
-  MsgHeartbeat: [],
-  MsgHeartbeatResp: ['response'],
-  MsgSnap: [],
-  MsgProp: [],
-  MsgReadIndex: [],
-  MsgReadIndexResp: ['response'],
-  MsgTransferLeader: [],
-  MsgTimeoutNow: [],
-  MsgStorageAppend: ['local'],
-  MsgStorageAppendResp: ['local', 'response'],
-  MsgStorageApply: ['local'],
-  MsgStorageApplyResp: ['local', 'response'],
-  // The core never emits these, and a host has calls in their place.
-  MsgHup: ['local'],
-  MsgBeat: ['local'],
-  MsgCheckQuorum: ['local'],
-  MsgForgetLeader: ['local'],
-  MsgSnapStatus: ['local'],
-  MsgUnreachable: ['local', 'response'],
-} as const;
-
-export type MessageType = keyof typeof traits;
-
-const traitsByType: ReadonlyMap<string, readonly string[]> = new Map(Object.entries(traits));
-
-/** Whether this is a type that never comes from another node. */
-export function isLocalType(type: MessageType): boolean {
-  return traitsByType.get(type)?.includes('local') === true;
-}
-
-/** Whether this is a response type. Responses from other nodes are accepted only if the sender is a member. */
-export function isResponseType(type: MessageType): boolean {
-  return traitsByType.get(type)?.includes('response') === true;
-}
+export type MessageType =
+  | 'MsgPreVote'
+  | 'MsgPreVoteResp'
+  | 'MsgVote'
+  | 'MsgVoteResp'
+  | 'MsgApp'
+  | 'MsgAppResp'
+  | 'MsgHeartbeat'
+  | 'MsgHeartbeatResp'
+  | 'MsgSnap'
+  | 'MsgTimeoutNow'
+  | 'MsgStorageAppend'
+  | 'MsgStorageAppendResp'
+  | 'MsgStorageApply'
+  | 'MsgStorageApplyResp';
 
 /**
  * All message types share one shape, so that the JavaScript engine sees a single hidden class. Fields that a type does
@@ -55,10 +28,7 @@ export interface Message {
   readonly type: MessageType;
   readonly to: NodeId;
   readonly from: NodeId;
-  /**
-   * The sender's term, or 0 in local messages and forwarded proposals and reads. A MsgPreVote carries the term that the
-   * sender would start.
-   */
+  /** The sender's term, which only a storage message may omit. A MsgPreVote carries the term that the sender would start. */
   readonly term: Term;
   /** The term of the entry at `index`. */
   readonly logTerm: Term;
@@ -84,8 +54,6 @@ export interface Message {
    * this number, and 0 means none.
    */
   readonly readSequence: number;
-  /** In MsgReadIndex and its response, the caller's identifier for the read. */
-  readonly context: Uint8Array | undefined;
   /** The messages that the host delivers once it has completed a MsgStorageAppend or MsgStorageApply. */
   readonly responses: readonly Message[];
 }
@@ -112,7 +80,6 @@ export function createMessage(type: MessageType, fields: MessageFields = {}): Me
     committedEntry: fields.committedEntry,
     transfer: fields.transfer ?? false,
     readSequence: fields.readSequence ?? 0,
-    context: fields.context,
     responses: fields.responses ?? none,
   };
 }

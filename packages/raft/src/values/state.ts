@@ -15,10 +15,6 @@ export function isEqualHardState(left: HardState, right: HardState): boolean {
   return left.term === right.term && left.vote === right.vote && left.commit === right.commit;
 }
 
-export function isEmptyHardState(state: HardState): boolean {
-  return isEqualHardState(state, emptyHardState);
-}
-
 export type Role = 'StateFollower' | 'StateCandidate' | 'StateLeader' | 'StatePreCandidate';
 
 /** The volatile state: the current leader and this node's role. */
@@ -33,13 +29,12 @@ export interface ReadState {
   readonly context: Uint8Array;
 }
 
-/** A configuration as stored in snapshots. `votersOutgoing`, `learnersNext` and `autoLeave` are set only while it is joint. */
+/** A configuration as stored in snapshots. `votersOutgoing` and `learnersNext` are set only while it is joint. */
 export interface ConfState {
   readonly voters: readonly NodeId[];
   readonly learners: readonly NodeId[];
   readonly votersOutgoing: readonly NodeId[];
   readonly learnersNext: readonly NodeId[];
-  readonly autoLeave: boolean;
 }
 
 export const emptyConfState: ConfState = {
@@ -47,7 +42,6 @@ export const emptyConfState: ConfState = {
   learners: [],
   votersOutgoing: [],
   learnersNext: [],
-  autoLeave: false,
 };
 
 /** Whether `id` is a learner or a voter in either half. */
@@ -66,9 +60,4 @@ export interface Snapshot {
   readonly term: Term;
   readonly confState: ConfState;
   readonly data: Uint8Array;
-}
-
-/** Whether the snapshot is undefined or has index 0. */
-export function isEmptySnapshot(snapshot: Snapshot | undefined): boolean {
-  return (snapshot?.index ?? noIndex) === noIndex;
 }

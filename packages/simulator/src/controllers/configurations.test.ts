@@ -2,14 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import {
   type ConfChange,
-  type ConfChangeTransition,
   type ConfChangeType,
   type ConfState,
   emptyConfState,
-  leaveJointChange,
   MemoryStorage,
   Raft,
-  silentRaftLogger,
 } from '@fleetmq/raft';
 import { type LogIndex, seededRandom, type Term } from '@fleetmq/shared';
 import { describeConfState, nextConfState } from './configurations.ts';
@@ -21,26 +18,12 @@ const types: readonly ConfChangeType[] = [
   'ConfChangeRemoveNode',
   'ConfChangeUpdateNode',
 ];
-const transitions: readonly ConfChangeTransition[] = [
-  'ConfChangeTransitionAuto',
-  'ConfChangeTransitionJointImplicit',
-  'ConfChangeTransitionJointExplicit',
-];
 const context = new Uint8Array(0);
 
 function coreWith(confState: ConfState): Raft {
   const storage = new MemoryStorage();
   storage.applySnapshot({ index: 1 as LogIndex, term: 1 as Term, confState, data: context });
-  return new Raft({
-    id: 1,
-    storage,
-    applied: 1 as LogIndex,
-    random: () => 0.5,
-    logger: silentRaftLogger,
-    electionTicks: 10,
-    heartbeatTicks: 1,
-    asyncStorageWrites: true,
-  });
+  return new Raft({ id: 1, storage, random: () => 0.5 });
 }
 
 describe("the invariants' model of configurations", () => {
@@ -57,16 +40,16 @@ describe("the invariants' model of configurations", () => {
         const changes = Array.from({ length: 1 + Math.floor(random.next() * 3) }, single);
         const change: ConfChange =
           confState.votersOutgoing.length > 0
-            ? leaveJointChange
+            ? { kind: 'leave-joint', context }
             : pick<ConfChange>([
                 { kind: 'one-step', ...single(), context },
-                { kind: 'joint', transition: pick(transitions), changes, context },
+                { kind: 'enter-joint', changes, context },
               ]);
         let next: ConfState | undefined;
         try {
           next = core.applyConfChange(change, index as LogIndex);
         } catch {
-          // The change is invalid: it changes several voters without joint consensus, or leaves none.
+          // The change is invalid: it leaves no voter.
           break;
         }
         const before = confState;

@@ -4,14 +4,7 @@
  * that entry.
  */
 import type { StateMachine } from '@fleetmq/controller/sim';
-import {
-  asJointChange,
-  type ConfChange,
-  type ConfState,
-  emptyConfState,
-  entersJoint,
-  leavesJoint,
-} from '@fleetmq/raft';
+import { type ConfChange, type ConfState, emptyConfState, operationsOf } from '@fleetmq/raft';
 
 export type Membership = StateMachine['membership'];
 
@@ -80,17 +73,15 @@ export function membersOf({ voters, votersOutgoing, learners, learnersNext }: Co
  * change.
  */
 export function nextConfState(before: ConfState, change: ConfChange): ConfState {
-  const joint = asJointChange(change);
-  if (leavesJoint(joint)) {
+  if (change.kind === 'leave-joint') {
     const learners = sorted(new Set([...before.learners, ...before.learnersNext]));
     return { ...emptyConfState, voters: before.voters, learners };
   }
-  const entering = entersJoint(joint);
-  const outgoing = new Set(entering === undefined ? [] : before.voters);
+  const outgoing = new Set(change.kind === 'one-step' ? [] : before.voters);
   const voters = new Set(before.voters);
   const learners = new Set(before.learners);
   const learnersNext = new Set(before.learnersNext);
-  for (const { type, nodeId } of joint.changes) {
+  for (const { type, nodeId } of operationsOf(change)) {
     if (nodeId === 0 || type === 'ConfChangeUpdateNode') continue;
     voters.delete(nodeId);
     learners.delete(nodeId);
@@ -104,7 +95,6 @@ export function nextConfState(before: ConfState, change: ConfChange): ConfState 
     learners: sorted(learners),
     votersOutgoing: sorted(outgoing),
     learnersNext: sorted(learnersNext),
-    autoLeave: entering?.autoLeave ?? false,
   };
 }
 
@@ -113,11 +103,11 @@ export function isSameConfState(left: ConfState, right: ConfState): boolean {
 }
 
 /** Formats as `1 2 3`, or as `1 2 + 1 3 (learners 4)` for a joint configuration with learners. */
-export function describeConfState({ voters, votersOutgoing, learners, learnersNext, autoLeave }: ConfState): string {
+export function describeConfState({ voters, votersOutgoing, learners, learnersNext }: ConfState): string {
   const outgoing = votersOutgoing.length === 0 ? '' : ` + ${sorted(votersOutgoing).join(' ')}`;
   const learning = learners.length === 0 ? '' : ` (learners ${sorted(learners).join(' ')})`;
   const later = learnersNext.length === 0 ? '' : ` (then learners ${sorted(learnersNext).join(' ')})`;
-  return `${sorted(voters).join(' ')}${outgoing}${learning}${later}${autoLeave ? ' for a moment' : ''}`;
+  return `${sorted(voters).join(' ')}${outgoing}${learning}${later}`;
 }
 
 function sorted(ids: Iterable<number>): readonly number[] {

@@ -15,7 +15,7 @@ import {
   splitEntryData,
 } from '@fleetmq/controller/sim';
 import { type BrokerImage, equalValues, MetadataImage, type PartitionImage } from '@fleetmq/metadata';
-import { decodeConfChange, type Entry, emptyConfState, leaveJointChange } from '@fleetmq/raft';
+import { decodeConfChange, type Entry, emptyConfState } from '@fleetmq/raft';
 import type { LogIndex, Term } from '@fleetmq/shared';
 import { equalBytes } from '@fleetmq/shared/internal';
 import { nodeChecksum } from '@fleetmq/shared/node';
@@ -161,7 +161,7 @@ export class Reference {
     this.#machine.apply(entry);
     this.#noteState();
     if (entry.type !== 'EntryNormal') {
-      const change = entry.data.length === 0 ? leaveJointChange : decodeConfChange(entry.type, entry.data);
+      const change = decodeConfChange(entry.type, entry.data);
       this.configurations.add(entry.index, change, this.#machine.membership);
     }
     if (command === undefined) return;

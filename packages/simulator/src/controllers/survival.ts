@@ -3,7 +3,7 @@
  * configuration that may take effect keeps its disks. Requests and log entries with an unknown outcome count as applied
  * or not, whichever is worse.
  */
-import { asJointChange, type ConfState, decodeConfChange, type Entry } from '@fleetmq/raft';
+import { type ConfState, decodeConfChange, type Entry, operationsOf } from '@fleetmq/raft';
 import type { LogIndex } from '@fleetmq/shared';
 import type { SimCluster } from './cluster.ts';
 import { isMemberOf, membersOf } from './configurations.ts';
@@ -137,6 +137,5 @@ export class Survival {
 }
 
 function nodeIdsOf({ type, data }: Entry): readonly number[] {
-  if (data.length === 0) return [];
-  return asJointChange(decodeConfChange(type, data)).changes.map(({ nodeId }) => nodeId);
+  return operationsOf(decodeConfChange(type, data)).map(({ nodeId }) => nodeId);
 }

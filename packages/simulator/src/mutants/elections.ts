@@ -1,6 +1,6 @@
 /** Mutants of elections: who may vote, who wins, and when an election starts. */
 import { RaftIdentity, RaftInbox } from '@fleetmq/controller/sim';
-import { Configuration, Leader, Log } from '@fleetmq/raft/internal';
+import { Configuration, Leader, Log, Protocol } from '@fleetmq/raft/internal';
 import { calmNetwork } from '../seed.ts';
 import { type Mutant, method, patch, twist } from './mutant.ts';
 import {
@@ -37,7 +37,7 @@ export const electionMutants: readonly Mutant[] = [
     name: 'no-pre-vote',
     about: 'a partitioned node keeps increasing its term',
     caughtBy: 'the term rises only after a majority of pre-votes',
-    twists: twist(() => ({ raftOptions: { preVote: false } })),
+    apply: () => method(Protocol.prototype, 'campaign').withArguments(([round]) => [round ?? 'election']),
   },
   {
     name: 'timeouts-not-random',

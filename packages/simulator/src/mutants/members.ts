@@ -1,10 +1,10 @@
 /** Mutants of Raft membership changes: quorums, adding and removing members, and the order of changes. */
 import { ConfProposals, LeadershipState, RaftDriver, SnapshotReceiver } from '@fleetmq/controller/sim';
-import { majorityCommitted, majorityVote, type NodeId } from '@fleetmq/raft';
-import { Configuration, Leader } from '@fleetmq/raft/internal';
+import type { NodeId } from '@fleetmq/raft';
+import { Configuration, jointVote, Leader, majorityCommitted, ProposalGate } from '@fleetmq/raft/internal';
 import type { LogIndex } from '@fleetmq/shared';
 import type { SeedPart } from '../seed.ts';
-import { type Mutant, method, patch, patchGetter, together, twist } from './mutant.ts';
+import { type Mutant, method, patch, patchGetter, together } from './mutant.ts';
 import {
   addBeforeFirstCommit,
   addLearnerAfterCompaction,
@@ -56,6 +56,11 @@ function forgetOpenChange(): () => void {
   );
 }
 
+/** Makes the core append a change although earlier entries that may hold one are not applied yet. */
+function admitChangesAtOnce(): () => void {
+  return patchGetter(ProposalGate.prototype, 'isChangeInFlight', () => false);
+}
+
 /** The membership changes constantly, and some members are slow or unreachable. */
 const restless: SeedPart = {
   operators: 'change',
@@ -84,7 +89,7 @@ export const memberMutants: readonly Mutant[] = [
     apply: () =>
       patch(Configuration.prototype, 'tally', () => {
         return function tally(this: Configuration, votes) {
-          return majorityVote(this.voters.incoming, votes);
+          return jointVote({ ...this.voters, outgoing: new Set() }, votes);
         };
       }),
   },
@@ -106,8 +111,7 @@ export const memberMutants: readonly Mutant[] = [
     caughtBy: 'one uncommitted configuration',
     seed: 2,
     fixed: restless,
-    apply: forgetOpenChange,
-    twists: twist(() => ({ raftOptions: { disableConfChangeValidation: true } })),
+    apply: () => together(forgetOpenChange(), admitChangesAtOnce()),
   },
   {
     name: 'change-before-own-term',
@@ -126,8 +130,8 @@ export const memberMutants: readonly Mutant[] = [
             },
         ),
         patchGetter(LeadershipState.prototype, 'isReady', (_ready, { isLeader }) => isLeader),
+        admitChangesAtOnce(),
       ),
-    twists: twist(() => ({ raftOptions: { disableConfChangeValidation: true } })),
   },
   {
     name: 'promoted-at-once',
@@ -159,7 +163,7 @@ export const memberMutants: readonly Mutant[] = [
     about: 'a removed leader keeps leading',
     caughtBy: 'a removed leader steps down',
     script: electRemovedFollower,
-    twists: twist(() => ({ raftOptions: { stepDownOnRemoval: false } })),
+    apply: () => method(Leader.prototype, 'reconfigure').withAnswer(() => 'continues'),
   },
   {
     name: 'learners-lost-in-snapshot',

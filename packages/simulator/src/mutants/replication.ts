@@ -1,9 +1,9 @@
 /** Mutants of Raft log replication and reads: commitment, conflicts and read confirmation. */
 
 import { noIndex } from '@fleetmq/raft';
-import { Follower, Leader, LeaderReads, Log } from '@fleetmq/raft/internal';
+import { Configuration, Follower, Leader, LeaderReads, Log } from '@fleetmq/raft/internal';
 import type { LogIndex } from '@fleetmq/shared';
-import { type Mutant, method, patch, together, twist } from './mutant.ts';
+import { type Mutant, method, patch, together } from './mutant.ts';
 import {
   inheritUncommittedEntry,
   readFromDeposedLeader,
@@ -51,7 +51,7 @@ export const replicationMutants: readonly Mutant[] = [
     about: 'reads are served without a round of heartbeats',
     caughtBy: 'a read is confirmed by a majority of its term',
     fixed: { faults: ['pause-leader', 'isolate-leader'] },
-    twists: twist(() => ({ raftOptions: { readOnlyOption: 'lease-based' } })),
+    apply: () => patch(Configuration.prototype, 'isSoleVoter', () => () => true),
   },
   {
     name: 'read-confirmed-by-one',

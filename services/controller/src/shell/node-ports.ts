@@ -1,7 +1,6 @@
 /** The ports that a controller node depends on, and the context that its startup steps share. */
 
 import type { Transport } from '@connectrpc/connect';
-import type { RaftOptions } from '@fleetmq/raft';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import type { Checksum, Clock, DomainError, Logger, Random, Timers } from '@fleetmq/shared';
 import type { Conditions, StorageGuard } from '@fleetmq/shared/internal';
@@ -32,12 +31,7 @@ export interface NodePorts {
   readonly transportAt: (address: Pick<PeerAddress, 'host' | 'port'>) => Transport;
   /** Simulations have none. */
   readonly schemaChecker?: SchemaChecker | undefined;
-  /** Overrides options of the Raft core, for tests. */
-  readonly raftOptions?: Partial<Pick<RaftOptions, RaftRule>> | undefined;
 }
-
-/** The options of the core that enable or disable rules of Raft. */
-type RaftRule = 'preVote' | 'checkQuorum' | 'readOnlyOption' | 'disableConfChangeValidation' | 'stepDownOnRemoval';
 
 /** The context that all startup steps share. */
 export interface Start {

@@ -260,11 +260,9 @@ function driverOptions({ config, ports }: Start) {
       random: () => ports.random.next(),
       logger: raftLogger(ports.logger.child({ part: 'raft' })),
       electionTicks: Math.max(2, Math.round(raft['election-timeout-ms'] / raft['heartbeat-ms'])),
-      heartbeatTicks: 1,
       maxSizePerMsg: appendBytesMax,
       // In-flight appends share one link, and all of them must arrive before their calls time out.
       maxInflightBytes: 4 * appendBytesMax,
-      ...ports.raftOptions,
     },
     clock: ports.clock,
     timers: ports.timers,
@@ -330,6 +328,5 @@ function raftLogger(logger: Logger): RaftLogger {
     debug: (line, fields = {}) => logger.debug(fields, line),
     info: (line, fields = {}) => logger.info(fields, line),
     warn: (line, fields = {}) => logger.warn(fields, line),
-    error: (line, fields = {}) => logger.error(fields, line),
   };
 }

@@ -17,12 +17,12 @@ import {
 import {
   type ConfChange,
   type ConfChangeSingle,
-  type ConfChangeTransition,
   type ConfChangeType,
   type ConfState,
   decodeConfChange,
   type Entry,
   encodeConfChange,
+  operationsOf,
 } from '@fleetmq/raft';
 import { DomainError, type LogIndex, type Term, toSafeInteger } from '@fleetmq/shared';
 import { memberOf } from '../domain/membership.ts';
@@ -35,17 +35,16 @@ const kinds: Readonly<Record<ConfChangeType, string>> = {
   ConfChangeRemoveNode: 'remove',
   ConfChangeUpdateNode: 'update',
 };
-const transitions: Readonly<Record<ConfChangeTransition, string>> = {
-  ConfChangeTransitionAuto: 'auto',
-  ConfChangeTransitionJointImplicit: 'implicit',
-  ConfChangeTransitionJointExplicit: 'explicit',
+const transitions: Readonly<Record<ConfChange['kind'], string>> = {
+  'one-step': '',
+  'enter-joint': 'explicit',
+  'leave-joint': 'auto',
 };
 
 export function entryToProto(entry: Entry): LogEntry {
   const place = { term: BigInt(entry.term), index: BigInt(entry.index) };
   if (entry.type !== 'EntryNormal') {
-    // The entry with which the leader itself leaves a joint configuration has empty data, which must stay empty.
-    const data = entry.data.length === 0 ? entry.data : changeToBytes(decodeConfChange(entry.type, entry.data));
+    const data = changeToBytes(decodeConfChange(entry.type, entry.data));
     return create(LogEntrySchema, { ...place, type: LogEntryType.LOG_CONFIGURATION, data });
   }
   if (entry.data.length === 0) return create(LogEntrySchema, { ...place, type: LogEntryType.LOG_NOOP });
@@ -61,10 +60,8 @@ export function entryFromProto(message: LogEntry): Entry {
   switch (message.type) {
     case LogEntryType.LOG_NOOP:
       return { term, index, type: 'EntryNormal', data: new Uint8Array(0) };
-    case LogEntryType.LOG_CONFIGURATION: {
-      if (message.data.length === 0) return { term, index, type: 'EntryConfChangeV2', data: message.data };
+    case LogEntryType.LOG_CONFIGURATION:
       return { term, index, ...encodeConfChange(changeFromBytes(message.data)) };
-    }
     case LogEntryType.LOG_COMMAND: {
       if (message.timestamp === undefined) throw new DomainError('INVALID_REQUEST', `entry ${index} has no timestamp`);
       const data = joinEntryData({ timestampMs: timestampMs(message.timestamp), command: message.data });
@@ -85,27 +82,25 @@ export function configurationToProto(state: ConfState): RaftConfiguration {
     votersOutgoing: [...state.votersOutgoing],
     learners: [...state.learners],
     learnersNext: [...state.learnersNext],
-    autoLeave: state.autoLeave,
   });
 }
 
 export function configurationFromProto(message: RaftConfiguration): ConfState {
-  const { voters, votersOutgoing, learners, learnersNext, autoLeave } = message;
-  return { voters, votersOutgoing, learners, learnersNext, autoLeave };
+  const { voters, votersOutgoing, learners, learnersNext } = message;
+  return { voters, votersOutgoing, learners, learnersNext };
 }
 
 function changeToBytes(change: ConfChange): Uint8Array {
-  const isJoint = change.kind === 'joint';
-  const changes = (isJoint ? change.changes : [change]).map(({ type, nodeId }) => ({
+  const changes = operationsOf(change).map(({ type, nodeId }) => ({
     kind: kinds[type],
     controllerId: nodeId,
     ...peerOf(change.context, nodeId),
   }));
   const message = create(RaftConfigurationChangeSchema, {
     changes,
-    transition: isJoint ? transitions[change.transition] : '',
+    transition: transitions[change.kind],
     context: change.context,
-    singleStep: !isJoint,
+    singleStep: change.kind === 'one-step',
   });
   return toBinary(RaftConfigurationChangeSchema, message);
 }
@@ -128,7 +123,11 @@ function changeFromBytes(bytes: Uint8Array): ConfChange {
       throw new DomainError('INVALID_REQUEST', 'a single-step configuration change must name a controller');
     return { kind: 'one-step', ...single, context };
   }
-  return { kind: 'joint', transition: nameOf(transitions, message.transition || 'auto'), changes, context };
+  const kind = nameOf(transitions, message.transition || 'auto');
+  if (kind === 'enter-joint') return { kind, changes, context };
+  if (changes.length > 0)
+    throw new DomainError('INVALID_REQUEST', 'a change that leaves a joint configuration must not name a controller');
+  return { kind: 'leave-joint', context };
 }
 
 function singleFromProto(message: RaftSingleChange): ConfChangeSingle {

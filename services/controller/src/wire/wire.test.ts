@@ -6,7 +6,9 @@ import {
   AppendEntriesResponseSchema,
   InstallSnapshotResponseSchema,
   LogEntrySchema,
+  LogEntryType,
   PreVoteRequestSchema,
+  RaftConfigurationChangeSchema,
   RaftConfigurationSchema,
   RaftEnvelopeSchema,
   VoteRequestSchema,
@@ -52,21 +54,12 @@ const contexts = fc.oneof(
 );
 const changes: fc.Arbitrary<ConfChange> = fc.oneof(
   fc.tuple(singles, contexts).map(([single, context]): ConfChange => ({ kind: 'one-step', ...single, context })),
-  fc.record({
-    kind: fc.constant('joint'),
-    transition: fc.constantFrom(
-      'ConfChangeTransitionAuto',
-      'ConfChangeTransitionJointImplicit',
-      'ConfChangeTransitionJointExplicit',
-    ),
-    changes: fc.array(singles, { maxLength: 4 }),
-    context: contexts,
-  }),
+  fc.record({ kind: fc.constant('enter-joint'), changes: fc.array(singles, { maxLength: 4 }), context: contexts }),
+  fc.record({ kind: fc.constant('leave-joint'), context: contexts }),
 );
 
 const payloads: fc.Arbitrary<Pick<Entry, 'type' | 'data'>> = fc.oneof(
   fc.constant({ type: 'EntryNormal' as const, data: new Uint8Array(0) }),
-  fc.constant({ type: 'EntryConfChangeV2' as const, data: new Uint8Array(0) }),
   fc
     .record({ timestampMs: fc.integer({ min: 0, max: 4e12 }), command: bytes })
     .map((data) => ({ type: 'EntryNormal' as const, data: joinEntryData(data) })),
@@ -90,6 +83,32 @@ describe('Raft on the wire', () => {
     );
   });
 
+  test('each kind of configuration change has its released form', () => {
+    const add = { type: 'ConfChangeAddNode', nodeId: 4 };
+    const changes = [{ kind: 'add_voter', controllerId: 4 }];
+    const assertSentAs = (step, fields) => {
+      const { data } = entryToProto({
+        term: 1,
+        index: 2,
+        ...encodeConfChange({ ...step, context: new Uint8Array(0) }),
+      });
+      assert.deepEqual(data, toBinary(RaftConfigurationChangeSchema, create(RaftConfigurationChangeSchema, fields)));
+    };
+    assertSentAs({ kind: 'one-step', ...add }, { changes, singleStep: true });
+    assertSentAs({ kind: 'enter-joint', changes: [add] }, { changes, transition: 'explicit' });
+    assertSentAs({ kind: 'leave-joint' }, { transition: 'auto' });
+  });
+
+  test('a joint configuration that would be left automatically is refused', () => {
+    const changes = [4, 5].map((controllerId) => ({ kind: 'add_voter', controllerId }));
+    for (const transition of ['implicit', 'auto', '']) {
+      const change = create(RaftConfigurationChangeSchema, { changes, transition });
+      const data = toBinary(RaftConfigurationChangeSchema, change);
+      const message = create(LogEntrySchema, { type: LogEntryType.LOG_CONFIGURATION, data });
+      assert.throws(() => entryFromProto(message), { code: 'INVALID_REQUEST' });
+    }
+  });
+
   test('configurations', async () => {
     const ids = fc.array(nodeIds, { maxLength: 3 });
     const states = fc.record(
@@ -98,7 +117,6 @@ describe('Raft on the wire', () => {
         votersOutgoing: ids,
         learners: ids,
         learnersNext: ids,
-        autoLeave: fc.boolean(),
       },
       { noNullPrototype: true },
     );

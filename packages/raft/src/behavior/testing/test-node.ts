@@ -1,5 +1,5 @@
 /**
- * One Raft node with a minimal, correct host, in either storage mode. Nothing happens until the test calls it, and it
+ * One Raft node with a minimal, correct host. Nothing happens until the test calls it, and it
  * uses only the public API.
  *
  * By default it is node 1 of the voters 1, 2 and 3, in term 1, and starts from a snapshot at index 10 of term 1. Its
@@ -7,27 +7,24 @@
  */
 import assert from 'node:assert/strict';
 import type { LogIndex, Term } from '@fleetmq/shared';
+import type { Ready } from '../../host/ready.ts';
 import {
   appendThread,
   applyThread,
   type ConfState,
   decodeConfChange,
   type Entry,
-  emptyBytes,
-  type HardState,
-  isEmptyHardState,
-  jointVoters,
   MemoryStorage,
   type Message,
   type MessageType,
-  type Progress,
   Raft,
   type RaftOptions,
   type RaftStatus,
   type ReadState,
-  type Ready,
   type Snapshot,
 } from '../../index.ts';
+import type { Progress } from '../../status.ts';
+import { emptyBytes } from '../../values/entry.ts';
 import { entry, type Fields, message, snapshot } from './values.ts';
 
 export interface NodeSetup extends Partial<Omit<RaftOptions, 'storage'>>, Partial<ConfState> {
@@ -35,6 +32,13 @@ export interface NodeSetup extends Partial<Omit<RaftOptions, 'storage'>>, Partia
   readonly log?: readonly number[];
   /** Starts the node with empty storage, as one that waits to be added. */
   readonly isJoining?: boolean;
+}
+
+/** The contents of a Ready's storage messages. */
+interface StorageWork {
+  readonly entries: readonly Entry[];
+  readonly snapshot: Snapshot | undefined;
+  readonly committedEntries: readonly Entry[];
 }
 
 export class TestNode {
@@ -45,7 +49,7 @@ export class TestNode {
   readonly reads: ReadState[] = [];
   /** The configuration at the state machine's applied index. */
   confState: ConfState;
-  /** With asynchronous storage, these flags keep the work in a queue from being done. */
+  /** These flags keep the work in a queue from being done. */
   isDiskStalled = false;
   isApplyStalled = false;
   readonly #options: RaftOptions;
@@ -56,9 +60,9 @@ export class TestNode {
 
   constructor(setup: NodeSetup = {}) {
     const { voters = [1, 2, 3], learners = [], votersOutgoing = [], learnersNext = [], ...rest } = setup;
-    const { autoLeave = false, log = [], isJoining = false, ...options } = rest;
+    const { log = [], isJoining = false, ...options } = rest;
     if (!isJoining) {
-      this.storage.applySnapshot(snapshot(1, 10, { voters, learners, votersOutgoing, learnersNext, autoLeave }));
+      this.storage.applySnapshot(snapshot(1, 10, { voters, learners, votersOutgoing, learnersNext }));
       this.storage.append(log.map((term, position) => entry(term, 11 + position)));
       this.storage.setHardState({ term: (log.at(-1) ?? 1) as Term, vote: 0, commit: 10 as LogIndex });
     }
@@ -109,8 +113,8 @@ export class TestNode {
     }
   }
 
-  /** Handles one Ready. With asynchronous storage, its writes and applies are only queued. */
-  takeReady(): Ready {
+  /** Handles one Ready. Its writes and applies are only queued. */
+  takeReady(): Ready & StorageWork {
     const ready = this.raft.ready();
     this.reads.push(...ready.readStates);
     for (const sent of ready.messages) {
@@ -118,20 +122,21 @@ export class TestNode {
       else if (sent.to === applyThread) this.#applyQueue.push(sent);
       else this.#outbox.push(sent);
     }
-    if (this.#options.asyncStorageWrites !== true) {
-      this.#write(ready.snapshot, ready.entries, ready.hardState);
-      this.#apply(ready.committedEntries);
-      this.raft.advance();
-    }
-    return ready;
+    const write = ready.messages.find(({ to }) => to === appendThread);
+    const batch = ready.messages.find(({ to }) => to === applyThread);
+    return {
+      ...ready,
+      entries: write?.entries ?? [],
+      snapshot: write?.snapshot,
+      committedEntries: batch?.entries ?? [],
+    };
   }
 
   /** Completes the oldest queued write, if there is one. */
   finishWrite(): void {
     const work = this.#appendQueue.shift();
     if (work === undefined) return;
-    const { term, vote, commit } = work;
-    this.#write(work.snapshot, work.entries, { term, vote, commit });
+    this.#write(work);
     this.#respond(work);
   }
 
@@ -143,18 +148,23 @@ export class TestNode {
     this.#respond(work);
   }
 
-  /** Wins an election with the votes of the other voters, and returns what the new leader sends. */
-  win(): Message[] {
-    const others = jointVoters(this.status.config.voters).filter((id) => id !== this.raft.id);
+  /** Becomes a candidate with the pre-votes of the other voters, and returns what it sends. A sole voter goes on to win. */
+  stand(): Message[] {
     const term = this.status.term + 1;
     this.raft.campaign();
-    let sent = this.drain();
-    if (this.status.role === 'StatePreCandidate') {
-      for (const from of others) this.receive('MsgPreVoteResp', { from, term });
+    const requests = this.drain();
+    const sent = requests.filter(({ type }) => type !== 'MsgPreVote');
+    for (const { type, to } of requests) {
+      if (type === 'MsgPreVote') sent.push(...this.receive('MsgPreVoteResp', { from: to, term }));
     }
-    if (this.status.role === 'StateCandidate') {
-      sent = others.flatMap((from) => this.receive('MsgVoteResp', { from, term }));
-    }
+    return sent;
+  }
+
+  /** Wins an election with the votes of the other voters, and returns what the new leader sends. */
+  win(): Message[] {
+    const sent = this.stand().flatMap((each) =>
+      each.type === 'MsgVote' ? this.receive('MsgVoteResp', { from: each.to }) : [each],
+    );
     assert.equal(this.status.role, 'StateLeader');
     return sent;
   }
@@ -177,14 +187,14 @@ export class TestNode {
     this.#outbox = [];
   }
 
-  #write(received: Snapshot | undefined, entries: readonly Entry[], hardState: HardState | undefined): void {
+  #write({ term, vote, commit, entries, snapshot: received }: Message): void {
     if (received !== undefined) {
       this.storage.applySnapshot(received);
       this.confState = received.confState;
       this.#appliedIndex = received.index;
     }
     this.storage.append(entries);
-    if (hardState !== undefined && !isEmptyHardState(hardState)) this.storage.setHardState(hardState);
+    if (term > 0) this.storage.setHardState({ term, vote, commit });
   }
 
   #apply(entries: readonly Entry[]): void {

@@ -6,13 +6,13 @@ import {
   type ConfState,
   createMessage,
   type Entry,
-  emptyBytes,
   emptyConfState,
   encodeConfChange,
   type Message,
   type MessageType,
   type Snapshot,
 } from '../../index.ts';
+import { emptyBytes } from '../../values/entry.ts';
 
 /** A message's fields, with plain numbers in place of terms and indexes. */
 export type Fields = { [Key in keyof Message]?: Message[Key] extends number ? number : Message[Key] };
@@ -51,17 +51,11 @@ export function oneStep(operation: ConfChangeSingle): ConfChange {
   return { kind: 'one-step', ...operation, context: emptyBytes };
 }
 
-export function auto(...changes: ConfChangeSingle[]): ConfChange {
-  return { kind: 'joint', transition: 'ConfChangeTransitionAuto', changes, context: emptyBytes };
+export function enterJoint(...changes: ConfChangeSingle[]): ConfChange {
+  return { kind: 'enter-joint', changes, context: emptyBytes };
 }
 
-export function implicit(...changes: ConfChangeSingle[]): ConfChange {
-  return { kind: 'joint', transition: 'ConfChangeTransitionJointImplicit', changes, context: emptyBytes };
-}
-
-export function explicit(...changes: ConfChangeSingle[]): ConfChange {
-  return { kind: 'joint', transition: 'ConfChangeTransitionJointExplicit', changes, context: emptyBytes };
-}
+export const leaveJoint: ConfChange = { kind: 'leave-joint', context: emptyBytes };
 
 /** Reduces messages to their types and recipients, such as `MsgApp to 2`. */
 export function routes(messages: readonly Message[]): string[] {

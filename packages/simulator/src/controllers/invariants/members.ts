@@ -7,7 +7,7 @@
  * promoted learner has caught up, and that every node uses the configuration in its log.
  */
 import type { ControllerNode } from '@fleetmq/controller/sim';
-import { asJointChange, type ConfChange, type ConfState, type Entry } from '@fleetmq/raft';
+import { type ConfChange, type ConfState, type Entry, operationsOf } from '@fleetmq/raft';
 import type { LogIndex } from '@fleetmq/shared';
 import { type Configuration, describeConfState, isMemberOf, isSameConfState, membersOf } from '../configurations.ts';
 import type { MemberHistory } from '../member-history.ts';
@@ -88,7 +88,7 @@ export class Members {
    */
   asked(seen: Observed, node: ControllerNode, change: ConfChange): void {
     const { driver, stateMachine } = node;
-    for (const { type, nodeId } of asJointChange(change).changes) {
+    for (const { type, nodeId } of operationsOf(change)) {
       if (type !== 'ConfChangeAddNode' || driver.confState.voters.includes(nodeId)) continue;
       this.#world.counts.add('promotions proposed');
       const owed = this.#committedInLogOf(seen, driver.status().term);

@@ -116,7 +116,7 @@ export class StateMachine {
 
   /** A change without a context leaves addresses and disks unchanged. */
   #applyMembership(entry: Entry): void {
-    const { context } = entry.data.length === 0 ? { context: entry.data } : decodeConfChange(entry.type, entry.data);
+    const { context } = decodeConfChange(entry.type, entry.data);
     if (context.length === 0) return;
     this.#membership = decodeMembership(context);
     for (const listener of this.#listeners) listener.onMembership?.(this.#membership);

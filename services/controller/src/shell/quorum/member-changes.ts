@@ -13,7 +13,7 @@
  * Source: Ongaro, dissertation (2014), chapter 4.
  */
 import { type FeatureLevels, requireLevel, unsupportedFeature } from '@fleetmq/metadata';
-import { type ConfChangeType, memberIds } from '@fleetmq/raft';
+import { type ConfChangeType, type ConfStep, memberIds } from '@fleetmq/raft';
 import { type Clock, DomainError, type Logger, type Timer, type Timers } from '@fleetmq/shared';
 import { type CatchUpRound, judgeLearner } from '../../domain/catch-up.ts';
 import {
@@ -31,7 +31,7 @@ import {
   withoutPromotion,
 } from '../../domain/membership.ts';
 import type { PeerAddress } from '../../domain/peers.ts';
-import type { ConfProposals, ConfStep } from '../raft/conf-proposals.ts';
+import type { ConfProposals } from '../raft/conf-proposals.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
 import type { LinearReads } from '../raft/linear-reads.ts';
 import type { RaftDriver } from '../raft/raft-driver.ts';
@@ -178,7 +178,7 @@ export class MemberChanges implements Disposable {
     const other = ids.find((id) => !driver.confState.learners.includes(id));
     if (other !== undefined) throw new DomainError('STALE_EPOCH', `controller ${other} is no longer a learner`);
     const changes = ids.map((nodeId) => ({ type: 'ConfChangeAddNode' as const, nodeId }));
-    const step: ConfStep = { kind: 'joint', transition: 'ConfChangeTransitionJointExplicit', changes };
+    const step: ConfStep = { kind: 'enter-joint', changes };
     const next = ids.reduce(withoutPromotion, this.#current());
     await proposals.propose(step, next, { what: `promoting controller ${ids.join(', ')}`, signal });
   }
@@ -307,8 +307,7 @@ export class MemberChanges implements Disposable {
   #takeThePlaceOf(replacedId: number, id: number): void {
     if (this.#isHandedOver(replacedId)) return;
     const step: ConfStep = {
-      kind: 'joint',
-      transition: 'ConfChangeTransitionJointExplicit',
+      kind: 'enter-joint',
       changes: [
         { type: 'ConfChangeAddNode', nodeId: id },
         { type: 'ConfChangeRemoveNode', nodeId: replacedId },
@@ -322,7 +321,7 @@ export class MemberChanges implements Disposable {
     const { voters, learners, votersOutgoing } = this.#options.driver.confState;
     const leaving = votersOutgoing.filter((id) => !voters.includes(id) && !learners.includes(id));
     const next = leaving.reduce(withoutMember, this.#current());
-    const step: ConfStep = { kind: 'joint', transition: 'ConfChangeTransitionAuto', changes: [] };
+    const step: ConfStep = { kind: 'leave-joint' };
     const without = leaving.length > 0 ? `, without controller ${leaving.join(', ')}` : '';
     this.#propose(step, next, `leaving the joint configuration${without}`);
   }

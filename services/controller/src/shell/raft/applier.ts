@@ -3,15 +3,7 @@
  * snapshot replaces both before any later entry is applied. The only wait for the disk is on a leader, which first
  * records that a membership change is committed.
  */
-import {
-  type ConfChange,
-  type ConfState,
-  decodeConfChange,
-  type Entry,
-  leaveJointChange,
-  type Raft,
-  type Snapshot,
-} from '@fleetmq/raft';
+import { type ConfChange, type ConfState, decodeConfChange, type Entry, type Raft, type Snapshot } from '@fleetmq/raft';
 import type { Logger, LogIndex } from '@fleetmq/shared';
 import type { StateMachine } from '../metadata/state-machine.ts';
 import type { DiskRaftStorage } from '../storage/raft-storage.ts';
@@ -48,9 +40,7 @@ export class Applier {
     const to = (storage.lastIndex() + 1) as LogIndex;
     if (from >= to) return [];
     const entries = storage.entries(from, to, Number.POSITIVE_INFINITY) ?? [];
-    return entries
-      .filter(({ type, data }) => type !== 'EntryNormal' && data.length > 0)
-      .map(({ type, data }) => decodeConfChange(type, data));
+    return entries.filter(({ type }) => type !== 'EntryNormal').map(({ type, data }) => decodeConfChange(type, data));
   }
 
   /**
@@ -84,7 +74,7 @@ export class Applier {
   }
 
   #applyConfChange(entry: Entry): void {
-    const change = entry.data.length === 0 ? leaveJointChange : decodeConfChange(entry.type, entry.data);
+    const change = decodeConfChange(entry.type, entry.data);
     const confState = this.#options.raft.applyConfChange(change, entry.index);
     if (confState === undefined) {
       this.#isOvertaken = true;

@@ -13,8 +13,7 @@ test('a change whose caller has already gone is not proposed, and does not block
   const proposeConfChange = t.mock.fn(() => ({ index: 10, term: 5 }));
   const driver = { proposeConfChange, unappliedConfChanges: () => [], confState: { votersOutgoing: [] } };
   using proposals = new ConfProposals({ driver, leadership, timers: nodeTimers, logger: silentLogger });
-  const propose = (signal) =>
-    proposals.propose({ kind: 'joint', changes: [] }, noMembership, { what: 'a change', signal });
+  const propose = (signal) => proposals.propose({ kind: 'leave-joint' }, noMembership, { what: 'a change', signal });
 
   assert.throws(() => propose(AbortSignal.abort(new DomainError('CANCELLED', 'gone'))), { code: 'CANCELLED' });
   assert.equal(proposeConfChange.mock.callCount(), 0);

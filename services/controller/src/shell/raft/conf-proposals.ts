@@ -8,7 +8,7 @@
  *
  * Source: Ongaro, dissertation (2014), sections 4.1 and 4.3.
  */
-import type { ConfChange, Entry, JointConfChange, OneStepConfChange } from '@fleetmq/raft';
+import type { ConfStep, Entry } from '@fleetmq/raft';
 import { DomainError, type Logger, type LogIndex, type Term, type Timers } from '@fleetmq/shared';
 import type { Membership } from '../../domain/membership.ts';
 import { encodeMembership } from '../../wire/membership.ts';
@@ -23,9 +23,6 @@ export interface ConfProposalsOptions {
   /** How long to wait for a change to commit. Default 10 s. */
   readonly timeoutMs?: number;
 }
-
-/** A change without its context, which carries the membership. */
-export type ConfStep = Omit<OneStepConfChange, 'context'> | Omit<JointConfChange, 'context'>;
 
 interface Pending {
   readonly index: LogIndex;
@@ -65,7 +62,7 @@ export class ConfProposals implements Disposable {
     signal.throwIfAborted();
     leadership.requireReady();
     this.#refuseWhileBusy(step);
-    const place = driver.proposeConfChange({ ...step, context: encodeMembership(next) } as ConfChange);
+    const place = driver.proposeConfChange({ ...step, context: encodeMembership(next) });
     if (place instanceof DomainError) throw place;
     logger.info({ audit: true, ...place, members: next.members }, what);
     return this.#settled(place, what, signal);
@@ -88,8 +85,8 @@ export class ConfProposals implements Disposable {
     const { driver } = this.#options;
     if (this.#pending !== undefined) throw busy(this.#pending.what);
     if (driver.unappliedConfChanges().length > 0) throw busy('an earlier change');
-    const isLeaving = step.kind === 'joint' && step.changes.length === 0;
-    if (driver.confState.votersOutgoing.length > 0 && !isLeaving) throw busy('the replacement of a controller');
+    if (driver.confState.votersOutgoing.length > 0 && step.kind !== 'leave-joint')
+      throw busy('the replacement of a controller');
   }
 
   #lost(why: string): void {

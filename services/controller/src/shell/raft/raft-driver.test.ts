@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { MetadataImage } from '@fleetmq/metadata';
-import { createMessage, emptyConfState, type Message, silentRaftLogger } from '@fleetmq/raft';
+import { createMessage, emptyConfState, type Message } from '@fleetmq/raft';
 import { type LogIndex, silentLogger, type Term, tableChecksum } from '@fleetmq/shared';
 import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
@@ -36,7 +36,7 @@ async function openDriver(
   const stateMachine = new StateMachine(storage.currentSnapshot());
   const sent: Message[] = [];
   const driver = new RaftDriver({
-    raft: { id: 1, random: () => 0.5, logger: silentRaftLogger, electionTicks: 10, heartbeatTicks: 1 },
+    raft: { id: 1, random: () => 0.5, electionTicks: 10 },
     storage,
     stateMachine,
     clock: nodeClock,

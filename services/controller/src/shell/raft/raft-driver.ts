@@ -44,7 +44,7 @@ export interface Leadership {
 }
 
 export interface RaftDriverOptions {
-  readonly raft: Omit<RaftOptions, 'storage' | 'applied' | 'asyncStorageWrites'>;
+  readonly raft: Omit<RaftOptions, 'storage' | 'applied'>;
   readonly storage: DiskRaftStorage;
   readonly stateMachine: StateMachine;
   readonly clock: Clock;
@@ -85,7 +85,7 @@ export class RaftDriver {
   constructor(options: RaftDriverOptions) {
     const { storage, stateMachine, writesMax = 16_384, logger } = options;
     this.#options = options;
-    this.#raft = new Raft({ ...options.raft, storage, applied: stateMachine.appliedIndex, asyncStorageWrites: true });
+    this.#raft = new Raft({ ...options.raft, storage, applied: stateMachine.appliedIndex });
     this.#gate = new TermGate(storage.initialState().hardState.term, options.send);
     this.#writes = new WriteQueue({ ...options, writesMax, onDurable: (writes) => this.#onDurable(writes) });
     const onMembers = (): void => this.#snapshots.becomeDue();

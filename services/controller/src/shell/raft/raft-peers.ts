@@ -181,7 +181,7 @@ export class RaftPeers implements AsyncDisposable {
         await client.timeoutNow(wire.timeoutNowRequest(message, envelope), options);
         return undefined;
       default:
-        // Proposals and reads are not forwarded, and replies are sent as RPC responses.
+        // Replies are sent as RPC responses.
         return unreachable(message.type as never);
     }
   }

@@ -4,8 +4,8 @@
  * kept, along with the log after the older one, so one corrupt snapshot loses nothing.
  *
  * Layout: "FMQSNAP1", the header length (4 bytes), the header, a CRC-32 of the header and data, and the data. The
- * header consists of varints: index; term; voters, learners, outgoing voters and next learners, each with a count; auto
- * leave; and the data length. Numbers are little-endian. The file name is the snapshot's index in 20 digits.
+ * header consists of varints: index; term; voters, learners, outgoing voters and next learners, each with a count; a number
+ * that is always 0; and the data length. Numbers are little-endian. The file name is the snapshot's index in 20 digits.
  */
 import type { ConfState, Snapshot } from '@fleetmq/raft';
 import {
@@ -98,7 +98,7 @@ function encodeSnapshot(snapshot: Snapshot, checksum: Checksum): Uint8Array {
     head.varint(ids.length);
     for (const id of ids) head.varint(id);
   }
-  head.varint(confState.autoLeave ? 1 : 0).varint(data.length);
+  head.varint(0).varint(data.length);
   const headBytes = head.finish();
   const crc = checksum.crc32(data, checksum.crc32(headBytes));
   return new WireWriter(headBytes.length + data.length + 16)
@@ -124,9 +124,9 @@ function decodeSnapshot(bytes: Uint8Array, checksum: Checksum): Snapshot | undef
   const index = reader.varint() as LogIndex;
   const term = reader.varint() as Term;
   const [voters = [], learners = [], votersOutgoing = [], learnersNext = []] = [1, 2, 3, 4].map(() => readIds(reader));
-  const autoLeave = reader.varint() === 1;
+  if (reader.varint() !== 0) return undefined;
   if (reader.varint() !== data.length) return undefined;
-  const confState: ConfState = { voters, learners, votersOutgoing, learnersNext, autoLeave };
+  const confState: ConfState = { voters, learners, votersOutgoing, learnersNext };
   return { index, term, confState, data: data.slice() };
 }
 

@@ -1,13 +1,11 @@
-/** The storage messages of asynchronous mode, and what late responses may and may not confirm. */
+/** The storage messages, and what late responses may and may not confirm. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { AssertionFailure } from '@fleetmq/shared';
 import { appendThread, applyThread, type Message } from '../index.ts';
 import { assertHas } from './testing/expect.ts';
 import { settledFollower, settledLeader, TestNode } from './testing/test-node.ts';
 import { bytes, entry, type Fields, indexes, message, snapshot } from './testing/values.ts';
 
-const mode = { asyncStorageWrites: true };
 const afterSnapshot = { index: 10, logTerm: 1 };
 
 function written(fields: Fields): Message {
@@ -15,7 +13,7 @@ function written(fields: Fields): Message {
 }
 
 test('a write carries the hard state, the entries and the held messages, and follows the immediate ones', () => {
-  const node = new TestNode(mode);
+  const node = new TestNode();
   const entries = [entry(2, 11, 'a')];
   node.step('MsgVote', { term: 2, ...afterSnapshot });
   node.step('MsgApp', { ...afterSnapshot, entries, commit: 11 });
@@ -26,9 +24,7 @@ test('a write carries the hard state, the entries and the held messages, and fol
     written({ index: 11, logTerm: 2 }),
   ];
   assertHas(node.takeReady(), {
-    entries,
     hardState: { term: 2, vote: 2, commit: 11 },
-    committedEntries: [],
     messages: [
       message('MsgHeartbeatResp', { to: 2 }),
       message('MsgStorageAppend', { to: appendThread, term: 2, vote: 2, commit: 11, entries, responses }),
@@ -37,7 +33,7 @@ test('a write carries the hard state, the entries and the held messages, and fol
 });
 
 test('entries to apply follow the write, and count as applied with the response', () => {
-  const node = new TestNode({ ...mode, log: [2] });
+  const node = new TestNode({ log: [2] });
   const entries = [entry(2, 11)];
   node.step('MsgHeartbeat', { commit: 11 });
   const responses = [message('MsgStorageApplyResp', { from: applyThread, to: 1, term: 0, entries })];
@@ -53,7 +49,7 @@ test('entries to apply follow the write, and count as applied with the response'
 });
 
 test("a leader's write has its own acknowledgments, and no hard state if that is unchanged", () => {
-  const leader = settledLeader({ ...mode, voters: [1] });
+  const leader = settledLeader({ voters: [1] });
   leader.raft.propose(bytes('a'));
   leader.raft.propose(bytes('b'));
   const entries = [entry(2, 12, 'a'), entry(2, 13, 'b')];
@@ -68,7 +64,7 @@ test("a leader's write has its own acknowledgments, and no hard state if that is
 });
 
 test('a held message with nothing to write still queues behind the earlier writes', () => {
-  const node = settledFollower(mode);
+  const node = settledFollower();
   node.step('MsgApp', { ...afterSnapshot, entries: [entry(2, 11)] });
   node.takeReady();
   node.step('MsgApp', { index: 11, logTerm: 2 });
@@ -77,7 +73,7 @@ test('a held message with nothing to write still queues behind the earlier write
 });
 
 test('a write of an older term confirms nothing, but the write of the new term covers its entries', () => {
-  const node = settledFollower(mode);
+  const node = settledFollower();
   node.isDiskStalled = true;
   node.receive('MsgApp', { ...afterSnapshot, entries: [entry(2, 11, 'a')], commit: 11 });
   node.receive('MsgHeartbeat', { from: 3, term: 3 });
@@ -90,7 +86,7 @@ test('a write of an older term confirms nothing, but the write of the new term c
 });
 
 test('an entry that is replaced and then restored is applied only after its last write', () => {
-  const node = settledFollower(mode);
+  const node = settledFollower();
   node.isDiskStalled = true;
   const original = entry(2, 11, 'original');
   node.receive('MsgApp', { ...afterSnapshot, entries: [original] });
@@ -104,7 +100,7 @@ test('an entry that is replaced and then restored is applied only after its last
 });
 
 test('a write confirms nothing if its last entry has been replaced in the same term', () => {
-  const node = settledFollower(mode);
+  const node = settledFollower();
   node.isDiskStalled = true;
   node.step('MsgApp', { ...afterSnapshot, entries: [entry(2, 11, 'kept'), entry(2, 12, 'replaced')] });
   node.receive('MsgHeartbeat', { from: 3, term: 3 });
@@ -117,7 +113,7 @@ test('a write confirms nothing if its last entry has been replaced in the same t
 });
 
 test("a snapshot's write counts in a later term", () => {
-  const node = settledFollower(mode);
+  const node = settledFollower();
   const offered = snapshot(2, 20);
   node.step('MsgSnap', { snapshot: offered });
   const responses = [message('MsgAppResp', { to: 2, index: 20 }), written({ snapshot: offered })];
@@ -130,7 +126,7 @@ test("a snapshot's write counts in a later term", () => {
 });
 
 test('a newer snapshot stays pending when an older one is installed', () => {
-  const node = settledFollower(mode);
+  const node = settledFollower();
   node.isDiskStalled = true;
   node.receive('MsgSnap', { snapshot: snapshot(2, 20) });
   node.receive('MsgSnap', { snapshot: snapshot(2, 30) });
@@ -141,7 +137,7 @@ test('a newer snapshot stays pending when an older one is installed', () => {
 });
 
 test('a batch that a snapshot has overtaken frees its bytes, and does not lower the applied index', () => {
-  const node = settledFollower({ ...mode, maxCommittedSizePerReady: 1 });
+  const node = settledFollower({ maxCommittedSizePerReady: 1 });
   node.isApplyStalled = true;
   node.receive('MsgApp', { ...afterSnapshot, entries: [entry(2, 11, 'overtaken')], commit: 11 });
   node.receive('MsgSnap', { snapshot: snapshot(2, 20) });
@@ -149,9 +145,4 @@ test('a batch that a snapshot has overtaken frees its bytes, and does not lower 
   node.finishApply();
   assert.equal(node.status.applied, 20);
   assert.deepEqual(indexes(node.takeReady().committedEntries), [21]);
-});
-
-test('`advance` is refused', () => {
-  const { raft } = new TestNode(mode);
-  assert.throws(() => raft.advance(), AssertionFailure);
 });
