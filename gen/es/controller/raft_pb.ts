@@ -455,7 +455,7 @@ export type RaftConfiguration = Message<"rustmq.controller.RaftConfiguration"> &
   learnersNext: number[];
 
   /**
-   * Whether the joint configuration ends automatically.
+   * Never set, because a controller always ends a joint configuration with a change of its own.
    *
    * @generated from field: bool auto_leave = 6;
    */
@@ -596,7 +596,7 @@ export type RaftConfigurationChange = Message<"rustmq.controller.RaftConfigurati
   changes: RaftSingleChange[];
 
   /**
-   * "auto", "implicit" or "explicit". Default: "auto".
+   * "explicit" enters a joint configuration, and "auto" or nothing ends it. A change with single_step has none.
    *
    * @generated from field: string transition = 2;
    */

@@ -63,7 +63,7 @@ export const ConfChangeSchema: GenMessage<ConfChange> = /*@__PURE__*/
  */
 export type JointConfChange = Message<"fleetmq.storage.v1.JointConfChange"> & {
   /**
-   * 0 is auto, 1 is implicit and 2 is explicit.
+   * 2 enters a joint configuration, and 0 ends it.
    *
    * @generated from field: optional uint32 transition = 1;
    */
