@@ -23,7 +23,7 @@ process.once('exit', () => {
   endChildren();
   rmSync(folder, { recursive: true, force: true });
 });
-// A signal may arrive twice (scripts/run.mjs). Without a handler, the second would kill this process before its
+// A signal may arrive twice (from the terminal and from npm). Without a handler, the second would kill this process before its
 // children.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(130));
 const options: SuiteOptions = { ...command.options, folder };

@@ -1,5 +1,5 @@
 /**
- * Bundles apps/console into services/gateway/dist/console, from where the gateway serves and ships it. setup.mjs runs this
+ * Bundles apps/console into services/gateway/dist/console, from where the gateway serves and ships it. workspace.ts runs this
  * whenever one of the listed inputs has changed. It must run without dev dependencies.
  */
 import { globSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';

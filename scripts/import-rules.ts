@@ -39,7 +39,9 @@ const client = 'packages/client/src';
 const portableClient = only(
   'shared shared/connect-errors shared/wait-session/internal gen/** record record/rows record/codecs/web schema security/scram',
 );
-const nodeClient = only('shared shared/runtime/checksum rpc/client gen/** record record/codecs/node');
+const nodeClient = only(
+  'shared shared/runtime/checksum shared/supported-node rpc/client gen/** record record/codecs/node',
+);
 const noFormats = ban('**/formats/**', 'formats/ uses the client, and never the reverse.');
 
 /** The client's directories, lowest first. Each may import only those of earlier rows. The entry points are above all. */

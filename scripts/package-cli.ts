@@ -1,6 +1,6 @@
 /**
  * Builds dist/cli of the `fleetmq` package: a node_modules with our packages and their libraries, and the files that its
- * `exports` point at. `node scripts/package-cli.ts DIRECTORY` replaces DIRECTORY with that, for prepare.mjs.
+ * `exports` point at. `node scripts/package-cli.ts DIRECTORY` replaces DIRECTORY with that, for git-install.ts.
  */
 import { globSync, mkdirSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';

@@ -56,12 +56,13 @@ export class ClientContents {
   }
 
   /**
-   * Returns the text that replaces a module in its own package's archive, if the module has moved. Generated code stays in
-   * both archives: it has no classes, and `@fleetmq/gen` must be installable without the client.
+   * Returns the text that replaces a module in its own package's archive, if the module has moved. Generated code and the
+   * version check stay in both archives: they have no classes, and must load without the client.
    */
   reexportOf(module: Module): string | undefined {
     const path = pathOf(module);
-    if (!this.modules.has(path) || module.owner.manifest.name === '@fleetmq/gen') return undefined;
+    const stays = module.owner.manifest.name === '@fleetmq/gen' || path.endsWith('.cjs');
+    if (stays || !this.modules.has(path)) return undefined;
     return `export * from '${clientName}/${path.replace(/\.ts$/, '')}';\n`;
   }
 

@@ -16,6 +16,7 @@ interface Manifest extends Contents {
   readonly version?: string;
   readonly description?: string;
   readonly license: string;
+  /** Every archive takes this from the root package. */
   readonly engines?: { readonly node: string };
   readonly dependencies?: Dependencies;
   readonly optionalDependencies?: Dependencies;
@@ -35,11 +36,14 @@ export function readManifest(directory: string): Manifest {
 
 /** Returns a TypeScript file and its declarations, which `tsc -b` writes to dist/types next to each tsconfig.json. */
 export function readModule({ directory }: WorkspacePackage, file: string): { source: string; declaration: string } {
+  const source = readFileSync(join(directory, file), 'utf8');
+  // Only the version check is CommonJS, and no published declaration refers to it.
+  if (file.endsWith('.cjs')) return { source, declaration: '' };
   const [top = '', ...rest] = join(file.replace(/ts$/, 'd.ts')).split(sep);
   const candidates = [join(directory, 'dist/types', top, ...rest), join(directory, top, 'dist/types', ...rest)];
   const path = candidates.findLast(existsSync);
   if (path === undefined) throw new Error(`${join(directory, file)} ships, but no tsconfig.json includes it`);
-  return { source: readFileSync(join(directory, file), 'utf8'), declaration: readFileSync(path, 'utf8') };
+  return { source, declaration: readFileSync(path, 'utf8') };
 }
 
 /**
@@ -51,7 +55,7 @@ export function publishedManifest(
   needs: ReadonlyMap<string, WorkspacePackage>,
   isDual: boolean,
 ): Published {
-  const { name, description, license, engines, bin } = manifest;
+  const { name, description, license, bin } = manifest;
   const exports =
     name === '@fleetmq/client' ? { ...manifest.exports, './internal/*': './internal/*.ts' } : manifest.exports;
   const dependencies: Record<string, string> = {};
@@ -66,7 +70,8 @@ export function publishedManifest(
     else dependencies[needed] = readManifest(join(directory, 'node_modules', needed)).version as string;
   }
   const hasCommonJs = (key: string): boolean => isDual || (name === testkitName && key === '.');
-  const declarations = Object.entries(exports ?? {}).map(([key, target]) => [
+  const typed = Object.entries(exports ?? {}).filter(([, target]) => defaultFileOf(target).endsWith('.ts'));
+  const declarations = typed.map(([key, target]) => [
     key === '.' ? 'index' : key.slice('./'.length),
     [`${withoutExtension(defaultFileOf(target))}.d.ts`],
   ]);
@@ -77,8 +82,7 @@ export function publishedManifest(
     license,
     ...registryFields(),
     type: 'module',
-    // The CLI installs its dependencies under Node 20, although it runs them under Node 24.
-    engines: engines ?? { node: '>=20' },
+    engines: readManifest(root).engines,
     sideEffects: false,
     bin,
     exports: {
@@ -115,10 +119,11 @@ function withoutExtension(path: string): string {
   return path.slice(0, -'.ts'.length);
 }
 
-function conditionsOf(target: ExportTarget, isDual: boolean): object {
+function conditionsOf(target: ExportTarget, isDual: boolean): object | string {
   if (typeof target !== 'string') {
     return { node: conditionsOf(target.node, isDual), default: conditionsOf(target.default, isDual) };
   }
+  if (target.endsWith('.cjs')) return target;
   const base = withoutExtension(target);
   const esm = { types: `${base}.d.ts`, default: `${base}.js` };
   if (!isDual) return esm;

@@ -1,6 +1,6 @@
 /** Lists the packages that users install, and builds their contents: JavaScript and declarations, without tests. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, globSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { transform } from 'esbuild';
 import { buildConsole } from './build-console.ts';
@@ -16,24 +16,19 @@ const clientPackages = withDependencies(clientName);
 /** These also get a CommonJS build, for Jest and other loaders that cannot `require()` an ES module. */
 const dualPackages = withDependencies('@fleetmq/nestjs');
 
-/** The servers have no CommonJS build, so this entry point of the test kit has Node itself load them. */
-const testkitLoader = `if (Number.parseInt(process.versions.node) < 24) {
-  throw new Error('${testkitName} needs Node 24, but this is ' + process.version + ': run your tests with "npx -y -p node@24 npm test"');
-}
+/** Applications bundle these, also for browsers, so their syntax stays at the level of Safari 16. */
+const bundledPackages = [clientName, '@fleetmq/gen', '@fleetmq/nestjs'];
+
+/**
+ * The test kit's main entry point, for `import` too. An old Node cannot parse the servers, so they are loaded only after the
+ * check. They have no CommonJS build, so Node itself must load them.
+ */
+const testkitLoader = `const message = require('@fleetmq/shared/supported-node').oldNodeMessage();
+if (message !== undefined) throw new Error(message);
 // Jest replaces require(), createRequire() and process with versions that cannot load an ES module.
 const { createRequire } = require('node:vm').runInThisContext('process').getBuiltinModule('node:module');
-module.exports = createRequire(__filename)('./index.js');
+module.exports = createRequire(__filename)('./unchecked.js');
 `;
-
-/** Node 20 lacks `Promise.withResolvers`. This replaces each use, and leaves the application's `Promise` untouched. */
-const lowerWithResolvers = {
-  define: { 'Promise.withResolvers': 'withResolvers' },
-  footer: `function withResolvers() {
-  let resolve, reject;
-  const promise = new Promise((onValue, onError) => { resolve = onValue; reject = onError; });
-  return { promise, resolve, reject };
-}`,
-};
 
 /** Returns the named packages and the workspace packages that they depend on. */
 export function withDependencies(...names: string[]): WorkspacePackage[] {
@@ -66,7 +61,7 @@ export async function buildPackages(modules: string, others: readonly WorkspaceP
   await Promise.all(packages.map((entry) => writePackage(entry, join(modules, entry.manifest.name), client)));
 }
 
-/** Returns the compiler's output. The launchers in node_modules/.bin need the workspace's Node, which prepare.mjs lacks. */
+/** Returns the compiler's output. */
 export function tsc(...args: string[]): string {
   return execFileSync(process.execPath, ['node_modules/typescript/bin/tsc', ...args], { cwd: root, encoding: 'utf8' });
 }
@@ -93,8 +88,7 @@ async function writePackage(entry: WorkspacePackage, target: string, client: Cli
     for (const [format, extension] of Object.entries(isDual ? { esm: 'js', cjs: 'cjs' } : { esm: 'js' })) {
       const { code } = await transform(source, {
         loader: 'ts',
-        target: 'node20',
-        ...(source.includes('Promise.withResolvers') && lowerWithResolvers),
+        target: bundledPackages.includes(manifest.name) ? 'es2022' : 'node26.8',
         sourcefile: path,
         ...(format === 'cjs' && { format, platform: 'node', supported: { 'dynamic-import': false } }),
       });
@@ -110,7 +104,8 @@ async function writePackage(entry: WorkspacePackage, target: string, client: Cli
   if (manifest.name === clientName) {
     for (const [path, { owner, file }] of client.modules) {
       const { source, declaration } = readModule(owner, file);
-      await writeModule(path, client.link(path, source), client.link(path, declaration));
+      if (file.endsWith('.cjs')) write(path, source);
+      else await writeModule(path, client.link(path, source), client.link(path, declaration));
     }
   } else {
     const declared = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies });
@@ -128,6 +123,9 @@ async function writePackage(entry: WorkspacePackage, target: string, client: Cli
   }
 
   if (manifest.name === testkitName) {
+    const names = Object.keys(await import(testkitName));
+    renameSync(join(target, 'src/index.js'), join(target, 'src/unchecked.js'));
+    write('src/index.js', `import testkit from './index.cjs';\nexport const { ${names.join(', ')} } = testkit;\n`);
     write('src/index.cjs', testkitLoader);
     write('src/index.d.cts', "export * from './index.js';\n");
   }

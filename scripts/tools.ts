@@ -29,7 +29,7 @@ export function runTool(
     ...shimCommand<SpawnOptions>(join(binaries, tool + suffix), toolArguments, {
       cwd: options.folder ?? root,
       stdio: options.show ? 'inherit' : ['ignore', 'pipe', 'pipe'],
-      // Tools that are scripts, and plugins that tools start, find the workspace's Node and binaries first.
+      // Tools that are scripts, and plugins that tools start, find this Node and the workspace's binaries first.
       env: { ...process.env, PATH: [binaries, dirname(process.execPath), process.env['PATH'] ?? ''].join(delimiter) },
     }),
   );

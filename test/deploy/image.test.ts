@@ -8,19 +8,13 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { testedNodeVersions } from '@fleetmq/rpc/internal';
 import { MetricsRegistry, Readiness, startOps } from '@fleetmq/shared/node';
-import { nodeVersion, oldest } from '../../apps/cli/bin/node-runtime.mjs';
 import { createProgram } from '../../apps/cli/src/program.ts';
 import { root } from '../../scripts/tools.ts';
 
-test('the image, the workspace and the launcher use tested versions of Node', () => {
+test('the image uses the newest tested Node', () => {
   const images = readFileSync(join(root, 'Dockerfile'), 'utf8').match(/(?<=^FROM node:)[^-\s]+/gm);
-  assert.deepEqual(images, [nodeVersion, nodeVersion]);
-  for (const version of [nodeVersion, oldest]) assert.ok(testedNodeVersions.includes(version), version);
-});
-
-test('the image and the download use the newest tested Node of their major version', () => {
-  const sameMajor = testedNodeVersions.filter((version) => parseInt(version, 10) === parseInt(nodeVersion, 10));
-  assert.equal(nodeVersion, sameMajor.toSorted(new Intl.Collator('en', { numeric: true }).compare).at(-1));
+  const newest = testedNodeVersions.toSorted(new Intl.Collator('en', { numeric: true }).compare).at(-1);
+  assert.deepEqual(images, [newest, newest]);
 });
 
 test('the entry point runs fleetmq, unless it is given a script or another program', (t) => {

@@ -1,4 +1,4 @@
-/** All the archives of `npm run package`, installed with npm and Node 20 into a project outside the checkout. */
+/** All the archives of `npm run package`, installed with npm into a project outside the checkout. */
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,13 +7,14 @@ import { publint } from 'publint';
 import { formatMessage } from 'publint/utils';
 import { root, runTool } from '../../scripts/tools.ts';
 import { version } from '../../scripts/version.ts';
+import { assertLoadedOnly, listingOldNodeFlag, refusal } from './testing/old-node.ts';
 import { assertCommandWorks, builtArchives, installCommand, Project } from './testing/user.ts';
 
 const [project, alone] = [new Project(), new Project()];
 const installed = join(project.directory, 'node_modules/@fleetmq');
-const archives = () => globSync(join(builtArchives, '*.tgz'));
 
 before(async () => {
+  await project.run('npm install @opentelemetry/api@1.10.0 @opentelemetry/sdk-trace@3.2.0');
   await project.run(installCommand('docs/install.md', 'For tests'));
   project.write(
     'embedded.ts',
@@ -27,6 +28,32 @@ before(async () => {
      // @ts-expect-error: this would compile if the types were missing.
      export const wrong: number = fleet.url;`,
   );
+});
+
+test("they do not conflict with the project's own OpenTelemetry", () => project.run('npm ls --all'));
+
+test('both commands refuse an old Node in one sentence', async () => {
+  for (const bin of ['fleetmq/scripts/fleetmq.mjs', '@fleetmq/cli/bin/fleetmq.mjs']) {
+    const { code, stdout, stderr } = await project.attempt(`node ${listingOldNodeFlag} node_modules/${bin} server`);
+    assert.deepEqual([code, stderr], [1, `${refusal}\n`]);
+    assertLoadedOnly(stdout, ['fleetmq.mjs']);
+  }
+});
+
+test('the test kit refuses an old Node before it loads the servers', async () => {
+  const loads = {
+    "import '@fleetmq/testkit'": ['index.js', 'index.cjs'],
+    "require('@fleetmq/testkit')": ['index.js', 'index.cjs'],
+    "import 'fleetmq/testkit'": ['testkit.js', 'index.js', 'index.cjs'],
+  };
+  for (const [source, files] of Object.entries(loads)) {
+    const name = source.startsWith('import') ? 'old.mjs' : 'old.cjs';
+    project.write(name, source);
+    const { code, stdout, stderr } = await project.attempt(`node ${listingOldNodeFlag} ${name}`);
+    assert.equal(code, 1);
+    assert.ok(stderr.includes(`\nError: ${refusal}\n`), stderr);
+    assertLoadedOnly(stdout.replaceAll(/^.*\/old\.[cm]js$/gm, ''), files);
+  }
 });
 
 test('the command of @fleetmq/cli runs server, dev, produce and consume', () =>
@@ -48,7 +75,7 @@ test("the self-contained test kit shares classes with its own client, and serves
      const errorOf = ({ admin }) => admin.describeTopic('missing').catch((error) => error);
      console.log((await errorOf(fleet.client)) instanceof bundled.DomainError, (await errorOf(client)) instanceof DomainError);`,
   );
-  assert.equal(await project.run('"$NODE24" copies.mjs'), 'true true\n');
+  assert.equal(await project.run('node copies.mjs'), 'true true\n');
 });
 
 test('every library of the self-contained archive loads from inside it', async () => {
@@ -60,11 +87,11 @@ test('every library of the self-contained archive loads from inside it', async (
   await alone.run(`cp -R "${cli}/node_modules" .`);
   // The certificate library needs its polyfill to be loaded first.
   alone.write('load.mjs', ['reflect-metadata', ...names].map((name) => `import '${name}';`).join('\n'));
-  await alone.run('"$NODE24" load.mjs');
+  await alone.run('node load.mjs');
 });
 
 test('the test kit embeds a cluster', async () => {
-  assert.equal(await project.run('"$NODE24" embedded.ts'), 'one coffee\n');
+  assert.equal(await project.run('node embedded.ts'), 'one coffee\n');
 });
 
 test('the client, the test kit and the internal packages share their classes', async () => {
@@ -78,9 +105,9 @@ test('the client, the test kit and the internal packages share their classes', a
      const error = await fleet.client.admin.describeTopic('missing').catch((error) => error);
      console.log(fleet.client instanceof Client, error instanceof DomainError, DomainError === shared.DomainError);`,
   );
-  assert.equal(await project.run('"$NODE24" shared.mjs'), 'true true true\n');
+  assert.equal(await project.run('node shared.mjs'), 'true true true\n');
   const compare = "require('@fleetmq/client').DomainError === require('@fleetmq/shared').DomainError";
-  assert.equal(await project.run(`"$NODE24" --no-experimental-require-module -p "${compare}"`), 'true\n');
+  assert.equal(await project.run(`node --no-experimental-require-module -p "${compare}"`), 'true\n');
 });
 
 test('@fleetmq/shared still exports the RPC layer, as it did up to 0.3.0', async () => {
@@ -91,7 +118,7 @@ test('@fleetmq/shared still exports the RPC layer, as it did up to 0.3.0', async
      console.log([startRpcServer, errorInterceptor, rawUnary, nodeClock, createRpcPool, nodeChecksum].every(Boolean));`,
   );
   for (const flags of ['', '--no-experimental-require-module'])
-    assert.equal((await project.run(`"$NODE24" ${flags} moved.cjs`)).trim(), 'true');
+    assert.equal((await project.run(`node ${flags} moved.cjs`)).trim(), 'true');
 });
 
 test('the embedding program and the README example pass the type check', async () => {
@@ -127,18 +154,18 @@ for (const [name, profile] of Object.entries({
   test(`the types of ${name} resolve (attw, ${profile})`, async () => {
     const attw = '"$CLONE/test/node_modules/@arethetypeswrong/cli/dist/index.js"';
     const archive = `"${builtArchives}"/fleetmq-${name}-*.tgz`;
-    await project.run(`"$NODE24" ${attw} --profile ${profile} --no-definitely-typed ${archive}`);
+    await project.run(`node ${attw} --profile ${profile} --no-definitely-typed ${archive}`);
   });
 }
 
 test('publint reports no problems', async () => {
-  assert.ok(archives().length > 10);
-  for (const archive of archives()) {
+  // This leaves out the self-contained archive, in which publint would spend most of its time on other people's libraries.
+  const archives = globSync(join(builtArchives, 'fleetmq-[a-z]*.tgz'));
+  assert.ok(archives.length > 10);
+  for (const archive of archives) {
     const { messages, pkg } = await publint({ pack: { tarball: new Uint8Array(readFileSync(archive)).buffer } });
-    // In the self-contained archive, this export also reaches the files of other people's libraries.
-    const ours = messages.filter(({ path }) => pkg.name !== 'fleetmq' || path[1] !== './*');
     assert.deepEqual(
-      ours.map((message) => `${pkg.name}: ${formatMessage(message, pkg)}`),
+      messages.map((message) => `${pkg.name}: ${formatMessage(message, pkg)}`),
       [],
     );
   }

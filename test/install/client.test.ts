@@ -6,6 +6,7 @@ import { after, before, test } from 'node:test';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { build } from 'esbuild';
 import { root } from '../../scripts/tools.ts';
+import { oldNodeFlag, refusal } from './testing/old-node.ts';
 import { installCommand, Project } from './testing/user.ts';
 
 const [project, withoutPackages] = [new Project(), new Project()];
@@ -30,14 +31,14 @@ before(async () => {
   const { code, stderr } = await project.attempt(`npm_config_loglevel=warn ${install}`);
   assert.equal(code, 0, stderr);
   assert.doesNotMatch(stderr, /npm warn (EBADENGINE|ERESOLVE|deprecated)/);
-  fleet = await startFleet({ controllers: 1, brokers: 1, topics: { texts: { partitions: 1 }, copies: {} } });
+  fleet = await startFleet({ controllers: 1, brokers: 1, topics: { texts: { partitions: 1 } } });
   project.write('app.mjs', `import { codec, connect } from '@fleetmq/client';${program(fleet.url)}`);
   project.write('app.cjs', `const { codec, connect } = require('@fleetmq/client');${program(fleet.url)}`);
 });
 after(() => fleet[Symbol.asyncDispose]());
 
 async function assertRoundTrips(where, args) {
-  assert.deepEqual(await where.attempt(`"$NODE24" ${args}`), { code: 0, stdout: roundTrips, stderr: '' });
+  assert.deepEqual(await where.attempt(`node ${args}`), { code: 0, stdout: roundTrips, stderr: '' });
 }
 
 async function bundle(format, where) {
@@ -59,61 +60,20 @@ test('the archive needs no other FleetMQ package and no server library', () => {
   for (const addon of ['@node-rs/crc32', 'lz4-napi', 'snappy']) assert.ok(existsSync(join(modules, addon)), addon);
 });
 
-for (const [index, page] of ['README.md', 'packages/client/README.md'].entries()) {
-  test(`the example in ${page} runs on Node 20`, async () => {
-    const [, source, output] = /```[jt]s\n(.*?)```\n\n```text\n(.*?)```/s.exec(readFileSync(join(root, page), 'utf8'));
-    project.write(
-      'orders.mjs',
-      source.replace('http://127.0.0.1:7600', fleet.url).replace(/'(orders|baristas)'/g, `'$1-${index}'`),
-    );
-    assert.deepEqual(await project.attempt('node orders.mjs'), { code: 0, stdout: output, stderr: '' });
-  });
-}
+test("the example in the client's README runs", async () => {
+  const readme = readFileSync(join(root, 'packages/client/README.md'), 'utf8');
+  const [, source, output] = /```[jt]s\n(.*?)```\n\n```text\n(.*?)```/s.exec(readme);
+  project.write('orders.mjs', source.replace('http://127.0.0.1:7600', fleet.url));
+  assert.deepEqual(await project.attempt('node orders.mjs'), { code: 0, stdout: output, stderr: '' });
+});
 
-test('Node 20 prints no warning when one client uses many queues at once', async () => {
-  project.write(
-    'many.mjs',
-    `import { codec, connect } from '@fleetmq/client';
-    const names = Array.from({ length: 15 }, (_, index) => 'many-' + index);
-    for (const name of names) {
-      const admin = await connect({ url: '${fleet.url}' });
-      await admin.admin.queues.create(name, { partitions: 1, keepResultsMs: 600_000 });
-      await admin.close();
-    }
-    const client = await connect({ url: '${fleet.url}' });
-    const queues = names.map((name) => client.queue(name, { value: codec.string }));
-    const jobs = await Promise.all(queues.map((queue) => queue.add('job')));
-    const results = Promise.all(queues.map((queue, index) => queue.result(jobs[index])));
-    for (const queue of queues) queue.work(() => 'done');
-    console.log((await results).length);
-    await client.close();`,
-  );
-  assert.deepEqual(await project.attempt('node many.mjs'), { code: 0, stdout: '15\n', stderr: '' });
+test('connect() refuses an old Node in one sentence', async () => {
+  const connect = "require('@fleetmq/client').connect().catch((error) => console.log(error.code, error.message))";
+  for (const flag of ['', '--no-experimental-require-module'])
+    assert.equal(await project.run(`node ${oldNodeFlag} ${flag} -e "${connect}"`), `INVALID_CONFIG ${refusal}\n`);
 });
 
 test('import', () => assertRoundTrips(project, 'app.mjs'));
-
-test('Node 20 does everything except write zstd', async () => {
-  await project.run('"$NODE24" app.mjs');
-  project.write(
-    'node20.mjs',
-    `import { codec, connect } from '@fleetmq/client/node';
-    const client = await connect({ url: '${fleet.url}' });
-    const lengths = new Set();
-    const consumer = client.consumer({ group: 'node20', topic: 'texts', from: 'earliest', until: 'end', commit: 'manual' });
-    const producer = client.transactionalProducer({ transactionalId: 'node20' });
-    for await (const batches of consumer.polls()) {
-      for (const { value } of batches.flatMap((batch) => batch.records)) lengths.add(value.length);
-      await producer.transaction((transaction) => transaction.send('copies', 'a copy'), { consumer });
-    }
-    console.log(...lengths);
-    await client.close();`,
-  );
-  assert.deepEqual(await project.attempt('node node20.mjs'), { code: 0, stdout: '135000\n', stderr: '' });
-  const { stdout, stderr } = await project.attempt('node app.mjs');
-  assert.equal(stdout, 'none true\nlz4 true\nsnappy true\n');
-  assert.match(stderr, /Node 20 can read zstd but not write it/);
-});
 
 test('require()', () => assertRoundTrips(project, 'app.cjs'));
 
@@ -134,13 +94,13 @@ test('passwords work in a loader without import(), such as Jest', async () => {
       await client.close();
     });`,
   );
-  assert.equal(await project.run('"$NODE24" --no-experimental-require-module password.cjs'), 'ann\n');
+  assert.equal(await project.run('node --no-experimental-require-module password.cjs'), 'ann\n');
 });
 
 test('require() and import share one copy', async () => {
   const compare =
     "import('@fleetmq/client').then(({ Client }) => console.log(Client === require('@fleetmq/client').Client))";
-  assert.equal(await project.run(`"$NODE24" -e "${compare}"`), 'true\n');
+  assert.equal(await project.run(`node -e "${compare}"`), 'true\n');
 });
 
 for (const format of ['esm', 'cjs']) {
@@ -173,7 +133,7 @@ test('the Node client does not load the server runtime', async () => {
      registerHooks({ load: (url, context, next) => (console.log(url), next(url, context)) });
      await import('@fleetmq/client/node');`,
   );
-  const loaded = (await project.run('"$NODE24" probe.mjs')).split('\n');
+  const loaded = (await project.run('node probe.mjs')).split('\n');
   assert.ok(loaded.some((url) => url.endsWith('/rpc/src/lane/client.js')));
   assert.deepEqual(
     loaded.filter((url) =>

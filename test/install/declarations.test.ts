@@ -1,4 +1,4 @@
-/** The archives' declarations compile without `skipLibCheck`, for the targets that Node 20 and browsers implement. */
+/** The archives' declarations compile without `skipLibCheck`, for ES2022, the oldest target that the manual promises. */
 import assert from 'node:assert/strict';
 import { globSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -42,19 +42,18 @@ async function assertCompiles(file, entries, compilerOptions) {
   assert.equal(code, 0, output);
 }
 
-for (const target of ['es2022', 'es2023']) {
-  const node = { target, module: 'nodenext', types: ['node'] };
+const target = 'es2022';
+const node = { target, module: 'nodenext', types: ['node'] };
 
-  test(`every entry point compiles for ${target}`, () =>
-    assertCompiles('all.mts', ['client', 'testkit', 'nestjs'].flatMap(everyEntryOf), node));
+test(`every entry point compiles for ${target}`, () =>
+  assertCompiles('all.mts', ['client', 'testkit', 'nestjs'].flatMap(everyEntryOf), node));
 
-  for (const file of ['app.mts', 'app.cts']) {
-    test(`${file} compiles for ${target} without the DOM library`, () =>
-      assertCompiles(file, forNode, { ...node, lib: [target] }));
-  }
+for (const file of ['app.mts', 'app.cts']) {
+  test(`${file} compiles for ${target} without the DOM library`, () =>
+    assertCompiles(file, forNode, { ...node, lib: [target] }));
+}
 
-  for (const [name, entries] of Object.entries({ 'every client': portable, 'the page client': ['client/page'] })) {
-    test(`${name} compiles for ${target} in a bundler's project without Node's types`, () =>
-      assertCompiles('page.ts', entries, { target, module: 'preserve', types: [] }));
-  }
+for (const [name, entries] of Object.entries({ 'every client': portable, 'the page client': ['client/page'] })) {
+  test(`${name} compiles for ${target} in a bundler's project without Node's types`, () =>
+    assertCompiles('page.ts', entries, { target, module: 'preserve', types: [] }));
 }

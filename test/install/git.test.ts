@@ -1,6 +1,6 @@
-/** `npm install git+URL` with Node 20, into a project and globally. */
+/** `npm install git+URL`, into a project and globally. */
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 import { root, runTool } from '../../scripts/tools.ts';
@@ -17,11 +17,6 @@ test('an install into a project runs server, dev, produce and consume', async ()
   await local.run(`npm install ${url}`);
   await assertCommandWorks(local, 'node_modules/.bin/fleetmq');
   assert.ok(existsSync(join(local.directory, 'node_modules/fleetmq/proto/client/producer.proto')));
-  assert.deepEqual(
-    readdirSync(join(local.directory, 'node_modules/.bin')),
-    ['fleetmq'],
-    "the user's node is not shadowed",
-  );
 });
 
 test('that install exports the client and the test kit, with types', async () => {
@@ -40,7 +35,7 @@ test('that install exports the client and the test kit, with types', async () =>
      // @ts-expect-error: this would compile if the types were missing.
      export const wrong: number = fleet.url;`,
   );
-  assert.equal(await local.run('"$NODE24" embedded.ts'), 'one coffee true\n');
+  assert.equal(await local.run('node embedded.ts'), 'one coffee true\n');
   const load = `node --no-experimental-require-module -p "typeof require('fleetmq/client/node').connect"`;
   assert.equal(await local.run(load), 'function\n');
 

@@ -1,4 +1,4 @@
 import { testNestGuide } from './testing/nest.ts';
 
 testNestGuide(10);
-testNestGuide(12);
+testNestGuide(11);

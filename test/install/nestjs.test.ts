@@ -1,3 +1,3 @@
 import { testNestGuide } from './testing/nest.ts';
 
-testNestGuide(11);
+testNestGuide(12);

@@ -136,8 +136,7 @@ describe("the outbox's recipes", needsPostgres, () => {
     test(`${name}: only committed jobs arrive, with their bytes and options`, async () => {
       await postgres.sql(`CREATE DATABASE ${name}`);
       const url = `postgresql://postgres@127.0.0.1:${postgres.port}/${name}`;
-      const run = (command) =>
-        project.run(`set -e; export PATH="$(dirname "$NODE24"):$PATH" DATABASE_URL=${url} ${offline}; ${command}`);
+      const run = (command) => project.run(`set -e; export DATABASE_URL=${url} ${offline}; ${command}`);
       await using own = new AsyncDisposableStack();
       const pool = own.adopt(new pg.Pool({ connectionString: url }), (opened) => opened.end());
       project.write(`${name}.ts`, programOf(recipe));

@@ -35,6 +35,7 @@ test('every archive has what the registry needs', async () => {
     const manifest = JSON.parse(await project.run('cat package/package.json'));
     assert.deepEqual([manifest.private, manifest.scripts], [undefined, undefined], name);
     assert.deepEqual(manifest.publishConfig, { access: 'public' }, name);
+    assert.deepEqual(manifest.engines, { node: '>=26.8' }, name);
     for (const field of ['description', 'keywords', 'license'])
       assert.ok(manifest[field].length > 0, `${name}: ${field}`);
   }

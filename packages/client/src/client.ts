@@ -69,7 +69,6 @@ import { Network } from './rpc/network.ts';
 import { type LoadedParts, Parts } from './rpc/parts.ts';
 import { ambientPorts } from './rpc/ports.ts';
 import { ReportedState } from './rpc/reported-state.ts';
-import { sharedAbortController } from './rpc/signals.ts';
 import { tablePart } from './tables/on-demand.ts';
 import type { TableOptions } from './tables/options.ts';
 import type { Table } from './tables/table.ts';
@@ -115,7 +114,7 @@ export class Client implements AsyncDisposable {
   readonly #connection: Connection;
   readonly #reported: ReportedState;
   readonly #children = new Children();
-  readonly #disconnecting = sharedAbortController();
+  readonly #disconnecting = new AbortController();
   /** Shared by all queues, and created for the first job. */
   readonly #jobOrder: JobOrder;
   #jobProducer: Producer | undefined;

@@ -3,11 +3,11 @@
  * codecs and checksums where they are installed.
  */
 import { setImmediate } from 'node:timers';
-import zlib from 'node:zlib';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { createRpcPool } from '@fleetmq/rpc/client';
 import { DomainError } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/runtime/checksum';
+import { oldNodeMessage } from '@fleetmq/shared/supported-node';
 import { Client, whenReached } from './client.ts';
 import { checkConnectOptions, modeOf } from './client-options.ts';
 import { allParts } from './node/all-parts.ts';
@@ -37,7 +37,7 @@ const subscriptionsMax = 65_536;
 /**
  * Connects to a cluster. One client serves any number of producers and consumers.
  *
- * @throws INVALID_CONFIG for an invalid or misspelled option.
+ * @throws INVALID_CONFIG for an invalid or misspelled option, and on a Node that is too old.
  * @throws NOT_AVAILABLE or TIMEOUT if the cluster does not respond within `timeoutMs`, and NOT_AVAILABLE at once if TLS
  * fails.
  * @throws UNAUTHENTICATED if the cluster is secured and the credentials are missing or wrong.
@@ -52,13 +52,8 @@ const subscriptionsMax = 65_536;
  * });
  */
 export async function connect(options: NodeConnectOptions): Promise<Client> {
-  // Node 20.15 and 22.2 added `crc32`.
-  if (zlib.crc32 === undefined) {
-    throw new DomainError(
-      'INVALID_CONFIG',
-      `Node ${process.versions.node} is not supported; install the latest Node 20, 22, 24 or 26`,
-    );
-  }
+  const refusal = oldNodeMessage();
+  if (refusal !== undefined) throw new DomainError('INVALID_CONFIG', refusal);
   const checked = checkConnectOptions(options, {
     url: is.anything,
     brokers: is.anything,

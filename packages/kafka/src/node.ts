@@ -10,7 +10,7 @@ import type { TranscodingPorts } from './batch-layout.ts';
 const castagnoliPolynomial = 0x82f63b78;
 const crc32c = loadCrc32c();
 
-/** Node has no CRC-32C of its own, so a slower one in JavaScript replaces an addon that does not load. */
+/** Node 26.8 lacks `zlib.crc32c`, so a slower one in JavaScript replaces an addon that does not load. */
 function loadCrc32c(): TranscodingPorts['crc32c'] {
   try {
     return (createRequire(import.meta.url)('@node-rs/crc32') as typeof import('@node-rs/crc32')).crc32c;

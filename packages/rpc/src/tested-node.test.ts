@@ -6,7 +6,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { silentLogger } from '@fleetmq/shared';
 
 // The version is read on import.
-Object.defineProperty(process.versions, 'node', { value: '24.999.0' });
+Object.defineProperty(process.versions, 'node', { value: '26.999.0' });
 const { writeFrame } = await import('./lane/frames.ts');
 const { unknownConnection } = await import('./server/connection.ts');
 const { kafkaSocketOf } = await import('./server/kafka-socket.ts');
@@ -14,8 +14,8 @@ const { startServer } = await import('./testing/rpc-server.ts');
 const { isTestedVersion } = await import('./tested-node.ts');
 
 test('a tested version stands for its patch releases, and for no other minor version', () => {
-  const tested = ['24.21.0', '24.21.3', '24.24.12', '26.8.2', '26.15.0', '26.15.2'];
-  const untested = ['24.2.1', '24.20.0', '24.210.0', '25.21.0', '26.1.5', '26.80.0', '126.15.1'];
+  const tested = ['26.8.2', '26.15.0', '26.15.2'];
+  const untested = ['26.1.5', '26.80.0', '26.150.0', '27.15.1', '126.15.1'];
   assert.deepEqual([...tested, ...untested].filter(isTestedVersion), tested);
 });
 
@@ -62,7 +62,7 @@ test('a process logs once that it takes the plain path', async () => {
   const logger = { ...silentLogger, info: (fields, message) => lines.push(`${fields.nodeVersion} ${message}`) };
   await using _first = await startServer({ logger });
   await using _second = await startServer({ logger });
-  assert.equal(lines.filter((line) => line.startsWith('24.999.0 using the plain data path')).length, 1);
+  assert.equal(lines.filter((line) => line.startsWith('26.999.0 using the plain data path')).length, 1);
 });
 
 describe("the lane's memory tests", async () => {

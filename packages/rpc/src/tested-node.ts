@@ -7,7 +7,7 @@
 import type { Logger } from '@fleetmq/shared';
 
 /** The releases on which the tests have run. Each stands for every patch release of its minor version. */
-export const testedNodeVersions: readonly string[] = ['24.21.0', '24.23.0', '24.24.1', '26.8.0', '26.15.1'];
+export const testedNodeVersions: readonly string[] = ['26.8.0', '26.15.1'];
 
 export function isTestedVersion(version: string): boolean {
   return testedNodeVersions.some((tested) => minorOf(tested) === minorOf(version));

@@ -138,7 +138,7 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
     this.#assertOpen();
     const { name, owner, entry, heapBytes, logger } = this.#options;
     const options: ForkOptions = {
-      // Node 24 would grow the young generation throughout a long scan.
+      // Node would grow the young generation throughout a long scan.
       execArgv: [semiSpaceFlag(), `--max-old-space-size=${Math.ceil(heapBytes / 2 ** 20)}`],
       // cel-js converts between time zones by way of local time, which is exact only if that has no daylight saving.
       env: { TZ: 'UTC', NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'], ...allocatorEnvironment() },

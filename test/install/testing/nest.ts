@@ -9,29 +9,29 @@ import { before, describe, test } from 'node:test';
 import { startFleet } from '@fleetmq/testkit';
 import { needsPostgres, startPostgres } from '../../conformance/postgres.ts';
 import { blocksToRun } from '../../docs/testing/guide.ts';
-import { cache, installCommand, Project } from './user.ts';
+import { builtArchives, cache, installCommand, Project } from './user.ts';
 
 const modern = { module: 'nodenext', target: 'ES2023', isolatedModules: true, esModuleInterop: true };
 
-/** Jest can `require()` Nest 12, which is an ES module, only on Node 24. */
+/** Each has the tools of its time, and ts-jest does not accept TypeScript 7. Jest needs a flag for Nest 12, which is an ES module. */
 export const nestProjects = {
   10: {
-    nest: ['common@10.4.22', 'core@10.4.22', 'testing@10.4.22'],
+    version: '10.4.22',
     tools: ['typescript@5.9.3', 'jest@29.7.0', '@types/jest@29.5.14'],
     compilerOptions: { module: 'commonjs', target: 'ES2021' },
     jest: 'node',
   },
   11: {
-    nest: ['common@11.2.16', 'core@11.2.16', 'testing@11.2.16'],
-    tools: ['typescript@5.9.3', 'jest@30.5.2', '@types/jest@30.0.0'],
+    version: '11.2.16',
+    tools: ['typescript@5.9.3', 'jest@30.5.2', '@types/jest@30.0.1'],
     compilerOptions: modern,
     jest: 'node',
   },
   12: {
-    nest: ['common@12.7.2', 'core@12.7.0', 'testing@12.6.3'],
-    tools: ['typescript@6.0.3', 'jest@30.5.2', '@types/jest@30.0.0'],
+    version: '12.9.0',
+    tools: ['typescript@6.0.3', 'jest@30.5.2', '@types/jest@30.0.1'],
     compilerOptions: { ...modern, types: ['node', 'jest'] },
-    jest: '"$NODE24" --experimental-vm-modules',
+    jest: 'node --experimental-vm-modules',
   },
 };
 
@@ -208,7 +208,7 @@ const withoutTimingWarnings = (stdout) => stdout.replaceAll(/^.*\[ModuleTokenFac
 export function testNestGuide(version: keyof typeof nestProjects): void {
   const { compilerOptions, jest } = nestProjects[version];
   const project = new Project();
-  const runJest = (files, node = jest) => project.run(`${node} node_modules/jest/bin/jest.js --no-cache ${files}`);
+  const runJest = (files) => project.run(`${jest} node_modules/jest/bin/jest.js --no-cache ${files}`);
 
   function writeGuide(url) {
     for (const { text } of blocksToRun('docs/using/nestjs.md')) {
@@ -242,7 +242,7 @@ export function testNestGuide(version: keyof typeof nestProjects): void {
       project.write('src/real.spec.ts', realSpec);
     });
 
-    test("the guide's application compiles, runs in Node 20 and Jest, and shuts down in order", async (t) => {
+    test("the guide's application compiles, runs in Node and Jest, and shuts down in order", async (t) => {
       await using fleet = await startFleet({ controllers: 1, brokers: 1 });
       writeGuide(fleet.url);
       await project.run('node node_modules/typescript/bin/tsc -p tsconfig.build.json');
@@ -274,15 +274,12 @@ export function testNestGuide(version: keyof typeof nestProjects): void {
     });
 
     test('the test kit runs in Jest, and durable providers are created once for each tenant', async () => {
-      await project.run(installCommand('docs/install.md', 'For tests'));
+      // This leaves out the self-contained archive, which is the slowest to install.
+      await project.run(`npm install "${builtArchives}"/fleetmq-[a-z]*.tgz`);
       writeGuide('http://127.0.0.1:7600');
       project.write('src/tenants.spec.ts', tenantsSpec);
       await project.run('node node_modules/typescript/bin/tsc --noEmit');
-      await runJest(
-        'cluster.spec tenants.spec',
-        jest.replace(/^node/, () => '"$NODE24"'),
-      );
-      if (jest === 'node') await assert.rejects(runJest('cluster.spec'), /testkit needs Node 24, but this is v20/);
+      await runJest('cluster.spec tenants.spec');
     });
   });
 }

@@ -1,4 +1,4 @@
-/** A user who has Node 20 and npm, and works in an empty directory outside the checkout. npm's cache is reused. */
+/** A user who has this machine's Node and npm, and works in an empty directory outside the checkout. npm's cache is reused. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,7 +8,6 @@ import { delimiter, dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { fallbackVersion, privateNode } from '../../../apps/cli/bin/node-runtime.mjs';
 import { root } from '../../../scripts/tools.ts';
 import { version } from '../../../scripts/version.ts';
 import { connectWire } from '../../kafka/testing/wire-client.ts';
@@ -16,17 +15,13 @@ import { connectWire } from '../../kafka/testing/wire-client.ts';
 export const cache = join(root, 'node_modules', '.cache');
 /** The output of `npm run package`, which prepare.ts writes once for each run. */
 export const builtArchives = join(cache, 'test-archives');
-const { npm_node_execpath: npmNode, npm_config_user_agent: agent = '', PATH = '' } = process.env;
-
-/** The Node that runs npm if it is Node 20, and a downloaded one otherwise. */
-const node20: string = npmNode && agent.includes('node/v20.') ? npmNode : privateNode('20.20.2', cache);
-/** The oldest major version that runs servers and the test kit. */
-const node24: string = privateNode(fallbackVersion, cache);
+const { PATH = '' } = process.env;
 
 const environment = {
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_(?!config_)|^NODE_ENV$/.test(name))),
-  PATH: [dirname(node20), ...PATH.split(delimiter).filter((path) => !path.includes('node_modules'))].join(delimiter),
-  XDG_CACHE_HOME: cache,
+  PATH: [dirname(process.execPath), ...PATH.split(delimiter).filter((path) => !path.includes('node_modules'))].join(
+    delimiter,
+  ),
   npm_config_prefer_offline: 'true',
   npm_config_audit: 'false',
 };
@@ -64,9 +59,9 @@ export class Project {
     await this.run(`cp "${from}"/*.json . && mkdir node_modules && (${copy('-Rl')} || ${copy('-Rn')})`);
   }
 
-  /** Starts a Bash command line. `$NODE24` is a Node 24, and `$CLONE` is the checkout. */
+  /** Starts a Bash command line. `$CLONE` is the checkout. */
   start(command: string): ChildProcess {
-    const env = { ...environment, NODE24: node24, CLONE: root };
+    const env = { ...environment, CLONE: root };
     return spawn('bash', ['-c', command], { cwd: this.directory, env, stdio: ['ignore', 'pipe', 'pipe'] });
   }
 
@@ -88,7 +83,7 @@ export class Project {
   }
 }
 
-/** Runs the README's first program on Node 20, against a server that an installed command starts. */
+/** Runs the README's first program against a server that an installed command starts. */
 export async function assertReadmeWorks(project: Project, fleetmq: string): Promise<void> {
   const readme = readFileSync(join(root, 'README.md'), 'utf8');
   const [, source, output] = /```ts\n(.*?)```\n\n```text\n(.*?)```/s.exec(readme)!;
@@ -120,7 +115,7 @@ export async function assertCommandWorks(project: Project, fleetmq: string): Pro
     assert.match(await download('docs/operating/runbooks.html'), /id="free-disk-space"/);
     assert.match(await download('docs/repository/examples-README.html'), /<h1/);
   } finally {
-    // The pipes close only when the server has noticed that its launcher is gone.
+    // The pipes close only if the server is the process that the command started as.
     server.child.kill('SIGKILL');
   }
   assert.deepEqual(await server.ended, [[null, 'SIGKILL'], '']);

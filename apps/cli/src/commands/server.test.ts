@@ -30,7 +30,7 @@ test("a stated limit sizes the service's heap and allocator, and chooses its com
   assert.deepEqual(sizes, ['--max-semi-space-size=2', '--max-old-space-size=256']);
   assert.equal(variables.MALLOC_ARENA_MAX, '2');
   assert.ok(args.includes('--no-sparkplug'));
-  assert.equal(args.includes('--no-separate-gc-phases'), process.versions.node.startsWith('24.'));
+  assert.ok(args.includes('--no-incremental-marking'));
 
   await server({ env: {}, interrupted: new AbortController().signal }, ['--memory.limit-bytes', '512MiB'], {});
   const [, largerArgs] = mock.calls[1].arguments;

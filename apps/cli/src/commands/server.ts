@@ -47,7 +47,7 @@ export async function server(
   const heap = heapFlags(env['NODE_OPTIONS'], limitBytes, isSeenByNode);
   // A flag would override the same flag in NODE_OPTIONS.
   const isUnset = (flag: string): boolean => !env['NODE_OPTIONS']?.includes(flag.replace(/=.*/, ''));
-  const nodeFlags = startupNodeFlags(process.versions.node).filter(isUnset);
+  const nodeFlags = startupNodeFlags().filter(isUnset);
   const inherited = Object.entries(env).filter(([name]) => !clientVariables.includes(name));
   const args = [...nodeFlags, ...heap, ...process.execArgv, fileURLToPath(main), ...settings];
   const variables = { ...startupEnvironment(), ...Object.fromEntries(inherited) };

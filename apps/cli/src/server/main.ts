@@ -1,5 +1,4 @@
 /** Runs the single-node server until it is told to stop. `fleetmq server` starts this program. */
-import '@fleetmq/shared/runtime/base64/internal';
 import { runService } from '@fleetmq/shared/node';
 import { serverService } from './service.ts';
 

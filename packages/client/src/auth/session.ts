@@ -17,7 +17,6 @@ import type { Metadata } from '../rpc/metadata.ts';
 import type { Parts } from '../rpc/parts.ts';
 import type { ClientPorts, Denials } from '../rpc/ports.ts';
 import { withDeadline } from '../rpc/retry.ts';
-import { sharedAbortController } from '../rpc/signals.ts';
 import type { Auth, PasswordAuth } from './options.ts';
 import { type IssuedToken, PasswordSource, ProviderSource, type TokenSource } from './token-sources.ts';
 
@@ -59,7 +58,7 @@ export class Session {
   /** Each is called when a new token replaces one that the cluster has refused. */
   readonly recoveries = new Set<() => void>();
   readonly #deps: SessionDeps;
-  readonly #closing = sharedAbortController();
+  readonly #closing = new AbortController();
   /** Undefined if the token cannot be renewed. */
   #source: TokenSource | undefined;
   #token: Token | undefined;

@@ -9,14 +9,13 @@
  */
 
 import { type DomainError, formatTopicPartition, type Offset, type Timers } from '@fleetmq/shared';
-import { deferred, isHistoryCursor } from '@fleetmq/shared/internal';
+import { type Deferred, deferred, isHistoryCursor } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkCloseBounds, checkReadBounds } from '../options/call-bounds.ts';
 import { type CheckMode, checkNoOptions, is, wholeNumber } from '../options/check-options.ts';
 import { cancelled } from '../rpc/errors.ts';
 import type { PartitionRef, Position } from '../rpc/offsets.ts';
 import { withDeadline } from '../rpc/retry.ts';
-import { allowManyListeners } from '../rpc/signals.ts';
 import { codec, type Serde } from '../values/serde.ts';
 import { checkArgument, checkPartition, checkPartitions, checkPosition, notAssigned } from './arguments.ts';
 import type { Cut } from './cut.ts';
@@ -52,7 +51,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   /** Resolves with the reason when a caller of `close` stops waiting for work in progress. */
   readonly #expired = deferred<DomainError>();
   /** Exists from the first pull, and resolves when the application's loop has ended. */
-  #loop: PromiseWithResolvers<void> | undefined;
+  #loop: Deferred<void> | undefined;
   #starting: Promise<void> | undefined;
   #readable: Promise<void> | undefined;
   #closed: Promise<void> | undefined;
@@ -74,7 +73,6 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
     this.#mode = { isStrict };
     this.#timers = ports.timers;
     if (signal === undefined) return;
-    allowManyListeners(signal);
     if (signal.aborted) this.#abort();
     else signal.addEventListener('abort', this.#abort, { once: true });
   }

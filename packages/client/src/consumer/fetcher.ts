@@ -24,7 +24,6 @@ import { findOffsets, type Isolation, unroutable } from '../rpc/offsets.ts';
 import { outageLeftMs } from '../rpc/outages.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 import { retryDelayMs } from '../rpc/retry.ts';
-import { sharedAbortController } from '../rpc/signals.ts';
 import type { ReceiveBuffer } from './buffer.ts';
 import { encodeSubscribeKeys, explainKeyError, type Selection, withoutKeys } from './keys.ts';
 import type { PartitionProgress } from './progress.ts';
@@ -88,7 +87,7 @@ export class Fetcher {
   readonly #byName = new Map<string, PartitionProgress>();
   readonly #streams = new Set<Stream>();
   readonly #running = new Set<Promise<void>>();
-  readonly #closing = sharedAbortController();
+  readonly #closing = new AbortController();
   /** When each partition's current run of consecutive failures began. */
   readonly #failingSinceMs = new WeakMap<PartitionProgress, number>();
   readonly #resetting = new Set<PartitionProgress>();

@@ -9,7 +9,6 @@ import { type Deferred, deferred } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { findOffsets, type Isolation, type PartitionRef } from '../rpc/offsets.ts';
-import { sharedAbortController } from '../rpc/signals.ts';
 import { codec, type Serde } from '../values/serde.ts';
 import { ReceiveBuffer } from './buffer.ts';
 import { type Cut, isBefore } from './cut.ts';
@@ -43,7 +42,7 @@ export class RecordReader<Key, Value> {
   readonly #unreadable: UnreadableBatches;
   readonly #onErase: ((erasure: ConsumedErasure<Key>) => unknown) | undefined;
   readonly #partitions = new Map<string, PartitionProgress>();
-  readonly #closing = sharedAbortController();
+  readonly #closing = new AbortController();
   #aborted: DomainError | undefined;
   #countLeft: number;
   /** The last batch that left the buffer, until the next one is requested. */

@@ -18,7 +18,6 @@ import { checkArgument } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
 import { cancelled, toClientError } from '../rpc/errors.ts';
-import { sharedAbortController } from '../rpc/signals.ts';
 import { ReadFault, syntaxFault } from './fault.ts';
 import { LoadInput } from './input.ts';
 import { LoadError } from './load-error.ts';
@@ -43,7 +42,7 @@ export class Load {
   readonly #source: LoadSource;
   readonly #options: LoadOptions;
   readonly #deps: ProducerDeps;
-  readonly #stopping = sharedAbortController();
+  readonly #stopping = new AbortController();
   #progress: LoadProgress;
   /** The format in which the input is sent. The positions below count the bytes in that format. */
   #sentFormat: LoadOptions['format'];

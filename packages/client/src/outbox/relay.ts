@@ -12,7 +12,6 @@ import { backoffMs, DomainError, type ErrorName, isDomainError, pause, Semaphore
 import type { Producer } from '../producer/producer.ts';
 import type { Queue } from '../queues/queue.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
-import { sharedAbortController } from '../rpc/signals.ts';
 import { highestId, jobOf, type Row } from './row.ts';
 import { type Failure, type OutboxTable, plannerSettings, type Queryable } from './table.ts';
 
@@ -62,7 +61,7 @@ const queueErrors: ReadonlySet<ErrorName> = new Set([
 /** Create one with `outbox.relay()`. It retries through outages of the database and of the cluster until it is closed. */
 export class Relay implements AsyncDisposable {
   readonly #deps: RelayDeps;
-  readonly #stopping = sharedAbortController();
+  readonly #stopping = new AbortController();
   readonly #batches = new Semaphore(batchesMax);
   readonly #loops = new Map<string, Promise<void>>();
   readonly #stopped: Promise<void>;

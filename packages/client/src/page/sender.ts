@@ -4,7 +4,7 @@
  */
 import type { Message, Receipt } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { DomainError, randomId } from '@fleetmq/shared';
-import { deferred } from '@fleetmq/shared/internal';
+import { type Deferred, deferred } from '@fleetmq/shared/internal';
 import { isOutcomeUnknown, otherUser, toDomainError, withOutcome } from '../rpc/errors.ts';
 import { jobNameOf, PendingCalls } from '../rpc/pending-calls.ts';
 import { ambientPorts } from '../rpc/ports.ts';
@@ -20,7 +20,7 @@ export interface PageReceipt {
   readonly timestampMs: number;
 }
 
-interface Entry extends PromiseWithResolvers<PageReceipt> {
+interface Entry extends Deferred<PageReceipt> {
   readonly message: Json<Message>;
   readonly size: number;
   /** The end user that has sent it, if that was known then. */

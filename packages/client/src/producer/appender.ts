@@ -12,7 +12,7 @@ import type { CallBounds } from '../options/call-bounds.ts';
 import { toClientError, withOutcome } from '../rpc/errors.ts';
 import { PendingCalls } from '../rpc/pending-calls.ts';
 import { withDeadline } from '../rpc/retry.ts';
-import { sharedAbortController, withSignal } from '../rpc/signals.ts';
+import { withSignal } from '../rpc/signals.ts';
 import type { Append } from './append.ts';
 import type { AppendReceipt, AppendSender, Attempts } from './append-sender.ts';
 import type { ProducerDeps } from './deps.ts';
@@ -28,7 +28,7 @@ export class Appender {
   readonly #deps: ProducerDeps;
   /** By partition. */
   readonly #calls = new PendingCalls();
-  readonly #closing = sharedAbortController();
+  readonly #closing = new AbortController();
   #sender: AppendSender | undefined;
   #pending = 0;
 

@@ -10,7 +10,7 @@ import { RecordBatchTag } from '@fleetmq/gen/internal';
 import type { BatchBuilder, BuiltBatch, ClosedRecords, RecordHeader } from '@fleetmq/record';
 import { looseRecords } from '@fleetmq/record';
 import { assert, type DomainError, type Lease, WireWriter } from '@fleetmq/shared';
-import { deferred } from '@fleetmq/shared/internal';
+import { type Deferred, deferred } from '@fleetmq/shared/internal';
 import type { WindowEntry } from './window.ts';
 
 /** Where a batch is stored in its partition. */
@@ -80,7 +80,7 @@ export class ProducerBatch {
   #hasDefaultTimes = true;
   #isUndated = false;
   #contexts: unknown[] | undefined;
-  #settling: PromiseWithResolvers<Outcome> | undefined;
+  #settling: Deferred<Outcome> | undefined;
   /** The indexes of the records whose callers hold a promise. */
   #awaited: number[] = [];
   /** The indexes of the records whose callers chose the partition. */

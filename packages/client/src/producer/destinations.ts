@@ -12,7 +12,6 @@ import { BusyMap } from '@fleetmq/shared/internal';
 import type { Channel } from '../rpc/channel.ts';
 import { lateMs, type Metadata } from '../rpc/metadata.ts';
 import type { PartitionRef } from '../rpc/offsets.ts';
-import { sharedAbortController } from '../rpc/signals.ts';
 import { Pace } from './pace.ts';
 import type { CarriedRequest } from './request-dispatcher.ts';
 
@@ -52,7 +51,7 @@ export class Destinations {
     const key = this.#metadata.viaGateway && isApart ? this.#metadata.leaderOf(target) : channel;
     if (!this.#known.has(key)) {
       const pace = new Pace(this.#known.get(channel)?.pace);
-      this.#known.set(key, { channel, requests: new BusyMap(), pace, calls: sharedAbortController() });
+      this.#known.set(key, { channel, requests: new BusyMap(), pace, calls: new AbortController() });
     }
     const destination = this.#known.get(key) as Destination;
     destination.channel = channel;

@@ -5,7 +5,6 @@
 
 import { DomainError } from '@fleetmq/shared';
 import { toClientError } from '../rpc/errors.ts';
-import { sharedAbortController } from '../rpc/signals.ts';
 import { producerPart } from './on-demand.ts';
 import type { Pipeline, PipelineSetup } from './pipeline.ts';
 import type { TellPlaced } from './receipts.ts';
@@ -16,7 +15,7 @@ export class PendingPipeline implements Pipeline {
   readonly #setup: PipelineSetup;
   readonly #onLoaded: (pipeline: Pipeline) => void;
   readonly #held: [Accepted, TellPlaced | undefined][] = [];
-  readonly #ending = sharedAbortController();
+  readonly #ending = new AbortController();
   #loading: Promise<Pipeline | undefined> | undefined;
 
   constructor(setup: PipelineSetup, onLoaded: (pipeline: Pipeline) => void) {

@@ -13,7 +13,6 @@ import type { UnaryCall } from '../rpc/channel.ts';
 import { durationMs, isOutcomeUnknown, toClientError, toDuration, withOutcome } from '../rpc/errors.ts';
 import type { TopicView } from '../rpc/metadata.ts';
 import { withRetries } from '../rpc/retry.ts';
-import { sharedAbortController } from '../rpc/signals.ts';
 import { codec, headerText } from '../values/serde.ts';
 import { ProducerBatch } from './batch.ts';
 import type { DeliveryReports } from './delivery-reports.ts';
@@ -53,7 +52,7 @@ const recordErrors = ['INVALID_REQUEST', 'UNAUTHORIZED', 'RECORD_TOO_LARGE', 'SC
 export class Publisher {
   readonly #setup: PublisherSetup;
   readonly #newest = new Map<string, Request>();
-  readonly #ending = sharedAbortController();
+  readonly #ending = new AbortController();
 
   constructor(setup: PublisherSetup) {
     this.#setup = setup;

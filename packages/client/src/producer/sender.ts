@@ -15,7 +15,6 @@ import { isOutcomeUnknown } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
 import { unroutable } from '../rpc/offsets.ts';
 import { retryDelayMs } from '../rpc/retry.ts';
-import { sharedAbortController } from '../rpc/signals.ts';
 import type { Acks } from './acks.ts';
 import type { BatchPosition, ProducerBatch } from './batch.ts';
 import type { ProducerPorts } from './deps.ts';
@@ -93,7 +92,7 @@ export class Sender {
   readonly #dispatcher: RequestDispatcher;
   readonly #destinations: Destinations;
   readonly #acquiring = new Set<PartitionQueue>();
-  readonly #closing = sharedAbortController();
+  readonly #closing = new AbortController();
   /** Starts at the `requestBytes` option, and shrinks if a server refuses a request of several batches as too large. */
   #requestBytes: number;
 

@@ -18,7 +18,6 @@ import { BusyMap } from '@fleetmq/shared/internal';
 import type { BidiCall, RawMessage, StreamingChannel } from '../rpc/channel.ts';
 import { asRetriable, toClientError } from '../rpc/errors.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
-import { sharedAbortController } from '../rpc/signals.ts';
 import { decodeProduceResponse, type StreamedResult } from './wire.ts';
 
 /** How often the stream checks for expired requests and idleness. */
@@ -38,7 +37,7 @@ export class ProduceStream {
   readonly #channel: StreamingChannel;
   readonly #ports: Pick<ClientPorts, 'clock' | 'timers'>;
   readonly #signal: AbortSignal;
-  readonly #breaking = sharedAbortController();
+  readonly #breaking = new AbortController();
   readonly #waiters = new BusyMap<number, Waiter>();
   #call: BidiCall | undefined;
   #nextId = 1;

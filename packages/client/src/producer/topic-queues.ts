@@ -10,13 +10,12 @@
 
 import { defaultBatchLimits } from '@fleetmq/record';
 import { BufferPool, DomainError, formatTopicPartition, isDomainError, type Random } from '@fleetmq/shared';
-import { deferred, LeasedSlabs } from '@fleetmq/shared/internal';
+import { type Deferred, deferred, LeasedSlabs } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { toClientError } from '../rpc/errors.ts';
 import { lateMs, type Metadata, type TopicView } from '../rpc/metadata.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 import { withRetries } from '../rpc/retry.ts';
-import { sharedAbortController } from '../rpc/signals.ts';
 import { describeThrown } from '../values/thrown.ts';
 import type { ProducerBatch } from './batch.ts';
 import type { Budget, Share, Space } from './budget.ts';
@@ -62,7 +61,7 @@ interface Relocation {
   /** The queues of partitions that are gone, while they have batches. */
   readonly queues: Set<PartitionQueue>;
   readonly held: Waiting[];
-  readonly ended: PromiseWithResolvers<void>;
+  readonly ended: Deferred<void>;
 }
 
 /** A record that waits for the metadata of its topic. */
@@ -92,7 +91,7 @@ export class TopicQueues {
   /** Once set, later records are rejected with this error. */
   #ended: DomainError | undefined;
   /** Aborts with `#ended` to cancel waits for metadata. */
-  readonly #ending = sharedAbortController();
+  readonly #ending = new AbortController();
   #stall = { isFound: false, untilMs: Number.NEGATIVE_INFINITY };
 
   constructor(options: CheckedOptions, deps: TopicQueuesDeps) {

@@ -7,7 +7,6 @@ import type { Metadata } from '../rpc/metadata.ts';
 import { unavailableMsDefault } from '../rpc/outages.ts';
 import type { Part, Parts } from '../rpc/parts.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
-import { allowManyListeners, sharedAbortController } from '../rpc/signals.ts';
 import type { StreamOptions } from './options.ts';
 
 export interface StreamDeps extends CheckMode {
@@ -24,7 +23,7 @@ export interface StreamDeps extends CheckMode {
 export class StreamLifetime {
   readonly options: StreamOptions;
   readonly deps: StreamDeps;
-  readonly #closing = sharedAbortController();
+  readonly #closing = new AbortController();
   /** Undefined for the default of a live stream, which leaves out the time offline. */
   readonly unavailableMs: number | undefined;
   #isTaken = false;
@@ -53,7 +52,6 @@ export class StreamLifetime {
     this.#isTaken = true;
     const { signal } = this.options;
     const close = (): void => this.close();
-    if (signal !== undefined) allowManyListeners(signal);
     signal?.addEventListener('abort', close);
     try {
       if (signal?.aborted) close();

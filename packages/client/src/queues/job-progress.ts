@@ -3,11 +3,11 @@
  * of the updates that arrive meanwhile is sent.
  */
 
-import { deferred } from '@fleetmq/shared/internal';
+import { type Deferred, deferred } from '@fleetmq/shared/internal';
 export class JobProgress {
   #text = '';
-  #unsent: PromiseWithResolvers<void> | undefined;
-  #inFlight: PromiseWithResolvers<void> | undefined;
+  #unsent: Deferred<void> | undefined;
+  #inFlight: Deferred<void> | undefined;
 
   /** Resolves when this or a later text is confirmed, or at `end`. */
   set(text: string): Promise<void> {

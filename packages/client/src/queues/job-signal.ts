@@ -6,7 +6,7 @@
  *
  * Listeners, which `fetch` and `Request` also add, and reads are detected through documented APIs. Node documents no way to detect
  * `AbortSignal.any`, which uses neither. For that alone, this looks at the signal's own properties, but assumes nothing about their names,
- * number or layout. A self-test verifies the result, and test/queues/newest-node.test.ts runs it on the newest Node.
+ * number or layout. A self-test verifies the result.
  */
 import { LazyAbortController } from '../rpc/signals.ts';
 

@@ -3,12 +3,12 @@
  * stored in order, and only the last of those that arrive meanwhile is sent.
  */
 
-import { deferred } from '@fleetmq/shared/internal';
+import { type Deferred, deferred } from '@fleetmq/shared/internal';
 
 export class JobValue {
   #bytes: Uint8Array | undefined;
-  #unsent: PromiseWithResolvers<void> | undefined;
-  #inFlight: PromiseWithResolvers<void> | undefined;
+  #unsent: Deferred<void> | undefined;
+  #inFlight: Deferred<void> | undefined;
 
   /** The promise of the newest value, unless the cluster has stored it. */
   get pending(): Promise<void> | undefined {

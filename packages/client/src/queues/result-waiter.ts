@@ -6,7 +6,7 @@
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { type AwaitJobsResponse, type Job as JobMessage, QueueService } from '@fleetmq/gen/client/queue';
 import { DomainError, isDomainError, jobsPerCallMax, pause, randomId } from '@fleetmq/shared';
-import { deferred } from '@fleetmq/shared/internal';
+import { type Deferred, deferred } from '@fleetmq/shared/internal';
 import type { JobPosition } from '../admin/queue-types.ts';
 import { toWirePosition } from '../admin/queue-wire.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
@@ -14,12 +14,11 @@ import type { ProducerDeps } from '../producer/deps.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
 import { checkBody, toClientError, toDuration } from '../rpc/errors.ts';
 import { sleep, withDeadline } from '../rpc/retry.ts';
-import { sharedAbortController } from '../rpc/signals.ts';
 import { longPollsOf } from './long-polls.ts';
 
 export type ResultDeps = Pick<ProducerDeps, 'metadata' | 'clientId' | 'later' | 'isStrict'>;
 
-interface Wanted extends PromiseWithResolvers<JobMessage> {
+interface Wanted extends Deferred<JobMessage> {
   readonly position: JobPosition;
   callers: number;
   requests: number;
@@ -53,7 +52,7 @@ class ResultWaiter {
   readonly #waiterId: string;
   readonly #onIdle: () => void;
   readonly #wanted = new Map<string, Wanted>();
-  readonly #abandoned = sharedAbortController();
+  readonly #abandoned = new AbortController();
   #inFlight = 0;
   #isScheduled = false;
 

@@ -6,7 +6,6 @@ import type { ProducerDeps } from '../producer/deps.ts';
 import { encodeRequest } from '../rpc/channel.ts';
 import { cancelled, durationMs, toClientError } from '../rpc/errors.ts';
 import { awaitRetry, withDeadline } from '../rpc/retry.ts';
-import { sharedAbortController } from '../rpc/signals.ts';
 import type { JobError } from './job-error.ts';
 import { type JobUpdate, queryOf, resultOf, type WatchedJob } from './job-stream.ts';
 
@@ -28,7 +27,7 @@ export async function* watchJob(
   const feed = { ...queryOf(job), chunks: true, compact: true };
   let cursor = '';
   for (let attempt = 1; ; attempt++) {
-    const ending = sharedAbortController();
+    const ending = new AbortController();
     const sources = [signal, disconnecting].filter((source) => source !== undefined);
     const ended = sources.find(({ aborted }) => aborted);
     if (ended !== undefined) throw cancelled(ended.reason);

@@ -12,7 +12,6 @@ import type { ProducerDeps } from '../producer/deps.ts';
 import { Producer } from '../producer/producer.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
-import { sharedAbortController } from '../rpc/signals.ts';
 import { queueSetting } from './job-options.ts';
 import { type QueueCode, queuePart } from './on-demand.ts';
 import type { LeasedJob } from './poll-calls.ts';
@@ -120,7 +119,7 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
     const timeoutMs = checked.timeoutMs ? Math.min(checked.timeoutMs, timerMsMax) : undefined;
     const { queue } = task;
     const report = (error: DomainError): void => queueMicrotask(() => this.#report(error, onError));
-    const ending = sharedAbortController();
+    const ending = new AbortController();
     const done = deferred();
     this.done = done.promise;
     this.#name = `the worker of queue ${queue}`;

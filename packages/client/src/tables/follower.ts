@@ -10,7 +10,7 @@ import { Waiters } from '@fleetmq/shared/internal';
 import type { ConsumerDeps } from '../consumer/options.ts';
 import { toClientError } from '../rpc/errors.ts';
 import { retryDelayMs, sleep } from '../rpc/retry.ts';
-import { sharedAbortController, withSignal } from '../rpc/signals.ts';
+import { withSignal } from '../rpc/signals.ts';
 import type { TableChange } from './entries.ts';
 import type { TableSettings } from './options.ts';
 import { isOutdated, Scan } from './scan.ts';
@@ -28,7 +28,7 @@ export class Follower<Key, Value> {
   readonly #deps: ConsumerDeps;
   readonly #onChanges: (changes: readonly TableChange<Key, Value>[]) => void;
   readonly #waiters = new Waiters();
-  readonly #stopping = sharedAbortController();
+  readonly #stopping = new AbortController();
 
   constructor(
     settings: TableSettings<Key, Value>,

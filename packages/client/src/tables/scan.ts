@@ -16,7 +16,6 @@ import { timerMsMax } from '../options/check-options.ts';
 import { toClientError } from '../rpc/errors.ts';
 import type { TopicView } from '../rpc/metadata.ts';
 import { findOffsets, type Isolation } from '../rpc/offsets.ts';
-import { sharedAbortController } from '../rpc/signals.ts';
 import { Entries, type TableChange } from './entries.ts';
 import type { TableSettings } from './options.ts';
 import { waitUntil } from './waiters.ts';
@@ -42,7 +41,7 @@ export class Scan<Key, Value> {
   readonly #deps: ConsumerDeps;
   readonly #reader: RecordReader<unknown, unknown>;
   readonly #waiters = new Waiters();
-  readonly #ending = sharedAbortController();
+  readonly #ending = new AbortController();
   #partitions: readonly PartitionProgress[] = [];
   #startOffsets: readonly number[] = [];
   #deleteRetentionMs: number;

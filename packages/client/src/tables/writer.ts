@@ -7,7 +7,7 @@
  * An append with an unknown outcome is never planned again, because that could apply an update twice.
  */
 import { backoffMs, DomainError, isDomainError, isGone, OffsetConflictError } from '@fleetmq/shared';
-import { deferred } from '@fleetmq/shared/internal';
+import { type Deferred, deferred } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { Appender } from '../producer/appender.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
@@ -21,7 +21,7 @@ import type { Scan } from './scan.ts';
 import { type Effect, isUpdate, oldestSeenOffset, planBatch, type Step, type Write } from './write-plan.ts';
 
 interface Pending<Value> extends Write<Value> {
-  readonly result: PromiseWithResolvers<Effect<Value>>;
+  readonly result: Deferred<Effect<Value>>;
   readonly deadlineMs: number;
   /** After this time a repeated conflict is final, so that the caller gets a definite error instead of a timeout. */
   readonly retriesUntilMs: number;

@@ -14,7 +14,7 @@
 import { createRequire } from 'node:module';
 import { totalmem } from 'node:os';
 import { promisify } from 'node:util';
-// Node 20 has no zstd, so named imports would fail there.
+// On an unsupported Node, a named import would fail before the client's `connect()` can say which Node it needs.
 import zlib, { type ZstdOptions } from 'node:zlib';
 import { type BackgroundCodec, type Codec, type Codecs, codecsOf, overInflationCap } from '../compression.ts';
 import { codecId } from '../layout.ts';
@@ -39,7 +39,7 @@ const decompressFrom = 16 * 1024;
  */
 function addonThresholds(): Pick<BackgroundCodec, 'compressFrom' | 'decompressFrom'> {
   const hasLargePool = Number(process.env['UV_THREADPOOL_SIZE']) > 4;
-  const limitBytes = Math.min(process.constrainedMemory?.() || Number.POSITIVE_INFINITY, totalmem());
+  const limitBytes = Math.min(process.constrainedMemory() || Number.POSITIVE_INFINITY, totalmem());
   if (!hasLargePool && limitBytes > 2 ** 30) return { compressFrom, decompressFrom };
   return { compressFrom: Number.POSITIVE_INFINITY, decompressFrom: Number.POSITIVE_INFINITY };
 }
@@ -171,7 +171,7 @@ function readZstdClaim(
   // With room for the whole content, libzstd decodes in a single pass, and so accepts the same frames as zstd-napi.
   const chunk = contentBytes === undefined ? {} : { chunkSize: contentBytes + 64 };
   const params = { [zlib.constants.ZSTD_d_windowLogMax]: windowLogMax };
-  // Node 26 enforces the declared window even then.
+  // Node enforces the declared window even then.
   const frame = contentBytes === undefined ? bytes : withFullWindow(bytes, contentBytes);
   return { frame, contentBytes, options: { ...chunk, maxOutputLength, params } };
 }
@@ -210,7 +210,7 @@ export const snappy: Codec = snappyAddon === undefined ? web.snappy : snappyBy(s
 /** The zstd implementation in use, which is logged at startup. */
 export const zstdImplementation: 'zstd-napi' | 'node:zlib' = zstdAddon === undefined ? 'node:zlib' : 'zstd-napi';
 
-const nativeZstd: Codec =
+export const zstd: Codec =
   zstdAddon === undefined
     ? zstdByZlib
     : {
@@ -227,8 +227,5 @@ const nativeZstd: Codec =
         },
         background: zstdByZlib.background as BackgroundCodec,
       };
-
-/** Node 20 can read zstd but not write it. */
-export const zstd: Codec = zlib.zstdCompress === undefined ? web.zstd : nativeZstd;
 
 export const nodeCodecs: Codecs = codecsOf(lz4, zstd, snappy);

@@ -104,10 +104,7 @@ export const zstd: Codec = {
   id: codecId.zstd,
   name: 'zstd',
   compress() {
-    throw new DomainError(
-      'UNSUPPORTED_CODEC',
-      'browsers and Node 20 can read zstd but not write it: use lz4 or snappy',
-    );
+    throw new DomainError('UNSUPPORTED_CODEC', 'browsers can read zstd but not write it: use lz4 or snappy');
   },
   sizeBound: zstdSizeBound,
   decompress(bytes, maxOutputBytes) {

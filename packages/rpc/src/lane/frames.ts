@@ -301,7 +301,7 @@ function writeCopy(stream: Writable, message: RawMessage, length: number, caller
 /**
  * Returns the write callback for a message's last piece, which releases its memory once the kernel has it. If the stream closes
  * first, the socket may still read that memory, so it is released only if the socket has nothing left to write, and is otherwise
- * left to the garbage collector. Node 24.21 reports such a close with an error. Node 24.23 may report none, and calls back
+ * left to the garbage collector. Node may report such a close with an error or without one, and may call back
  * before HTTP/2 has dropped its queue.
  * Source: Http2Stream::Destroy, Http2Session::OnSendData and SendPendingData in Node's src/node_http2.cc, and
  * Http2Stream._destroy in lib/internal/http2/core.js.

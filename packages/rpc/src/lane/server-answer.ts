@@ -14,10 +14,8 @@ const okHeaders: OutgoingHttpHeaders = {
   'content-type': 'application/grpc+proto',
   'grpc-accept-encoding': 'gzip',
 };
-/** Node sends a flat list without copying it first, but accepts one only since 24.7. The test kit runs on the user's Node. */
-const okHeadersToSend = /^24\.[0-6]\./.test(process.versions.node)
-  ? okHeaders
-  : Object.entries(okHeaders).flatMap(([name, value]) => [name, String(value)]);
+/** Node sends a flat list without copying it first. */
+const okHeadersToSend = Object.entries(okHeaders).flatMap(([name, value]) => [name, String(value)]);
 export const okTrailers: OutgoingHttpHeaders = { 'grpc-status': '0' };
 // Node's types lack its `sendDate` option. gRPC does not use the Date header, which would add bytes to every response.
 const withTrailers = { waitForTrailers: true, sendDate: false } as ServerStreamResponseOptions;

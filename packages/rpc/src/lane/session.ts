@@ -28,14 +28,6 @@ export type { ClientTls };
 /** Node's `maxSendHeaderBlockLength`. */
 const sentHeaderBytesMax = 64 * 1024;
 
-const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-/** A flat list of names and values is faster than an object, but older versions of Node do not accept it. */
-const takesRawHeaders = major >= 24 || (major === 22 && minor >= 18);
-
-function toHeaderObject(raw: readonly string[]): http2.OutgoingHttpHeaders {
-  return Object.fromEntries(raw.flatMap((name, index) => (index % 2 === 0 ? [[name, raw[index + 1]]] : [])));
-}
-
 export interface SessionOptions {
   readonly baseUrl: string;
   /** Returns the same object until the options change. */
@@ -116,9 +108,7 @@ export class LaneSession {
     if (connection === undefined || !connection.isOpen) return undefined;
     connection.requests++;
     connection.openCalls++;
-    const stream = connection.session.request(takesRawHeaders ? headers : toHeaderObject(headers), {
-      endStream: false,
-    });
+    const stream = connection.session.request(headers, { endStream: false });
     this.#owners.set(stream, connection);
     stream.once('close', () => {
       connection.openCalls--;

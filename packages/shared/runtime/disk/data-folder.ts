@@ -10,14 +10,13 @@
 import { readFileSync } from 'node:fs';
 import { access, constants } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { DatabaseSync } from 'node:sqlite';
+import { DatabaseSync } from 'node:sqlite';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Disk, DomainError, isDomainError, type Random } from '@fleetmq/shared';
 import { nodeChecksum } from '../ports/node-checksum.ts';
 import { nodeRandom } from '../ports/node-random.ts';
 import { errnoOf } from './disk-errors.ts';
 import { openNodeDisk } from './node-disk.ts';
-import { loadSqlite } from './sqlite.ts';
 
 export interface DataFolderOptions {
   readonly path: string;
@@ -171,7 +170,7 @@ async function lockFolder(path: string, waitMs: number): Promise<AsyncDisposable
 function tryLock(path: string): DatabaseSync | undefined {
   let database: DatabaseSync | undefined;
   try {
-    database = new (loadSqlite().DatabaseSync)(path, { timeout: 0 });
+    database = new DatabaseSync(path, { timeout: 0 });
     database.exec('PRAGMA journal_mode = MEMORY; PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE');
     return database;
   } catch (error) {
@@ -215,7 +214,7 @@ async function createMeta(
   disk: Disk,
   { role, nodeId, clusterId = '', random = nodeRandom }: DataFolderOptions,
 ): Promise<Meta> {
-  const meta = { format: FORMAT, role, nodeId, diskId: Buffer.from(random.bytes(16)).toString('hex'), clusterId };
+  const meta = { format: FORMAT, role, nodeId, diskId: random.bytes(16).toHex(), clusterId };
   await writeMeta(disk, meta);
   return meta;
 }

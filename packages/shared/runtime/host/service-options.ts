@@ -7,27 +7,23 @@ export function startupEnvironment(): Record<string, string> {
   return { UV_THREADPOOL_SIZE: '16', ...allocatorEnvironment() };
 }
 
-/**
- * The reasons for these are in docs/operating/deployment.md, "Process settings".
- * @param nodeVersion The version of the Node that will run the service. Without it, only flags that every version has are returned.
- */
-export function startupNodeFlags(nodeVersion?: string): string[] {
+/** The reasons for these are in docs/operating/deployment.md, "Process settings". */
+export function startupNodeFlags(): string[] {
   return [
     '--disable-warning=ExperimentalWarning',
     semiSpaceFlag(),
-    ...tightLimitFlags(memoryLimitBytes(), nodeVersion),
+    ...tightLimitFlags(memoryLimitBytes()),
     `--v8-pool-size=${Math.max(1, Math.min(4, availableParallelism() - 1))}`,
   ];
 }
 
 /** Returns the V8 flags that trade some speed for memory, if the limit is below 512 MiB. */
-export function tightLimitFlags(limitBytes: number | undefined, nodeVersion: string | undefined): string[] {
+export function tightLimitFlags(limitBytes: number | undefined): string[] {
   if (limitBytes === undefined || limitBytes >= 512 * 2 ** 20) return [];
-  // V8 keeps the baseline compiler's code, and the bytecode that it came from, for every function that has once been warm.
-  const flags = ['--no-sparkplug'];
-  if (nodeVersion === undefined) return flags;
-  // While V8 marks for a full collection, it lets the young generation grow far past its limit instead of collecting it.
-  // Only Node 24 has a flag that prevents this. Later versions must mark in one pause instead.
-  flags.push(nodeVersion.startsWith('24.') ? '--no-separate-gc-phases' : '--no-incremental-marking');
-  return flags;
+  return [
+    // V8 keeps the baseline compiler's code, and the bytecode that it came from, for every function that has once been warm.
+    '--no-sparkplug',
+    // While V8 marks incrementally, it lets the young generation grow far past its limit instead of collecting it.
+    '--no-incremental-marking',
+  ];
 }

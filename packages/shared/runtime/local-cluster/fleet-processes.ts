@@ -43,8 +43,6 @@ export interface FleetProcessesOptions {
   readonly onUnexpectedEnd?: (member: ServiceProcess, end: ProcessEnd) => void;
   /** Aborts the start. */
   readonly signal?: AbortSignal;
-  /** Default: the running executable. */
-  readonly node?: string;
 }
 
 /** Resolves when every process is ready. */
@@ -185,7 +183,7 @@ export class FleetProcesses implements AsyncDisposable {
   }
 
   async #start(role: FleetRole, id: number): Promise<ServiceProcess> {
-    const { entryPoint, dataFolder, node, throughOf, startTimeoutMs = 60_000, signal } = this.#options;
+    const { entryPoint, dataFolder, throughOf, startTimeoutMs = 60_000, signal } = this.#options;
     signal?.throwIfAborted();
     const { [role]: more = [] } = this.#options.flags ?? {};
     const member = new ServiceProcess({
@@ -194,7 +192,6 @@ export class FleetProcesses implements AsyncDisposable {
       entryPoint: entryPoint(role),
       flags: [...this.#plan.flagsOf(role, id), ...(typeof more === 'function' ? more(id) : more)],
       logFile: path.join(dataFolder, 'logs', `${role}-${id}.log`),
-      node,
       through: throughOf?.(role, id),
     });
     this.#members.set(keyOf(role, id), member);

@@ -22,8 +22,6 @@ export interface ServiceProcessOptions {
   readonly entryPoint: string;
   readonly flags: readonly string[];
   readonly logFile: string;
-  /** Default: the running executable. */
-  readonly node?: string | undefined;
   /** A wrapper command that execs the service, such as `ip netns exec NAME`. Default: none. */
   readonly through?: readonly string[] | undefined;
 }
@@ -57,7 +55,7 @@ export class ServiceProcess {
   #end: ProcessEnd | undefined;
 
   constructor(options: ServiceProcessOptions) {
-    const { role, id, entryPoint, flags, logFile, node = process.execPath, through = [] } = options;
+    const { role, id, entryPoint, flags, logFile, through = [] } = options;
     this.role = role;
     this.id = id;
     this.logFile = logFile;
@@ -65,7 +63,7 @@ export class ServiceProcess {
     try {
       const [program, ...parameters] = [
         ...through,
-        node,
+        process.execPath,
         ...serviceNodeFlags,
         entryPoint,
         '--stop-with-stdin',

@@ -9,13 +9,12 @@
  */
 
 import { DomainError, formatTopicPartition, randomId } from '@fleetmq/shared';
-import { deferred } from '@fleetmq/shared/internal';
+import { type Deferred, deferred } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../../options/call-bounds.ts';
 import { toClientError } from '../../rpc/errors.ts';
 import type { PartitionRef } from '../../rpc/offsets.ts';
 import { outageLeftMs } from '../../rpc/outages.ts';
 import type { ClientPorts } from '../../rpc/ports.ts';
-import { sharedAbortController } from '../../rpc/signals.ts';
 import type { GroupCalls, GroupMemberRef, JoinOptions, Membership } from './calls.ts';
 
 export interface GroupMemberOptions extends Omit<JoinOptions, 'memberId'> {
@@ -54,10 +53,10 @@ export class GroupMember {
    * The partitions to renew in the next heartbeat. Several callers may wait for one partition, because its topic may be
    * recreated in the meantime and the application may rewind the new one too.
    */
-  readonly #renewing = new Map<string, PromiseWithResolvers<void>>();
+  readonly #renewing = new Map<string, Deferred<void>>();
   #readable: ReadonlySet<string> = new Set();
   #missingTopics: ReadonlySet<string> = new Set();
-  readonly #stopping = sharedAbortController();
+  readonly #stopping = new AbortController();
   #ref: GroupMemberRef | undefined;
   #joiningAs: string | undefined;
   #heartbeatMs = 0;

@@ -12,7 +12,6 @@ import { cancelled, toClientError } from '../../rpc/errors.ts';
 import type { PartitionRef } from '../../rpc/offsets.ts';
 import { outageLeftMs, unavailableMsDefault } from '../../rpc/outages.ts';
 import { retryDelayMs, sleep } from '../../rpc/retry.ts';
-import { sharedAbortController } from '../../rpc/signals.ts';
 import { Emitter } from '../emitter.ts';
 import type { ConsumerDeps } from '../options.ts';
 import { originOf, type Placed } from '../plan.ts';
@@ -59,7 +58,7 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
   readonly #rewinds: Rewinds;
   readonly #revocations: Revocations;
   /** Aborts when `close` takes over the commits. */
-  readonly #leaving = sharedAbortController();
+  readonly #leaving = new AbortController();
   readonly #held = new Map<string, HeldPartition>();
   readonly #ready = deferred();
   #wanted: ReadonlySet<string> = new Set();

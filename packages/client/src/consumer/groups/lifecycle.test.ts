@@ -1,6 +1,6 @@
 /** Pausing, closing and revocation, seen from an application whose handlers take time. */
 import assert from 'node:assert/strict';
-import { once, setMaxListeners } from 'node:events';
+import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { connect } from '../../node.ts';
@@ -182,40 +182,4 @@ test('a handler that does no I/O lets heartbeats through between records', async
     else for await (const _ of consumer) eachRecord();
     assert.ok(new Set(turnsSeen).size > 5, `${way}: ${turnsSeen}`);
   }
-});
-
-test("many partitions, retries and consumers stay within Node 22's listener limit", async (t) => {
-  const { client, group, member } = await setUp(t, { partitions: 30, records: 30 });
-  // Node 24 no longer limits the listeners of a signal.
-  const Original = AbortController;
-  globalThis.AbortController = class extends Original {
-    constructor() {
-      super();
-      setMaxListeners(10, this.signal);
-    }
-  };
-  t.after(() => {
-    globalThis.AbortController = Original;
-  });
-  const warn = t.mock.method(process, 'emitWarning', () => undefined);
-  const { signal } = new AbortController();
-  await Promise.all(Array.from({ length: 30 }, () => client.consumer({ topic: 't', signal }).start()));
-
-  await member({ until: 'end' }).run({
-    concurrency: 100,
-    retry: { attempts: 2, baseMs: 1 },
-    eachRecord: (_, context) => {
-      context.signal.addEventListener('abort', () => undefined);
-      if (context.attempt === 1) throw new Error('once more');
-    },
-  });
-  assert.equal(group.offsets.get('t-29'), 30);
-
-  await client.admin.deleteRecords(Array.from({ length: 30 }, (_, n) => ({ ...partition(n), beforeOffset: 29 })));
-  const behind = client.consumer({ topic: 't', from: 0, until: 'end', outOfRange: 'earliest' });
-  assert.equal((await Array.fromAsync(behind)).length, 30);
-  assert.deepEqual(
-    warn.mock.calls.map((call) => String(call.arguments[0])),
-    [],
-  );
 });

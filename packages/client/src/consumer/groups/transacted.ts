@@ -6,7 +6,7 @@
  * during an open transaction only after `rebalanceTimeoutMs`, and never once that transaction has sent its offsets.
  */
 import { DomainError, isGone } from '@fleetmq/shared';
-import { deferred } from '@fleetmq/shared/internal';
+import { type Deferred, deferred } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../../options/call-bounds.ts';
 import type { RecordReader } from '../reader.ts';
 import type { GroupCalls, TransactionRef } from './calls.ts';
@@ -26,7 +26,7 @@ export class TransactedPosition {
   readonly #reader: Reader;
   /** The offset that the open transaction commits for each partition. */
   readonly #taken = new Map<HeldPartition, number>();
-  #open: PromiseWithResolvers<void> | undefined;
+  #open: Deferred<void> | undefined;
   /** Whether a partition moved to another member before a transaction covered its delivered records. */
   #isGone = false;
   /** The reader's pull count when a transaction failed. The application holds its records until the next pull. */

@@ -11,7 +11,6 @@
 import { assert, type DomainError } from '@fleetmq/shared';
 import { deferred } from '@fleetmq/shared/internal';
 import { sleep } from '../../rpc/retry.ts';
-import { sharedAbortController } from '../../rpc/signals.ts';
 import { type JobPlace, type Poll, type Polled, WorkerLoop, type WorkerPorts } from '../worker-loop.ts';
 import type { Turns } from './turns.ts';
 
@@ -47,7 +46,7 @@ const silenceMsMax = 7_000;
 export class PooledQueue<Job extends JobPlace> {
   readonly loop: WorkerLoop<Job>;
   readonly #ports: PooledQueuePorts<Job>;
-  readonly #ending = sharedAbortController();
+  readonly #ending = new AbortController();
   readonly #send: WorkerPorts<Job>['poll'];
   /** The jobs that hold a slot, and whether each has started. */
   readonly #jobs = new Map<Job, boolean>();

@@ -21,7 +21,7 @@ export class DecompressionScratch {
 
   /** Frees the outputs so far, and the job's input unless it has been transferred. */
   free(input: Uint8Array): void {
-    // A smaller output may be a slice of Node's shared pool, which Node 26 pads. An untested Node may share larger ones too.
+    // A smaller output may be a slice of Node's shared pool, which Node pads. An untested Node may share larger ones too.
     const sharedBytesMax = 2 * Buffer.poolSize;
     const outputs = this.#outputs.splice(0).filter(({ buffer }) => isTestedNode && buffer.byteLength > sharedBytesMax);
     for (const bytes of [input, ...outputs]) {
