@@ -43,14 +43,9 @@ export const preparations: readonly Preparation[] = [
     program: 'test/shop/prepare.ts',
   },
   {
-    name: 'package managers and an early Node 24',
-    neededBy: /^test\/install\/(git|launcher|managers)\./,
+    name: 'package managers',
+    neededBy: /^test\/install\/(git|managers)\./,
     program: 'test/install/testing/prepare-tools.ts',
-  },
-  {
-    name: 'newest Node 26',
-    neededBy: /^test\/queues\/newest-node\./,
-    program: 'test/queues/testing/prepare-node.ts',
   },
   {
     name: 'NestJS projects',

@@ -47,10 +47,9 @@ export const extendedTests: readonly string[] = [
 
 /** What only `.ci/run full` runs. A test that neither list has is part of `npm test`. */
 export const fullTests: readonly string[] = [
-  // Installs, other languages and another Node, which download packages.
+  // Installs and other languages, which download packages.
   'test/{foreign,install}',
   'test/examples/{backlog,languages,workers}',
-  'test/queues/newest-node',
   'test/stubs/{examples,languages}',
   // The code of earlier releases.
   'test/releases',
