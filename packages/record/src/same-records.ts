@@ -29,7 +29,8 @@ function isSameRecord(left: RecordView, right: RecordView): boolean {
   const rightHeaders = right.headers;
   if (leftHeaders.length !== rightHeaders.length) return false;
   // Many languages keep headers in a map, whose order can differ between attempts.
-  const unmatched = Map.groupBy(rightHeaders, ({ key }) => key);
+  const unmatched = new Map<string, (typeof rightHeaders)[number][]>(rightHeaders.map(({ key }) => [key, []]));
+  for (const header of rightHeaders) unmatched.get(header.key)?.push(header);
   return leftHeaders.every(({ key, value }) => {
     const other = unmatched.get(key)?.shift();
     return other !== undefined && equalBytes(value, other.value);

@@ -1,9 +1,10 @@
 /**
  * Stands in for the built-ins that the oldest supported browsers lack (Safari 16.0, Chrome 105 and Firefox 104). It leaves a
- * page's globals unchanged. test/browser/old-browsers.test.ts fails if the web client uses such a built-in directly.
+ * page's globals unchanged. packages/client/tsconfig.browser.json and test/browser/old-browsers.test.ts reject a direct use of
+ * such a built-in.
  */
 
-/** The same as `PromiseWithResolvers`, which published declarations cannot use, because a user's target may be ES2022. */
+/** The same as `PromiseWithResolvers`, which ES2022 lacks. */
 export interface Deferred<Value> {
   promise: Promise<Value>;
   resolve: (value: Value | PromiseLike<Value>) => void;
@@ -25,7 +26,7 @@ const loneSurrogates = /\p{Surrogate}/gu;
 const hasBuiltIn = 'isWellFormed' in String.prototype;
 
 export function isWellFormed(text: string): boolean {
-  return hasBuiltIn ? text.isWellFormed() : text.search(loneSurrogates) < 0;
+  return hasBuiltIn ? (text as string & { isWellFormed(): boolean }).isWellFormed() : text.search(loneSurrogates) < 0;
 }
 
 export function toWellFormed(text: string): string {
@@ -46,3 +47,6 @@ export function fromLatin1(text: string): Uint8Array {
   for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at);
   return bytes;
 }
+
+/** Browsers may lack this method, so only code that servers alone call may cast a buffer to this type. */
+export type Detachable = ArrayBuffer & { transfer(length: number): ArrayBuffer };

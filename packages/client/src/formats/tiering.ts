@@ -8,10 +8,11 @@ const problemsShown = 5;
 export function describeTieringProblems(
   partitions: readonly Pick<PartitionListing, 'partition' | 'tieringProblem'>[],
 ): string[] {
-  const byProblem = Map.groupBy(partitions, ({ tieringProblem }) => tieringProblem);
+  const byProblem = new Map<string | undefined, number[]>(partitions.map(({ tieringProblem }) => [tieringProblem, []]));
   byProblem.delete(undefined);
+  for (const { partition, tieringProblem } of partitions) byProblem.get(tieringProblem)?.push(partition);
   const lines = Array.from(byProblem, ([problem, affected]) => {
-    const where = affected.length === 1 ? `partition ${affected[0]?.partition}` : countOf(affected.length, 'partition');
+    const where = affected.length === 1 ? `partition ${affected[0]}` : countOf(affected.length, 'partition');
     return `of ${where}: ${problem}`;
   });
   const rest = lines.splice(problemsShown);

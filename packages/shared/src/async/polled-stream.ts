@@ -2,7 +2,9 @@
  * Turns an object that has values ready from time to time into an async iterator, for one reader with one `next()` at a time. A value
  * is taken only while the reader waits for it, so a slow reader holds the source back. It costs one promise, where a generator with its own wait costs five.
  */
+
 import { assert } from '../assert.ts';
+import { type Deferred, deferred } from '../portable.ts';
 
 export const endOfStream: unique symbol = Symbol('the end of a stream');
 
@@ -17,7 +19,7 @@ const done: IteratorResult<never> = { done: true, value: undefined };
 
 export class PolledStream<Value> implements AsyncIterableIterator<Value> {
   readonly #source: PolledSource<Value>;
-  #reader: PromiseWithResolvers<IteratorResult<Value>> | undefined;
+  #reader: Deferred<IteratorResult<Value>> | undefined;
   #isClosed = false;
 
   constructor(source: PolledSource<Value>) {
@@ -47,7 +49,7 @@ export class PolledStream<Value> implements AsyncIterableIterator<Value> {
 
   next(): Promise<IteratorResult<Value>> {
     assert(this.#reader === undefined, 'a stream has one reader with one next() at a time');
-    const reader = Promise.withResolvers<IteratorResult<Value>>();
+    const reader = deferred<IteratorResult<Value>>();
     this.#reader = reader;
     this.wake();
     return reader.promise;

@@ -87,7 +87,7 @@ export function sortConditions<Each extends { readonly code: string }>(
 ): Each[] {
   const ranks = new Map(Object.keys(conditionCatalogue).map((code, index) => [code, index]));
   const rankOf = (each: Each): number => (ranks.get(each.code) ?? ranks.size) + (isError(each) ? 0 : ranks.size + 1);
-  return conditions.toSorted((left, right) => rankOf(left) - rankOf(right));
+  return [...conditions].sort((left, right) => rankOf(left) - rankOf(right));
 }
 
 /** Stands for the conditions of `count` subjects of one type, such as `topic`, that the caller may not describe. */

@@ -21,7 +21,8 @@ export function nameSubject(remedy: string, subject: string): string {
     if (index < 0) return command;
     // An argument that starts with a hyphen would be read as an option, unless it is the value of one.
     const looksLikeOption = name.startsWith('-') && !words[index - 1]?.startsWith('-');
-    if (looksLikeOption) return [...words.toSpliced(index, 1), '--', shellWord(name)].join(' ');
-    return words.with(index, shellWord(name)).join(' ');
+    if (looksLikeOption) return [...words.filter((_, at) => at !== index), '--', shellWord(name)].join(' ');
+    words[index] = shellWord(name);
+    return words.join(' ');
   });
 }

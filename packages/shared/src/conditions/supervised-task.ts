@@ -4,10 +4,12 @@
  *
  * Invariant: rounds never overlap, and none starts after the task has stopped.
  */
+
 import { assert } from '../assert.ts';
 import { type BackoffOptions, backoffMs } from '../async/backoff.ts';
 import { whenAborted } from '../async/when-aborted.ts';
 import { DomainError, isDomainError } from '../errors/errors.ts';
+import { deferred } from '../portable.ts';
 import type { Clock, Logger, Random, Timer, Timers } from '../ports/ports.ts';
 import type { Finding } from './condition.ts';
 import type { Conditions } from './conditions.ts';
@@ -212,7 +214,7 @@ export class SupervisedTask implements AsyncDisposable {
   #begin(): Promise<void> {
     assert(this.#running === undefined && !this.isStopped, 'a round of a task started out of turn');
     // The round counts as running before its first step, which may tick or wake the task.
-    const { promise, resolve } = Promise.withResolvers<void>();
+    const { promise, resolve } = deferred<void>();
     this.#running = promise;
     resolve(this.#supervise());
     return promise;

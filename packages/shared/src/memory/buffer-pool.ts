@@ -10,6 +10,7 @@
 
 import { assert } from '../assert.ts';
 import { BusyMap } from '../collections/busy-collections.ts';
+import type { Detachable } from '../portable.ts';
 
 /** A reference-counted buffer. The count starts at 1. */
 export interface Lease {
@@ -102,13 +103,13 @@ export class BufferPool {
 
   /**
    * Frees the buffers that have been idle since the previous call, which a garbage collection might do only much later. Any
-   * view of them then has a length of 0. It needs Node 21.
+   * view of them then has a length of 0.
    */
   freeUnused(): void {
     for (const [size, buffers] of this.#idle) {
       // The longest idle are first.
       const count = buffers.findLastIndex((buffer) => this.#unused.has(buffer)) + 1;
-      for (const { buffer } of buffers.splice(0, count)) (buffer as ArrayBuffer).transfer(0);
+      for (const { buffer } of buffers.splice(0, count)) (buffer as Detachable).transfer(0);
       this.#idleBytes -= count * size;
       for (const buffer of buffers) this.#unused.add(buffer);
     }

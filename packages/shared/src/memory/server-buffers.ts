@@ -3,6 +3,7 @@
  * needed would otherwise be left to the garbage collector, and V8 counts them toward its next full collection.
  */
 
+import type { Detachable } from '../portable.ts';
 import type { Timer, Timers } from '../ports/ports.ts';
 import { BufferPool, type BufferPoolOptions } from './buffer-pool.ts';
 import { ordinaryBufferBytesMax } from './large-buffers.ts';
@@ -35,5 +36,5 @@ export function openServerBuffers(
 
 /** Every reader of a large batch may drop one of these at the same time, which is faster than the garbage collector reacts. */
 function freeIfLarge({ buffer }: Uint8Array): void {
-  if (buffer.byteLength > ordinaryBufferBytesMax) (buffer as ArrayBuffer).transfer(0);
+  if (buffer.byteLength > ordinaryBufferBytesMax) (buffer as Detachable).transfer(0);
 }

@@ -7,8 +7,10 @@
  * loss and the restoration; and a file that has taken the place of an open one is moved to `kept/`, never deleted.
  * The caller must not let `check`, `adopt` and its own changes to the path overlap.
  */
+
 import { assert } from '../assert.ts';
 import { DomainError, isDomainError } from '../errors/errors.ts';
+import { deferred } from '../portable.ts';
 import type { DiskFile, FileStatus, OpenMode, OpenOptions } from '../ports/ports.ts';
 import { type DirectoryWatch, isSameFile, type StatDisk } from './directory-watch.ts';
 
@@ -134,7 +136,7 @@ export class GuardedFile {
     const problem = await this.#problem();
     if (problem === undefined && this.failure === undefined) return;
     assert(this.#restoring === undefined, `two checks of ${this.path} overlap`);
-    const { promise, resolve } = Promise.withResolvers<void>();
+    const { promise, resolve } = deferred<void>();
     this.#restoring = promise;
     try {
       await this.#resolveProblem();
