@@ -2,7 +2,7 @@
 # Node is pinned to a version in packages/rpc/src/tested-node.ts.
 FROM node:26.15.1-bookworm-slim AS build
 WORKDIR /app
-RUN npm install --global --silent pnpm@12.31.0
+RUN npm install --global --silent pnpm@12.32.0
 COPY package.json pnpm-workspace.yaml pnpm-lock.yaml ./
 COPY gen/package.json gen/
 COPY packages/certificates/package.json packages/certificates/

@@ -22,18 +22,17 @@ allowBuilds:
   protobufjs: false
 
 catalog:
-  "@aws-sdk/client-s3": 3.1203.0
+  "@aws-sdk/client-s3": 3.1204.0
   "@bufbuild/protobuf": 2.17.0
   "@connectrpc/connect": 2.4.2
   "@connectrpc/connect-node": 2.4.2
   "@connectrpc/connect-web": 2.4.2
   "@fastify/cors": 11.4.3
-  "@opentelemetry/api": 1.9.0
-  # Version 3 of the trace SDK ignores OTEL_TRACES_SAMPLER and the OTEL_BSP_* variables, which servers accept. Version 2 needs an API before 1.10.
-  "@opentelemetry/context-async-hooks": 2.12.2
-  "@opentelemetry/exporter-trace-otlp-proto": 0.223.3
-  "@opentelemetry/resources": 2.12.2
-  "@opentelemetry/sdk-trace-base": 2.12.2
+  "@opentelemetry/api": 1.10.0
+  "@opentelemetry/context-async-hooks": 3.2.0
+  "@opentelemetry/exporter-trace-otlp-proto": 0.303.0
+  "@opentelemetry/resources": 3.2.0
+  "@opentelemetry/sdk-trace": 3.2.0
   "@types/node": 26.6.13
   fast-check: 5.0.1
   fastify: 5.12.10
@@ -41,4 +40,4 @@ catalog:
   pino: 10.4.0
   re2js: 2.14.0
   yaml: 2.9.1
-  zod: 4.7.3
+  zod: 4.7.4

@@ -7,10 +7,10 @@ import { dirname, join, sep } from 'node:path';
 import { readManifest, type WorkspacePackage } from './package-manifest.ts';
 
 /**
- * What Node never loads from a library: its notes, its tools' settings, and the builds for bundlers in the AWS and OpenTelemetry
- * SDKs. Applications do bundle `@opentelemetry/api`, with the client. Every file that is left out makes the install faster.
+ * What Node never loads from a library: its notes, its tools' settings, and the AWS SDK's build for bundlers. Every file that is
+ * left out makes the install faster.
  */
-const unused = /\/(\.[^/]+|(readme|changelog)\.md|dist-es|@opentelemetry\/(?!api\/)[^/]+\/build\/(esm|esnext))$/i;
+const unused = /\/(\.[^/]+|(readme|changelog)\.md|dist-es)$/i;
 
 interface Dependent {
   /** The package's directory in the copy. */

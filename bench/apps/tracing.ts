@@ -6,12 +6,7 @@ import { openTelemetry, type Tracing } from '@fleetmq/client/tracing';
 import { context } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto';
-import {
-  AlwaysOnSampler,
-  BasicTracerProvider,
-  BatchSpanProcessor,
-  ParentBasedSampler,
-} from '@opentelemetry/sdk-trace-base';
+import { AlwaysOnSampler, BatchSpanProcessor, ParentBasedSampler, TracerProvider } from '@opentelemetry/sdk-trace';
 import { alternate, compareSlices } from '../slices.ts';
 import { type FleetTarget, fleetOf } from '../targets/fleet.ts';
 import { valuesOf } from '../workload.ts';
@@ -86,9 +81,9 @@ async function startTraced({ folder, stack }: AppContext): Promise<Side> {
   Object.assign(process.env, variables);
   try {
     const target = stack.use(await fleetOf(1)(folder));
-    const tracerProvider = new BasicTracerProvider({
+    const tracerProvider = new TracerProvider({
       sampler: new ParentBasedSampler({ root: new AlwaysOnSampler() }),
-      spanProcessors: [new BatchSpanProcessor(new OTLPTraceExporter())],
+      spanProcessors: [new BatchSpanProcessor({ exporter: new OTLPTraceExporter() })],
     });
     stack.defer(() => tracerProvider.shutdown());
     context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());

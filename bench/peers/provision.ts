@@ -15,7 +15,7 @@ const here = import.meta.dirname;
 const cache = join(userCache, 'fleetmq-bench');
 const minutes = 60_000;
 
-const natsVersion = '2.15.3';
+const natsVersion = '2.15.4';
 const centrifugoVersion = '6.9.1';
 
 /** Returns the program's stdout and stderr. Throws NotAvailable if it is missing or fails. */

@@ -23,7 +23,7 @@ const newer = `
 const harmless = [
   /hasBuiltIn \? \w+\.isWellFormed/,
   /buffers\.splice\(0, count\)\) buffer\.transfer/,
-  /context(Api)?\.with\(/,
+  /(context|contextApi|ContextManager\(\))\.with\(/,
   // A worker tries these to find out what its platform shows of a signal's uses.
   /\(signal\) => (\(\) => |readerOf\d*\()AbortSignal\.any/,
   // The bundler labels each module with the name of its file.

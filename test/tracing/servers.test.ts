@@ -3,10 +3,8 @@ import assert from 'node:assert/strict';
 import { registerHooks } from 'node:module';
 import { test } from 'node:test';
 import { connect } from '@fleetmq/client/node';
-import { createLogger } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { stubOf } from '../messages/testing/calls.ts';
-import { startOtlpReceiver } from './testing/otlp-receiver.ts';
 
 const loaded = [];
 registerHooks({
@@ -16,31 +14,7 @@ registerHooks({
   },
 });
 const { startFleet } = await import('@fleetmq/testkit');
-
-async function start(t, variables, options = {}) {
-  const receiver = await startOtlpReceiver();
-  const environment = { OTEL_BSP_SCHEDULE_DELAY: '10', ...variables(receiver.url) };
-  Object.assign(process.env, environment);
-  t.after(() => {
-    for (const name of Object.keys(environment)) delete process.env[name];
-    receiver.close();
-  });
-  const lines = [];
-  const logger = createLogger({ destination: { write: (line) => lines.push(JSON.parse(line)) } });
-  const fleet = await startFleet({ controllers: 1, brokers: 1, topics: { t: { partitions: 1 } }, logger, ...options });
-  return { receiver, lines, fleet, [Symbol.asyncDispose]: () => fleet[Symbol.asyncDispose]() };
-}
-
-const traceIdOf = (number) => String(number).padStart(32, '0');
-
-function whoAmI(url, traceId) {
-  const parent = traceId && { traceparent: `00-${traceId}-${'1'.repeat(16)}-01` };
-  const headers = { 'content-type': 'application/json', 'connect-protocol-version': '1', ...parent };
-  return fetch(`${url}/rustmq.client.AuthService/WhoAmI`, { method: 'POST', headers, body: '{}' }).then((response) => {
-    assert.equal(response.status, 200);
-    return response.text();
-  });
-}
+const { start, traceIdOf, whoAmI } = await import('./testing/traced-cluster.ts');
 
 const unusable = {
   'no endpoint': [() => ({}), undefined],

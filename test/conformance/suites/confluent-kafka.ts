@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Suite } from '../suite.ts';
 import { pythonPackages, run } from '../tools.ts';
 
-const version = '2.16.2';
+const version = '2.17.0';
 const program = join(import.meta.dirname, '../programs/confluent.py');
 
 export const suite: Suite = {

@@ -47,10 +47,10 @@ async function brokerCountAt(port: number): Promise<number> {
 }
 
 export const suite: Suite = {
-  client: 'Java client 3.9.2, kafka-python 3.0.13, confluent-kafka 2.16.2',
+  client: 'Java client 3.9.2, kafka-python 3.0.13, confluent-kafka 2.17.0',
   covers: 'An idempotent producer and a group, while each of three listed gateways is killed and restarted',
   async run({ directory, startCluster, check }) {
-    const python = join(await pythonPackages(['kafka-python==3.0.13', 'confluent-kafka==2.16.2']), 'venv/bin/python');
+    const python = join(await pythonPackages(['kafka-python==3.0.13', 'confluent-kafka==2.17.0']), 'venv/bin/python');
     await classPathOf('clients-3');
     // The cluster's own gateway has no Kafka listener. It serves the checks.
     const { fleet } = await startCluster({ flags: { gateway: ['--kafka.enabled=false'] } });

@@ -2,7 +2,7 @@ import { runChecks } from '../java/java.ts';
 import type { Suite } from '../suite.ts';
 
 export const suite: Suite = {
-  client: 'Flink 2.2.1',
+  client: 'Flink 2.3.0',
   covers:
     'Its source and exactly-once sink, with `INCREMENTING` and `POOLING` IDs, through a failure, a transaction timeout and an old savepoint',
   async run(context) {

@@ -2,19 +2,14 @@
 import { context, trace } from '@opentelemetry/api';
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto';
 import { resourceFromAttributes } from '@opentelemetry/resources';
-import {
-  AlwaysOnSampler,
-  BasicTracerProvider,
-  BatchSpanProcessor,
-  ParentBasedSampler,
-} from '@opentelemetry/sdk-trace-base';
+import { AlwaysOnSampler, BatchSpanProcessor, ParentBasedSampler, TracerProvider } from '@opentelemetry/sdk-trace';
 
 export function startApp(name, receiverUrl, contextManager) {
   const exporter = new OTLPTraceExporter({ url: `${receiverUrl}/v1/traces` });
-  const provider = new BasicTracerProvider({
+  const provider = new TracerProvider({
     resource: resourceFromAttributes({ 'service.name': name }),
     sampler: new ParentBasedSampler({ root: new AlwaysOnSampler() }),
-    spanProcessors: [new BatchSpanProcessor(exporter, { scheduledDelayMillis: 20 })],
+    spanProcessors: [new BatchSpanProcessor({ exporter, scheduledDelayMillis: 20 })],
   });
   context.setGlobalContextManager(contextManager.enable());
   trace.setGlobalTracerProvider(provider);

@@ -4,20 +4,24 @@
  */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
+import * as https from 'node:https';
 import { buffer } from 'node:stream/consumers';
+import { gunzipSync } from 'node:zlib';
 import { viewOf, visitFields, WireReader, wireBytes, wireFixed64, wireVarint } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 
 const kinds = ['unspecified', 'internal', 'server', 'client', 'producer', 'consumer'];
 
-export async function startOtlpReceiver() {
+/** With the options in `tls`, it uses HTTPS. */
+export async function startOtlpReceiver(tls) {
   const spans = [];
   const metrics = [];
   /** While `isStalled` is set, the responses wait in `stalled`. */
   const state = { isStalled: false, stalled: [], headers: {} };
-  const server = createServer(async (request, response) => {
+  const receive = async (request, response) => {
     response.setHeader('access-control-allow-origin', '*').setHeader('access-control-allow-headers', 'content-type');
-    const body = await buffer(request).catch(() => Buffer.alloc(0));
+    const isCompressed = request.headers['content-encoding'] === 'gzip';
+    const body = await buffer(request).then(isCompressed ? gunzipSync : undefined, () => Buffer.alloc(0));
     state.headers = request.headers;
     if (state.isStalled) {
       state.stalled.push(response);
@@ -27,10 +31,11 @@ export async function startOtlpReceiver() {
     else if (request.url === '/v1/metrics') metrics.push(...itemsOf(body, metricOf));
     else response.statusCode = 404;
     response.end();
-  });
+  };
+  const server = tls ? https.createServer(tls, receive) : createServer(receive);
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return {
-    url: `http://127.0.0.1:${server.address().port}`,
+    url: `${tls ? 'https' : 'http'}://127.0.0.1:${server.address().port}`,
     spans,
     metrics,
     state,

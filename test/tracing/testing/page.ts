@@ -1,7 +1,7 @@
 /** A web app that traces one record from a click to its own handler. */
 import { openTelemetry } from '@fleetmq/client/tracing';
 import { connect } from '@fleetmq/client/web';
-import { StackContextManager } from '@opentelemetry/sdk-trace-web';
+import { StackContextManager } from '@opentelemetry/sdk-trace';
 import { inSpan, startApp } from './app.ts';
 
 async function traceClick({ url, receiverUrl, topic }) {

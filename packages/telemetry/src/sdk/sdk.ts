@@ -8,12 +8,13 @@ import type { Logger } from '@fleetmq/shared';
 import { DiagLogLevel, diag } from '@opentelemetry/api';
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto';
 import { detectResources, envDetector, type Resource, resourceFromAttributes } from '@opentelemetry/resources';
-import { BasicTracerProvider, BatchSpanProcessor, type SpanExporter } from '@opentelemetry/sdk-trace-base';
+import { type SpanExporter, TracerProvider } from '@opentelemetry/sdk-trace';
 import type { Telemetry, TelemetryOptions } from '../telemetry.ts';
 import { ExportHealth } from './export-health.ts';
 import { MetricExport } from './metric-export.ts';
 import { ServerTracer } from './server-tracer.ts';
 import { traceRoutes } from './trace-routes.ts';
+import { batcherFromEnv, samplerFromEnv } from './trace-variables.ts';
 
 /** How long a shutdown waits for the collector. */
 const flushMs = 1_000;
@@ -24,7 +25,11 @@ export function startSdk(options: TelemetryOptions, signals: Record<'traces' | '
   const resource = resourceOf(options);
   const scope = { name: '@fleetmq/telemetry', version };
   const provider = signals.traces
-    ? new BasicTracerProvider({ resource, spanProcessors: [new BatchSpanProcessor(spanExporter(options))] })
+    ? new TracerProvider({
+        resource,
+        sampler: samplerFromEnv(),
+        spanProcessors: [batcherFromEnv(spanExporter(options))],
+      })
     : undefined;
   const tracer =
     provider && new ServerTracer(provider.getTracer(scope.name, version), config.tracing['spans-per-second'], metrics);
