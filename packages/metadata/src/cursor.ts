@@ -48,7 +48,7 @@ function writeEntries<Entry extends CursorEntry>(
   const byTopic = Map.groupBy(entries, (entry) => entry.topicId);
   const writer = new WireWriter(64).varint(cursorVersion).varint(byTopic.size);
   for (const [topicId, partitions] of byTopic) {
-    writer.raw(bytesOfHex(topicId)).varint(partitions.length);
+    writer.raw(Uint8Array.fromHex(topicId)).varint(partitions.length);
     for (const entry of partitions) {
       writer.varint(entry.partition);
       onOffset?.(entry, writer.length);
@@ -136,19 +136,7 @@ function readTopicId(reader: WireReader): TopicId {
   const start = reader.position;
   if (reader.end - start < topicIdBytes) throw damaged();
   reader.position = start + topicIdBytes;
-  return hexOfBytes(reader.bytes.subarray(start, reader.position)) as TopicId;
-}
-
-function bytesOfHex(hex: string): Uint8Array {
-  const bytes = new Uint8Array(hex.length / 2);
-  for (let i = 0; i < bytes.length; i++) bytes[i] = Number.parseInt(hex.slice(2 * i, 2 * i + 2), 16);
-  return bytes;
-}
-
-function hexOfBytes(bytes: Uint8Array): string {
-  let hex = '';
-  for (const byte of bytes) hex += byte.toString(16).padStart(2, '0');
-  return hex;
+  return reader.bytes.subarray(start, reader.position).toHex() as TopicId;
 }
 
 function damaged(): DomainError {

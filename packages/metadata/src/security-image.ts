@@ -34,11 +34,9 @@ export class SecurityImage {
    * Returns the same array until an entry of this kind changes.
    */
   list<Kind extends SecurityKind>(kind: Kind): readonly EntryOf<Kind>[] {
-    let list = this.#lists.get(kind);
-    if (list === undefined) {
-      list = kind === 'subject-revocation' ? this.#subjects.list() : this.#sorted(kind);
-      this.#lists.set(kind, list);
-    }
+    const list = this.#lists.getOrInsertComputed(kind, () =>
+      kind === 'subject-revocation' ? this.#subjects.list() : this.#sorted(kind),
+    );
     return list as readonly EntryOf<Kind>[];
   }
 

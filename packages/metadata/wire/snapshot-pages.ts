@@ -166,8 +166,7 @@ export class SnapshotPages {
 
   #noteTopic(topicId: TopicId): void {
     const page = pageOf(topicId);
-    const topicIds = this.#topicIds.get(page) ?? new Set();
-    this.#topicIds.set(page, topicIds.add(topicId));
+    this.#topicIds.getOrInsertComputed(page, () => new Set()).add(topicId);
     this.#noteStale(page);
   }
 

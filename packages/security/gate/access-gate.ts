@@ -181,8 +181,7 @@ export class AccessGate implements Disposable {
 
   /** Calls `listener` when the subject with this `revocationKeyOf` is revoked. Returns its removal. */
   onRevocation(key: string, listener: () => void): () => void {
-    const listeners = this.#subjectListeners.get(key) ?? new Set();
-    this.#subjectListeners.set(key, listeners.add(listener));
+    const listeners = this.#subjectListeners.getOrInsertComputed(key, () => new Set()).add(listener);
     return () => {
       if (listeners.delete(listener) && listeners.size === 0) this.#subjectListeners.delete(key);
     };

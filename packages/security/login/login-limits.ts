@@ -78,8 +78,7 @@ export class HashQueue {
       const text = 'too many PLAIN logins are waiting: retry, or log in with SCRAM-SHA-256';
       throw new LimitExceeded(text, { retryAfterMs: 1_000 });
     }
-    const share = this.#hosts.get(host) ?? { turn: new Semaphore(1), count: 0 };
-    this.#hosts.set(host, share);
+    const share = this.#hosts.getOrInsertComputed(host, () => ({ turn: new Semaphore(1), count: 0 }));
     share.count++;
     this.#count++;
     try {

@@ -53,7 +53,7 @@ export function createLogins(deps: LoginDeps): Logins {
       const host = hostOf(connection);
       const response = await passwords.step(message, host, signal);
       if (!response.authenticated) return response;
-      const authorization = `Bearer ${Buffer.from(response.sessionToken).toString('base64')}`;
+      const authorization = `Bearer ${response.sessionToken.toBase64()}`;
       return {
         ...response,
         caller: await authenticator.authenticate({ header: () => authorization, connection }, host),

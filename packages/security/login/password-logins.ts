@@ -96,7 +96,7 @@ export class PasswordLogins {
     await this.#stored.catchUp(signal);
     const { salt, iterations } = this.#stored.lookUp(name).credential;
     const serverNonce = randomId(random);
-    const serverFirst = `r=${nonce}${serverNonce},s=${Buffer.from(salt).toString('base64')},i=${iterations}`;
+    const serverFirst = `r=${nonce}${serverNonce},s=${salt.toBase64()},i=${iterations}`;
     const conversation = create(ScramConversationSchema, {
       clientFirst: message,
       serverFirst,

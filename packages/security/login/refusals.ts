@@ -30,10 +30,5 @@ const hosts = new WeakMap<Connection, string>();
 
 /** The IP address of a connection's peer, in the form that ACLs match. */
 export function hostOf(connection: Connection): string {
-  let host = hosts.get(connection);
-  if (host === undefined) {
-    host = peerHost(connection.address);
-    hosts.set(connection, host);
-  }
-  return host;
+  return hosts.getOrInsertComputed(connection, () => peerHost(connection.address));
 }

@@ -85,9 +85,7 @@ export class Sessions {
   }
 
   suspect(groupId: string, memberId: string, graceMs: number, nowMs: number): void {
-    const suspicions = this.#suspicions.get(groupId) ?? new Suspicions();
-    this.#suspicions.set(groupId, suspicions);
-    suspicions.suspect(memberId, graceMs, nowMs);
+    this.#suspicions.getOrInsertComputed(groupId, () => new Suspicions()).suspect(memberId, graceMs, nowMs);
   }
 
   /** Returns the suspects that have stayed silent for their grace period. */
@@ -126,11 +124,7 @@ export class Sessions {
 
   /** `aliveUntilMs` applies if the session is new. */
   #sessionOf(groupId: string, memberId: string, aliveUntilMs: number): Session {
-    let sessions = this.#groups.get(groupId);
-    if (sessions === undefined) {
-      sessions = new Map();
-      this.#groups.set(groupId, sessions);
-    }
+    const sessions = this.#groups.getOrInsertComputed(groupId, () => new Map());
     let session = sessions.get(memberId);
     if (session === undefined) {
       session = {

@@ -36,9 +36,8 @@ export class QueueCoordinator {
       table.onStored(record, logOffset);
       return;
     }
-    const stored = this.#stored.get(topicId) ?? new StoredSlots(this.#options);
+    const stored = this.#stored.getOrInsertComputed(topicId, () => new StoredSlots(this.#options));
     stored.set(slot, value, logOffset);
-    this.#stored.set(topicId, stored);
     stored.evictDownTo(this.#replayedBytesMax(this.#stored.size));
     if (stored.logOffsets.size === 0) this.#stored.delete(topicId);
   }

@@ -39,7 +39,7 @@ export function toScalar(value: unknown): Scalar | undefined {
   if (typeof value !== 'object' || value === null) return value as Scalar;
   if (Array.isArray(value) || value instanceof Map || value.constructor === Object) return undefined;
   if (value instanceof Date) return value.toISOString();
-  if (value instanceof Uint8Array) return Buffer.from(value).toString('base64');
+  if (value instanceof Uint8Array) return value.toBase64();
   // What remains are the classes of cel-js. A duration's primitive value is in milliseconds, and a uint's is a bigint.
   const primitive: unknown = value.valueOf();
   if (typeof primitive === 'bigint') return primitive;

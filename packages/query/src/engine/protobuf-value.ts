@@ -106,7 +106,7 @@ function ofScalar(type: ScalarType): Convert {
     case ScalarType.FLOAT:
       return shortestFloat;
     case ScalarType.BYTES:
-      return (bytes: Uint8Array) => Buffer.from(bytes).toString('base64');
+      return (bytes: Uint8Array) => bytes.toBase64();
     default:
       return unchanged;
   }

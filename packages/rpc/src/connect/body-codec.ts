@@ -85,9 +85,7 @@ export class BodyCodec {
       if (items.length < 2) return;
       const part = { ...create(output), [localName]: items.splice(0, items.length - 1) };
       const text = JSON.stringify((toJson(output, part, jsonOptions) as JsonObject)[jsonName]);
-      const texts = written.get(jsonName) ?? [];
-      texts.push(Buffer.from(`${text.slice(1, -1)},`));
-      written.set(jsonName, texts);
+      written.getOrInsert(jsonName, []).push(Buffer.from(`${text.slice(1, -1)},`));
     };
     yield* eachBinaryPiece(response, (piece) => {
       for (const field of output.fields) if (field.fieldKind === 'list') writeItems(field);

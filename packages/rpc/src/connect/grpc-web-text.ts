@@ -48,7 +48,7 @@ export class Base64Reader {
 }
 
 export function toBase64(bytes: Uint8Array): Uint8Array {
-  return Buffer.from(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64'), 'latin1');
+  return Buffer.from(bytes.toBase64(), 'latin1');
 }
 
 async function* decoded(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {

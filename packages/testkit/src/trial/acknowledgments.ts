@@ -22,15 +22,12 @@ export class Acknowledgments {
 
   /** Registers a producer that will write to the partition. */
   expect(partition: string, producer: number): void {
-    const newest = this.#newestSentMs.get(partition) ?? new Map<number, number>();
-    this.#newestSentMs.set(partition, newest.set(producer, 0));
+    this.#newestSentMs.getOrInsertComputed(partition, () => new Map()).set(producer, 0);
   }
 
   /** Records an acknowledgment. The producer must have been registered with `expect`. */
   note(partition: string, { producer, offset, value, sentMs }: Acknowledgment): void {
-    const open = this.#open.get(partition) ?? [];
-    this.#open.set(partition, open);
-    open.push([offset, value]);
+    this.#open.getOrInsert(partition, []).push([offset, value]);
     const newest = this.#newestSentMs.get(partition);
     newest?.set(producer, Math.max(sentMs, newest.get(producer) ?? 0));
   }

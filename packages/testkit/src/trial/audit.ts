@@ -132,9 +132,7 @@ export class Audit {
   }
 
   #knownOf(place: string): Known {
-    const known = this.#known.get(place) ?? { values: [], lastNumbers: new Map() };
-    this.#known.set(place, known);
-    return known;
+    return this.#known.getOrInsertComputed(place, () => ({ values: [], lastNumbers: new Map() }));
   }
 
   /** Reports only the deviation with the lowest offset, and counts the rest. */

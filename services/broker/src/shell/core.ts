@@ -237,7 +237,7 @@ function createLink(
     ...link,
     ...reports,
     localId: config.node.id,
-    incarnationId: Buffer.from(random.bytes(16)).toString('hex'),
+    incarnationId: random.bytes(16).toHex(),
     rackId: config.node.rack,
     partitionsMax: config.limits.partitions,
     impairment: () => conditions.nodeImpairment(),

@@ -92,9 +92,8 @@ export class MoveTally {
   note(before: PartitionImage, after: PartitionImage | undefined): void {
     if (before.move === undefined || after?.move !== undefined) return;
     const { reassignmentId, targetReplicas } = before.move;
-    const counts = this.#counts.get(reassignmentId) ?? { done: 0, cancelled: 0 };
+    const counts = this.#counts.getOrInsertComputed(reassignmentId, () => ({ done: 0, cancelled: 0 }));
     counts[after !== undefined && equalIds(after.replicas, targetReplicas) ? 'done' : 'cancelled']++;
-    this.#counts.set(reassignmentId, counts);
   }
 
   events(view: MetadataView, nowMs: number): MetadataEvent[] {

@@ -54,9 +54,8 @@ export class ProvenLogs {
       const partition = view.partition(end.topicId, end.partition);
       if (partition?.leaderId !== noBroker || !possibleLeaders(partition).includes(brokerId)) continue;
       const key = partitionKey(end);
-      const line = this.#lines.get(key) ?? { sinceMs: nowMs, told: new Map() };
+      const line = this.#lines.getOrInsertComputed(key, () => ({ sinceMs: nowMs, told: new Map() }));
       line.told.set(brokerId, { ...end, brokerEpoch });
-      this.#lines.set(key, line);
     }
   }
 

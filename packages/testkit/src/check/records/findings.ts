@@ -50,8 +50,7 @@ export class Findings {
 
   /** Calls `evidence` only if the finding is kept. */
   add(name: FindingName, isExempt: boolean, evidence: () => Omit<Finding, 'name'>): void {
-    const count = this.#counts.get(name) ?? { found: 0, exempt: 0 };
-    this.#counts.set(name, count);
+    const count = this.#counts.getOrInsertComputed(name, () => ({ found: 0, exempt: 0 }));
     if (isExempt) count.exempt++;
     else if (++count.found <= this.#keptMax) this.kept.push({ name, ...evidence() });
   }

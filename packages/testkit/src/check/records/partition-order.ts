@@ -98,8 +98,7 @@ export class PartitionOrder {
       const other = values[rank] as number;
       if (other === none) values[rank] = value.at(row);
       else if (other !== value.at(row)) {
-        const all = conflicts.get(offset.at(row)) ?? new Set([other]);
-        conflicts.set(offset.at(row), all.add(value.at(row)));
+        conflicts.getOrInsertComputed(offset.at(row), () => new Set([other])).add(value.at(row));
       }
     }
     return { values, knownMs: since, conflicts };

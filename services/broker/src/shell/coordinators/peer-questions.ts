@@ -127,9 +127,7 @@ export class PeerQuestions {
     for (const entry of entries) {
       try {
         const transport = this.#leaderOf(entry.topicPartition);
-        const led = byLeader.get(transport) ?? [];
-        byLeader.set(transport, led);
-        led.push(entry);
+        byLeader.getOrInsert(transport, []).push(entry);
       } catch (error) {
         if (!isDomainError(error)) throw error;
         results.set(entry, error);

@@ -61,14 +61,10 @@ export class TransactionEnds {
    * NOT_AVAILABLE if another coordinator has to take over.
    */
   finish(host: TransactionHost, transactionalId: string): Promise<void> {
-    const running = this.#running.get(host) ?? new Map<string, Promise<void>>();
-    this.#running.set(host, running);
-    let finishing = running.get(transactionalId);
-    if (finishing === undefined) {
-      finishing = this.#finish(host, transactionalId).finally(() => running.delete(transactionalId));
-      running.set(transactionalId, finishing);
-    }
-    return finishing;
+    const running = this.#running.getOrInsertComputed(host, () => new Map());
+    return running.getOrInsertComputed(transactionalId, () =>
+      this.#finish(host, transactionalId).finally(() => running.delete(transactionalId)),
+    );
   }
 
   async #finish(host: TransactionHost, transactionalId: string): Promise<void> {

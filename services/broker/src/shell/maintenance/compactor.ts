@@ -190,8 +190,7 @@ export class Compactor {
   async #queuePass(replica: Replica, log: PartitionLog): Promise<CompactionReport | undefined> {
     if (!replica.config.isQueue) return undefined;
     const { clock, removalLagMs } = this.#options;
-    const removal = this.#jobRemovals.get(log) ?? new JobRemoval(replica, log);
-    this.#jobRemovals.set(log, removal);
+    const removal = this.#jobRemovals.getOrInsertComputed(log, () => new JobRemoval(replica, log));
     const lagMs = removalLagMs(replica);
     if (lagMs !== undefined) removal.schedule(lagMs, clock.monotonicMs(), clock.wallMs());
     const { highWatermark } = this.#ages.of(replica, log, replica.config.minCompactionLagMs);

@@ -37,8 +37,7 @@ export class LogAges {
   of(replica: Replica, log: PartitionLog, ageMs: number): LogAge {
     const { state } = replica;
     const highWatermark = Math.min(state.highWatermark, log.endOffset) as Offset;
-    const history = this.#histories.get(log) ?? new CommitHistory();
-    this.#histories.set(log, history);
+    const history = this.#histories.getOrInsertComputed(log, () => new CommitHistory());
     const sample = { monotonicMs: this.#clock.monotonicMs(), leaderEpoch: state.leaderEpoch, highWatermark };
     const agedOffset = history.olderThan(ageMs < 0 ? Number.POSITIVE_INFINITY : ageMs, sample);
     const end = Math.min(highWatermark, this.#removableEnd?.(replica) ?? highWatermark) as Offset;

@@ -25,8 +25,7 @@ export class TrimmedRecords {
     remove: () => Promise<Report | undefined>,
   ): Promise<number> {
     const { startOffset } = log;
-    const progress = this.#logs.get(log) ?? { startOffset: 0, cleanTimeMs: 0, triedAtMs: 0 };
-    this.#logs.set(log, progress);
+    const progress = this.#logs.getOrInsertComputed(log, () => ({ startOffset: 0, cleanTimeMs: 0, triedAtMs: 0 }));
     if (startOffset !== progress.startOffset) {
       if (Math.abs(nowMs - progress.triedAtMs) < lagMs / 2) return progress.cleanTimeMs;
       const report = await remove();

@@ -320,9 +320,7 @@ export class Partitions {
       monotonicMs: () => clock.monotonicMs(),
       wallMs: () => clock.wallMs(),
     });
-    const replicas = this.#replicas.get(topicId) ?? new Map<number, Replica>();
-    replicas.set(number, replica);
-    this.#replicas.set(topicId, replicas);
+    this.#replicas.getOrInsertComputed(topicId, () => new Map()).set(number, replica);
     this.#count++;
     if (!this.#fits(replica)) {
       const text = `this broker already holds the maximum of ${limits.partitionsMax} partitions (see limits.partitions)`;

@@ -106,9 +106,7 @@ export class NamedTransactions {
       if (meter.add()) yield;
       if (coordinatedIdFault(id, allowsLongIds) !== undefined) continue;
       const brokerId = this.#options.brokers.leaderOf(topic.topicId, partitionOfId(id, topic.partitionCount));
-      const names = idsByBroker.get(brokerId) ?? [];
-      names.push(id);
-      idsByBroker.set(brokerId, names);
+      idsByBroker.getOrInsert(brokerId, []).push(id);
     }
     return idsByBroker;
   }

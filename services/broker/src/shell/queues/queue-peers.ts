@@ -83,9 +83,10 @@ export class QueuePeers {
   }
 
   #turnsAt(leaderId: BrokerId): Turns {
-    const turns = this.#turns.get(leaderId) ?? { reads: new Semaphore(inFlightMax), trims: new Semaphore(inFlightMax) };
-    this.#turns.set(leaderId, turns);
-    return turns;
+    return this.#turns.getOrInsertComputed(leaderId, () => ({
+      reads: new Semaphore(inFlightMax),
+      trims: new Semaphore(inFlightMax),
+    }));
   }
 
   async #readAt(leaderId: BrokerId, read: JobsRead, signal: AbortSignal): Promise<ReadResult> {
@@ -102,8 +103,7 @@ export class QueuePeers {
     const { localId, brokers } = this.#options;
     const leaderId = brokers.leaderOf(read.topicId as TopicId, read.partition);
     if (leaderId === localId) return await this.readLocalOnChange(read, known, signal);
-    const waits = this.#remoteWaits.get(leaderId) ?? new RemoteWaits(leaderId, this.#options);
-    this.#remoteWaits.set(leaderId, waits);
+    const waits = this.#remoteWaits.getOrInsertComputed(leaderId, () => new RemoteWaits(leaderId, this.#options));
     const isLeader = (): boolean =>
       brokers.image.partition(read.topicId as TopicId, read.partition)?.leaderId === leaderId;
     if (!waits.isAvailable || (read.maxBytes > 0 && this.#ownWaits < ownWaitsMax)) {

@@ -198,12 +198,10 @@ export class Queues implements Disposable {
   }
 
   async #open(host: QueueHost, { topicId, name }: TopicImage): Promise<QueueRunner> {
-    const openings = this.#openings.get(host) ?? new Map<string, Promise<void>>();
-    this.#openings.set(host, openings);
-    const opening =
-      openings.get(topicId) ?? this.#readIncomplete(host, topicId).finally(() => openings.delete(topicId));
-    openings.set(topicId, opening);
-    await opening;
+    const openings = this.#openings.getOrInsertComputed(host, () => new Map());
+    await openings.getOrInsertComputed(topicId, () =>
+      this.#readIncomplete(host, topicId).finally(() => openings.delete(topicId)),
+    );
     const topic = this.#queueNamed(name);
     if (topic.topicId !== topicId || this.#isDisposed) throw changing(name);
     return this.#runnerAt(host, topic);

@@ -106,8 +106,7 @@ export class FollowerLink {
     const feed = new Feed(replica, place, this.#options.limits);
     if (this.#isSilent) replica.onFollowerSilent(this.#brokerId, this.#heartbeat.heardAtMs);
     this.#feeds.set(replica, feed);
-    const byPartition = this.#byTopic.get(replica.topicId) ?? new Map<number, Feed>();
-    this.#byTopic.set(replica.topicId, byPartition.set(replica.partition, feed));
+    this.#byTopic.getOrInsertComputed(replica.topicId, () => new Map()).set(replica.partition, feed);
     this.#markReady(feed);
     this.#task ??= this.#start();
   }

@@ -55,8 +55,7 @@ export async function surveyStreams(context: SurveyContext, query: SurveyQuery):
     const { leader } = replica.state;
     if (leader === undefined || config.isQueue || isInternalTopic(topic)) continue;
     if (query.queue === '' && topic !== query.topic) continue;
-    const each = surveys.get(leader) ?? new PartitionSurvey(context, replica);
-    surveys.set(leader, each);
+    const each = surveys.getOrInsertComputed(leader, () => new PartitionSurvey(context, replica));
     const isNamed = named.has(topic) || (query.queue !== '' && topic === query.topic);
     if (!(await each.advance(isNamed, untilMs))) result.isComplete = false;
     const hasOutput = each.survey.hasOutputOf(query.queue);

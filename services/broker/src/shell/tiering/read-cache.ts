@@ -169,8 +169,7 @@ export class ReadCache {
   /** Like `request`, for a piece. */
   load(plan: PiecePlan, demand: Demand, download: (signal: AbortSignal) => Promise<PieceContent>): Loading {
     const { clock } = this.#options;
-    const call = this.#calls.get(demand.owner) ?? { unreadBytes: 0, loadedAtMs: 0 };
-    this.#calls.set(demand.owner, call);
+    const call = this.#calls.getOrInsertComputed(demand.owner, () => ({ unreadBytes: 0, loadedAtMs: 0 }));
     const bytes = Math.max(plan.bytes, pieceBytesMin);
     const fill = async (signal: AbortSignal): Promise<void> => {
       const piece = this.#add({ ...plan, bytes }, call);

@@ -51,9 +51,8 @@ export class BlockCache {
   /** Returns whether other blocks had to be removed. */
   add(log: string, block: SealedBlock): boolean {
     const entry = { log, block, isUsed: false };
-    const entries = this.#byLog.get(log) ?? [];
+    const entries = this.#byLog.getOrInsert(log, []);
     entries.splice(indexAfter(entries, block.from), 0, entry);
-    this.#byLog.set(log, entries);
     this.#withValues.add(entry);
     this.#bytes += block.bytes;
     return this.shrinkTo(this.#bytesMax);

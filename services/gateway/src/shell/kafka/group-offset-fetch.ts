@@ -54,11 +54,7 @@ async function readGroup(
   requireStable: boolean,
 ) {
   const found = new Map<string, Map<number, PartitionResult>>();
-  const resultsOf = (topic: string): Map<number, PartitionResult> => {
-    const results = found.get(topic) ?? new Map();
-    found.set(topic, results);
-    return results;
-  };
+  const resultsOf = (topic: string): Map<number, PartitionResult> => found.getOrInsertComputed(topic, () => new Map());
   const named: TopicPartitionName[] = [];
   for (const [topic, repeats] of Map.groupBy(
     entries.flatMap(({ topics }) => topics ?? []),

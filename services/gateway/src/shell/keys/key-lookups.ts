@@ -66,8 +66,7 @@ export class KeyLookups {
 
   async #send(leader: Leader, lookup: Lookup, parts: readonly Part[], options: AttemptOptions): Promise<PartOutcome[]> {
     const upstreams = this.#upstreams;
-    const permits = this.#permits.get(leader.brokerId) ?? new Semaphore(this.#callsMax);
-    this.#permits.set(leader.brokerId, permits);
+    const permits = this.#permits.getOrInsertComputed(leader.brokerId, () => new Semaphore(this.#callsMax));
     const request = encodeLookup(lookup, parts.slice(0, leaderEntriesMax));
     const call = (): Promise<Uint8Array> =>
       upstreams.transportTo(leader).rawUnary(KeyIndexService.method.lookUpKeys, request, options);

@@ -88,8 +88,7 @@ export class IdleMembers {
         continue;
       }
       const { leader } = location;
-      const share = shares.get(leader.url) ?? { leader, members: [] };
-      shares.set(leader.url, share);
+      const share = shares.getOrInsertComputed(leader.url, () => ({ leader, members: [] }));
       for (const entry of entries) share.members.push(entry);
     }
     for (const share of shares.values()) {

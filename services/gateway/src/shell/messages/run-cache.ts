@@ -47,8 +47,7 @@ export class RunCache {
   add(key: string, run: MessageRun, expiresAtMs: number): void {
     const untilMs = Math.min(expiresAtMs, this.#clock.monotonicMs() + keepMs);
     if (!this.#runs.set(run, { key, untilMs }).has(run)) return;
-    const runs = this.#byKey.get(key) ?? new Set();
-    this.#byKey.set(key, runs.add(run));
+    const runs = this.#byKey.getOrInsertComputed(key, () => new Set()).add(run);
     if (runs.size > runsPerPartitionMax) this.#runs.delete(runs.values().next().value as MessageRun);
   }
 }

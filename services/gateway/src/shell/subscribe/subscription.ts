@@ -266,9 +266,7 @@ export class Subscription implements Disposable {
       const location = this.#upstreams.locate(reader);
       if (location.kind === 'leader') {
         const { leader } = location;
-        const group = groups.get(leader.url) ?? { leader, readers: [] };
-        group.readers.push(reader);
-        groups.set(leader.url, group);
+        groups.getOrInsertComputed(leader.url, () => ({ leader, readers: [] })).readers.push(reader);
       } else {
         this.#state.release(reader, this.#retryAtMs(reader));
       }

@@ -34,8 +34,8 @@ export function textJson(bytes: Uint8Array): string | undefined {
   }
 }
 
-export function bytesJson({ buffer, byteOffset, length }: Uint8Array): string {
-  return `"${Buffer.from(buffer, byteOffset, length).toString('base64')}"`;
+export function bytesJson(bytes: Uint8Array): string {
+  return `"${bytes.toBase64()}"`;
 }
 
 function headersJson(headers: readonly RecordHeader[]): { map: string; raw: string } {

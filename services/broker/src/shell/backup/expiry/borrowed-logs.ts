@@ -48,8 +48,7 @@ export async function borrowedByPoints(
   points: readonly PointName[],
   signal: AbortSignal,
 ): Promise<BorrowedLog[]> {
-  const byCluster = known.get(archive.store) ?? new Map<string, ReadonlyMap<string, readonly BorrowedLog[]>>();
-  known.set(archive.store, byCluster);
+  const byCluster = known.getOrInsertComputed(archive.store, () => new Map());
   const read = async (name: PointName): Promise<readonly BorrowedLog[] | undefined> => {
     try {
       const cached = byCluster.get(archive.clusterId)?.get(formatPoint(name));

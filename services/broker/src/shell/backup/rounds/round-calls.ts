@@ -134,9 +134,7 @@ function archivedOffsets({ point, positions }: Term, { partitions }: MetadataSna
     if (published === undefined || current?.series !== published.series || current.nextBaseSeries !== 0) continue;
     const archived = { topicId, partition, offset: BigInt(published.chunkEndOffset) };
     for (const brokerId of replicas) {
-      const list = byBroker.get(brokerId) ?? [];
-      byBroker.set(brokerId, list);
-      list.push(archived);
+      byBroker.getOrInsert(brokerId, []).push(archived);
     }
   }
   return byBroker;

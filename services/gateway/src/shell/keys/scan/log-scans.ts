@@ -85,8 +85,7 @@ export class LogScans {
     known?.borrowers.push(borrower);
     if (known !== undefined) return known.block;
     const leaderId = upstreams.image.partition(log.topicId, log.partition)?.leaderId;
-    const permits = this.#permits.get(leaderId) ?? new Semaphore(loadsPerBroker);
-    this.#permits.set(leaderId, permits);
+    const permits = this.#permits.getOrInsertComputed(leaderId, () => new Semaphore(loadsPerBroker));
     const borrowers = [borrower];
     const job = async (): Promise<Block> => {
       try {
