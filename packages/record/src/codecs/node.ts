@@ -171,7 +171,6 @@ function readZstdClaim(
   // With room for the whole content, libzstd decodes in a single pass, and so accepts the same frames as zstd-napi.
   const chunk = contentBytes === undefined ? {} : { chunkSize: contentBytes + 64 };
   const params = { [zlib.constants.ZSTD_d_windowLogMax]: windowLogMax };
-  // Node enforces the declared window even then.
   const frame = contentBytes === undefined ? bytes : withFullWindow(bytes, contentBytes);
   return { frame, contentBytes, options: { ...chunk, maxOutputLength, params } };
 }
@@ -223,7 +222,7 @@ export const zstd: Codec =
           const { contentBytes } = readZstdFrame(bytes, maxOutputBytes);
           // Without a declared size the addon's output is unlimited, whereas node:zlib takes a limit.
           if (contentBytes === undefined) return zstdByZlib.decompress(bytes, maxOutputBytes);
-          return expectSize('zstd', zstdAddon.decompress(bytes), contentBytes);
+          return expectSize('zstd', zstdAddon.decompress(withFullWindow(bytes, contentBytes)), contentBytes);
         },
         background: zstdByZlib.background as BackgroundCodec,
       };

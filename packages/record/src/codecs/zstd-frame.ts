@@ -62,7 +62,10 @@ export function zstdSizeBound(bytes: Uint8Array, maxOutputBytes: number): number
   return readZstdFrame(bytes, maxOutputBytes).contentBytesMax;
 }
 
-/** Returns the frame with a window that covers `contentBytes` and a full block. The input is not changed. */
+/**
+ * Returns the frame with a window that covers `contentBytes` and a full block. The input is not changed. libzstd refuses a frame
+ * whose declared window is too small, but stored batches may have one.
+ */
 export function withFullWindow(bytes: Uint8Array, contentBytes: number): Uint8Array {
   if (((bytes[4] as number) & singleSegmentBit) !== 0) return bytes;
   const copy = new Uint8Array(bytes);
