@@ -25,9 +25,11 @@ function fileWith(body) {
 function runnerOf(bodies, options = {}) {
   return fileWith(`import { runTestFiles } from ${JSON.stringify(import.meta.resolve('./test-run.ts'))};
     const ends = [];
+    const announced = [];
     const options = { ...${JSON.stringify({ ...defaults, ...options })}, onEnd: (_, hasPassed) => ends.push(hasPassed) };
+    options.onFailure = (_, { name }) => announced.push(name);
     const results = await runTestFiles(${JSON.stringify(bodies.map(fileWith))}, options);
-    console.log(JSON.stringify({ results, ends }, (key, value) => (key === 'error' ? String(value.cause ?? value) : value)));`);
+    console.log(JSON.stringify({ results, ends, announced }, (key, value) => (key === 'error' ? String(value.cause ?? value) : value)));`);
 }
 
 const runAll = async (bodies, options) => JSON.parse(await runProgram(process.execPath, [runnerOf(bodies, options)]));
@@ -64,12 +66,16 @@ function isRunning(pid) {
 }
 
 test('counts what passed, failed and was skipped, but no suites', async () => {
-  const result = await run(`
+  const { results, announced } = await runAll([
+    `
     test('a', () => {});
     test('b', () => { console.log('printed'); throw new Error('broken', { cause: new Error('deep') }); });
     test('c', { skip: true }, () => {});
     test('d', { todo: true }, () => { throw new Error('later'); });
-    describe('s', () => { test('e', () => {}); test('f', () => { throw new Error('inner'); }); });`);
+    describe('s', () => { test('e', () => {}); test('f', () => { throw new Error('inner'); }); });`,
+  ]);
+  const [result] = results;
+  assert.deepEqual(announced, ['b', 'f']);
   assert.deepEqual(counts(result), [2, 2, 2]);
   assert.partialDeepStrictEqual(result.failures, [{ name: 'b', line: 4 }, { name: 'f' }]);
   assert.equal(result.output, 'printed\n');

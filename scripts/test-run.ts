@@ -15,7 +15,8 @@ export interface RunOptions {
   /** Node's flags for the processes that the files start. */
   readonly loader: string;
   readonly isStrict: boolean;
-  /** Called as soon as a file has ended. Node may report that file's results only after those of the files before it. */
+  /** Called at once, whereas Node reports a file's results only after those of the files before it. */
+  readonly onFailure: (file: string, failure: EventData.TestComplete) => void;
   readonly onEnd: (file: string, hasPassed: boolean, tookMs: number) => void;
 }
 
@@ -66,7 +67,7 @@ function emptyResult(file: string): FileResult {
   return { file, passed: 0, failures: [], skips: [], output: '', tookMs: 0, cpuMs: 0 };
 }
 
-function record(result: FileResult, { type, data }: TestEvent, { isStrict, onEnd }: RunOptions): void {
+function record(result: FileResult, { type, data }: TestEvent, { isStrict, onFailure, onEnd }: RunOptions): void {
   switch (type) {
     case 'test:stdout':
     case 'test:stderr':
@@ -83,7 +84,10 @@ function record(result: FileResult, { type, data }: TestEvent, { isStrict, onEnd
       result.isComplete = data.counts.tests + data.counts.suites > 0;
       break;
     case 'test:complete':
-      if (data.name !== result.file) break;
+      if (data.name !== result.file) {
+        if (!data.details.passed && !data.todo && !isConsequence(data)) onFailure(result.file, data);
+        break;
+      }
       result.tookMs = data.details.duration_ms;
       result.hasPassed = data.details.passed;
       onEnd(result.file, result.hasPassed, result.tookMs);
@@ -114,7 +118,7 @@ function recordSkip(result: FileResult, { name, skip, todo }: EventData.TestPass
 }
 
 /** A suite also fails when one of its tests does, and its tests are cancelled when its hook fails. Only the cause counts. */
-function isConsequence({ details }: EventData.TestFail): boolean {
+function isConsequence({ details }: EventData.TestFail | EventData.TestComplete): boolean {
   const { failureType } = details.error as { readonly failureType?: string };
   return failureType === 'subtestsFailed' || failureType === 'cancelledByParent';
 }

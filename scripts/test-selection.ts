@@ -63,7 +63,7 @@ export const fullTests: readonly string[] = [
   'services/broker/src/stores/{s3-store,stores}',
   'test/backup/{object-lock,stores,versioning}',
   'test/chaos',
-  'test/shop/{cluster,erasing,growth,memory,server}{,.short}',
+  'test/shop/{cluster,erasing,growth,memory,server}',
   'test/deploy/{compose-secured,helm}',
   'test/examples/outbox{,-table}',
   'test/metrics/prometheus',
@@ -149,9 +149,9 @@ export function tierOf(file: string): 'default' | 'extended' | 'full' {
   return isListed(file, fullTests) ? 'full' : 'default';
 }
 
-/** The shop's rush saturates both cores, and its smaller server needs its share of them to collect garbage in time. */
+/** These run a whole application with a browser, a proxy and a store, which keeps two cores busy. */
 export function runsAlone(file: string): boolean {
-  return file.startsWith('test/shop/memory.');
+  return isListed(file, ['test/shop/{cluster,growth,memory}']);
 }
 
 /** The longest kinds of files start first, so that no worker is idle for long at the end of a run. */

@@ -11,6 +11,7 @@
  */
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import type { EventData } from 'node:test';
 import { spec } from 'node:test/reporters';
 import { parseArgs } from 'node:util';
 import { bundlePrograms, loaderFlag } from './test-bundles.ts';
@@ -89,12 +90,18 @@ async function runAll(): Promise<FileResult[]> {
   if (isWholeTier || flags.extended || flags.full || flags.all) await bundlePrograms(scratch.path);
   // The limit only ends a hang. A long test can need minutes of CPU time, for which the others compete.
   const timeoutMs = selected.some((file) => tierOf(file) === 'full') ? 1_800_000 : 450_000;
-  const options = { timeoutMs, loader: loaderFlag(scratch.path), isStrict: flags.strict === true, onEnd };
+  const options = { timeoutMs, loader: loaderFlag(scratch.path), isStrict: flags.strict === true, onFailure, onEnd };
   const together = inStartOrder(selected.filter((file) => !runsAlone(file)));
   return [
     ...(await runTestFiles(together, { ...options, concurrency })),
     ...(await runTestFiles(selected.filter(runsAlone), { ...options, concurrency: 1 })),
   ];
+}
+
+/** The whole report comes at the end, which an interrupted run does not reach. */
+function onFailure(file: string, { name, details }: EventData.TestComplete): void {
+  const lines = String(details.error?.message).split('\n').slice(0, 10);
+  print(`FAILED  ${file}: ${name}`, ...lines.map((line) => `  ${line}`));
 }
 
 function onEnd(file: string, hasPassed: boolean, tookMs: number): void {

@@ -15,7 +15,6 @@ interface Scene {
   /** The seed chooses the machine that fails, and how long it stays so. */
   readonly machine: Machine;
   readonly outageMs: number;
-  readonly rushRoundsMax?: number;
 }
 
 export const events: Record<string, (scene: Scene) => Promise<unknown>> = {
@@ -97,7 +96,7 @@ export const events: Record<string, (scene: Scene) => Promise<unknown>> = {
     application.start();
   },
 
-  rush: ({ site, machine, rushRoundsMax }) => rush(site, () => restartInTurn(site, machine.services), rushRoundsMax),
+  rush: ({ site, machine }) => rush(site, () => restartInTurn(site, machine.services)),
 };
 
 async function restartInTurn(site: Site, services: Machine['services']): Promise<void> {

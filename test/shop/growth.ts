@@ -32,15 +32,8 @@ const faultPlan = [
   { kind: 'replace', begin: destroy, index: 0 },
 ].map(({ kind, begin, index }) => ({ name: `${kind} ${index + 1}`, begin, index }));
 
-export const growthFaultNames: readonly string[] = faultPlan.map(({ name }) => name);
-
 /** Yields each event's name and delays when it has ended. */
-export async function* growthEvents(
-  site: Site,
-  application: Application,
-  outageMs: () => number,
-  faultNames: readonly string[] = growthFaultNames,
-) {
+export async function* growthEvents(site: Site, application: Application, outageMs: () => number) {
   await upgrade(site);
   yield { event: 'upgrade' };
 
@@ -51,7 +44,7 @@ export async function* growthEvents(
   yield { event: 'grow', writeMs: await probe.finish() };
   assert.equal(application.count('failed'), failedBefore, 'no request fails while the cluster grows');
 
-  for (const fault of faultPlan.filter(({ name }) => faultNames.includes(name))) {
+  for (const fault of faultPlan) {
     yield await suffer(site, { ...fault, outageMs: outageMs() });
   }
 }

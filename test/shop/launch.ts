@@ -15,10 +15,6 @@ export const defaults = { isCluster: false, grows: false, names, seed: 1, unitsP
 interface Variations {
   readonly minutes?: number;
   readonly outageSeconds?: number;
-  /** Names the faults that follow the growth, such as `kill 2`. By default, all of them do. */
-  readonly growthFaultNames?: readonly string[];
-  /** Restarts the server after this many rounds of the rush, even if the queues hold less than the memory limit. */
-  readonly rushRoundsMax?: number;
 }
 
 /** Resolves with whether the shop passed. The directory `out` receives the logs and report.json. */

@@ -36,7 +36,7 @@ await site.open();
 await setUpShop(site);
 application.start();
 await check({ event: 'start' });
-const outcomes = grows ? growthEvents(site, application, outageMs, options.growthFaultNames) : namedEvents();
+const outcomes = grows ? growthEvents(site, application, outageMs) : namedEvents();
 for await (const outcome of outcomes) await check(outcome);
 const usedPerUnit = Math.round(rows.at(-1).usedBytes / application.count('acknowledged'));
 print(`The shop has passed ${rows.length - 1} events. The disks hold ${usedPerUnit} bytes per unit.`);
@@ -46,7 +46,7 @@ async function* namedEvents() {
   for (const name of minutes === undefined ? names : seededOrder()) {
     const machine = site.machines[below(site.machines.length)];
     writeFileSync('events.log', `${new Date().toISOString()} ${name} ${machine.services[0].host}\n`, { flag: 'a' });
-    await events[name]({ site, application, machine, outageMs: outageMs(), rushRoundsMax: options.rushRoundsMax });
+    await events[name]({ site, application, machine, outageMs: outageMs() });
     yield { event: name };
   }
 }

@@ -15,7 +15,7 @@ const roundBytes = 32 * mebibyte;
 /** A machine's disk would not hold the load for a higher limit. */
 const scaleBytesMax = 512 * mebibyte;
 
-export async function rush(site: Site, restart: () => Promise<void>, roundsMax = Infinity): Promise<void> {
+export async function rush(site: Site, restart: () => Promise<void>): Promise<void> {
   await using client = await site.connect();
   for (const name of [bulkTopic, feedTopic]) await client.admin.createTopic(name, { partitions: 4 });
   await Promise.all(
@@ -38,7 +38,7 @@ export async function rush(site: Site, restart: () => Promise<void>, roundsMax =
   };
 
   await waitFor('the feeds are open and the bulk writes begin', () => counts.writtenBytes > 0);
-  while (counts.rounds < Math.min(scaleBytes / roundBytes, roundsMax)) await advance();
+  while (counts.rounds < scaleBytes / roundBytes) await advance();
   await restart();
   // The first report may still count work from before the restart.
   await advance();

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { testSeed as seed } from '@fleetmq/shared/testing/seed';
-import * as fc from 'fast-check';
 import { launchShop } from './launch.ts';
 import { missingRequirement } from './requirements.ts';
 
@@ -15,11 +14,4 @@ export function testShop(name: string, options: Parameters<typeof launchShop>[1]
     assert.ok(await launchShop(out, { ...options, seed, unitsPerSecond: 0.5 }), `the logs are in ${out}`);
     rmSync(out, { recursive: true });
   });
-}
-
-/** Chooses the part of a long test that its short form runs. The names keep their order. */
-export async function chooseBySeed(names: readonly string[], count: number): Promise<string[]> {
-  const choices = fc.subarray([...names], { minLength: count, maxLength: count });
-  const [chosen] = await fc.sample(choices, { seed, numRuns: 1 });
-  return chosen;
 }
