@@ -18,7 +18,9 @@ export const builtArchives = join(cache, 'test-archives');
 const { PATH = '' } = process.env;
 
 const environment = {
-  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_(?!config_)|^NODE_(ENV|TEST_CONTEXT)$/.test(name))),
+  ...Object.fromEntries(
+    Object.entries(process.env).filter(([name]) => !/^npm_(?!config_)|^NODE_(ENV|TEST_CONTEXT)$/.test(name)),
+  ),
   PATH: [dirname(process.execPath), ...PATH.split(delimiter).filter((path) => !path.includes('node_modules'))].join(
     delimiter,
   ),
