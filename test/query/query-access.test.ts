@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { grantOf, recordFor, startAccessCluster } from '../security/testing/access-cluster.ts';
-import { QueryResults, streamingAt } from './testing/query-calls.ts';
+import { atOffset, QueryResults, streamingAt } from './testing/query-calls.ts';
 
 const cluster = await startAccessCluster();
 await cluster.createTopics('orders', 'secret');
@@ -98,11 +98,28 @@ test('scanned bytes count against the consume quota, even if nothing matches', a
   using results = erin.open({ topics, filter: 'false' });
   await results.next('started');
   const fetch = () =>
-    erin.user.gateway.consumer.fetch({ partitions: [] }, { timeoutMs: 20_000 }).catch((error) => error);
+    erin.user.gateway.consumer.fetch({ partitions: [] }, { timeoutMs: 120_000 }).catch((error) => error);
   await waitFor('the debt', async () => /erin is over its consume quota/.test((await fetch()).message));
   await cluster.root.admin.setQuotas({ quotas: [{ user: 'erin' }] });
   assert.equal((await results.until()).done.reason, 'end');
 });
+
+for (const kind of ['query', 'subscription']) {
+  test(`a record that a ${kind} sends in place of a free heartbeat is charged`, async () => {
+    const topic = `large-${kind}`;
+    await cluster.createTopics(topic);
+    // One read finds both records, so the second is ready when the first has used up the quota.
+    const records = [{ value: Buffer.alloc(360_000) }, { value: Buffer.alloc(360_000) }];
+    await cluster.root.producer.produce({ ...recordFor(topic), records });
+    const { user, open, subscribe } = await reader(`throttled-${kind}`, `READ topic ${topic}`);
+    await cluster.root.admin.setQuotas({ quotas: [{ user: user.name, consumeBytesPerSecond: 100n }] });
+    const request = { topics: [topic], start: atOffset(0) };
+    using results = kind === 'query' ? open(request) : await subscribe(request);
+    await results.until(({ records }) => records.length === 2);
+    const refusal = await user.gateway.consumer.fetch({ partitions: [] }).catch((error) => error);
+    assert.equal(Math.round(refusal.retryAfterMs / 3_600_000), 2, 'each record costs an hour of the quota');
+  });
+}
 
 test("one user cannot take all of a gateway's query slots", async () => {
   const [frank, grace] = [await reader('frank'), await reader('grace')];

@@ -15,6 +15,9 @@ import { drained, type OpenCall, type Queries } from './queries.ts';
 import { isolationLevelOf } from './query-spec.ts';
 import { planQuery, Scanner } from './scanner.ts';
 
+/** An encoded record, or the request to send a heartbeat, which quotas treat differently. */
+type FeedEvent = Uint8Array | 'heartbeat';
+
 const defaultRate = 1_000;
 const keptBytesMax = 16 * 1024;
 /** A heartbeat is sent sooner if there are skipped or failed records to report. */
@@ -39,7 +42,7 @@ export async function* subscribeToEvents(
   const rights = rightsOf(context);
   const isWanted = ({ category, resource }: ClusterChange): boolean =>
     categories.includes(category) && (resource === undefined || rights.allows('DESCRIBE', ...resource));
-  const sources: AsyncGenerator<Uint8Array | ClusterChange>[] = [records.events()];
+  const sources: AsyncGenerator<FeedEvent | ClusterChange>[] = [records.events()];
   if (categories.some((category) => category !== 'group')) {
     sources.push(queries.metadataChanges.subscribe(isWanted, call.context.signal));
   }
@@ -47,10 +50,11 @@ export async function* subscribeToEvents(
 
   yield records.heartbeat();
   for await (const event of interleave(sources)) {
-    if (event instanceof Uint8Array) yield event;
+    if (event === 'heartbeat') yield records.heartbeat();
+    else if (event instanceof Uint8Array) yield call.metered(event);
     else if (isWanted(event) && !context.draining.aborted) {
       const value = { kind: event.kind, detail: event.detail, time: timestampFromMs(clock.wallMs()) };
-      yield encodeEvent({ kind: { case: 'cluster', value } });
+      yield call.metered(encodeEvent({ kind: { case: 'cluster', value } }));
     }
   }
 }
@@ -86,23 +90,23 @@ class RecordFeed {
     return encodeEvent({ kind, ...this.#checkpoint() });
   }
 
-  async *events(): AsyncGenerator<Uint8Array> {
+  async *events(): AsyncGenerator<FeedEvent> {
     const scanner = this.#scanner;
     const bucket = new TokenBucket({ burst: this.#rate, perSecond: this.#rate }, this.#clock.monotonicMs());
     const matchesMax = (): number => Math.floor(bucket.balance(this.#clock.monotonicMs()));
     while (!this.#call.context.draining.aborted) {
-      if (this.#heartbeatInMs() <= 0) yield this.heartbeat();
+      if (this.#heartbeatInMs() <= 0) yield 'heartbeat';
       const waitMs = Math.max(0, Math.min(intervalMs.poll, this.#heartbeatInMs()));
       await scanner.read({ matchesMax, skipsExcess: true, waitMs });
       this.#call.hold(scanner.bufferedBytes);
       yield* this.#matches(bucket);
       this.#call.hold(0);
     }
-    yield this.heartbeat();
+    yield 'heartbeat';
     throw drained();
   }
 
-  *#matches(bucket: TokenBucket): Generator<Uint8Array> {
+  *#matches(bucket: TokenBucket): Generator<FeedEvent> {
     const scanner = this.#scanner;
     let event: Uint8Array = new Uint8Array(0);
     for (let next = scanner.take(); next !== undefined;) {
@@ -112,7 +116,7 @@ class RecordFeed {
       yield next === undefined ? concatBytes([event, encodeEvent(this.#checkpoint())]) : event;
     }
     // Each generator on the way keeps the last event in memory until the next one.
-    if (event.length > keptBytesMax) yield this.heartbeat();
+    if (event.length > keptBytesMax) yield 'heartbeat';
   }
 
   #heartbeatInMs(): number {

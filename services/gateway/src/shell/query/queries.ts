@@ -5,7 +5,7 @@
 
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import type { RawContext } from '@fleetmq/rpc';
-import { type AccessGate, callerOf } from '@fleetmq/security/gate';
+import { type AccessGate, callerOf, isThrottled } from '@fleetmq/security/gate';
 import { ownerOf } from '@fleetmq/security/internal';
 import { DomainError, type Random } from '@fleetmq/shared';
 import {
@@ -35,6 +35,8 @@ export interface QueriesDeps extends ScannerDeps {
 export interface OpenCall extends ScannerCall, Disposable {
   /** Reports the memory of the call's results. Throws LIMIT_EXCEEDED if it has grown past what the gateway has left. */
   hold(bytes: number): void;
+  /** Returns a result that is about to be sent. While a quota delays the call, the gate takes it for a free heartbeat, so this charges it. */
+  metered(result: Uint8Array): Uint8Array;
 }
 
 interface Entry {
@@ -97,11 +99,16 @@ export class Queries {
     const signal = AbortSignal.any([context.signal, ending.signal, ...(control ? [control.closing] : [])]);
     const user = caller?.principal.slice('User:'.length) ?? 'ANONYMOUS';
     const quotaClient = { user, subject: caller?.endUser?.subject, clientId };
+    const charge = (bytes: number): number => this.deps.gate.quotas.charge(quotaClient, 'consumeBytesPerSecond', bytes);
     return {
       context: { signal, header, values, draining, deadlineMs: undefined },
       clientId,
-      charge: (bytes) => this.deps.gate.quotas.charge(quotaClient, 'consumeBytesPerSecond', bytes),
+      charge,
       hold: (bytes) => this.#hold(entry, bytes),
+      metered: (result) => {
+        if (isThrottled(context)) charge(result.length);
+        return result;
+      },
       [Symbol.dispose]: () => {
         ending.abort(new DomainError('CANCELLED', 'the call has ended'));
         this.#hold(entry, 0);

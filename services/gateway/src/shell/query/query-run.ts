@@ -172,15 +172,17 @@ export class QueryRun {
 
   /** The generator must not keep the result in a variable, which would hold its memory for as long as the stream is quiet. */
   #result(source: TopicPartitionName, match: Match): Uint8Array {
-    const { control, queries } = this.#options;
+    const { call, control, queries } = this.#options;
     const result = encodeResult(control.id, source, match);
     assertRecordFits(source, match.offset, result.length, queries.deps.config.limits['message-bytes']);
-    return result;
+    return call.metered(result);
   }
 
   *#rows(rows: readonly AggregateRow[] = []): Generator<Uint8Array> {
     for (const { key, cells, isClosed } of rows) {
-      yield this.#encode({ case: 'row', value: { key, cells: [...cells], closed: isClosed } });
+      yield this.#options.call.metered(
+        this.#encode({ case: 'row', value: { key, cells: [...cells], closed: isClosed } }),
+      );
     }
   }
 
