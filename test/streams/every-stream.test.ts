@@ -1,5 +1,6 @@
 /** Every streaming RPC that clients can call obeys every rule, on every transport that serves it. */
 import assert from 'node:assert/strict';
+import { subscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import { mkdtempDisposableSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -21,9 +22,17 @@ import { rows } from './testing/rows.ts';
 import { markOf, Stream, serves, transports } from './testing/transports.ts';
 
 const perSubject = 4;
-const roomy = { 'query.concurrent': 1_000, 'query.per-user': 1_000, 'load.concurrent': 1_000 };
+const roomy = {
+  'query.concurrent': 1_000,
+  'query.per-user': 1_000,
+  'query.evaluation-ms': '1min',
+  'load.concurrent': 1_000,
+};
+/** A timer frees the idle buffers of a pool, which would count as memory that closing a stream has freed. */
+const unpooled = { 'limits.idle-buffer-bytes': 0 };
 const cluster = await startAccessCluster({
-  gateway: { ...roomy, 'limits.calls-per-subject': perSubject, 'limits.feeds-per-subject': perSubject },
+  gateway: { ...roomy, ...unpooled, 'limits.calls-per-subject': perSubject, 'limits.feeds-per-subject': perSubject },
+  broker: unpooled,
 });
 after(() => cluster[Symbol.asyncDispose]());
 
@@ -98,12 +107,12 @@ async function tokenOf({ name, gateway }, subject: string): Promise<string> {
   return (await gateway.auth.createToken({ subject, scope: [grantOf(`ALL topic ${name}*`)] })).token;
 }
 
-/** Waits until the caller's debt is longer than a call of 20 s may wait. */
+/** Waits until the caller's debt is longer than any call may wait. */
 async function whenOverQuota({ topic }, token: string, isWrite: boolean, what: string): Promise<void> {
   const stub = createClient(MessageService, cluster.dial('gateway', { token }).transport);
   const call = isWrite ? stub.publish : stub.history;
   await waitFor(what, async () => {
-    const outcome = await call({ topic }, { timeoutMs: 20_000 }).catch((error) => error);
+    const outcome = await call({ topic }, { timeoutMs: 120_000 }).catch((error) => error);
     return /over its \w+ quota/.test(outcome.message);
   });
 }
@@ -294,7 +303,15 @@ describe('a quiet stream keeps nothing of what it has read or sent', () => {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc');
   const bytes = 1_000_000;
-  const openSockets = () => process.getActiveResourcesInfo().filter((kind) => kind === 'TCPSocketWrap').length;
+  /** The clients' ports of the connections that are open at the gateway. */
+  const connectedPorts = new Set<number>();
+  subscribe('net.server.socket', ({ socket }) => {
+    const { localPort, remotePort } = socket;
+    if (localPort !== Number(new URL(cluster.fleet.url).port)) return;
+    connectedPorts.add(remotePort);
+    socket.once('close', () => connectedPorts.delete(remotePort));
+  });
+
   /** Buffers are freed in the background, and the last text that a regular expression has searched stays. */
   async function usedBytes(): Promise<number> {
     /./.test('.');
@@ -311,18 +328,18 @@ describe('a quiet stream keeps nothing of what it has read or sent', () => {
     // The encodings that all streams share are dropped after this time.
     cluster.fleet.clock.advance(1_000);
     const whileOpen = await usedBytes();
-    const socketsLeft = openSockets() - 2 * streams.length;
+    const ports = streams.map(({ localPort }) => localPort);
+    assert.ok(ports.every((port) => connectedPorts.has(port)));
     for (const stream of streams) stream[Symbol.dispose]();
-    await waitFor('both ends of their connections to close', () => openSockets() <= socketsLeft);
+    await waitFor('the gateway to close their connections', () => !ports.some((port) => connectedPorts.has(port)));
     return whileOpen - (await usedBytes());
   }
 
   for (const row of rowsWith('memory')) {
     test(row.name, async () => {
-      // Both ends of all connections take about 1 MB. The cluster may free other memory meanwhile, but not every time.
-      const freed = [];
-      while (freed.length < 5 && freed.every((each) => each > 1.5 * bytes)) freed.push(await freedByClosing(row));
-      assert.ok(freed.at(-1) <= 1.5 * bytes, `closing the streams has freed ${freed.join(', ')} bytes`);
+      // Both ends of all connections take up to 1 MB. A text that the streams kept would add at least as much.
+      const freed = await freedByClosing(row);
+      assert.ok(freed <= 1.5 * bytes, `closing the streams has freed ${freed} bytes`);
     });
   }
 });

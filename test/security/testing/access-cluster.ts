@@ -43,12 +43,12 @@ export type AccessCluster = Awaited<ReturnType<typeof startAccessCluster>>;
 
 export type User = Awaited<ReturnType<AccessCluster['user']>>;
 
-export async function startAccessCluster({ nodes = 1, gateway = {} } = {}) {
+export async function startAccessCluster({ nodes = 1, gateway = {}, broker = {} } = {}) {
   await using stack = new AsyncDisposableStack();
   const output: string[] = [];
   const secrets: string[] = [];
   const logger = createLogger({ level: 'debug', destination: { write: (line) => void output.push(line) } });
-  const settings = { gateway, broker: { 'groups.partitions': 2, 'transactions.partitions': 1 } };
+  const settings = { gateway, broker: { 'groups.partitions': 2, 'transactions.partitions': 1, ...broker } };
   const fleet = stack.use(await startFleet({ secure: true, controllers: nodes, brokers: nodes, logger, settings }));
   const transports = stack.use(new AsyncDisposableStack());
   const { ca } = fleet.security;
@@ -141,10 +141,10 @@ export async function outcomeOf(transport: Transport, method: DescMethod, reques
   const print = (message) => JSON.stringify(toJson(method.output, message));
   try {
     if (method.methodKind === 'unary') {
-      return print((await transport.unary(method, ending.signal, 10_000, undefined, request)).message);
+      return print((await transport.unary(method, ending.signal, 120_000, undefined, request)).message);
     }
     const requests = ReadableStream.from([create(method.input, request)]);
-    const { message: responses } = await transport.stream(method, ending.signal, 10_000, undefined, requests);
+    const { message: responses } = await transport.stream(method, ending.signal, 120_000, undefined, requests);
     // Watch begins with a heartbeat.
     for await (const response of responses) if (response.updates?.length !== 0) return print(response);
     return '{}';

@@ -87,6 +87,11 @@ export class Stream implements Disposable {
     this.#request.on('error', () => undefined);
   }
 
+  /** The client's port of the stream's connection. */
+  get localPort(): number {
+    return (this.#request.session ?? this.#request).socket.localPort;
+  }
+
   send(request): void {
     const { isEvents, isBase64, encode } = this.#transport;
     if (isEvents || this.status !== undefined) return;
