@@ -98,6 +98,7 @@ test('everything acknowledged before the backup time survives the loss of every 
       };
       await waitFor('all replicas', isInSync, { retryErrors: true });
     }
+    await waitFor('enough records', () => history.events.filter(({ type }) => type === 'ok').length > 100);
     await progress();
     backupAtMs = (await admin.backup.status()).backupTimeMs - performance.timeOrigin;
     await Promise.all(old.processes.members.map(({ role, id }) => old.processes.kill(role, id)));

@@ -4,6 +4,7 @@ import { cpSync, readFileSync, renameSync, rmSync, statSync, truncateSync, write
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
+import { producerGivingUpOn } from '../../packages/client/src/testing/deadlines.ts';
 import { numbered, objectsOf, readAll, restore, startBackedUp, storeDirectory, valuesOf, write } from './cluster.ts';
 
 const eager = { 'broker.retention-check-ms': '100ms', 'broker.compaction-check-ms': '100ms' };
@@ -92,7 +93,8 @@ test('a corrupt record blocks the restore, which resumes once the object is back
   assert.deepEqual([state, rangesOf(problems)], ['blocked', [['orders', 0, last, last + 1]]]);
   const { restoreIds, blockedRestoreIds } = await backup.status();
   assert.deepEqual([restoreIds, blockedRestoreIds], [[plan.restoreId], [plan.restoreId]]);
-  await using producer = fresh.client.producer({ deliveryTimeoutMs: 500 });
+  await using stack = new AsyncDisposableStack();
+  const producer = await producerGivingUpOn(stack, fresh.url, 'NOT_AVAILABLE');
   await assert.rejects(producer.send('orders', 'too early'), /being restored/);
 
   writeFileSync(chunk, intact);

@@ -235,7 +235,7 @@ describe('pages that stay live', needsChromium, () => {
         (record) => record.timestampMs,
       );
     const times = await timesOf({ topics: ['clock', 'clock-jobs'] });
-    assert.equal(times.filter((ms) => ms > startMs - 20_000 && ms < Date.now() + 20_000).length, 30);
+    assert.equal(times.filter((ms) => ms > startMs - 3_600_000 && ms < Date.now() + 3_600_000).length, 30);
 
     await run(`
       Date.now = () => realNow() + 9e9;

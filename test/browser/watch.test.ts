@@ -4,6 +4,7 @@ import { after, before, describe, test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import type { Browser, Page } from 'playwright-core';
+import { Seat } from '../../services/gateway/src/domain/watch/seat.ts';
 import { launchChromium, needsChromium } from './testing/chromium.ts';
 import { newTab } from './testing/new-tab.ts';
 import { startProxy } from './testing/proxy.ts';
@@ -31,7 +32,7 @@ describe('Watch in Chromium', needsChromium, () => {
     return tab;
   }
 
-  test('a user stays in a room through a reload, and leaves about 5 s after closing the tab', async () => {
+  test('a user stays in a room through a reload, and leaves 5 s after closing the tab', async (t) => {
     const enter = (tab: Page, subject: string) =>
       tab.evaluate(`connect({ url: '${fleet.url}' }).then((client) => {
         const presence = client.presence('presence', 'room', { subject: '${subject}' });
@@ -45,15 +46,21 @@ describe('Watch in Chromium', needsChromium, () => {
     await annSees('ann,bob,cy');
     await ann.evaluate('lists = lists.slice(-1)');
 
+    // The test sets the gateway's time, so no heartbeat expires, and only the end of a call can remove a user.
+    let nowMs = fleet.clock.wallMs();
+    t.mock.method(fleet.clock, 'wallMs', () => nowMs);
+    const releases = t.mock.method(Seat.prototype, 'release');
     await bob.reload();
+    await waitFor("the end of Bob's first call", () => releases.mock.calls.some((call) => call.this.subject === 'bob'));
+    nowMs += 4_999;
+    const checks = t.mock.method(Seat.prototype, 'hasLeft');
+    await waitFor('the gateway to look for tabs that have left', () => checks.mock.callCount() > 0);
     await enter(bob, 'bob');
-    const closedAtMs = performance.now();
+    await waitFor('Bob to be back', () => bob.evaluate("lists.at(-1) === 'ann,bob,cy'"));
     await cy.close();
-    // The call of Bob's first page has ended earlier than Cy's, so that page has left by then too.
+    await waitFor("the end of Cy's call", () => releases.mock.calls.some((call) => call.this.subject === 'cy'));
+    nowMs += 5_000;
     await annSees('ann,bob');
-    const tookMs = performance.now() - closedAtMs;
-    // A heartbeat would take at least 30 s to expire.
-    assert.ok(tookMs > 4_500 && tookMs < 25_000, `${tookMs} ms`);
     assert.deepEqual(await ann.evaluate('[...new Set(lists)]'), ['ann,bob,cy', 'ann,bob']);
   });
 

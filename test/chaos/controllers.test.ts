@@ -15,7 +15,6 @@ const missing = await missingRequirement();
 
 test(`the leader is killed, paused and partitioned in one direction, and fsync fails; seed ${seed}`, {
   skip: missing ?? false,
-  timeout: 180_000,
 }, async (t) => {
   const out = mkdtempSync(join(tmpdir(), 'fleetmq-chaos-'));
   const lines: string[] = [];
@@ -26,7 +25,6 @@ test(`the leader is killed, paused and partitioned in one direction, and fsync f
     out,
     faults: ['kill-leader', 'pause-leader', 'one-way-leader', 'failing-fsync'],
     lastsMaxMs: 4_000,
-    slackMs: 30_000,
     print: (line) => lines.push(line),
   });
   lines.push(...formatSummary(summary));

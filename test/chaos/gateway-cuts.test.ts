@@ -18,8 +18,8 @@ import { PrivateNetwork } from '../../packages/testkit/src/chaos/network.ts';
 const skip = await missingRequirement();
 const opened = new AsyncDisposableStack();
 after(() => opened.disposeAsync());
-/** Recovery takes about ten seconds. A client that stayed with the first gateway would never recover. */
-const timeoutMs = 60_000;
+/** This only ends a hang: a client that stayed with the first gateway would never recover. */
+const timeoutMs = 120_000;
 const cluster = skip ? undefined : await startCluster();
 
 async function startCluster() {
@@ -89,7 +89,7 @@ const uses: Record<string, (client: Client, name: string, other: Client) => Prom
     const producer = other.producer();
     return async (round) => {
       await producer.send(name, String(round), { key: 'k' });
-      await waitFor('the table to have the value', () => table.get('k') === round, { timeoutMs });
+      await waitFor('the table to have the value', () => table.get('k') === round);
     };
   },
 };
@@ -107,7 +107,7 @@ async function reads(other: Client, name: string, open: () => AsyncIterable<{ of
 
 for (const refuses of [false, true]) {
   const how = refuses ? 'refused' : 'dropped';
-  test(`clients leave a gateway whose packets to the broker are ${how}`, { skip, timeout: 180_000 }, async (t) => {
+  test(`clients leave a gateway whose packets to the broker are ${how}`, { skip }, async (t) => {
     const { network, urls, other } = cluster;
     await using stack = new AsyncDisposableStack();
     const rounds = new Map<string, (round: number) => unknown>();
@@ -136,7 +136,7 @@ for (const refuses of [false, true]) {
   });
 }
 
-test('an active client leaves a gateway that has lost the controllers', { skip, timeout: 180_000 }, async () => {
+test('an active client leaves a gateway that has lost the controllers', { skip }, async () => {
   const { network, urls, other } = cluster;
   await using client = await connectNode({ url: urls });
   const next = await uses.consumer(client, 'known', other);
@@ -145,6 +145,6 @@ test('an active client leaves a gateway that has lost the controllers', { skip, 
   await other.admin.createTopic('new');
   // The first gateway reports the topic as missing, which is not retried.
   const producer = client.producer();
-  await waitFor('the new topic to be found', () => producer.send('new', 'v').catch(() => undefined), { timeoutMs });
+  await waitFor('the new topic to be found', () => producer.send('new', 'v').catch(() => undefined));
   await next(1);
 });

@@ -10,7 +10,7 @@ import { test } from 'node:test';
 import { testSeed as seed } from '@fleetmq/shared/testing/seed';
 import { formatGroupSummary, runGroupChaos } from '@fleetmq/testkit/chaos';
 
-test(`members leave, are killed, paused and added; seed ${seed}`, { timeout: 240_000 }, async (t) => {
+test(`members leave, are killed, paused and added; seed ${seed}`, async (t) => {
   const out = mkdtempSync(join(tmpdir(), 'fleetmq-chaos-'));
   const lines: string[] = [];
   const print = (line: string): void => void lines.push(line);
@@ -20,13 +20,6 @@ test(`members leave, are killed, paused and added; seed ${seed}`, { timeout: 240
   lines.push(...formatGroupSummary(summary));
   for (const line of lines) t.diagnostic(line);
   assert.equal(summary.rounds, faults.length);
-  assert.ok(Number(summary.records['acknowledged']) > 0);
-  // The other verdicts are latencies, which depend on the machine: the long form judges them.
-  for (const name of ['at least once', 'the group has committed all', 'nothing else was found']) {
-    assert.ok(
-      summary.verdicts.find((verdict) => verdict.name === name)?.isGood,
-      `${lines.join('\n')}\ndiaries: ${out}`,
-    );
-  }
+  assert.ok(summary.isGood, `${lines.join('\n')}\ndiaries: ${out}`);
   rmSync(out, { recursive: true });
 });

@@ -14,7 +14,6 @@ const missing = await missingRequirement();
 
 test(`all brokers lose power, and then one does; seed ${seed}`, {
   skip: missing ?? false,
-  timeout: 180_000,
 }, async (t) => {
   const out = mkdtempSync(join(tmpdir(), 'fleetmq-power-'));
   const lines: string[] = [];

@@ -15,8 +15,7 @@ const stuck = [1, 2, 3, 4];
 const all = [healthy, ...stuck];
 const assignments = all.map((partition) => [partition === healthy ? 1 : 2]);
 const neverMs = 600_000;
-const limit = { timeout: 300_000 };
-const wait = { timeoutMs: limit.timeout };
+const wait = { timeoutMs: 300_000 };
 const patient = { requestTimeoutMs: neverMs, deliveryTimeoutMs: neverMs };
 const range = (length: number): number[] => Array.from({ length }, (_, index) => index);
 const keyOf = (partition: number): string =>
@@ -228,7 +227,7 @@ for (const [state, fault] of Object.entries(faults)) {
     const clients: Client[] = [];
     const takeSteps = (): void => {
       for (const row of rows) {
-        test(row.name, limit, async () => {
+        test(row.name, async () => {
           row.next = await row.next();
         });
       }

@@ -23,7 +23,7 @@ function requestWith(schema, values) {
 
 /** Returns the first response, or undefined if the call failed with a status. */
 async function firstResponse(transport, method, values) {
-  const stream = transport.rawBidi(method, { timeoutMs: 10_000 });
+  const stream = transport.rawBidi(method, { timeoutMs: 120_000 });
   try {
     stream.send(toBinary(method.input, create(method.input, requestWith(method.input, values))));
     stream.end();

@@ -27,7 +27,7 @@ function readTable(): Map<string, string[]> {
 /** Whether a call with an empty message fails with UNIMPLEMENTED. */
 async function isUnimplemented(transport: LaneTransport, method: DescMethod): Promise<boolean> {
   const empty = toBinary(method.input, create(method.input));
-  const options = { timeoutMs: 3000 };
+  const options = { timeoutMs: 120_000 };
   try {
     switch (method.methodKind) {
       case 'unary':

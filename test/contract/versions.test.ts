@@ -18,7 +18,7 @@ const versioned = methods.filter(({ parent }) => parent !== MessageService);
 async function callWithNewerVersion(transport, method) {
   const version = { major: 2 };
   const fields = method.name === 'InstallSnapshot' ? { part: { case: 'header', value: { version } } } : { version };
-  const stream = transport.rawBidi(method, { timeoutMs: 10_000 });
+  const stream = transport.rawBidi(method, { timeoutMs: 120_000 });
   try {
     stream.send(toBinary(method.input, create(method.input, fields)));
     stream.end();

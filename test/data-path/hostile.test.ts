@@ -10,6 +10,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import {
   GoodCaller,
@@ -27,7 +28,6 @@ const memoryBoundMb = { broker: 800, gateway: 700 };
 const [quietSeconds, hostileSeconds] = [5, 5];
 
 interface Round {
-  readonly latencies: Latencies;
   readonly report: HostileReport;
   readonly brokerMb: number;
   readonly gatewayMb: number;
@@ -76,15 +76,17 @@ describe('abusive clients', { skip: process.platform === 'linux' ? false : 'read
 
   async function measureHostile(kind: string): Promise<Round> {
     await rest(0.5);
+    const writes = good.acknowledged.size;
     const report = await hostile.run({ kind, doors, topic: topics.hostile, seconds: hostileSeconds });
+    await waitFor('a write of the good caller', () => good.acknowledged.size > writes);
     const latencies = await good.take();
     const [brokerMb, gatewayMb] = [memory.broker.takePeakMb(), memory.gateway.takePeakMb()];
     const answers = Object.entries(report.answers).map(([answer, count]) => `${count} ${answer}`);
     rows.push(rowOf(kind, latencies, brokerMb, gatewayMb, `${report.operations} acts: ${answers.join(', ')}`));
-    return { latencies, report, brokerMb, gatewayMb };
+    return { report, brokerMb, gatewayMb };
   }
 
-  test('the well-behaved client is served throughout', { timeout: 200_000 }, async (t) => {
+  test('the well-behaved client is served throughout', async (t) => {
     const only = process.env['FLEETMQ_HOSTILE_KINDS']?.split(',');
     const chosen = kinds.filter((kind) => only?.some((word) => kind.includes(word)) ?? true);
     try {
@@ -96,14 +98,13 @@ describe('abusive clients', { skip: process.platform === 'linux' ? false : 'read
     }
   });
 
-  function check({ latencies, report, brokerMb, gatewayMb }: Round): void {
+  function check({ report, brokerMb, gatewayMb }: Round): void {
     assert.ok(report.operations > 0);
     assert.deepEqual(report.unexpected, [], 'every hostile call gets one of the documented answers');
     const failures = good.failures.splice(0);
     assert.deepEqual(failures.slice(0, 5), [], `${failures.length} calls of the good caller fail`);
     assert.ok(brokerMb < memoryBoundMb.broker, `the broker takes ${brokerMb.toFixed(0)} MB`);
     assert.ok(gatewayMb < memoryBoundMb.gateway, `the gateway takes ${gatewayMb.toFixed(0)} MB`);
-    assert.ok(latencies.calls > 0, 'the good caller is served');
   }
 
   test('the well-behaved client loses nothing', async () => {

@@ -16,7 +16,7 @@ const [ann, bob] = await Promise.all([pageOf('ann'), pageOf('bob')]);
 const maxWait = { seconds: 30n };
 const quiet = { onError: () => undefined };
 /** No test can pass by waiting for the next poll. */
-const soon = { timeoutMs: 20_000 };
+const soon = { timeoutMs: 120_000 };
 
 let count = 0;
 async function newQueue(options = { keepResultsMs: 3_600_000 }) {

@@ -45,7 +45,7 @@ const numbered = (topic, length, keyOf, padding = 0) =>
 const consumerOf = (page, options) => page.consumer({ ...text, heartbeatMs: 30_000, ...options });
 const read = (page, options) =>
   Array.fromAsync(
-    consumerOf(page, { from: 'earliest', until: 'end', signal: AbortSignal.timeout(25_000), ...options }),
+    consumerOf(page, { from: 'earliest', until: 'end', signal: AbortSignal.timeout(120_000), ...options }),
   );
 const numbersOf = async (page, options) => (await read(page, options)).map(({ value }) => Number(value));
 

@@ -196,7 +196,7 @@ describe('Subscribe as a member of a group', () => {
     const start = { position: { case: 'boundary', value: OffsetBoundary.LATEST } } as const;
     for await (const { partitions } of consumer.subscribe(
       { groupId, memberId, memberEpoch, start },
-      { timeoutMs: 20_000 },
+      { timeoutMs: 120_000 },
     )) {
       const [fetched] = partitions;
       if (fetched === undefined) continue;
@@ -214,7 +214,7 @@ describe('Subscribe as a member of a group', () => {
       const { memberId, memberEpoch } = await consumer.joinGroup({ groupId, topics: [groupId] });
       for await (const response of consumer.subscribe(
         { groupId, memberId, memberEpoch, start },
-        { timeoutMs: 20_000 },
+        { timeoutMs: 120_000 },
       )) {
         if (!isWanted(response)) continue;
         await consumer.leaveGroup({ groupId, memberId, memberEpoch: response.memberEpoch || memberEpoch });

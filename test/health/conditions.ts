@@ -18,7 +18,7 @@ export async function raised(client, code, clock?) {
       last = await conditionsOf(client);
       return last.some((each) => each.code === code);
     },
-    { timeoutMs: 60_000, intervalMs: 100 },
+    { intervalMs: 100 },
   );
   return last.find((each) => each.code === code);
 }
@@ -33,7 +33,7 @@ export async function cleared(client, clock?, remaining = []) {
       last = await conditionsOf(client);
       return last.every(({ code }) => remaining.includes(code));
     },
-    { timeoutMs: 60_000, intervalMs: 100 },
+    { intervalMs: 100 },
   );
 }
 

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import net from 'node:net';
 import { test } from 'node:test';
 import { startFleet } from '@fleetmq/testkit';
+import { producerGivingUpOn } from '../../packages/client/src/testing/deadlines.ts';
 import { fleetmq } from '../deploy/testing/command.ts';
 import { cleared, conditionsOf, deleteAll, raised } from './conditions.ts';
 
@@ -68,7 +69,8 @@ test('a disk that refuses writes is full until records are deleted, although no 
   const topics = { big: { config: { 'segment.bytes': '65536' } }, small: {} };
   await using fleet = await startFleet({ ...single, memoryBytesMax: 4 * 2 ** 20, topics });
   const { client } = fleet;
-  const producer = client.producer({ compression: 'none', deliveryTimeoutMs: 3_000 });
+  await using stack = new AsyncDisposableStack();
+  const producer = await producerGivingUpOn(stack, fleet.url, 'DISK_FULL', { compression: 'none' });
   await assert.rejects(async () => {
     for (;;) await producer.send('big', new Uint8Array(200_000));
   });

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { DeleteRecords, DeleteTopics, SaslAuthenticate, SaslHandshake } from '@fleetmq/kafka/messages';
 import { waitFor } from '@fleetmq/shared/testing/wait';
+import { stopClock } from '../messages/testing/stop-clock.ts';
 import { scrape } from '../metrics/testing/scrape.ts';
 import { startAccessCluster } from '../security/testing/access-cluster.ts';
 import { connectWire } from './testing/wire-client.ts';
@@ -21,7 +22,7 @@ async function recordsRead(): Promise<number> {
 }
 
 /** Returns a consumer that has fetched all but the last record of a new topic, once the gateway has read that one too. */
-async function startReading() {
+async function startReading(beforeFetching = () => undefined) {
   const topic = `backlog-${++topics}`;
   await cluster.createTopics(topic);
   const { name, password } = await cluster.user(topic, `ALL topic ${topic}`);
@@ -32,18 +33,18 @@ async function startReading() {
     await kafka.produce(topic, [{ value: String(offset).repeat(recordBytes) }]);
   const before = await recordsRead();
   const reads = async () => Math.round((await recordsRead()) - before);
+  beforeFetching();
   for (let offset = 0; offset < nextOffset; offset++) await kafka.fetch(topic, offset);
   await waitFor('the last record is read ahead', async () => (await reads()) === endOffset);
   return { ...kafka, topic, reads, fetchNext: (fields = {}) => kafka.fetch(topic, nextOffset, fields) };
 }
 
-test('the predicted fetch reads no records from the broker', async () => {
-  // On a busy machine, the records can expire before the fetch arrives.
-  await waitFor('a fetch without a read', async () => {
-    using consumer = await startReading();
-    assert.deepEqual((await consumer.fetchNext()).values, ['3'.repeat(recordBytes)]);
-    return (await consumer.reads()) === endOffset;
-  });
+test('the predicted fetch reads no records from the broker', async (t) => {
+  // The gateway drops what it has read ahead after a second.
+  using stack = new DisposableStack();
+  using consumer = await startReading(() => stack.use(stopClock(t, fleet.clock)));
+  assert.deepEqual((await consumer.fetchNext()).values, ['3'.repeat(recordBytes)]);
+  assert.equal(await consumer.reads(), endOffset);
 });
 
 for (const fields of [{ isolationLevel: 1 }, { maxBytes: 1_000 }]) {

@@ -93,7 +93,7 @@ test('a handler that blocks for 20 s, even behind a proxy that cuts idle connect
   const blocked = [longLease, ...others];
   const resumed = Promise.all(blocked.map(({ child }) => once(child, 'message')));
   for (const { child } of blocked) child.send(20_000);
-  await waitFor('the idle connections to be cut', () => proxy.sockets.size === 0, { timeoutMs: 20_000 });
+  await waitFor('the idle connections to be cut', () => proxy.sockets.size === 0);
   await resumed;
   await passGracePeriod(canary);
   // The default lease is 20 s, so these jobs expire through silence alone.

@@ -9,6 +9,7 @@ import { createGrpcWebTransport } from '@connectrpc/connect-web';
 import { PostponeError } from '@fleetmq/client/node';
 import { JobState, MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { startFleet } from '@fleetmq/testkit';
+import { stopClock } from './testing/stop-clock.ts';
 
 const fleet = await startFleet({ controllers: 1, brokers: 1 });
 after(() => fleet[Symbol.asyncDispose]());
@@ -41,32 +42,6 @@ function watch(feeds, options = {}, caller = stub) {
     texts: async (count) => textsOf(await until((seen) => textsOf(seen).length >= count)),
     rest: () => Array.fromAsync(updates),
     [Symbol.dispose]: () => ending.abort(),
-  };
-}
-
-/** Until it is disposed, the cluster's time passes only with `advance`. Its timers without a delay still run. */
-function stopClock(t, clock) {
-  const start = clock.after.bind(clock);
-  const waiting = new Set();
-  let nowMs = clock.monotonicMs();
-  t.mock.method(clock, 'monotonicMs', () => nowMs);
-  t.mock.method(clock, 'after', (delayMs, run) => {
-    if (delayMs === 0) return start(0, run);
-    const entry = { dueMs: nowMs + delayMs, run };
-    waiting.add(entry);
-    return { cancel: () => (entry.timer ? entry.timer.cancel() : waiting.delete(entry)) };
-  });
-  return {
-    advance(ms) {
-      nowMs += ms;
-      for (const entry of [...waiting]) if (entry.dueMs <= nowMs && waiting.delete(entry)) entry.run();
-    },
-    [Symbol.dispose]() {
-      t.mock.restoreAll();
-      for (const entry of waiting) entry.timer = start(entry.dueMs - nowMs, entry.run);
-      waiting.clear();
-      clock.advance(Math.max(0, Math.ceil(nowMs - clock.monotonicMs())));
-    },
   };
 }
 

@@ -8,6 +8,7 @@ import { startFleet } from '@fleetmq/testkit';
 import { QueuePeers } from '../../services/broker/src/shell/queues/queue-peers.ts';
 import { QueueRunner } from '../../services/broker/src/shell/queues/queue-runner.ts';
 import { SharedWaits } from '../../services/broker/src/shell/queues/shared-waits.ts';
+import { WaitingPolls } from '../../services/broker/src/shell/queues/waiting-polls.ts';
 
 const fleet = await startFleet({ controllers: 1, brokers: 3 });
 after(() => fleet[Symbol.asyncDispose]());
@@ -107,17 +108,17 @@ test('a job wakes one of several idle workers for a prefix', async (t) => {
     stack.use(await connect({ url: fleet.url })).work({ queuePrefix: 'tenant-' }, (job) => job.queue);
   await attended(names, 4);
   const polls = t.mock.method(QueueRunner.prototype, 'poll');
-  // On a busy machine, a worker may be so slow that the others are woken too.
-  await waitFor('a job that only one worker asks for', async () => {
-    polls.mock.resetCalls();
-    await assertServed([names[20]]);
-    await attended([names[20]], 4);
-    return (
-      new Set(
-        polls.mock.calls.filter((call) => call.this.topic.name === names[20]).map((call) => call.arguments[0].workerId),
-      ).size === 1
-    );
+  // The offer never times out, which would wake the other workers too.
+  const { offer } = WaitingPolls.prototype;
+  const offers = t.mock.method(WaitingPolls.prototype, 'offer', function (readyCount) {
+    offer.call(this, readyCount, 0);
+    return Number.POSITIVE_INFINITY;
   });
+  await assertServed([names[20]]);
+  await attended([names[20]], 4);
+  const ofQueue = polls.mock.calls.filter((call) => call.this.topic.name === names[20]);
+  assert.equal(new Set(ofQueue.map((call) => call.arguments[0].workerId)).size, 1);
+  offers.mock.restore();
   await assertServed(names);
 });
 

@@ -269,7 +269,7 @@ describe('bad input', () => {
               socket.on('error', () => resolve());
               socket.on('close', () => resolve());
               socket.on('data', () => undefined);
-              socket.setTimeout(15_000, () => reject(new Error('the server neither answered nor hung up')));
+              socket.setTimeout(120_000, () => reject(new Error('the server neither answered nor hung up')));
             });
           }
         }));

@@ -67,21 +67,20 @@ test('a user who may only create a topic gets no error for creating it', async (
   await assert.rejects(client.admin.describeTopic('made'), denied(/DESCRIBE/));
 });
 
-test('login returns a token to store, and logout revokes a token', async () => {
+test('login returns a token to store, and logout revokes a token', async (t) => {
   const auth = await addUser('bo');
   await using client = await connect({ url: fleet.url, tls, ping: false });
   const { securityMode, methods } = await client.loginMethods();
   assert.deepEqual([securityMode, methods.includes('SCRAM-SHA-256')], ['secured', true]);
   await assert.rejects(client.login({ ...auth, password: 'wrong' }), refused(/^cannot log in as "bo"/));
-  const { expiresAt } = await client.login(auth);
-  assert.ok(expiresAt > new Date(Date.now() - 60_000) && expiresAt <= new Date(Date.now() + 2000));
-  const identifyStored = async () => {
-    await using fresh = await connect({ url: fleet.url, tls, ping: false });
-    await using stored = await connect({ url: fleet.url, tls, auth: { token: (await fresh.login(auth)).token } });
-    return (await stored.whoAmI()).principal;
-  };
-  // On a busy machine, the session can expire before it is used.
-  assert.equal(await waitFor('a stored token works', identifyStored, { retryErrors: true }), 'User:bo');
+  // The session cannot expire while the servers' clock is stopped.
+  const nowMs = fleet.clock.wallMs();
+  const stopped = t.mock.method(fleet.clock, 'wallMs', () => nowMs);
+  const session = await client.login(auth);
+  assert.ok(session.expiresAt > new Date(nowMs) && session.expiresAt <= new Date(Date.now() + 2000));
+  await using stored = await connect({ url: fleet.url, tls, auth: { token: session.token } });
+  assert.equal((await stored.whoAmI()).principal, 'User:bo');
+  stopped.mock.restore();
 
   // This token outlives the test, so only the logout can explain a refusal.
   const { token } = await client.createToken({ scope: ownResources('bo') });

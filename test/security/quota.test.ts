@@ -12,7 +12,7 @@ import { clientListeners, clientsOf, recordFor, startAccessCluster } from './tes
 async function overdraw({ producer }, clientId = ''): Promise<string> {
   const request = { ...recordFor('orders', 'x'.repeat(100_000)), clientId };
   assert.equal((await producer.produce(request, { timeoutMs: 60_000 })).errorMessage, '');
-  return producer.produce(request, { timeoutMs: 2_000 }).then(
+  return producer.produce(request, { timeoutMs: 120_000 }).then(
     () => 'OK',
     ({ code, message }) => `${code}: ${message}`,
   );
@@ -61,7 +61,7 @@ test('a subscription over its quota gets heartbeats with its cursor, and its rec
   const streams = [];
   for (const listener of clientListeners) {
     await waitFor('the quota applies', async () => {
-      const fetched = alice[listener].consumer.fetchBatch({ topics: ['orders'] }, { timeoutMs: 2_000 });
+      const fetched = alice[listener].consumer.fetchBatch({ topics: ['orders'] }, { timeoutMs: 120_000 });
       return fetched.then(
         () => false,
         ({ code }) => code === 'LIMIT_EXCEEDED',

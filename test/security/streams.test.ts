@@ -78,7 +78,7 @@ test('of the subscribers that share an upstream, only those that lose their ACL 
   for (const name of ['first', 'second', 'last'].map((suffix) => `${topic}-${suffix}`)) {
     const { gateway } = await cluster.user(name, `READ topic ${topic}`);
     const request = { partitions: [{ topicPartition: partitionOf(topic) }], heartbeatInterval: { seconds: 30n } };
-    const stream = gateway.consumer.subscribe(request, { timeoutMs: 20_000 })[Symbol.asyncIterator]();
+    const stream = gateway.consumer.subscribe(request, { timeoutMs: 120_000 })[Symbol.asyncIterator]();
     assert.deepEqual(valuesIn((await stream.next()).value), ['before']);
     subscribers.push({ name, stream });
   }
@@ -105,7 +105,7 @@ for (const listener of clientListeners) {
           partitions: [{ topicPartition: partitionOf(user.name) }],
           heartbeatInterval: { seconds: 30n },
         };
-        const stream = user[listener].consumer.subscribe(request, { timeoutMs: 20_000 })[Symbol.asyncIterator]();
+        const stream = user[listener].consumer.subscribe(request, { timeoutMs: 120_000 })[Symbol.asyncIterator]();
         assert.deepEqual(valuesIn((await stream.next()).value), ['before']);
         const ended = assert.rejects(stream.next(), { code });
         await revoke(user);

@@ -1,5 +1,6 @@
 /** One node's listeners and pools in secured mode: whom they accept, what they report, and how they reload. */
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -93,7 +94,7 @@ describe('listeners', () => {
   test('report the identity of a node, a client and an anonymous peer', async () => {
     await using node = await startNode();
     await using gateway = await startNode({ role: 'gateway' });
-    const alice = await issueCertificate(authority, { client: 'alice', validForMs: 60_000 });
+    const alice = await issueCertificate(authority, { client: 'alice', validForMs: 3_600_000 });
     await gateway.dial(node.internal).check({});
     await call(node.client, { ca, ...alice });
     await call(node.client, { ca });
@@ -105,7 +106,7 @@ describe('listeners', () => {
         [undefined, undefined],
       ],
     );
-    assert.ok(Math.abs(node.peers[1].certificateExpiresAtMs - Date.now() - 30_000) <= 30_000);
+    assert.equal(node.peers[1].certificateExpiresAtMs, new X509Certificate(alice.cert).validToDate.getTime());
   });
 
   test('refuse plaintext, old protocols and bad certificates, and our client names the cause', async () => {

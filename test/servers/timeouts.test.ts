@@ -10,8 +10,12 @@ import { needsLoopbackNetwork } from './testing/network.ts';
 import { ThreeServers } from './testing/three.ts';
 import { timedCommands, untimedCommands } from './testing/timed-commands.ts';
 
-/** This is far above the timeouts below, for a busy machine, but below the default that a command would otherwise use. */
+/**
+ * This is above the timeouts below, but below the default that a command would otherwise use. It is counted in ticks of the event
+ * loop that the commands share, which a busy machine delays as much as it does them.
+ */
 const overdueMs = 25_000;
+const tickMs = 20;
 /** A stream counts as unavailable only after this long a silence. */
 const silenceMs = 16_000;
 
@@ -46,9 +50,10 @@ describe('a failing cluster', needsLoopbackNetwork, () => {
     const env = { XDG_CONFIG_HOME: machines.directory };
     const terminal = testTerminal({ url: `${machines.addressOf(1)}:7600`, stdin: 'a record\n', env });
     const args = line.trim().replace('FILE', file).replace('ADDRESS', machines.addressOf(1)).split(' ');
-    const overdue = setTimeout(terminal.interrupt, overdueMs + (/^(query|events)/.test(line) ? silenceMs : 0));
+    let ticksLeft = (overdueMs + (/^(query|events)/.test(line) ? silenceMs : 0)) / tickMs;
+    const overdue = setInterval(() => --ticksLeft === 0 && terminal.interrupt(), tickMs);
     const code = await run(terminal, [...args, '--timeout', timeout]);
-    clearTimeout(overdue);
+    clearInterval(overdue);
     return { line, code, out: terminal.out(), err: terminal.err(), isOverdue: terminal.interrupted.aborted };
   }
 

@@ -13,6 +13,7 @@ import { isDomainError } from '@fleetmq/shared';
 import { openDataFolder } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
+import { producerGivingUpOn } from '../../packages/client/src/testing/deadlines.ts';
 import { fleetmq } from '../deploy/testing/command.ts';
 
 const topic = 'full';
@@ -80,8 +81,8 @@ describe('a full disk', needsMount, () => {
     const acknowledged: number[] = [];
     let next = 0;
     const send = async (): Promise<void> => {
-      // The last attempt has a tenth of this time at least.
-      await using producer = fleet.client.producer({ deliveryTimeoutMs: 5000 });
+      await using stack = new AsyncDisposableStack();
+      const producer = await producerGivingUpOn(stack, fleet.url, 'DISK_FULL');
       const number = next++;
       const value = new Uint8Array(recordBytes);
       new DataView(value.buffer).setUint32(0, number);
@@ -117,7 +118,8 @@ describe('a full disk', needsMount, () => {
       const { url } = await server.ready();
       await using client = await connect({ url });
       for (const name of ['orders', 'debug']) await client.admin.createTopic(name, { partitions: 1 });
-      await using producer = client.producer({ deliveryTimeoutMs: 3_000 });
+      await using stack = new AsyncDisposableStack();
+      const producer = await producerGivingUpOn(stack, url, 'DISK_FULL');
       const fill = async (): Promise<void> => {
         for (;;) await producer.send('debug', value);
       };

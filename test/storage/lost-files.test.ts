@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { type Client, codec, connect } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet, startTestFleet } from '@fleetmq/testkit';
+import { producerGivingUpOn } from '../../packages/client/src/testing/deadlines.ts';
 import { temporaryFolder } from '../../packages/testkit/src/temporary-folder.ts';
 import { fleetmq } from '../deploy/testing/command.ts';
 import { cleared, conditionsOf, raised } from '../health/conditions.ts';
@@ -76,7 +77,7 @@ test('a server whose directory is replaced rejects writes, serves reads, and nee
   fs.renameSync(data, `${data}.away`);
   fs.mkdirSync(data);
   assert.match((await raised(server.client, 'DATA_DIRECTORY_LOST')).message, /the data directory \S+ of .* is lost/);
-  const producer = server.client.producer({ deliveryTimeoutMs: 1_000, requestTimeoutMs: 500 });
+  const producer = await producerGivingUpOn(stack, server.url, 'NOT_AVAILABLE');
   await assert.rejects(producer.send(topic, 'after'), /is lost/);
   assert.deepEqual(await valuesOf(server.client), ['before']);
   assert.equal(await server.isReady(), false);
@@ -175,7 +176,7 @@ test('a cluster fails over from a broker and a controller that lose their direct
   const inSync = async () =>
     (await client.admin.describeTopic(topic)).topic.partitions.map((each) => each.inSyncReplicas);
   await waitFor('the failover', async () => !(await inSync()).flat().includes(1), patiently);
-  assert.notEqual(await leaderId(), controllerId);
+  await waitFor('another leader', async () => ![undefined, controllerId].includes(await leaderId()), patiently);
   assert.equal((await raised(client, 'CONTROLLER_UNREACHABLE')).subject, `controller ${controllerId}`);
   await writer.more();
   const acknowledged = await writer.stop();

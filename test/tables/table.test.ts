@@ -5,6 +5,7 @@ import { codec, connect, InvalidRecordError, partitionOfKey } from '@fleetmq/cli
 import { connect as connectWeb } from '@fleetmq/client/web';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
+import { SkippingClock } from '../../packages/client/src/testing/deadlines.ts';
 
 const fleet = await startFleet({ controllers: 1, settings: { broker: { 'broker.compaction-check-ms': 100 } } });
 const direct = await connect({ brokers: fleet.brokers });
@@ -193,7 +194,7 @@ test('a key of a busy table expires as a change, and a key that is rewritten sta
   await table.update('renewed', increment);
   const changes = changesOf(table);
   own.clock.advance(11 * 60_000);
-  await waitFor('the expiry', () => changes.length > 0, { timeoutMs: 25_000 });
+  await waitFor('the expiry', () => changes.length > 0);
   await using fresh = await own.client.table('sessions', json);
   assert.deepEqual(
     [changes, contentsOf(table), contentsOf(fresh)],
@@ -358,17 +359,23 @@ test('an update that writes nothing, or throws, has still seen the newest value'
 
 test('an update that never wins fails without an unknown outcome', async () => {
   const topic = await newTopic();
-  await using opened = await openCuttable(topic, (name) => name === 'Append' && put(topic, { rival: 1 }));
-  const failure = await opened.table.update('a', increment, { timeoutMs: 4000 }).catch((error) => error);
+  const clock = new SkippingClock();
+  let appends = 0;
+  const compete = (name) => {
+    if (name !== 'Append') return;
+    if (++appends === 3) clock.skip(600_000);
+    return put(topic, { rival: 1 });
+  };
+  await using opened = await openCuttable(topic, compete, { clock });
+  const failure = await opened.table.update('a', increment, { timeoutMs: 600_000 }).catch((error) => error);
   assert.deepEqual([failure.code, failure.outcomeUnknown], ['OFFSET_CONFLICT', false]);
   assert.equal(opened.table.has('a'), false);
 });
 
 test('an update that an outage has delayed does not fail for a conflict with its own table', async () => {
   const topic = await newTopic();
-  let skippedMs = 0;
   let onCall = () => undefined;
-  const clock = { wallMs: Date.now, monotonicMs: () => performance.now() + skippedMs };
+  const clock = new SkippingClock();
   await using opened = await openCuttable(topic, (name) => onCall(name), { clock });
   await using observer = await direct.table(topic, json);
   opened.cut();
@@ -378,7 +385,8 @@ test('an update that an outage has delayed does not fail for a conflict with its
 
   onCall = (name) => {
     if (name !== 'Append') return;
-    skippedMs = 540_000;
+    clock.skip(540_000);
+    onCall = () => undefined;
     opened.mend();
   };
   assert.equal(await opened.table.update('a', increment, { timeoutMs: 600_000 }), 2);

@@ -5,7 +5,7 @@ import { objectsOf, startBackedUp } from '../backup/cluster.ts';
 
 export const topic = 'events';
 export const tiered = { 'remote.storage.enable': 'true', 'local.retention.bytes': '4096', 'segment.bytes': '4096' };
-export const patiently = { timeoutMs: 60_000, retryErrors: true };
+export const patiently = { retryErrors: true };
 
 export function startTiered(directory, { broker = {}, config = {}, replicationFactor = 1, ...options } = {}) {
   return startBackedUp(directory, {

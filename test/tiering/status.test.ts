@@ -88,8 +88,13 @@ test('consume and a lookup by time say that they are waiting for the store', asy
   await createOld(fleet, 'orders');
   using _ = breakStore('hangs');
   await using consume = fleetmq(['consume', 'orders', '--from', 'earliest'], { FLEETMQ_URL: fleet.url });
-  // The server responds just before the deadline, so on a busy machine the client's own timeout can come first.
-  const lookUp = () => fleet.client.admin.listOffsets('orders', new Date(1), { timeoutMs: 12_000 });
-  await waitFor('an error that names the store', async () => /the store/.test(await lookUp().then(() => '', String)));
+  // Unlike the client, fetch has no timeout of its own, which could come before the response.
+  const partitions = [{ topicPartition: { topic: 'orders' }, position: { timestamp: new Date(1) } }];
+  const response = await fetch(`${fleet.url}/rustmq.client.ConsumerService/ListOffsets`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', 'connect-protocol-version': '1', 'connect-timeout-ms': '12000' },
+    body: JSON.stringify({ partitions }),
+  });
+  assert.match(await response.text(), /the store/);
   await waitFor('the notice', () => /tiered storage: .*the store/.test(consume.stderr()));
 });

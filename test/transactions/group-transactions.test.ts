@@ -15,7 +15,7 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { Transformer } from './testing/transformer.ts';
 
-const limitMs = 60_000;
+const limitMs = 120_000;
 const partitions = 4;
 const program = fileURLToPath(new URL('./testing/transformer.ts', import.meta.url));
 

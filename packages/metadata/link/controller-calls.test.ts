@@ -145,7 +145,7 @@ describe('controller calls', () => {
     await assert.rejects(call(), { code: 'INVALID_CONFIG', message: 'says INVALID_CONFIG' });
     assert.deepEqual(asked, [1]);
     const { call: callLonger } = cluster({ 1: [failing('NOT_LEADER')] });
-    await assert.rejects(callLonger({ signal: AbortSignal.timeout(10), timeoutMs: 5_000 }), { code: 'CANCELLED' });
+    await assert.rejects(callLonger({ signal: AbortSignal.timeout(10), timeoutMs: 3_600_000 }), { code: 'CANCELLED' });
   });
 
   const table: readonly (readonly [ErrorName, boolean, ReturnType<typeof nextStep>, ReturnType<typeof nextStep>])[] = [

@@ -33,6 +33,7 @@ function watching(
     transportOf: ({ port }) => (controllers[port - 1] as FakeController).transport,
     watcher: 'test',
     backoff: { baseMs: 2, maxMs: 10 },
+    silenceMaxMs: 3_600_000,
     ...ports,
     ...options,
   });
@@ -48,11 +49,12 @@ describe('metadata watch', () => {
     assert.equal(watch.ageMs(), Number.POSITIVE_INFINITY);
     await watch.waitForVersion(3, soon());
     controller.append(4, ...topic);
+    const changedAtMs = ports.clock.monotonicMs();
     controller.append(7);
     await watch.waitForVersion(7, soon());
     assert.deepEqual(watch.image.snapshot(), controller.image.snapshot());
     assert.equal(watch.leaderId, 1);
-    assert.ok(watch.ageMs() < 5_000);
+    assert.ok(watch.ageMs() <= ports.clock.monotonicMs() - changedAtMs);
   });
 
   test('P45: a locked image refuses every read until it has the minimum version', async () => {
@@ -75,7 +77,7 @@ describe('metadata watch', () => {
     let localId = 0;
     const leaders: number[] = [];
     for (const each of [remote, local]) each.append(3, cluster('c'));
-    await using watch = watching([remote, local], { localControllerId: () => localId, silenceMaxMs: 3_600_000 });
+    await using watch = watching([remote, local], { localControllerId: () => localId });
     watch.onNewLeader((leaderId) => leaders.push(leaderId));
     await watch.waitForVersion(3, soon());
     assert.equal(local.requests.length, 0);
@@ -183,8 +185,7 @@ describe('metadata watch', () => {
     await using watch = watching([ahead, behind]);
     await watch.waitForVersion(8, soon());
     ahead.goDown();
-    // Less than `silenceMaxMs`, after which the watch would move on anyway.
-    await waitFor('the other controller is asked', () => behind.requests.length > 0, { timeoutMs: 5_000 });
+    await waitFor('the other controller is asked', () => behind.requests.length > 0);
     behind.append(8, broker(1, 8));
     behind.append(9, broker(2));
     await watch.waitForVersion(9, soon());

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
+import { after, before, describe, mock, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { FetchRequestSchema, FetchResponseSchema } from '@fleetmq/gen/client/consumer';
@@ -11,8 +11,9 @@ import { batchOfFrame, openBatch, viewRecords } from '@fleetmq/record';
 import { lz4 } from '@fleetmq/record/codecs/node';
 import { seededRandom } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/node';
-import { beforeMaxWait, longestWait } from '@fleetmq/shared/testing/long-poll';
+import { beforeMaxWait, longestWait, longestWaitMs } from '@fleetmq/shared/testing/long-poll';
 import { waitFor } from '@fleetmq/shared/testing/wait';
+import { clientFetchBounds } from './domain/fetch.ts';
 import { Fetcher } from './shell/fetch/fetcher.ts';
 import { TestFleet } from './testing/fleet.ts';
 import { builtBatch, record, textsOf, topicOf } from './testing/one-broker.ts';
@@ -24,6 +25,7 @@ const { ACK_ALL, ACK_LEADER } = AcknowledgmentLevel;
 describe('consuming from one broker', () => {
   let fleet: TestFleet;
   before(async () => {
+    mock.property(clientFetchBounds, 'waitMaxMs', longestWaitMs);
     fleet = await TestFleet.start([1]);
   });
   after(() => fleet[Symbol.asyncDispose]());

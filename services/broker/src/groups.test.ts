@@ -46,12 +46,12 @@ class Case {
 
   async commit(id: number, offset: number): Promise<void> {
     const offsets = [{ topicPartition, offset: BigInt(offset) }];
-    const answer = await this.fleet.clients(id).consumer.commitOffsets({ groupId, offsets }, { timeoutMs: 3_000 });
+    const answer = await this.fleet.clients(id).consumer.commitOffsets({ groupId, offsets }, { timeoutMs: 120_000 });
     assert.equal(answer.offsets[0]?.errorCode, ErrorCode.OK, answer.offsets[0]?.errorMessage);
   }
 
   async committed(id: number): Promise<number> {
-    const { offsets } = await this.fleet.clients(id).consumer.fetchOffsets({ groupId }, { timeoutMs: 3_000 });
+    const { offsets } = await this.fleet.clients(id).consumer.fetchOffsets({ groupId }, { timeoutMs: 120_000 });
     return Number(offsets[0]?.offset);
   }
 }
@@ -74,9 +74,9 @@ test('a zombie coordinator does not report a member that joined its successor as
   const topics = [topicPartition.topic];
   const { memberId, memberEpoch } = await fleet
     .clients(2)
-    .consumer.joinGroup({ groupId, topics }, { timeoutMs: 3_000 });
+    .consumer.joinGroup({ groupId, topics }, { timeoutMs: 120_000 });
   const beat = (id: number) =>
-    fleet.clients(id).consumer.groupHeartbeat({ groupId, memberId, memberEpoch }, { timeoutMs: 3_000 });
+    fleet.clients(id).consumer.groupHeartbeat({ groupId, memberId, memberEpoch }, { timeoutMs: 120_000 });
   await assert.rejects(beat(1), (error) => !String(error).includes('has no member'));
   assert.equal((await beat(2)).errorCode, ErrorCode.OK);
 });

@@ -41,7 +41,7 @@ class Case {
 
   produce(id: number, text: string, acks: AcknowledgmentLevel = ACK_ALL, more: Record<string, unknown> = {}) {
     const { producer } = this.fleet.clients(id);
-    return producer.produce({ topicPartition, records: [record(text)], acks, ...more }, { timeoutMs: 3_000 });
+    return producer.produce({ topicPartition, records: [record(text)], acks, ...more }, { timeoutMs: 120_000 });
   }
 
   async read(id: number): Promise<string[]> {

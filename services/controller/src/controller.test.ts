@@ -134,7 +134,7 @@ describe('three controllers', () => {
     });
     watch.onChange((_, version) => versions.push(version));
     watch.start();
-    await watch.waitForVersion(leader.node.stateMachine.view.version, AbortSignal.timeout(20_000));
+    await watch.waitForVersion(leader.node.stateMachine.view.version, AbortSignal.timeout(120_000));
     const names = (): string[] => watch.image.topics().map(({ name }) => name);
     const expected: string[] = [];
     for (const id of cluster.ids) {
@@ -142,7 +142,7 @@ describe('three controllers', () => {
       const name = `after-${id}`;
       const { metadataVersion } = await cluster.client(AdminService, node.controllerId).createTopic({ name });
       expected.push(name);
-      await watch.waitForVersion(Number(metadataVersion), AbortSignal.timeout(20_000));
+      await watch.waitForVersion(Number(metadataVersion), AbortSignal.timeout(120_000));
       assert.deepEqual(names(), expected);
       await cluster.stopOne(id, 'stop');
       await cluster.startOne(id);

@@ -216,7 +216,7 @@ describe('quorum membership', () => {
       random: seededRandom(1),
     });
     watch.start();
-    await watch.waitForVersion(1, AbortSignal.timeout(20_000));
+    await watch.waitForVersion(1, AbortSignal.timeout(120_000));
     await cluster.startJoiner(2);
     await admin.add(2);
     await votersToBe(cluster, [1, 2]);
@@ -225,7 +225,7 @@ describe('quorum membership', () => {
     await cluster.stopOne(1, 'stop');
     await waitFor('one controller', () => votersOf(cluster.one(2)).join() === '2');
     const { metadataVersion } = await admin.create('after');
-    await watch.waitForVersion(Number(metadataVersion), AbortSignal.timeout(20_000));
+    await watch.waitForVersion(Number(metadataVersion), AbortSignal.timeout(120_000));
     assert.equal(watch.image.topicByName('after')?.name, 'after');
     assert.deepEqual(
       watch.controllers.map(({ port }) => port),

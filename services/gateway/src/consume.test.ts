@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { OffsetBoundary } from '@fleetmq/gen/client/consumer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { DomainError } from '@fleetmq/shared';
-import { beforeMaxWait, longestWait } from '@fleetmq/shared/testing/long-poll';
+import { beforeMaxWait, longestWait, longestWaitMs } from '@fleetmq/shared/testing/long-poll';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { benchWithTopic, first, record, second, texts } from './testing/gateway-bench.ts';
 
@@ -30,7 +30,7 @@ describe('fetching through the gateway', () => {
   });
 
   test('a long poll returns when the first leader has data, and cancels the other polls', async () => {
-    await using bench = await benchWithTopic();
+    await using bench = await benchWithTopic({ 'fetch-wait-ms': longestWaitMs });
     bench.cluster.logs.append(second, [record('old')]);
     const partitions = [
       { topicPartition: first, fetchOffset: 0n },
@@ -120,7 +120,7 @@ describe('fetching through the gateway', () => {
   });
 
   test('a long poll picks up a partition that gets a leader during the wait', async () => {
-    await using bench = await benchWithTopic();
+    await using bench = await benchWithTopic({ 'fetch-wait-ms': longestWaitMs });
     bench.cluster.logs.append(first, [record('a')]);
     bench.cluster.move(first, 0);
     await bench.settled();
@@ -192,7 +192,7 @@ describe('offsets and whole topics through the gateway', () => {
   });
 
   test('FetchBatch returns partial results and reports a leaderless partition immediately', async () => {
-    await using bench = await benchWithTopic();
+    await using bench = await benchWithTopic({ 'fetch-wait-ms': longestWaitMs });
     bench.cluster.logs.append(second, [record('c')]);
     bench.cluster.move(first, 0);
     await bench.settled();

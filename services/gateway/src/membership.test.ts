@@ -187,7 +187,7 @@ describe("a subscription's group membership", () => {
         method: 'POST',
         headers: { 'content-type': 'application/connect+proto', 'connect-protocol-version': '1' },
         body: Buffer.concat([head, message]),
-        signal: AbortSignal.timeout(10_000),
+        signal: AbortSignal.timeout(120_000),
       });
       assert.match(await answer.text(), /\{\}$/, 'it ends without an error');
     }

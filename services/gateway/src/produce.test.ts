@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
-import { DomainError, isDomainError } from '@fleetmq/shared';
+import { DomainError } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { benchWithTopic, first, type ProduceInit, record, second } from './testing/gateway-bench.ts';
 
@@ -187,11 +187,15 @@ describe('producing through the gateway', () => {
     broker.before = () => hung.promise;
     const leaving = new AbortController();
     const headers = { traceparent: '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01', 'x-user': 'root' };
-    const options = { signal: leaving.signal, timeoutMs: 20_000, headers };
-    const rejected = assert.rejects(bench.producer.produce({ topicPartition: first }, options), { code: 'CANCELLED' });
+    const options = { signal: leaving.signal, timeoutMs: 120_000, headers };
+    const startMs = performance.now();
+    const rejected = assert.rejects(
+      bench.producer.produce({ topicPartition: first, timeout: { seconds: 600n } }, options),
+      { code: 'CANCELLED' },
+    );
     await waitFor('the broker is asked', () => broker.calls.length > 0);
     const { context, deadlineMs } = broker.calls[0] as (typeof broker.calls)[number];
-    assert.ok(deadlineMs !== undefined && deadlineMs <= 20_000 && deadlineMs > 5_000, `${deadlineMs}`);
+    assert.ok(deadlineMs <= 120_000 && deadlineMs >= 119_900 - (performance.now() - startMs), `${deadlineMs}`);
     assert.equal(context.header('traceparent'), headers.traceparent);
     assert.equal(context.header('x-user'), undefined);
     leaving.abort();
@@ -200,21 +204,18 @@ describe('producing through the gateway', () => {
     hung.resolve();
   });
 
-  test('returns the known results at the deadline, and TIMEOUT for the rest', async () => {
+  test("gives leaders an earlier deadline than the caller's, and returns the known results if one of them misses it", async () => {
     await using bench = await benchWithTopic();
-    const hung = Promise.withResolvers<void>();
-    bench.cluster.broker(1).before = () => hung.promise;
+    const late = bench.cluster.broker(1);
+    late.before = () => Promise.reject(new DomainError('TIMEOUT', 'the deadline has passed'));
     const partitions = [first, second].map((topicPartition) => ({ topicPartition, batch: { records: [record('a')] } }));
-    const ask = () => bench.producer.produceBatch({ partitions }, { timeoutMs: 500 });
-    const askAgain = (error: unknown) =>
-      isDomainError(error) && error.code === 'TIMEOUT' ? ask() : Promise.reject(error);
-    // The gateway reserves 50 ms for its response. A busy machine may miss that once, but not three times in a row.
-    const answer = await ask().catch(askAgain).catch(askAgain);
+    const request = { partitions, timeout: { seconds: 600n } };
+    const answer = await bench.producer.produceBatch(request, { timeoutMs: 120_000 });
+    assert.ok(late.calls[0].deadlineMs <= 119_950, `${late.calls[0].deadlineMs} ms`);
     assert.deepEqual(
       answer.partitions.map(({ errorCode }) => errorCode),
       [ErrorCode.TIMEOUT, ErrorCode.OK],
     );
-    hung.resolve();
   });
 
   test('allocates producer IDs through any available broker', async () => {

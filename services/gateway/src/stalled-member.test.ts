@@ -61,7 +61,7 @@ for (const [protocol, version] of [
       seen = calls.length;
       return unchanged === 50;
     };
-    await waitFor('the heartbeats stop', haveStopped, { timeoutMs: 30_000 });
+    await waitFor('the heartbeats stop', haveStopped);
     assert.ok(!calls.includes('LeaveGroup'));
   });
 }

@@ -61,13 +61,18 @@ describe('subscribing through the gateway', () => {
     const partitions = [first, second].map((topicPartition) => ({ topicPartition }));
     bench.cluster.logs.append(first, [record('a')]);
     let heartbeats = 0;
+    let hasRecord = false;
     let cursor: Uint8Array<ArrayBufferLike> = new Uint8Array();
-    const maxAge = { seconds: 1n };
-    for await (const answer of bench.consumer.subscribe({ partitions, heartbeatInterval, maxAge })) {
-      if (answer.partitions.length === 0) heartbeats++;
+    for await (const answer of bench.consumer.subscribe({ partitions, heartbeatInterval })) {
+      hasRecord ||= texts(answer.partitions).includes('a');
+      cursor = answer.cursor;
+      if (hasRecord && answer.partitions.length === 0 && ++heartbeats === 2) break;
+    }
+    const maxAge = { nanos: 100_000_000 };
+    for await (const answer of bench.consumer.subscribe({ partitions, cursor: new Uint8Array(cursor), maxAge })) {
+      assert.deepEqual(texts(answer.partitions), []);
       cursor = answer.cursor;
     }
-    assert.ok(heartbeats >= 2, `${heartbeats} heartbeats`);
     bench.cluster.logs.append(first, [record('b')]);
     bench.cluster.logs.append(second, [record('c')]);
     const seen: string[] = [];

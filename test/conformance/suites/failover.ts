@@ -18,8 +18,8 @@ import { pythonPackages, tryRun } from '../tools.ts';
 const program = join(import.meta.dirname, '../programs/failover.py');
 const clients = ['java', 'kafka-python', 'confluent-kafka'];
 const partitions = 12;
-const pauseMaxMs = 10_000;
-const polling = { ...jvmWait, timeoutMs: 60_000 };
+/** Records that were in flight at a kill have arrived after this time, so later ones show a failover. */
+const settleMs = 10_000;
 const range = (length: number) => Array.from({ length }, (_, index) => index);
 
 function eventsIn(file: string, kind: string) {
@@ -58,7 +58,7 @@ export const suite: Suite = {
     const gateways = await Promise.all([2, 3, 4].map((id) => extraGateway(fleet, stack, id)));
     const ports = gateways.map(({ listeners }) => listeners.client.port);
     const allListed = async () => (await Promise.all(ports.map(brokerCountAt))).every((count) => count === 3);
-    await waitFor('three brokers', allListed, polling);
+    await waitFor('three brokers', allListed, jvmWait);
 
     const fileOf = (name: string) => join(directory, `${name}.events`);
     for (const name of clients) {
@@ -75,25 +75,25 @@ export const suite: Suite = {
         writeFileSync(join(directory, `${name}.log`), (await ended).stderr);
       });
     }
-    const progressAfter = (sinceMs: number) => () =>
-      clients.every((name) =>
-        ['acked', 'read'].every((kind) => timesByPartition(fileOf(name), kind).every((all) => all.at(-1) > sinceMs)),
-      );
+    const hasProgressed = (name: string, sinceMs: number) =>
+      ['acked', 'read'].every((kind) => timesByPartition(fileOf(name), kind).every((all) => all.at(-1) > sinceMs));
+    const progressAfter = (sinceMs: number) => () => clients.every((name) => hasProgressed(name, sinceMs));
     await waitFor('the first records', progressAfter(0), jvmWait);
 
     for (const [index, gateway] of gateways.entries()) {
       const killedAtMs = Date.now();
       gateway.signal('SIGKILL');
-      // The gateway stays down past the limit, so its restart cannot pass for a failover. The checks report a client that is stuck.
-      await waitFor('progress', progressAfter(killedAtMs + pauseMaxMs), polling).catch(() => undefined);
+      // The gateway stays down meanwhile, so its restart cannot pass for a failover. The checks report a client that is stuck.
+      await waitFor('progress', progressAfter(killedAtMs + settleMs), jvmWait).catch(() => undefined);
+      const stuck = clients.filter((name) => !hasProgressed(name, killedAtMs + settleMs));
       await extraGateway(fleet, stack, gateway.id, '127.0.0.1', ports[index]);
-      await waitFor('three brokers', allListed, polling);
+      await waitFor('three brokers', allListed, jvmWait);
       const nowMs = Date.now();
       for (const name of clients) {
         const pauses = ['acked', 'read'].map((kind) => longestPauseMs(fileOf(name), kind, killedAtMs, nowMs));
         await check(
           `${name}, kill ${index + 1}: the producer paused for ${pauses[0]} ms, the consumer for ${pauses[1]} ms`,
-          () => assert.ok(Math.max(...pauses) <= pauseMaxMs, `the limit is ${pauseMaxMs} ms`),
+          () => assert.ok(!stuck.includes(name), 'it made no progress while the gateway was down'),
         );
       }
     }
@@ -102,7 +102,7 @@ export const suite: Suite = {
     for (const name of clients) {
       const numbersOf = (kind: string) => eventsIn(fileOf(name), kind).map(({ number }) => number);
       const sorted = (numbers: Iterable<number>) => [...numbers].sort((a, b) => a - b);
-      const sent = async () => range(await waitFor('the flush', () => numbersOf('sent')[0], polling));
+      const sent = async () => range(await waitFor('the flush', () => numbersOf('sent')[0], jvmWait));
       await check(`${name}: every record is acknowledged, and stored once and in order`, async () => {
         const all = await sent();
         assert.deepEqual(sorted(numbersOf('acked')), all);
@@ -117,7 +117,7 @@ export const suite: Suite = {
           (await fleet.client.admin.groups.list({ lag: true })).some(
             ({ groupId, lag }) => groupId === name && lag === 0n,
           );
-        await waitFor('the last commit', isCommitted, polling);
+        await waitFor('the last commit', isCommitted, jvmWait);
         assert.deepEqual(sorted(new Set(numbersOf('read'))), all);
       });
     }

@@ -118,13 +118,17 @@ export class ConsoleTab {
   /** Clicks a copy button, and returns what it has copied. */
   async copy(label: string): Promise<string> {
     const button = this.#scope.getByRole('button', { name: `Copy ${label}`, exact: true });
-    // The confirmation disappears again, so a busy machine can miss it.
-    const isConfirmed = async () => {
-      await button.click();
-      await button.locator('..').getByText('Copied').waitFor({ timeout: 10_000 });
-      return true;
-    };
-    await waitFor(`the confirmation of copying ${label}`, isConfirmed, { retryErrors: true });
+    const status = button.locator('..').getByRole('status');
+    await waitFor('an earlier confirmation to disappear', async () => (await status.textContent()) === '');
+    // The confirmation disappears again, so the page itself watches for it.
+    const seen = await status.evaluateHandle((element) => {
+      const texts = [];
+      const changes = { childList: true, characterData: true, subtree: true };
+      new MutationObserver(() => texts.push(element.textContent)).observe(element, changes);
+      return texts;
+    });
+    await button.click();
+    await waitFor(`the confirmation of copying ${label}`, () => seen.evaluate((texts) => texts.includes('Copied')));
     return this.page.evaluate(() => navigator.clipboard.readText());
   }
 

@@ -22,7 +22,7 @@ export async function startPair(stack: AsyncDisposableStack, { name, admin, peer
   await queue.add('job');
   const child = fork(new URL('./subject.ts', import.meta.url), [name, JSON.stringify(subject)]);
   stack.defer(() => void child.kill('SIGKILL'));
-  await once(child, 'message', { signal: AbortSignal.timeout(60_000) });
+  await once(child, 'message', { signal: AbortSignal.timeout(120_000) });
   const taken = new Set<'partition' | 'job'>();
   void stack
     .use(peer.consumer({ group: name, topic: name, from: 'earliest' }))
@@ -37,7 +37,7 @@ export async function startPair(stack: AsyncDisposableStack, { name, admin, peer
     taken,
     async killAndAwaitTakeover(): Promise<void> {
       child.kill('SIGKILL');
-      await waitFor(`the takeover of ${name}`, () => taken.size === 2, { timeoutMs: 60_000 });
+      await waitFor(`the takeover of ${name}`, () => taken.size === 2);
     },
     async assertSameMembers(): Promise<void> {
       assert.deepEqual(await memberIds(), before);

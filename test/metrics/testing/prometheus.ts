@@ -44,7 +44,7 @@ export async function startPrometheusWith(files: Readonly<Record<string, string>
   const address = await waitFor(
     () => `Prometheus to start: ${log}`,
     () => log.includes('ready to receive') && /Listening on" address=(\S+)/.exec(log)?.[1],
-    { timeoutMs: 60_000, intervalMs: 50 },
+    { intervalMs: 50 },
   );
   const owned = stack.move();
   return {

@@ -132,7 +132,7 @@ export async function startSecondGateway(fleet, query = {}) {
     query,
   });
   const gateway = await createGateway(config, nodePorts(silentLogger));
-  await gateway.whenReady(AbortSignal.timeout(30_000));
+  await gateway.whenReady(AbortSignal.timeout(120_000));
   const calls = dial(gateway.listeners.client.url);
   return {
     ...calls,

@@ -7,6 +7,7 @@ import * as fc from 'fast-check';
 import { codec, connect } from '../node.ts';
 import { clientWith, HeldCodec, type Job, turn } from '../testing/background.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
+import { TestTime } from '../testing/test-time.ts';
 
 const numbers = (from: number, to: number): string[] => Array.from({ length: to - from }, (_, n) => `v${from + n}`);
 
@@ -131,13 +132,16 @@ test('closing during compression rejects the records, and does not send the late
 test('a batch fails if compression outlasts its deadline, and the next one is still written', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 1 } });
   const held = new HeldCodec();
-  await using client = clientWith(held.codec, cluster.url);
-  // Long enough for the compression to begin, and for the second record to be written, on a busy machine.
-  await using producer = client.producer({ compression: 'lz4', lingerMs: 0, deliveryTimeoutMs: 2_000 });
-  await assert.rejects(producer.send('t', 'late'), {
+  const time = new TestTime();
+  await using client = clientWith(held.codec, cluster.url, time);
+  await using producer = client.producer({ compression: 'lz4', lingerMs: 0, deliveryTimeoutMs: 120_000 });
+  const late = assert.rejects(producer.send('t', 'late'), {
     code: 'NOT_AVAILABLE',
     message: /not sent before their deadline/,
   });
+  await held.begun(1);
+  await time.pass(121_000);
+  await late;
   const next = producer.send('t', 'next');
   await held.begun(2);
   held.jobs[0]?.finish();

@@ -13,7 +13,7 @@ for (const [name, connect] of [
     const first = await cluster.startGateway();
     await cluster.stopBroker(2);
     const url = [`http://${cluster.broker(2)}`, first.address.url, cluster.url];
-    await using client = await connect({ url, timeoutMs: 5000 });
+    await using client = await connect({ url, timeoutMs: 120_000 });
     await using producer = client.producer();
     await producer.send('t', 'a');
     const values: (string | null)[] = [];

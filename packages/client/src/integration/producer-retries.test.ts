@@ -8,6 +8,7 @@ import { setInterval } from 'node:timers/promises';
 import type { DomainError } from '@fleetmq/shared';
 import { connect, type Producer, type RetryReport } from '../node.ts';
 import { turn } from '../testing/background.ts';
+import { distantMs, SkippingClock } from '../testing/deadlines.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 import { valuesOf } from '../testing/values.ts';
 
@@ -72,7 +73,7 @@ for (const [how, fault] of [
   test(`keyless records avoid a partition that ${how} them if others are available`, async () => {
     await using cluster = await FakeCluster.start({ topics: { t: 3 } });
     await using client = await connect({ url: cluster.url });
-    const producer = client.producer({ deliveryTimeoutMs: 10_000 });
+    const producer = client.producer({ deliveryTimeoutMs: distantMs });
     cluster.onProduce = (_, partition) => (partition === 1 ? undefined : fault);
     let written = 0;
     let sent = 0;
@@ -107,11 +108,19 @@ test('a rejected batch fails alone, and later ones continue under the next epoch
 test('an abandoned batch that arrives late is not stored after newer ones', async () => {
   await using cluster = await FakeCluster.start();
   const late = Promise.withResolvers<void>();
-  let calls = 0;
-  cluster.onProduce = () => (calls++ === 0 ? { hold: late.promise } : undefined);
-  await using client = await connect({ url: cluster.url });
-  await using producer = client.producer({ lingerMs: 0, deliveryTimeoutMs: 200, requestTimeoutMs: 100 });
+  const clock = new SkippingClock();
+  let hasArrived = false;
+  cluster.onProduce = () => {
+    hasArrived = true;
+    return { hold: late.promise };
+  };
+  await using client = await connect({ url: cluster.url, clock });
+  let onRetry = () => hasArrived && clock.skip(distantMs);
+  const timeouts = { deliveryTimeoutMs: distantMs, requestTimeoutMs: 100 };
+  await using producer = client.producer({ lingerMs: 0, ...timeouts, onRetry: () => onRetry() });
   await assert.rejects(producer.send('t', 'late'), { code: 'TIMEOUT', outcomeUnknown: true });
+  onRetry = () => undefined;
+  cluster.onProduce = () => undefined;
   await producer.send('t', 'newer');
   const before = cluster.seen.length;
   late.resolve();
@@ -145,11 +154,14 @@ for (const [way, compression] of ways) {
 
 test('delivery fails at its deadline with the last error or an unknown outcome', async () => {
   await using cluster = await FakeCluster.start();
-  await using client = await connect({ url: cluster.url });
+  const clock = new SkippingClock();
+  await using client = await connect({ url: cluster.url, clock });
   const retries: string[] = [];
-  const onRetry = ({ topic, partition, error }: RetryReport) =>
-    void retries.push(`${topic}-${partition} ${error.code}`);
-  await using producer = client.producer({ lingerMs: 0, deliveryTimeoutMs: 300, onRetry });
+  const onRetry = ({ topic, partition, error }: RetryReport) => {
+    retries.push(`${topic}-${partition} ${error.code}`);
+    clock.skip(distantMs / 2);
+  };
+  await using producer = client.producer({ lingerMs: 0, deliveryTimeoutMs: distantMs, onRetry });
   cluster.onProduce = () => ({ refuse: 'NOT_ENOUGH_REPLICAS' });
   await assert.rejects(producer.send('t', 'a'), { code: 'NOT_ENOUGH_REPLICAS' });
   assert.deepEqual(new Set(retries), new Set(['t-0 NOT_ENOUGH_REPLICAS']));
@@ -174,29 +186,32 @@ test('onRetry reports a partition that has no leader', async () => {
 
 test('batches that expire after a lost batch fail as not written, without a sequence error', async () => {
   await using cluster = await FakeCluster.start();
-  await using client = await connect({ url: cluster.url });
-  await using producer = client.producer({ lingerMs: 0, batchRecords: 1, deliveryTimeoutMs: 300 });
+  const clock = new SkippingClock();
+  await using client = await connect({ url: cluster.url, clock });
+  await using producer = client.producer({ lingerMs: 0, batchRecords: 1, deliveryTimeoutMs: distantMs });
   await producer.send('t', 'a');
-  const gate = Promise.withResolvers<void>();
-  cluster.onProduce = (_topic, _partition, sequence) => (sequence === 1 ? { hold: gate.promise } : undefined);
+  cluster.onProduce = (_topic, _partition, sequence) => {
+    if (sequence === 3) clock.skip(distantMs);
+    return sequence === 1 ? { refuse: 'TIMEOUT' } : undefined;
+  };
   const failed = await Promise.allSettled(['b', 'c', 'd'].map((value) => producer.send('t', value)));
   const codes = failed.map((result) => (result.status === 'rejected' ? (result.reason as DomainError).code : 'OK'));
   assert.deepEqual(codes, ['TIMEOUT', 'NOT_AVAILABLE', 'NOT_AVAILABLE']);
-  gate.resolve();
 });
 
 test('backs off when servers name each other as the leader', async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ brokers: cluster.broker(1) });
-  await using producer = client.producer({ lingerMs: 0, deliveryTimeoutMs: 400 });
+  await using producer = client.producer({ lingerMs: 0 });
   let asked = 0;
   cluster.onProduce = () => {
-    asked++;
+    if (++asked === 12) return undefined;
     cluster.moveLeader('t', 0, cluster.partition('t').leaderId === 1 ? 2 : 1);
     return undefined;
   };
-  await assert.rejects(producer.send('t', 'x'), { code: 'NOT_LEADER' });
-  assert.ok(asked < 12, `asked ${asked} times`);
+  const startMs = performance.now();
+  await producer.send('t', 'x');
+  assert.ok(performance.now() - startMs >= 400, 'twelve attempts were made without a pause');
 });
 
 for (const [way, compression] of ways) {

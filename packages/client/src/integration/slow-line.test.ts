@@ -21,7 +21,7 @@ test('a response may outlast the heartbeat timeout as long as its bytes keep arr
       from: 'earliest',
       until: 'end',
       heartbeatMs: 100,
-      unavailableTimeoutMs: 5000,
+      unavailableTimeoutMs: 120_000,
     } as const;
     for await (const { value } of client.consumer(options)) lengths.push(value?.length ?? 0);
     return lengths;

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError } from '@fleetmq/shared';
 import { connect } from '../node.ts';
+import { distantMs, SkippingClock } from '../testing/deadlines.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 
 test('an unawaited send that fails with its transaction causes no unhandled rejection', async () => {
@@ -99,9 +100,13 @@ test('a transaction includes all records of an unawaited sendBatch', async () =>
 
 test('a write with an unknown outcome aborts the transaction, whose outcome is then known', async () => {
   await using cluster = await FakeCluster.start();
-  await using client = await connect({ url: cluster.url });
-  cluster.onProduce = () => ({ refuse: 'TIMEOUT' });
-  await using producer = client.transactionalProducer({ transactionalId: 'id', deliveryTimeoutMs: 200 });
+  const clock = new SkippingClock();
+  await using client = await connect({ url: cluster.url, clock });
+  cluster.onProduce = () => {
+    clock.skip(distantMs);
+    return { refuse: 'TIMEOUT' };
+  };
+  await using producer = client.transactionalProducer({ transactionalId: 'id', deliveryTimeoutMs: distantMs });
   const running = producer.transaction(async (transaction) => {
     await transaction.send('t', 'a');
   });
@@ -110,12 +115,17 @@ test('a write with an unknown outcome aborts the transaction, whose outcome is t
 
 test('a commit that times out has a known outcome only if the abort succeeds', async () => {
   await using cluster = await FakeCluster.start();
-  await using client = await connect({ url: cluster.url });
-  cluster.onCommit = () => 'TIMEOUT';
-  await using producer = client.transactionalProducer({ transactionalId: 'id', deliveryTimeoutMs: 200 });
+  const clock = new SkippingClock();
+  await using client = await connect({ url: cluster.url, clock });
+  const timeOut = () => {
+    clock.skip(distantMs);
+    return 'TIMEOUT';
+  };
+  cluster.onCommit = timeOut;
+  await using producer = client.transactionalProducer({ transactionalId: 'id', deliveryTimeoutMs: distantMs });
   const send = () => producer.transaction((transaction) => transaction.send('t', 'a'));
   await assert.rejects(send(), { code: 'TIMEOUT', outcomeUnknown: false });
-  cluster.onAbort = () => 'TIMEOUT';
+  cluster.onAbort = timeOut;
   await assert.rejects(send(), { code: 'TIMEOUT', outcomeUnknown: true });
   // The previous transaction's outcome is still unknown, but this one never started.
   await assert.rejects(send(), { code: 'TIMEOUT', outcomeUnknown: false });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { connect } from '../page.ts';
 
@@ -51,7 +51,8 @@ test('a call that hangs is repeated as soon as the device is online again', asyn
   const connecting = connect({ url: 'http://gateway.invalid', fetch });
   await waitFor('the first call', () => signals[0]);
   window.dispatchEvent(new Event('online'));
-  await waitFor('the first call is abandoned', () => signals[0].aborted, { timeoutMs: 10_000 });
+  await setImmediate();
+  assert.ok(signals[0].aborted);
   await using page = await connecting;
   assert.equal(page.connectionState, 'connected');
 });

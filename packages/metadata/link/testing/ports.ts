@@ -16,4 +16,4 @@ const timers: Timers = {
 
 export const ports = { clock, timers, random: seededRandom(1) };
 
-export const soon = (): AbortSignal => AbortSignal.timeout(5_000);
+export const soon = (): AbortSignal => AbortSignal.timeout(120_000);

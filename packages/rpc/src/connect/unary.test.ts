@@ -94,11 +94,13 @@ for (const version of ['HTTP/1.1', 'HTTP/2']) {
   test(`${version}: the handler sees the capped deadline, the headers and a cancellation`, async () => {
     const body = '{"queryId":"hang"}';
     fast.contexts.length = 0;
+    const startMs = performance.now();
     const request = open(fast, version, body, { ...patient, 'x-name': 'value' }).end(body);
     await waitFor('the handler runs', () => fast.contexts.length === 1);
     const [context] = fast.contexts;
     assert.equal(context.values.get(callKey), undefined, 'the library did not serve it');
-    assert.ok(context.deadlineMs > 30_000 && context.deadlineMs <= 60_000);
+    const { deadlineMs } = context;
+    assert.ok(deadlineMs >= 59_999 - (performance.now() - startMs) && deadlineMs <= 60_000, `${deadlineMs} ms`);
     assert.equal(context.header('x-name'), 'value');
     request.destroy();
     await waitFor('the call is cancelled', () => context.signal.reason?.code === 'CANCELLED');

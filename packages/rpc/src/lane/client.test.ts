@@ -210,14 +210,13 @@ test('a long request gets through a slow line in the end, though PINGs wait behi
     socket.on('close', () => upstream.destroy());
   });
   await using client = createLaneTransport({ baseUrl: line.url, keepalive: { intervalMs: 50, timeoutMs: 100 } });
-  let answer: Uint8Array | undefined;
-  for (let attempt = 1; attempt <= 5 && answer === undefined; attempt++) {
-    answer = await client.rawUnary(unaryMethod, new Uint8Array(400 * bytesPerMs)).catch((error: unknown) => {
+  // Each connection that a PING ends makes the next one wait longer.
+  const answer = await waitFor('a call that gets through', () =>
+    client.rawUnary(unaryMethod, new Uint8Array(400 * bytesPerMs)).catch((error: unknown) => {
       assert.ok(isDomainError(error) && error.code === 'NOT_AVAILABLE');
-      return undefined;
-    });
-  }
-  assert.equal(answer && textOf(answer), 'ok');
+    }),
+  );
+  assert.equal(textOf(answer), 'ok');
 });
 
 test('the next call opens a new connection after the old one died', async () => {

@@ -10,7 +10,7 @@ import { startHttp2 } from './testing/peer.ts';
 describe('the lane', () => {
   const peer = startAnswering(laneClient);
   for (const each of answerCases) {
-    test(each.name, { timeout: 60_000 }, async () => {
+    test(each.name, async () => {
       const status = each.status ?? 0;
       const code = each.code ?? (status === 0 ? 'OK' : errorNameOfStatus(status));
       if (code !== 'OK' && statusOf(code) !== status) assert.ok(each.why, 'a difference has a reason');
@@ -25,7 +25,7 @@ describe('the lane', () => {
 describe('Connect', () => {
   const peer = startAnswering(connectClient);
   for (const each of answerCases) {
-    test(each.name, { timeout: 60_000 }, async () => {
+    test(each.name, async () => {
       const result = await peer.call(each);
       assert.equal(result.status, each.connect?.status ?? each.status ?? 0, JSON.stringify(result));
       compare(result, each);

@@ -148,7 +148,7 @@ for (const [serverName, start] of Object.entries(servers)) {
         await client[Symbol.asyncDispose]();
         await server[Symbol.asyncDispose]();
       });
-      for (const each of cases) test(each.name, { timeout: 60_000 }, () => run(each, client, server));
+      for (const each of cases) test(each.name, () => run(each, client, server));
     });
   }
 }

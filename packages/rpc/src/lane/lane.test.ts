@@ -44,8 +44,8 @@ test('the handler sees headers, peer, deadline and a live signal', async () => {
     },
   });
   await using client = connect(server.url, { headers: () => ({ 'x-word': 'hello' }) });
-  assert.equal(textOf(await client.rawUnary(unaryMethod, bytesOf('x'), { timeoutMs: 2_000 })), 'hello true false');
-  assert.ok(seen?.deadlineMs !== undefined && seen.deadlineMs <= 2_000);
+  assert.equal(textOf(await client.rawUnary(unaryMethod, bytesOf('x'), { timeoutMs: 120_000 })), 'hello true false');
+  assert.ok(seen?.deadlineMs !== undefined && seen.deadlineMs <= 120_000);
   for (const headers of [
     { 'x-bad': 'a\r\nb' },
     { 'X-Upper': 'a' },
@@ -88,13 +88,13 @@ test('errors arrive with code, text, hint and delay; unknown ones with an id onl
   });
 });
 
-test('deadlines end the call on both sides', async () => {
+test('deadlines end the call on both sides', async (t) => {
   let reason: unknown;
-  let hasBegun = false;
+  const begun = Promise.withResolvers<void>();
   const ended = Promise.withResolvers<void>();
   await using server = await startLane({
     unary: async (_request, context) => {
-      hasBegun = true;
+      begun.resolve();
       context.signal.addEventListener('abort', () => {
         reason = context.signal.reason;
         ended.resolve();
@@ -103,10 +103,12 @@ test('deadlines end the call on both sides', async () => {
     },
   });
   await using client = connect(server.url);
-  // On a busy machine, the deadline may expire before the connection opens, and then the server never receives the call.
-  while (!hasBegun) {
-    await assert.rejects(client.rawUnary(unaryMethod, bytesOf('x'), { timeoutMs: 30 }), failsWith('TIMEOUT'));
-  }
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const calling = client.rawUnary(unaryMethod, bytesOf('x'), { timeoutMs: 30 });
+  await begun.promise;
+  t.mock.timers.tick(30);
+  t.mock.timers.reset();
+  await assert.rejects(calling, failsWith('TIMEOUT'));
   await ended.promise;
   assert.ok(isDomainError(reason));
 });

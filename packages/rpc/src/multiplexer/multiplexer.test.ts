@@ -179,13 +179,15 @@ test('a streamed call has its own errors, deadline and cancellation, and a large
 });
 
 test('calls do not wait behind abandoned ones that still run at the server', async () => {
-  await using rig = await start();
+  await using rig = await start({ limits: { requestTimeoutMs: 3_600_000, defaultTimeoutMs: 3_600_000 } });
   await rig.warmUp();
   const abort = new AbortController();
-  const calls = Array.from({ length: streamedCallsMax }, () => rig.call('hold', { signal: abort.signal }));
+  const calls = Array.from({ length: streamedCallsMax }, () =>
+    rig.call('hold', { signal: abort.signal, timeoutMs: 600_000 }),
+  );
   abort.abort();
   await Promise.allSettled(calls);
-  assert.equal(await rig.call('next', { timeoutMs: 5_000 }), 'next');
+  assert.equal(await rig.call('next', { timeoutMs: 120_000 }), 'next');
 });
 
 test("a call keeps its own headers where they differ from the stream's", async () => {

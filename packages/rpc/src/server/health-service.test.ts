@@ -54,7 +54,7 @@ test('Watch sends the current status immediately, and then each change', async (
   assert.deepEqual(seen, [Status.SERVICE_UNKNOWN, Status.SERVING, Status.NOT_SERVING]);
 });
 
-test('watches end when the server begins to close, not after the drain', { timeout: 30_000 }, async () => {
+test('watches end when the server begins to close, not after the drain', async () => {
   await using fixture = await start();
   const { client, server } = fixture;
   await assert.rejects(

@@ -306,7 +306,7 @@ test('close waits for a call that ends in time', async () => {
   const all = callers(server.address.url);
   const calls = all.map(({ client }) => client.updateQuery({}));
   await waitFor('all calls are open', () => server.activeCalls === all.length);
-  const closing = server.close({ drainMs: 10_000 });
+  const closing = server.close({ drainMs: 3_600_000 });
   await sleep(20);
   release.resolve();
   await Promise.all(calls);

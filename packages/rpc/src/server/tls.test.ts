@@ -172,8 +172,7 @@ test('files are read, checked and watched', async () => {
     using watch = watchTlsFiles(files, ({ cert }) => seen.push(cert), { pollMs: 20, logger: silentLogger });
     await new Promise((resolve) => setTimeout(resolve, 50));
     await write(caller);
-    // Less than the default `pollMs`, which would find the file too.
-    await waitFor('the new certificate is seen', () => seen.at(-1) === caller.cert, { timeoutMs: 9_000 });
+    await waitFor('the new certificate is seen', () => seen.at(-1) === caller.cert);
     await write({ cert: node.cert, key: caller.key });
     await waitFor('the mismatch is reported', () => watch.failure !== undefined);
     await write(node);

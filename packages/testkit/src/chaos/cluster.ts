@@ -58,8 +58,6 @@ export const gatewayNode = 'gw';
 export class Cluster implements AsyncDisposable {
   readonly seats: readonly Seat[];
   readonly url: string;
-  /** The longest controller startup so far. */
-  startMaxMs = 0;
   readonly #processes: FleetProcesses;
 
   private constructor(seats: readonly Seat[], processes: FleetProcesses) {
@@ -120,10 +118,7 @@ export class Cluster implements AsyncDisposable {
   /** Starts the controller, stopping it first if it is running. Resolves when it is ready. */
   async start(seat: Seat): Promise<void> {
     if (this.process(seat).isRunning) await this.stop(seat);
-    const startedMs = performance.now();
     await this.#processes.restart('controller', seat.id);
-    // Under strace everything is slow.
-    if (seat.tracing === undefined) this.startMaxMs = Math.max(this.startMaxMs, performance.now() - startedMs);
   }
 
   pause({ id }: Seat): void {

@@ -7,11 +7,10 @@ import { equalValues, type MetadataSnapshotImage } from '@fleetmq/metadata';
 import { MetadataWatch } from '@fleetmq/metadata/link';
 import { isDomainError } from '@fleetmq/shared';
 import { nodeClock, nodeRandom, nodeTimers } from '@fleetmq/shared/node';
+import { hangMs } from '../hang-limit.ts';
 import { createClientPool } from './callers.ts';
 import type { Cluster, Seat } from './cluster.ts';
 import type { Leaders } from './leaders.ts';
-
-const withinMs = 60_000;
 
 export interface Convergence {
   /** Undefined if the members converged. */
@@ -29,16 +28,16 @@ export async function converge(cluster: Cluster, leaders: Leaders): Promise<Conv
     return { finding, tookMs, topics: image?.topics.length ?? 0, version: image?.version ?? 0 };
   };
   let finding: string | undefined = 'nothing was compared';
-  while (performance.now() < startedMs + withinMs) {
+  while (performance.now() < startedMs + hangMs) {
     finding = await differenceOfIndexes(cluster, leaders);
     if (finding === undefined) {
-      const images = await Promise.all(cluster.members.map((seat) => metadataOf(seat, startedMs + withinMs)));
+      const images = await Promise.all(cluster.members.map((seat) => metadataOf(seat, startedMs + hangMs)));
       finding = differenceOfImages(cluster.members, images);
       if (finding === undefined) return result(undefined, images[0]);
     }
     await delay(100);
   }
-  return result(`not within ${withinMs} ms: ${finding}`);
+  return result(`not within ${hangMs} ms: ${finding}`);
 }
 
 async function differenceOfIndexes({ members }: Cluster, leaders: Leaders): Promise<string | undefined> {

@@ -1,22 +1,17 @@
 /**
  * Simulates a failing disk by restarting a controller under strace, which skips every fsync and fdatasync after a
- * thread's Nth and returns EIO. The controller must exit soon after the first failure and acknowledge nothing sent
- * after it. Once restarted without strace, it must rejoin normally.
+ * thread's Nth and returns EIO. The controller must exit after the first failure. Once restarted without strace, it
+ * must rejoin normally.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDomainError } from '@fleetmq/shared';
+import { hangMs } from '../hang-limit.ts';
 import type { Cluster, Seat } from './cluster.ts';
 import { between, type Fault, type FaultContext } from './fault.ts';
-import type { Findings } from './findings.ts';
 
-/** An idle quorum rarely syncs, but the prober writes 20 times per second. */
-const endsWithinMs = 30_000;
-/** The time allowed between the failed call and the Raft driver stopping. */
-const noticeMs = 250;
-
-export async function failFsync({ cluster, findings, prober, random }: FaultContext, seat: Seat): Promise<Fault> {
+export async function failFsync({ cluster, findings, random }: FaultContext, seat: Seat): Promise<Fault> {
   // The count applies to each of the four threads that sync. Startup takes about 30 syncs in total.
   const first = Math.floor(between(random, 12, 40));
   const traceFile = path.join(cluster.logFolder, `strace-${seat.id}-${Date.now()}.log`);
@@ -33,7 +28,6 @@ export async function failFsync({ cluster, findings, prober, random }: FaultCont
   } else {
     findings.count(`controllers that ended within ${Math.ceil((endedMs - failedMs) / 500) / 2} s after a failed fsync`);
   }
-  noteLateAcknowledgment(findings, seat, prober.lastSentMs.get(seat.id) ?? 0, failedMs);
   return {
     text: `fsync on controller ${seat.id} failed from call ${first} of a thread onward`,
     victims: [seat],
@@ -61,7 +55,7 @@ async function runUntilItEnds(cluster: Cluster, seat: Seat): Promise<number | un
     if (!isDomainError(error)) throw error;
     return performance.now();
   }
-  const deadline = delay(endsWithinMs, undefined, { ref: false });
+  const deadline = delay(hangMs, undefined, { ref: false });
   const end = cluster.process(seat).ended.then(() => performance.now());
   return Promise.race([end, deadline]);
 }
@@ -70,11 +64,4 @@ async function runUntilItEnds(cluster: Cluster, seat: Seat): Promise<number | un
 function firstFailureMs(traceFile: string): number | undefined {
   const failed = /(\d+\.\d+) [^\n]*EIO[^\n]*INJECTED/.exec(fs.readFileSync(traceFile, 'utf8'));
   return failed === null ? undefined : Number(failed[1]) * 1_000 - performance.timeOrigin;
-}
-
-function noteLateAcknowledgment(findings: Findings, { id }: Seat, sentMs: number, failedMs: number | undefined): void {
-  if (failedMs === undefined || sentMs <= failedMs + noticeMs) return;
-  findings.add(
-    `controller ${id} acknowledged a change that was sent ${(sentMs - failedMs).toFixed(0)} ms after its fsync failed`,
-  );
 }

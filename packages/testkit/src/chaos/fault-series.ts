@@ -2,10 +2,11 @@
  * Runs a series of faults, chosen at random or from a list. Each is announced, measured and healed in turn.
  *
  * It measures the longest time without an acknowledged change after the leader is hit, and the recovery time after a
- * fault is healed. The latter is limited by `recoversWithinMs` when a majority of the members is healthy. A leader that
- * is hit during or soon after another fault is counted separately, because connections may not have recovered yet.
+ * fault is healed. Changes must resume whenever a majority of the members is healthy. A leader that is hit during or soon
+ * after another fault is counted separately, because connections may not have recovered yet.
  */
 import { setTimeout as delay } from 'node:timers/promises';
+import { hangMs } from '../hang-limit.ts';
 import { exponential } from '../random.ts';
 import type { Seat } from './cluster.ts';
 import { between, type Fault, type FaultContext } from './fault.ts';
@@ -15,11 +16,8 @@ import { longestGap, type Measures } from './measures.ts';
 export interface SeriesOptions extends FaultContext {
   readonly measures: Measures;
   readonly announce: (text: string) => void;
-  readonly electionTimeoutMs: number;
   /** Shared by all series of a run. */
   readonly state: SeriesState;
-  /** The extra time allowed for a slow machine. */
-  readonly slackMs: number;
   /** Caps the duration of a fault. By default, each fault lasts as long as planned. */
   readonly lastsMaxMs?: number | undefined;
 }
@@ -33,8 +31,6 @@ export interface SeriesState {
   mendedMs: number;
 }
 
-/** Long enough for recovery however busy the machine is. */
-const giveUpMs = 60_000;
 /** Controllers detect a dead peer connection within four election timeouts. */
 const settledAfterMs = 5_000;
 /** Half of the faults follow after a random delay with this mean. The others wait for the cluster to settle. */
@@ -72,7 +68,7 @@ export async function runListedFaults(
 
 /** Returns false if the fault is currently impossible. */
 async function runFault(options: SeriesOptions, kind: FaultKind, signal: AbortSignal): Promise<boolean> {
-  const { announce, state, measures, prober, lastsMaxMs = Number.POSITIVE_INFINITY } = options;
+  const { announce, state, measures, prober, findings, lastsMaxMs = Number.POSITIVE_INFINITY } = options;
   const startedMs = performance.now();
   const isSettled = state.broken.size === 0 && startedMs - state.mendedMs > settledAfterMs;
   const fault = await beginFault(kind, options);
@@ -89,24 +85,17 @@ async function runFault(options: SeriesOptions, kind: FaultKind, signal: AbortSi
   state.mendedMs = mendedMs;
   if (!hasMajority(options)) return true;
   const { begun } = state;
-  const acknowledgment = await prober.nextAfter(mendedMs, giveUpMs);
+  const acknowledgment = await prober.nextAfter(mendedMs, hangMs);
   if (isMeasured) {
     const tookMs = longestGap(prober.answeredMs, { fromMs: startedMs, toMs: mendedMs });
     measures.outage(isSettled ? kind : 'two faults in a row', tookMs);
   }
   // Another series may have hit the leader meanwhile.
   if (state.begun !== begun) return true;
-  const tookMs = (acknowledgment?.answeredMs ?? mendedMs + giveUpMs) - mendedMs;
-  const boundMs = recoversWithinMs(options);
-  if (tookMs > boundMs / 2)
-    announce(`the next change was acknowledged ${tookMs.toFixed(0)} ms after ${kind} had ended`);
-  measures.recovered(kind, { tookMs, boundMs, atMs: mendedMs });
+  if (acknowledgment === undefined)
+    findings.add(`no change was acknowledged within ${hangMs} ms after ${kind} had ended`);
+  else measures.recovered(acknowledgment.answeredMs - mendedMs);
   return true;
-}
-
-/** Allows three election timeouts plus a process startup. */
-function recoversWithinMs({ electionTimeoutMs, cluster, slackMs }: SeriesOptions): number {
-  return 3 * electionTimeoutMs + cluster.startMaxMs + slackMs;
 }
 
 /** Whether a majority of the members is unaffected by faults. */

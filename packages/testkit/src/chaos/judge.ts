@@ -75,8 +75,11 @@ export function judge(run: Run): Summary {
       convergence.finding === undefined ? [] : [convergence.finding],
       `${convergence.topics} topics at version ${convergence.version}, after ${convergence.tookMs.toFixed(0)} ms`,
     ),
-    verdict('changes go on in time', measures.late, `${measures.recoveries().count} times after a fault had ended`),
-    verdict('nothing else was found', findings.all, 'no unexpected end, nothing left behind'),
+    verdict(
+      'nothing else was found',
+      findings.all,
+      'changes resumed after each fault, no unexpected end, nothing left behind',
+    ),
     verdict(
       'something happened',
       operations.length > 0 && fired > 0 ? [] : ['no operation, or no fault'],

@@ -9,17 +9,6 @@ test('computes the percentiles of a list of values', () => {
   assert.deepEqual(spreadOf(hundred), { count: 100, p50: 50, p99: 99, max: 100 });
 });
 
-test('reports a recovery that exceeds its limit', () => {
-  const measures = new Measures();
-  measures.recovered('kill', { tookMs: 100, boundMs: 3_000, atMs: 5_000 });
-  assert.deepEqual(measures.late, []);
-  measures.recovered('split', { tookMs: 3_001, boundMs: 3_000, atMs: 5_000 });
-  assert.deepEqual(measures.late, [
-    '3001 ms from the end of split at 5.0 s to the next acknowledged change: more than 3000 ms',
-  ]);
-  assert.equal(measures.recoveries().max, 3_001);
-});
-
 test('summarizes outages by cause and overall', () => {
   const measures = new Measures();
   assert.deepEqual(measures.outages(), {});

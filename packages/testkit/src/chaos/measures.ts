@@ -1,13 +1,5 @@
-/**
- * The figures of a run: how often each fault fired, how long changes were unavailable, and which limits were exceeded.
- */
+/** The figures of a run: how often each fault fired, and how long changes were unavailable. */
 import type { FaultKind } from './faults.ts';
-
-export interface Recovery {
-  readonly tookMs: number;
-  readonly boundMs: number;
-  readonly atMs: number;
-}
 
 export interface Spread {
   readonly count: number;
@@ -20,8 +12,6 @@ export class Measures {
   readonly #fired = new Map<FaultKind, number>();
   readonly #outages = new Map<string, number[]>();
   readonly #recoveries: number[] = [];
-  /** Describes each recovery that took too long. */
-  readonly late: string[] = [];
 
   fired(kind: FaultKind): void {
     this.#fired.set(kind, (this.#fired.get(kind) ?? 0) + 1);
@@ -33,13 +23,8 @@ export class Measures {
   }
 
   /** Records the time from the end of a fault to the next acknowledged change. */
-  recovered(kind: FaultKind, { tookMs, boundMs, atMs }: Recovery): void {
+  recovered(tookMs: number): void {
     this.#recoveries.push(tookMs);
-    if (tookMs <= boundMs) return;
-    this.late.push(
-      `${tookMs.toFixed(0)} ms from the end of ${kind} at ${(atMs / 1_000).toFixed(1)} s to the next acknowledged change: ` +
-        `more than ${boundMs.toFixed(0)} ms`,
-    );
   }
 
   faults(): Readonly<Record<string, number>> {

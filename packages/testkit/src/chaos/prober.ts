@@ -7,6 +7,7 @@ import { AdminService } from '@fleetmq/gen/controller/admin';
 import { apiVersion } from '@fleetmq/metadata';
 import type { RpcPool } from '@fleetmq/rpc';
 import { seededRandom } from '@fleetmq/shared';
+import { hangMs } from '../hang-limit.ts';
 import { createClientPool, directCaller, followingCaller, urlOf } from './callers.ts';
 import type { Cluster, Seat } from './cluster.ts';
 
@@ -33,8 +34,6 @@ export class Prober implements AsyncDisposable {
   #last: Acknowledgment | undefined;
   /** The acknowledgment times, in ascending order. */
   readonly answeredMs: number[] = [];
-  /** By controller id: when the newest acknowledged change was sent. */
-  readonly lastSentMs: Map<number, number> = new Map();
 
   private constructor(cluster: Cluster) {
     this.#timer = setInterval(() => {
@@ -47,7 +46,7 @@ export class Prober implements AsyncDisposable {
     await using pool = createClientPool();
     const caller = followingCaller(pool, cluster.seats, seededRandom(1));
     const request = { version: apiVersion, name: topic, replicationFactor: 1 };
-    await caller.call(AdminService.method.createTopic, request, { timeoutMs: 30_000 });
+    await caller.call(AdminService.method.createTopic, request, { timeoutMs: hangMs });
     return new Prober(cluster);
   }
 
@@ -81,7 +80,6 @@ export class Prober implements AsyncDisposable {
     }
     this.#last = { seat, sentMs, answeredMs: performance.now() };
     this.answeredMs.push(this.#last.answeredMs);
-    this.lastSentMs.set(seat.id, Math.max(sentMs, this.lastSentMs.get(seat.id) ?? 0));
     for (const waiter of [...this.#waiters]) if (sentMs > waiter.sinceMs) waiter.resolve(this.#last);
   }
 }

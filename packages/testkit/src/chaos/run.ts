@@ -6,6 +6,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDomainError } from '@fleetmq/shared';
+import { hangMs } from '../hang-limit.ts';
 import { streamsOf } from '../random.ts';
 import { brokerNode, Cluster, controllerNodes, gatewayNode } from './cluster.ts';
 import { type Convergence, converge } from './convergence.ts';
@@ -37,8 +38,6 @@ export interface ChaosOptions {
   readonly out: string;
   /** Caps the duration of a fault. By default, each lasts as long as planned (up to 30 s for a pause). */
   readonly lastsMaxMs?: number;
-  /** The extra recovery time allowed for a busy machine. Default 0. */
-  readonly slackMs?: number;
   readonly print: (line: string) => void;
   /** Ends the run early. The cluster is still healed and checked. */
   readonly signal?: AbortSignal;
@@ -46,7 +45,6 @@ export interface ChaosOptions {
 
 const electionTimeoutMs = 1_000;
 const exchangeEveryMs = 20_000;
-const healedWithinMs = 60_000;
 
 export async function runChaos(options: ChaosOptions): Promise<Summary> {
   fs.mkdirSync(options.out, { recursive: true });
@@ -84,18 +82,15 @@ async function runIn(slot: Slot, options: ChaosOptions, findings: Findings) {
     findings,
     measures,
     announce,
-    electionTimeoutMs,
     state: { broken: new Set<Fault>(), begun: 0, mendedMs: performance.now() },
     lastsMaxMs: options.lastsMaxMs,
-    slackMs: options.slackMs ?? 0,
   };
   await breakThings(options, { ...series, random: random('faults') });
   announce('healing');
   await healAll(cluster, network);
   const healedMs = performance.now();
-  const acknowledgment = await prober.nextAfter(healedMs, healedWithinMs);
-  if (acknowledgment === undefined)
-    findings.add(`no change was acknowledged within ${healedWithinMs} ms after healing`);
+  const acknowledgment = await prober.nextAfter(healedMs, hangMs);
+  if (acknowledgment === undefined) findings.add(`no change was acknowledged within ${hangMs} ms after healing`);
   await load.stop();
   await prober[Symbol.asyncDispose]();
   const found = await load.readAll();

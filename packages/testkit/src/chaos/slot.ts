@@ -15,11 +15,11 @@ import * as os from 'node:os';
 import * as path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { DomainError } from '@fleetmq/shared';
+import { hangMs } from '../hang-limit.ts';
 import { run } from './command.ts';
 import type { Findings } from './findings.ts';
 
 const slots = 16;
-const endsWithinMs = 10_000;
 
 export interface Slot extends AsyncDisposable {
   readonly number: number;
@@ -151,7 +151,7 @@ function backingFileOf(loop: string): string {
 
 /** The kernel detaches a loop device when its last user closes it, so a missing device is not an error. */
 async function detachLoops(prefix: string): Promise<void> {
-  const deadlineMs = performance.now() + endsWithinMs;
+  const deadlineMs = performance.now() + hangMs;
   for (let loops = loopsOf(prefix); loops.length > 0; loops = loopsOf(prefix)) {
     if (performance.now() > deadlineMs) throw new DomainError('TIMEOUT', `${loops.join()} cannot be detached`);
     for (const loop of loops) await run('losetup', ['-d', loop]).catch(() => undefined);
@@ -160,7 +160,7 @@ async function detachLoops(prefix: string): Promise<void> {
 }
 
 async function endProcesses(namespace: string): Promise<void> {
-  const deadlineMs = performance.now() + endsWithinMs;
+  const deadlineMs = performance.now() + hangMs;
   for (;;) {
     const pids = (await run('ip', ['netns', 'pids', namespace])).split('\n').filter((pid) => pid !== '');
     if (pids.length === 0) return;

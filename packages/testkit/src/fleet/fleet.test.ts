@@ -7,6 +7,8 @@ import { setImmediate } from 'node:timers/promises';
 import { codec } from '@fleetmq/client/node';
 import { silentLogger } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
+import { producerGivingUpOn } from '../../../client/src/testing/deadlines.ts';
+import { ShiftedClock } from './clock.ts';
 import { type Fleet, startFleet } from './fleet.ts';
 
 async function valuesOf(fleet: Fleet, topic: string): Promise<string[]> {
@@ -86,9 +88,13 @@ describe('an in-process cluster', () => {
     assert.deepEqual(fenced, [2]);
   });
 
-  test('is in service before any broker has sent its second regular heartbeat', async () => {
-    const controller = { 'broker.heartbeat-ms': 30_000, 'broker.session-timeout-ms': 60_000 };
-    await using fleet = await startFleet({ controllers: 1, settings: { controller }, startTimeoutMs: 15_000 });
+  test('is in service before any broker has sent its second regular heartbeat', async (t) => {
+    const { after } = ShiftedClock.prototype;
+    t.mock.method(ShiftedClock.prototype, 'after', function (delayMs, run) {
+      return after.call(this, delayMs < 30_000 ? delayMs : 3_600_000, run);
+    });
+    const controller = { 'broker.heartbeat-ms': '1min', 'broker.session-timeout-ms': '10min' };
+    await using fleet = await startFleet({ controllers: 1, settings: { controller }, startTimeoutMs: 120_000 });
     await fleet.waitForActiveBrokers(3);
   });
 
@@ -125,7 +131,8 @@ describe('an in-process cluster', () => {
       memoryBytesMax,
       topics: { full: {}, other: {} },
     });
-    await using producer = fleet.client.producer({ deliveryTimeoutMs: 1_000 });
+    await using stack = new AsyncDisposableStack();
+    const producer = await producerGivingUpOn(stack, fleet.url, 'DISK_FULL');
     const value = new Uint8Array(500_000);
     const fill = async (): Promise<void> => {
       for (;;) await producer.send('full', value);
@@ -150,7 +157,7 @@ describe('an in-process cluster', () => {
 
   test('keeps producers and consumers working when its clock advances by days', async () => {
     await using fleet = await startFleet({ controllers: 1, brokers: 1, topics: { t: {} } });
-    await using producer = fleet.client.producer({ deliveryTimeoutMs: 10_000 });
+    await using producer = fleet.client.producer();
     const consumer = fleet.client.consumer({ topic: 't', from: 'earliest', value: codec.string });
     const records = consumer[Symbol.asyncIterator]();
     for (const value of ['today', 'tomorrow', 'the day after']) {

@@ -14,14 +14,14 @@ function cut(socket: net.Socket, answer: string): void {
 }
 
 /** Returns the client's complaints about a server that calls `treat` on each connection after its first bytes. */
-async function complaintsAt(treat: (socket: net.Socket) => void): Promise<string[]> {
+async function complaintsAt(treat: (socket: net.Socket) => void, giveUpMs?: number): Promise<string[]> {
   await using door = net.createServer((socket) => {
     socket.on('error', () => socket.destroy());
     socket.once('data', () => treat(socket));
   });
   await once(door.listen(0, '127.0.0.1'), 'listening');
   const tally = new Tally();
-  await endlessHttp1Headers(tally, 'door', `127.0.0.1:${(door.address() as net.AddressInfo).port}`, 0.6);
+  await endlessHttp1Headers(tally, 'door', `127.0.0.1:${(door.address() as net.AddressInfo).port}`, giveUpMs);
   return [...new Set(tally.report().unexpected)];
 }
 
@@ -33,7 +33,7 @@ test('a server that returns 408 is not reported even if the client stalls and wr
   const waiting: net.Socket[] = [];
   const cutAndStandStill = (): void => {
     for (const socket of waiting) cut(socket, timedOut);
-    // Timers come before the next poll, and by then more than one byte is due.
+    // Timers come before the next poll, and by then the next byte is due.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 250);
   };
   const complaints = await complaintsAt((socket) => {
@@ -42,16 +42,16 @@ test('a server that returns 408 is not reported even if the client stalls and wr
   assert.deepEqual(complaints, []);
 });
 
-const badDoors: Record<string, [treat: (socket: net.Socket) => void, complaint: RegExp]> = {
+const badDoors: Record<string, [treat: (socket: net.Socket) => void, complaint: RegExp, giveUpMs?: number]> = {
   'closes without a response': [(socket) => socket.destroy(), /that stop: no answer, not 408$/],
   'resets without a response': [(socket) => socket.resetAndDestroy(), /that stop: no answer, not 408$/],
   'returns another status': [(socket) => cut(socket, 'HTTP/1.1 500 Oh\r\n\r\n'), /that stop: 500, not 408$/],
-  'waits forever': [() => undefined, /that never end: kept, not 408/],
+  'waits forever': [() => undefined, /that never end: kept, not 408/, 500],
 };
 
-for (const [name, [treat, complaint]] of Object.entries(badDoors)) {
+for (const [name, [treat, complaint, giveUpMs]] of Object.entries(badDoors)) {
   test(`a server that ${name} is reported`, async () => {
-    const complaints = await complaintsAt(treat);
+    const complaints = await complaintsAt(treat, giveUpMs);
     assert.ok(
       complaints.some((each) => complaint.test(each)),
       complaints.join('\n'),

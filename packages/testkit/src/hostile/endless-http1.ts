@@ -4,33 +4,35 @@
  * response, because writing to a closed connection causes a reset that can discard it (RFC 9112, section 9.6).
  */
 import net from 'node:net';
-import { paced, type Tally, within } from './tally.ts';
+import { repeatUntil, type Tally } from './tally.ts';
 
 /** The number of connections to each endpoint. */
 export const http1Callers = 25;
-/**
- * How long a connection may stay open after the last byte. It must be below the server's limit, or a server with only
- * an idle timeout would pass.
- */
-const graceMs = 1_000;
 
 interface Caller {
   readonly socket: net.Socket;
   readonly isSilent: boolean;
-  /** Resolves on close with the response status, or else `write refused` or `no answer`. */
-  readonly ending: Promise<string>;
+  /** Once the connection is closed: the response status, or else `write refused` or `no answer`. */
+  ending: string | undefined;
 }
 
-/** Calls `address` (host:port) for `seconds`, and records how each connection ends. `door` labels the complaints. */
-export async function endlessHttp1Headers(tally: Tally, door: string, address: string, seconds: number): Promise<void> {
+/**
+ * Calls `address` (host:port), and records how each connection ends. `door` labels the complaints. The bytes never stop, so a
+ * server with only an idle timeout keeps half of the connections.
+ */
+export async function endlessHttp1Headers(
+  tally: Tally,
+  door: string,
+  address: string,
+  giveUpMs?: number,
+): Promise<void> {
   const callers = Array.from({ length: http1Callers }, (_, number) => beginHeaders(address, number % 2 === 0));
   tally.act(callers.length);
-  await paced({ perSecond: 10, seconds }, () => {
+  const writeByte = (): void => {
     for (const { socket, isSilent } of callers) if (!isSilent && socket.writable) socket.write('a');
-  });
-  const endings = await Promise.all(callers.map(({ ending }) => within(ending, graceMs)));
-  for (const [number, { socket, isSilent }] of callers.entries()) {
-    const ending = endings[number] ?? 'kept';
+  };
+  await repeatUntil(() => callers.every(({ ending }) => ending !== undefined), writeByte, giveUpMs);
+  for (const { socket, isSilent, ending = 'kept' } of callers) {
     if (isSilent) tally.expect(`${door}: HTTP/1.1 headers that stop`, ending, ['408']);
     else tally.expect(`${door}: HTTP/1.1 headers that never end`, ending, ['408', 'write refused']);
     socket.destroy();
@@ -49,6 +51,9 @@ function beginHeaders(address: string, isSilent: boolean): Caller {
     answer += chunk.toString('latin1');
   });
   socket.write('POST /x HTTP/1.1\r\nhost: x\r\nx-slow: ');
-  const ending = new Promise<string>((resolve) => socket.once('close', () => resolve(answer.split(' ')[1] ?? silence)));
-  return { socket, isSilent, ending };
+  const caller: Caller = { socket, isSilent, ending: undefined };
+  socket.once('close', () => {
+    caller.ending = answer.split(' ')[1] ?? silence;
+  });
+  return caller;
 }

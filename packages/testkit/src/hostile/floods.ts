@@ -3,6 +3,8 @@
  * the server reset (CVE-2025-8671), PING, SETTINGS, empty DATA and endless CONTINUATION (CVE-2024-27316 and similar).
  * The server closes a connection that exceeds the limits with GOAWAY, and tolerates the others.
  */
+
+import { hangMs } from '../hang-limit.ts';
 import { flag, frame, frameType, grpcHeaders, RawHttp2, settings, uint32 } from './raw-http2.ts';
 import { type HostileOrder, paced, Tally, within } from './tally.ts';
 
@@ -146,7 +148,10 @@ async function runFlood(
     tally.act(flood.burst);
   };
   const pace = { perSecond: flood.perSecond / flood.burst, seconds, underWayMax: 1 };
-  await paced(pace, (index) => (connection.isOpen ? send(index) : reopen().then(() => send(index))));
+  // A server that is short of CPU time may need more than one round to reach its limit.
+  for (let rounds = 0; isBorne && rounds * seconds * 1_000 < hangMs; rounds++) {
+    await paced(pace, (index) => (connection.isOpen ? send(index) : reopen().then(() => send(index))));
+  }
   if (isBorne) tally.complain(`${door}: a flood of ${flood.what} was borne`);
   connection.destroy();
 }

@@ -8,15 +8,18 @@ import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
+import { hangMs } from '../hang-limit.ts';
 
 /** The calls are split evenly between writes and reads on both endpoints. */
 const callsPerSecond = 200;
+/** Further calls are skipped, so that a slow machine does not build up a backlog that the server would refuse. */
+const inFlightMax = 200;
 const valueBytes = 100;
 /** How late the 1 ms timer may fire without counting as a stall. */
 const toleranceMs = 3;
 const acks = AcknowledgmentLevel.ACK_ALL;
 /** Without a deadline, a call would get the shortened `limits.request-ms`, and would fail on a busy machine. */
-const deadline = { timeoutMs: 30_000 };
+const deadline = { timeoutMs: hangMs };
 
 export interface Latencies {
   readonly calls: number;
@@ -87,6 +90,7 @@ export class GoodCaller implements AsyncDisposable {
     this.#stoodStillMs = this.#standstillMs(nowMs);
     this.#lookedAtMs = nowMs;
     for (; this.#dueMs <= nowMs; this.#dueMs += 1000 / callsPerSecond) {
+      if (this.#underWay.size >= inFlightMax) continue;
       const number = this.#count++;
       const way = this.#ways[number % this.#ways.length] as Way;
       const isWrite = Math.floor(number / this.#ways.length) % 2 === 0;

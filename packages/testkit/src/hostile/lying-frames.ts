@@ -3,6 +3,7 @@
  * compressed, or two in a unary call. Each uses its own stream on a shared connection and gets its own grpc-status.
  */
 import http2 from 'node:http2';
+import { hangMs } from '../hang-limit.ts';
 import { grpcFrame } from './raw-http2.ts';
 import { type HostileOrder, paced, Tally, within } from './tally.ts';
 
@@ -45,7 +46,7 @@ export async function lyingFrames({ doors, seconds }: HostileOrder): Promise<Tal
       await paced({ perSecond, seconds }, async (index) => {
         const lie = lies[index % lies.length] as LyingFrame;
         tally.act();
-        const status = (await within(callWith(session, lie.bytes), 5_000)) ?? 'no answer';
+        const status = (await within(callWith(session, lie.bytes), hangMs)) ?? 'no answer';
         const name = Object.entries(statuses).find(([, number]) => number === status)?.[0] ?? status;
         tally.expect(`${door}: a frame ${lie.what}`, name, [lie.status]);
       });

@@ -5,16 +5,16 @@
  */
 import { create, toBinary } from '@bufbuild/protobuf';
 import { FetchRequestSchema, SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { hangMs } from '../hang-limit.ts';
 import { endlessHttp1Headers } from './endless-http1.ts';
 import { flag, frame, frameType, grpcFrame, grpcHeaders, RawHttp2, settings, uint32 } from './raw-http2.ts';
-import { type HostileOrder, paced, Tally, within } from './tally.ts';
+import { type HostileOrder, paced, repeatUntil, Tally } from './tally.ts';
 
 /** The number of connections per endpoint and kind of client. */
 const connections = 4;
 const streamsPerConnection = 25;
 const farDeadline = { 'grpc-timeout': '10M' };
-/** `stallMs` matches the test's `limits.stall-ms`, and `graceMs` allows for a busy machine. */
-const [stallMs, graceMs] = [2_000, 1_500];
 /** Each connection opens one stream per tick until all are open. Half of the readers read one byte per second. */
 const ticksPerSecond = 20;
 
@@ -25,10 +25,10 @@ export async function slowReaders({ doors, topic, seconds }: HostileOrder): Prom
   await eachConnection(doors, async (door, address, number) => {
     const connection = await RawHttp2.open(address);
     const open = new Set<number>();
-    /** When each response started. A stream that is still queued holds no memory, so it may keep waiting. */
-    const answeredMs = new Map<number, number>();
+    /** The streams whose response has started. One that is still queued holds no memory, so it may keep waiting. */
+    const answered = new Set<number>();
     connection.onHeaders = (id, isLast) => {
-      answeredMs.set(id, performance.now());
+      answered.add(id);
       if (isLast && open.delete(id)) tally.note('refused with a status');
     };
     const path = '/rustmq.client.ConsumerService/Subscribe';
@@ -36,34 +36,41 @@ export async function slowReaders({ doors, topic, seconds }: HostileOrder): Prom
       open.delete(id);
       tally.expect(`${door}: a reader that does not read`, `RST ${code}`, ['RST ENHANCE_YOUR_CALM']);
     };
-    const isTrickle = number % 2 === 1;
+    const readByte = (): void => {
+      if (number % 2 === 0) return;
+      for (const id of open) connection.write(frame(frameType.window, 0, id, uint32(1)));
+    };
     await paced({ perSecond: ticksPerSecond, seconds }, (tick) => {
       if (tick < streamsPerConnection) {
         open.add(call(connection, path, subscribe));
         tally.act();
       }
-      if (!isTrickle || tick % ticksPerSecond !== 0) return;
-      for (const id of open) connection.write(frame(frameType.window, 0, id, uint32(1)));
+      if (tick % ticksPerSecond === 0) readByte();
     });
-    const kept = [...open].filter((id) => performance.now() - (answeredMs.get(id) ?? Infinity) > stallMs + graceMs);
-    if (kept.length > 0) tally.complain(`${door}: ${kept.length} readers that do not read still have their streams`);
+    const started = [...answered];
+    const keptCount = (): number => started.filter((id) => open.has(id)).length;
+    await repeatUntil(
+      () => keptCount() === 0,
+      (tick) => tick % 10 === 0 && readByte(),
+    );
+    if (keptCount() > 0) tally.complain(`${door}: ${keptCount()} readers that do not read still have their streams`);
     connection.destroy();
   });
   return tally;
 }
 
-export async function slowWriters(order: HostileOrder): Promise<Tally> {
+export async function slowWriters({ doors }: HostileOrder): Promise<Tally> {
   const tally = new Tally();
-  await eachConnection(order.doors, async (door, address, number) => {
-    if (number === 0) await endlessHeaders(tally, door, address, order.seconds);
-    else if (number === 1) await endlessHttp1Headers(tally, door, address, order.seconds);
-    else await dribble(tally, door, address, order.seconds);
+  await eachConnection(doors, async (door, address, number) => {
+    if (number === 0) await endlessHeaders(tally, door, address);
+    else if (number === 1) await endlessHttp1Headers(tally, door, address);
+    else await dribble(tally, door, address);
   });
   return tally;
 }
 
-/** Sends ProduceBatch bodies at ten bytes per second each. Half of the calls set a distant deadline. */
-async function dribble(tally: Tally, door: string, address: string, seconds: number): Promise<void> {
+/** Sends ProduceBatch bodies of 64 KiB at ten bytes per second each. Half of the calls set a distant deadline. */
+async function dribble(tally: Tally, door: string, address: string): Promise<void> {
   const connection = await RawHttp2.open(address);
   const open = new Set<number>();
   connection.onHeaders = (id, isLast) => {
@@ -76,19 +83,20 @@ async function dribble(tally: Tally, door: string, address: string, seconds: num
     const id = connection.nextStreamId();
     const headers = grpcHeaders('/rustmq.client.ProducerService/ProduceBatch', i % 2 === 0 ? {} : farDeadline);
     connection.write(frame(frameType.headers, flag.endHeaders, id, headers));
-    connection.write(frame(frameType.data, 0, id, Buffer.from([0, 0, 0, 4, 0])));
+    connection.write(frame(frameType.data, 0, id, Buffer.from([0, 0, 1, 0, 0])));
     open.add(id);
   }
   tally.act(open.size);
-  await paced({ perSecond: 10, seconds }, () => {
+  const writeByte = (): void => {
     connection.write(...[...open].map((id) => frame(frameType.data, 0, id, Buffer.from([0x0a]))));
-  });
+  };
+  await repeatUntil(() => open.size === 0, writeByte);
   if (open.size > 0) tally.complain(`${door}: ${open.size} slow writers still have their streams`);
   connection.destroy();
 }
 
 /** HEADERS without END_HEADERS, and nothing after them. */
-async function endlessHeaders(tally: Tally, door: string, address: string, seconds: number): Promise<void> {
+async function endlessHeaders(tally: Tally, door: string, address: string): Promise<void> {
   const all = await Promise.all(Array.from({ length: streamsPerConnection }, () => RawHttp2.open(address)));
   tally.act(all.length);
   for (const connection of all) {
@@ -97,12 +105,8 @@ async function endlessHeaders(tally: Tally, door: string, address: string, secon
   }
   await Promise.all(
     all.map(async (connection) => {
-      await within(connection.closed, seconds * 1_000);
-      // The server checks once per second, so it may notice both the last byte and the `limits.idle-ms` expiry that
-      // late.
-      if (connection.isOpen) await within(connection.closed, graceMs);
-      const answer = connection.isOpen ? 'kept' : connection.ending;
-      tally.expect(`${door}: headers that never end`, answer, ['closed', 'GOAWAY NO_ERROR']);
+      await waitFor('the end of the connection', () => !connection.isOpen, { timeoutMs: hangMs, intervalMs: 100 });
+      tally.expect(`${door}: headers that never end`, connection.ending, ['closed', 'GOAWAY NO_ERROR']);
       connection.destroy();
     }),
   );

@@ -3,6 +3,7 @@
  * of by the responses, with a limit on calls in flight so that a run measures the server and not the client.
  */
 import { setTimeout as delay } from 'node:timers/promises';
+import { hangMs } from '../hang-limit.ts';
 
 /** A request to the process that runs all abusive clients. It responds with a `HostileReport`. */
 export interface HostileOrder {
@@ -22,6 +23,7 @@ export interface HostileReport {
 }
 
 const unexpectedMax = 5;
+const tickMs = 100;
 
 export class Tally {
   #operations = 0;
@@ -85,6 +87,18 @@ export async function paced(pace: Pace, act: (index: number) => Promise<void> | 
     await delay(5);
   }
   await Promise.all(underWay);
+}
+
+/** Calls `act` ten times a second until `isDone` returns true, or until it gives up. */
+export async function repeatUntil(
+  isDone: () => boolean,
+  act: (tick: number) => void,
+  giveUpMs: number = hangMs,
+): Promise<void> {
+  for (let tick = 0; !isDone() && tick * tickMs < giveUpMs; tick++) {
+    act(tick);
+    await delay(tickMs);
+  }
 }
 
 /** Resolves with the promise's value, or with `undefined` after `ms`. */

@@ -34,7 +34,6 @@ const brokerNode = (id: number): NodeName => nodeOf('broker', id);
 
 export class PowerFleet implements TrialFleet {
   readonly brokerIds = brokerIds;
-  startMaxMs = 0;
   readonly #processes: FleetProcesses;
   readonly #network: PrivateNetwork;
   readonly #nodes: readonly NodeName[];
@@ -117,9 +116,7 @@ export class PowerFleet implements TrialFleet {
 
   /** Resolves when the broker is ready. */
   async startBroker(id: number): Promise<void> {
-    const startedMs = performance.now();
     await this.#processes.restart('broker', id);
-    this.startMaxMs = Math.max(this.startMaxMs, performance.now() - startedMs);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -6,8 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { DomainError } from '@fleetmq/shared';
 import { run } from '../chaos/command.ts';
 import { loopsOn } from '../chaos/slot.ts';
-
-const busyMaxMs = 10_000;
+import { hangMs } from '../hang-limit.ts';
 
 export class ImageDisk {
   /** The mount point. */
@@ -58,7 +57,7 @@ export async function mountImage(image: string, folder: string): Promise<void> {
 
 /** Retries `action`, because a file system or loop device can stay busy briefly after its last user exits. */
 async function insist(action: () => Promise<unknown>): Promise<void> {
-  const deadlineMs = performance.now() + busyMaxMs;
+  const deadlineMs = performance.now() + hangMs;
   for (;;) {
     try {
       await action();

@@ -12,6 +12,7 @@ import * as path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Client, TopicDescription } from '@fleetmq/client/node';
 import type { Findings } from '../chaos/findings.ts';
+import { hangMs } from '../hang-limit.ts';
 import type { Acknowledgments } from './acknowledgments.ts';
 import type { TrialFleet } from './fleet.ts';
 import { readValue } from './load.ts';
@@ -28,7 +29,6 @@ export interface AuditOptions {
 /**
  * Comparisons are retried, because a replica that was just in sync may have fallen behind and be truncating its log.
  */
-const equalWithinMs = 20_000;
 
 /** The contents of a partition that earlier rounds have verified. */
 interface Known {
@@ -117,7 +117,7 @@ export class Audit {
     where: string,
   ): Promise<StoredLog> {
     const { fleet, findings } = this.#options;
-    const deadlineMs = performance.now() + equalWithinMs;
+    const deadlineMs = performance.now() + hangMs;
     for (;;) {
       const logs = new Map(replicas.map((id) => [id, readStoredLog(path.join(fleet.diskFolder(id), folder), range)]));
       const difference = differenceOf(logs);

@@ -4,8 +4,6 @@ export interface TrialFleet extends AsyncDisposable {
   readonly brokerAddresses: readonly string[];
   readonly brokerIds: readonly number[];
   readonly logFolder: string;
-  /** The longest broker startup so far. */
-  readonly startMaxMs: number;
   /** Returns a broker's data directory. */
   diskFolder(brokerId: number): string;
 }

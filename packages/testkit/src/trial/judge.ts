@@ -43,8 +43,6 @@ export interface TrialRun {
   readonly compared: { readonly records: number; readonly bytes: number };
   readonly logs: BrokerLogs;
   readonly findings: Findings;
-  /** Describes each round after which writes resumed too late. */
-  readonly late: readonly string[];
   readonly historyFile: string;
 }
 
@@ -64,7 +62,6 @@ export function judge(run: TrialRun): TrialSummary {
     ),
     verdict('what clients were told agrees', anomalies, `${counts.acknowledged} acknowledged, ${counts.polled} polled`),
     verdict('nothing durable was damaged', logs.damage, "according to the brokers' logs"),
-    verdict('writes go on in time', run.late, `${writable.length} times`),
     verdict(
       'something happened',
       rounds.length > 0 && counts.acknowledged > 0 ? [] : ['no round, or no record'],

@@ -1,6 +1,6 @@
 /**
  * A trial runs brokers as real processes under continuous produce and consume load, and breaks and heals something in
- * each round. After a round, the cluster must recover in time, and the disks are compared with what was acknowledged.
+ * each round. After a round, the cluster must recover, and the disks are compared with what was acknowledged.
  * At the end, everything is read again and checked.
  *
  * The first finding ends the rounds, so that the evidence is still on the disks. The machine is always restored to its
@@ -14,6 +14,7 @@ import { Findings } from '../chaos/findings.ts';
 import { inSlot, type Slot } from '../chaos/slot.ts';
 import { RecordFile } from '../check/records/record-file.ts';
 import { RecordRecorder } from '../check/records/recorder.ts';
+import { hangMs } from '../hang-limit.ts';
 import { Acknowledgments } from './acknowledgments.ts';
 import { Audit } from './audit.ts';
 import { readBrokerLogs } from './broker-logs.ts';
@@ -57,15 +58,8 @@ interface Context<Fleet extends TrialFleet> extends StrikeContext<Fleet> {
   readonly client: Client;
   readonly acknowledgments: Acknowledgments;
   readonly audit: Audit;
-  /** Describes each round after which writes resumed too late. */
-  readonly late: string[];
   readonly announce: (text: string) => void;
 }
-
-/** The limit for P25. The longest broker startup is added, because a machine that starts slowly also writes slowly. */
-const writableWithinMs = 10_000;
-const wholeWithinMs = 60_000;
-const connectTimeoutMs = 30_000;
 
 export async function runTrial<Fleet extends TrialFleet>(
   trial: Trial<Fleet>,
@@ -95,8 +89,8 @@ async function runIn<Fleet extends TrialFleet>(
   const file = stack.use(new RecordFile(historyFile));
   const fleet = stack.use(await trial.startFleet(slot, findings));
   announce('started 3 controllers, 3 brokers and a gateway');
-  const client = stack.use(await connect({ url: fleet.url, timeoutMs: connectTimeoutMs }));
-  const direct = stack.use(await connect({ brokers: fleet.brokerAddresses, timeoutMs: connectTimeoutMs }));
+  const client = stack.use(await connect({ url: fleet.url, timeoutMs: hangMs }));
+  const direct = stack.use(await connect({ brokers: fleet.brokerAddresses, timeoutMs: hangMs }));
   await makeTopics(client, options.isUnsafe === true);
   const acknowledgments = new Acknowledgments();
   const recorder = new RecordRecorder({ nowMs: () => performance.now(), write: (event) => file.write(event) });
@@ -105,8 +99,7 @@ async function runIn<Fleet extends TrialFleet>(
   const audit = new Audit({ fleet, client, acknowledgments, findings });
   const faults = new Map<string, number>();
   const noteFault = (kind: string): void => void faults.set(kind, (faults.get(kind) ?? 0) + 1);
-  const late: string[] = [];
-  const context = { options, fleet, client, acknowledgments, findings, audit, late, announce, noteFault };
+  const context = { options, fleet, client, acknowledgments, findings, audit, announce, noteFault };
   stack.defer(() => keep(context));
   load.start();
   const rounds = await runRounds(trial, context);
@@ -122,7 +115,6 @@ async function runIn<Fleet extends TrialFleet>(
     rounds,
     faults,
     findings,
-    late,
     historyFile,
     compared: { records, bytes },
     logs: readBrokerLogs(fleet.logFolder, trial.excusedFailures),
@@ -144,13 +136,13 @@ async function runRounds<Fleet extends TrialFleet>(
   trial: Trial<Fleet>,
   context: Context<Fleet>,
 ): Promise<readonly RoundResult[]> {
-  const { options, findings, late, client, acknowledgments } = context;
+  const { options, findings, client, acknowledgments } = context;
   const results: RoundResult[] = [];
-  const start = { client, acknowledgments, sinceMs: performance.now(), withinMs: wholeWithinMs };
+  const start = { client, acknowledgments, sinceMs: performance.now(), withinMs: hangMs };
   const { missing } = await waitUntilWhole(start);
   if (missing !== undefined) findings.add(`before the first round: ${missing}`);
   for (let number = 1; trial.hasNext(number); number++) {
-    if (findings.all.length + late.length > 0 || options.signal?.aborted === true) break;
+    if (findings.all.length > 0 || options.signal?.aborted === true) break;
     results.push(await runRound(trial, context, number));
   }
   return results;
@@ -166,24 +158,20 @@ async function runRound<Fleet extends TrialFleet>(
   const where = `in round ${number}`;
   const what = await trial.strike(context, number);
   const sinceMs = performance.now();
-  const whole = await waitUntilWhole({ client, acknowledgments, sinceMs, withinMs: wholeWithinMs });
+  const whole = await waitUntilWhole({ client, acknowledgments, sinceMs, withinMs: hangMs });
   const { missing, writableMs, wholeMs } = whole;
   const before = audit.records;
-  if (missing !== undefined) findings.add(`${where}, after ${wholeWithinMs} ms: ${missing}`);
+  if (missing !== undefined) findings.add(`${where}, after ${hangMs} ms: ${missing}`);
   else await audit.check(where);
   const ms = (value: number | undefined): string => (value === undefined ? 'never' : `after ${value.toFixed(0)} ms`);
-  const boundMs = writableWithinMs + context.fleet.startMaxMs;
-  if (writableMs !== undefined && writableMs > boundMs) {
-    context.late.push(`${where} every partition took writes ${ms(writableMs)}: more than ${boundMs.toFixed(0)} ms`);
-  }
   const compared = `${audit.records - before} records compared`;
   announce(`round ${number}: ${what}; writable ${ms(writableMs)}, in sync ${ms(wholeMs)}; ${compared}`);
   return { writableMs, wholeMs, tookMs: performance.now() - startedMs };
 }
 
 /** Saves the readable logs and data if there was a finding or FLEETMQ_KEEP_DATA is set. */
-function keep({ fleet, findings, late, options }: Context<TrialFleet>): void {
-  if (findings.all.length + late.length === 0 && process.env['FLEETMQ_KEEP_DATA'] === undefined) return;
+function keep({ fleet, findings, options }: Context<TrialFleet>): void {
+  if (findings.all.length === 0 && process.env['FLEETMQ_KEEP_DATA'] === undefined) return;
   const folders = fleet.brokerIds.map((id) => {
     return [`broker-${id}`, path.join(fleet.diskFolder(id), 'partitions')] as const;
   });

@@ -20,7 +20,7 @@ export function callsTo(cluster: TestCluster, ids: readonly number[]): Controlle
 
 export function adminOf(cluster: TestCluster, ids: readonly number[]) {
   const calls = callsTo(cluster, ids);
-  const timeoutMs = 20_000;
+  const timeoutMs = 120_000;
   return {
     create: (name: string) => calls.unary(AdminService.method.createTopic, { name }, { timeoutMs }),
     list: async () =>

@@ -53,7 +53,7 @@ export async function startBench(limits: Limits = {}, tls?: BenchTls, sections: 
     ...sections,
   });
   const gateway = stack.use(await createGateway(config, nodePorts(silentLogger)));
-  await gateway.whenReady(AbortSignal.timeout(5_000));
+  await gateway.whenReady(AbortSignal.timeout(120_000));
   const { url } = gateway.listeners.client;
   const transport = stack.use(createLaneTransport({ baseUrl: url, tls: tls && { ca: tls.ca } }));
   const metadata = createClient(MetadataService, transport);

@@ -1,8 +1,7 @@
 /** The claims about a broker that has stopped responding, but is still in service. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
-import { waitFor } from '@fleetmq/shared/testing/wait';
+import { createServer } from 'node:http2';
 import { recordsWith } from '../../testing/stubs.ts';
 import { atBroker, atGateway, duration } from '../testing/rows.ts';
 
@@ -10,17 +9,19 @@ const replicated = { topic: 'replicated' };
 const remote = { topic: 'remote' };
 let deletedCount = 0;
 let silentId = 0;
+/** The headers of the calls that the silent broker has received. */
+const received = [];
 
-/** Replaces a broker with a listener that accepts connections and never responds. */
+/** Replaces a broker with a listener that accepts calls and never responds. */
 async function silence(fleet, brokerId) {
   const { host, port } = fleet.broker(brokerId).member.listeners.internal;
   await fleet.broker(brokerId).kill();
-  const server = createServer((socket) =>
-    socket
-      .on('error', () => undefined)
-      .resume()
-      .unref(),
-  );
+  const server = createServer();
+  server.on('connection', (socket) => socket.unref());
+  server.on('stream', (stream, headers) => {
+    received.push(headers);
+    stream.on('error', () => undefined).resume();
+  });
   await once(server.listen(port, host), 'listening');
   server.unref();
 }
@@ -29,15 +30,15 @@ function deleteNext(rpc, timeout) {
   return rpc.DeleteRecords({ partitions: [{ topicPartition: replicated, beforeOffset: ++deletedCount }], timeout });
 }
 
-/** Calls between nodes time out in real time. No attempt could beat their usual 5 s, whereas a busy machine only delays some. */
-function afterTwoSeconds(call) {
-  return waitFor('an attempt of under 5 s', async () => {
-    const startMs = performance.now();
-    const response = await call();
-    const elapsedMs = performance.now() - startMs;
-    assert.ok(elapsedMs >= 1_800, `it took ${elapsedMs} ms`);
-    return elapsedMs < 4_800 && response;
-  });
+/** Calls between nodes time out in real time, so this checks the deadline with which the silent broker's `method` is called. */
+async function afterTwoSeconds(method, call) {
+  received.length = 0;
+  const startMs = performance.now();
+  const response = await call();
+  assert.ok(performance.now() - startMs >= 1_800, 'it has waited for the silent broker');
+  const calls = received.filter((headers) => headers[':path'].endsWith(`/${method}`));
+  assert.deepEqual(new Set(calls.map((headers) => headers['grpc-timeout'])), new Set(['2000m']));
+  return response;
 }
 
 export const options = {
@@ -64,12 +65,16 @@ export async function prepare(rpc, { fleet }) {
 export const rows = [
   // A gateway might first send the call to the silent broker.
   atBroker('ListGroupsRequest.include_lag', 'waits up to 2 s', async (rpc) => {
-    const { groups } = await afterTwoSeconds(() => rpc.ListGroups({ prefix: 'lagging', includeLag: true }));
+    const { groups } = await afterTwoSeconds('ListOffsets', () =>
+      rpc.ListGroups({ prefix: 'lagging', includeLag: true }),
+    );
     const [{ groupId, lag, lagTime }] = groups;
     assert.deepEqual([groupId, lag, lagTime], ['lagging', undefined, null]);
   }),
   atGateway('GetClusterMetadataRequest.check_reachability', 'takes up to 2 s', async (rpc) => {
-    const { unreachableBrokerIds } = await afterTwoSeconds(() => rpc.GetClusterMetadata({ checkReachability: true }));
+    const { unreachableBrokerIds } = await afterTwoSeconds('GetBrokerList', () =>
+      rpc.GetClusterMetadata({ checkReachability: true }),
+    );
     assert.deepEqual(unreachableBrokerIds, [silentId]);
   }),
   // These come last, because the controller fences the broker once the clock has advanced by about two minutes.

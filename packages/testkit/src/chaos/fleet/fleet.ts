@@ -48,8 +48,6 @@ const letters: Readonly<Record<FleetRole, string>> = { controller: 'c', broker: 
 export class ChaosFleet implements TrialFleet {
   readonly members: readonly Member[];
   readonly network: PrivateNetwork;
-  /** The longest broker startup so far. */
-  startMaxMs = 0;
   readonly #processes: FleetProcesses;
 
   private constructor(members: readonly Member[], network: PrivateNetwork, processes: FleetProcesses) {
@@ -126,14 +124,9 @@ export class ChaosFleet implements TrialFleet {
 
   /** Starts the process, stopping it first if it is running. Resolves when it is ready. */
   async start(member: Member): Promise<void> {
-    const { role, id, tracing } = member;
+    const { role, id } = member;
     if (this.process(member).isRunning) await this.stop(member);
-    const startedMs = performance.now();
     await this.#processes.restart(role, id);
-    // Under strace everything is slow.
-    if (role === 'broker' && tracing.length === 0) {
-      this.startMaxMs = Math.max(this.startMaxMs, performance.now() - startedMs);
-    }
   }
 
   /** For SIGSTOP and SIGCONT. */

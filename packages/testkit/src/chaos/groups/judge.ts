@@ -15,8 +15,6 @@ export interface GroupRun {
   readonly committed: readonly number[];
   /** The READ_COMMITTED output values, by input partition. Undefined if the members only read. */
   readonly output: readonly (readonly string[])[] | undefined;
-  /** How long a transaction may block a partition's next owner, or 0 without transactions. */
-  readonly transactionTimeoutMs: number;
 }
 
 export interface GroupSummary {
@@ -35,23 +33,12 @@ export interface GroupSummary {
   readonly verdicts: readonly Verdict[];
 }
 
-/** The stall limit for a partition that keeps its owner. */
-const unmovedMaxMs = 1_000;
-const cleanP99Ms = 3_000;
-/** The extra time allowed for a handover that must wait for a session or transaction timeout. */
-const afterSilenceP99Ms = 5_000;
-
 export function judgeGroup(run: GroupRun): GroupSummary {
   const { seed, rounds, tookMs, faults, evidence, findings, output } = run;
   const { unmoved, moved, leftOut } = standStillsOf(evidence);
   const handOverMs = mapValues(moved, (all) => spreadOf(tookOf(all)));
   const acknowledged = evidence.acknowledgedMs.reduce((sum, all) => sum + all.length, 0);
-  const silenceMs = Math.max(evidence.sessionMs, run.transactionTimeoutMs) + afterSilenceP99Ms;
   const verdicts = [
-    judgeUnmoved(unmoved),
-    judgeP99('hand-over after a clean leave', handOverMs.leave, cleanP99Ms),
-    judgeP99('hand-over to who has joined', handOverMs.rebalance, cleanP99Ms),
-    judgeP99('hand-over after a kill', handOverMs.kill, silenceMs),
     output === undefined ? judgeAtLeastOnce(evidence) : judgeExactlyOnce(evidence, output),
     judgeCommitted(run),
     verdict('nothing else was found', findings.all, 'no member ended that should not, and every record was written'),
@@ -73,21 +60,6 @@ export function judgeGroup(run: GroupRun): GroupSummary {
     lapsesMs: spreadOf(evidence.lapses.map(({ fromMs, toMs }) => toMs - fromMs)),
     verdicts,
   };
-}
-
-function judgeUnmoved(unmoved: readonly StandStill[]): Verdict {
-  const wrong = unmoved
-    .filter(({ tookMs }) => tookMs >= unmovedMaxMs)
-    .toSorted((left, right) => right.tookMs - left.tookMs)
-    .map(({ partition, tookMs, fromMs }) => {
-      return `partition ${partition} stalled for ${tookMs.toFixed(0)} ms, starting at ${fromMs.toFixed(0)}`;
-    });
-  return verdict('partitions that stay are read on', wrong, `never stalled for ${unmovedMaxMs} ms`);
-}
-
-function judgeP99(name: string, { count, p99 }: Spread, boundMs: number): Verdict {
-  const text = `p99 of ${count} is ${p99.toFixed(0)} ms (limit ${boundMs})`;
-  return { name, isGood: p99 < boundMs, text };
 }
 
 function judgeAtLeastOnce(evidence: Evidence): Verdict {

@@ -5,6 +5,7 @@ import * as os from 'node:os';
 import * as path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { DomainError } from '@fleetmq/shared';
+import { hangMs } from '../../hang-limit.ts';
 import type { Findings } from '../findings.ts';
 import { type DiaryEvent, machineMs, readDiary } from './diary.ts';
 import type { MemberPlan } from './member.ts';
@@ -21,7 +22,6 @@ export interface GroupMembersOptions {
 }
 
 const program = fileURLToPath(new URL('./member.ts', import.meta.url));
-const leavesWithinMs = 20_000;
 
 export class RunningMember {
   readonly name: string;
@@ -124,13 +124,13 @@ export class GroupMembers implements AsyncDisposable {
     const { process: child, name } = member;
     if (member.end !== undefined) return;
     member.end = { how, atMs: machineMs() };
-    const ended = once(child, 'exit', { signal: AbortSignal.timeout(leavesWithinMs) });
+    const ended = once(child, 'exit', { signal: AbortSignal.timeout(hangMs) });
     child.kill(signal);
     try {
       await ended;
     } catch {
       child.kill('SIGKILL');
-      throw new DomainError('TIMEOUT', `${name} is still running ${leavesWithinMs} ms after ${signal}`);
+      throw new DomainError('TIMEOUT', `${name} is still running ${hangMs} ms after ${signal}`);
     }
   }
 }

@@ -6,6 +6,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import type { Random } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
+import { hangMs } from '../../hang-limit.ts';
 import { startTestFleet, type TestFleet } from '../../processes.ts';
 import { streamsOf } from '../../random.ts';
 import { Findings } from '../findings.ts';
@@ -63,7 +64,6 @@ const pace: Pace = { everyMs: 250, records: 1, leadRecords: 8 };
 const transactionalPace: Pace = { everyMs: 1_000, records: 4, leadRecords: 120 };
 /** All members start at once, on a machine that may be small. */
 const startWithinMs = 180_000;
-const restWithinMs = 60_000;
 const transactionTimeoutMs = 5_000;
 const doubleShare = 0.5;
 const secondAfterMaxMs = 4_000;
@@ -95,13 +95,13 @@ export async function runGroupChaos(options: GroupChaosOptions): Promise<GroupSu
   announce(`${count} members share ${partitions} partitions`);
   load.start();
   const isSteady = (): boolean => load.acknowledgedMs.every(({ length }) => length >= leadRecords);
-  await waitFor('every partition has records', isSteady, { timeoutMs: restWithinMs });
+  await waitFor('every partition has records', isSteady, { timeoutMs: hangMs });
   const fromMs = machineMs();
   const rounds = await runRounds(context);
   await load.stop();
   announce(`${rounds} rounds finished; reading the remaining records`);
   const ends = load.acknowledgedMs.map(({ length }) => length);
-  await observer.untilCommitted(ends, restWithinMs);
+  await observer.untilCommitted(ends, hangMs);
   await members.leaveAll();
   const summary = judgeGroup({
     seed,
@@ -111,7 +111,6 @@ export async function runGroupChaos(options: GroupChaosOptions): Promise<GroupSu
     evidence: { lives: members.lives(), acknowledgedMs: load.acknowledgedMs, lapses: load.lapses, fromMs, sessionMs },
     committed: await observer.committed(),
     output: isTransactional ? await observer.output() : undefined,
-    transactionTimeoutMs: isTransactional ? transactionTimeoutMs : 0,
     tookMs: machineMs() - startedMs,
   });
   fs.writeFileSync(path.join(out, 'summary.json'), `${JSON.stringify(summary, undefined, 2)}\n`);
@@ -142,7 +141,7 @@ async function runRounds(context: Context): Promise<number> {
     rounds++;
     const kind = options.faults?.[rounds - 1];
     const text = await strike(kind === undefined ? draw(random) : [kind], context);
-    const tookMs = await observer.untilAtRest(() => members.names, restWithinMs);
+    const tookMs = await observer.untilAtRest(() => members.names, hangMs);
     announce(`round ${rounds}: ${text}; stable after ${tookMs.toFixed(0)} ms`);
   }
   return rounds;

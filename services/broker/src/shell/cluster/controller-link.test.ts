@@ -36,7 +36,7 @@ test('every partition under reassignment is reported to the controllers, however
   assert.equal(told.size, count);
 });
 
-test('a broker that stops together with the controllers does not wait for them', { timeout: 30_000 }, async () => {
+test('a broker that stops together with the controllers does not wait for them', async () => {
   await using fleet = await TestFleet.start([]);
   await fleet.startBroker(1, { broker: { 'drain-ms': 600_000 } });
   await fleet.controller[Symbol.asyncDispose]();

@@ -49,7 +49,7 @@ export interface Request {
   readonly headersOnly?: boolean;
 }
 
-const withinMs = 20_000;
+const withinMs = 120_000;
 
 /** A connection to a server, and the events that its handlers have observed. */
 export interface Target {
