@@ -124,7 +124,11 @@ describe('a full disk', needsMount, () => {
         for (;;) await producer.send('debug', value);
       };
       await assert.rejects(fill(), { code: 'DISK_FULL' });
-      const { code, stdout } = await fleetmq(['cluster', 'health', '--url', url]).ended;
+      // The controller measures its disk on a timer.
+      const { code, stdout } = await waitFor("the controller's report", async () => {
+        const health = await fleetmq(['cluster', 'health', '--url', url]).ended;
+        return health.stdout.includes('the disk of controller 1') && health;
+      });
       assert.notEqual(code, 0);
       assert.match(stdout, /the disk of controller 1 is nearly full .*\n.*the disk of broker 1 is full/);
       await assert.rejects(client.admin.createTopic('more', { timeoutMs: 500 }), { code: 'DISK_FULL' });
