@@ -5,12 +5,15 @@ import { isDomainError } from '@fleetmq/shared';
 import { GzipMessages, inflateMessage } from './gzip.ts';
 import { failsWith, textOf } from './testing/lane.ts';
 
-test('a bomb costs no more memory than the limit', async () => {
-  const bomb = gzipSync(Buffer.alloc(256 * 1024 * 1024));
+const zeros = Buffer.alloc(1024 * 1024);
+
+test("a bomb costs no more memory than the limit and one of zlib's chunks", async () => {
+  // Each member has 1 MiB of zeros. A buffer with all of them could be collected during the call, and hide what it takes.
+  const bomb = Buffer.concat(Array(256).fill(gzipSync(zeros)));
   const before = process.memoryUsage().arrayBuffers;
   await assert.rejects(inflateMessage(bomb, 4 * 1024 * 1024), failsWith('REQUEST_TOO_LARGE'));
   const taken = process.memoryUsage().arrayBuffers - before;
-  assert.ok(taken < 5 * 1024 * 1024, `${taken} bytes`);
+  assert.ok(taken < 6 * 1024 * 1024, `${taken} bytes`);
 });
 
 test('messages wait their turn, and too many are refused', async () => {
