@@ -148,7 +148,7 @@ export class TestNode {
     this.#respond(work);
   }
 
-  /** Becomes a candidate with the pre-votes of the other voters, and returns what it sends. A sole voter goes on to win. */
+  /** Becomes a candidate with the pre-votes of the other voters, and returns what it sends. A sole voter also wins. */
   stand(): Message[] {
     const term = this.status.term + 1;
     this.raft.campaign();
