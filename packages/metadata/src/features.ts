@@ -20,7 +20,7 @@ interface Feature {
 
 export const features = {
   'metadata.version': {
-    level: 24,
+    level: 25,
     brings: Object.values(levelDescriptions).slice(1).map(plainText),
   },
 } as const satisfies Record<string, Feature>;

@@ -79,6 +79,7 @@ export const levelDescriptions: Readonly<Record<number, string>> = {
     '[records of up to 15 MiB or with up to 100,000 headers](docs/reference/topics.md#large-records)',
     'group IDs and transactional IDs of up to 1,024 bytes',
   ),
+  25: listOf('more replicas for early topics when separate brokers are added'),
 };
 
 /** The items are separated by semicolons, because some of them contain commas. */
