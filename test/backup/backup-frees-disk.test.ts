@@ -12,7 +12,7 @@ import { temporaryFolder } from '../../packages/testkit/src/temporary-folder.ts'
 const remedies = {
   deleted: 'delete-records deleted --before latest --yes',
   large: 'alter large -c retention.bytes=1',
-  old: 'alter old -c retention.ms=1h',
+  old: 'alter old -c retention.ms=1',
 };
 
 test('deleted, excess and expired records leave every replica', async () => {
@@ -51,7 +51,7 @@ test('deleted, excess and expired records leave every replica', async () => {
   for (const [topic, remedy] of Object.entries(remedies)) {
     // The second record completes a chunk, so the end of the second segment is only in a tail.
     for (const size of [40_000, 40_000, 10_000, 20_000]) {
-      await producer.send([{ topic, value: 'x'.repeat(size), timestamp: Date.now() - 2 * 3_600_000 }]);
+      await producer.send([{ topic, value: 'x'.repeat(size) }]);
       await client.admin.backup.sync();
     }
     // With retention.bytes, each replica keeps its newest segment.

@@ -116,7 +116,6 @@ test("a record without a timestamp is not backdated by its neighbors' own timest
   await producer.send([1_000, undefined, 2_000].map((timestamp) => ({ topic, value: value(), timestamp })));
   const [first, second, third] = await timesAfterSetup(topic);
   assert.deepEqual([first, second >= startMs, third], [1_000, true, 2_000]);
-  // A lookup by time goes by the same time of a batch as retention does.
   const [{ offset }] = await observer.admin.listOffsets(topic, new Date(startMs));
   assert.equal(offset, 3);
 });

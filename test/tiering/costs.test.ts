@@ -103,10 +103,9 @@ test('readers use the budget for reads, and offloading that for uploads', () => 
   assert.deepEqual([...budgets].sort(), ['objects: uploads', 'ranges: reads']);
 });
 
-for (const [name, config, ageMs] of [
-  ['old timestamps', { 'local.retention.ms': '1h' }, 86_400_000],
-  ['a tiny local retention', { 'local.retention.ms': '1' }, 0],
-  ['tiny segments', { 'local.retention.bytes': '0', 'segment.bytes': '4096' }, 0],
+for (const [name, config] of [
+  ['a tiny local retention', { 'local.retention.ms': '1' }],
+  ['tiny segments', { 'local.retention.bytes': '0', 'segment.bytes': '4096' }],
 ]) {
   test(`a trickle with ${name} does not cost objects in every round`, async () => {
     const trickle = name.replaceAll(' ', '-');
@@ -115,7 +114,7 @@ for (const [name, config, ageMs] of [
     await using producer = client.producer({ compression: 'none' });
     const startMs = performance.now();
     for (let index = 0; index < 30; index++) {
-      await producer.send({ topic: trickle, value: Buffer.alloc(3_000), timestamp: Date.now() - ageMs });
+      await producer.send({ topic: trickle, value: Buffer.alloc(3_000) });
       for (let round = 0; round < 3; round++) await admin.backup.sync();
     }
     await untilRemote(trickle);

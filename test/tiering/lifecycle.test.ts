@@ -135,7 +135,7 @@ test('a restore can turn tiering on, but not for compacted topics and queues', a
   assert.deepEqual(await valuesOf(fresh.client, topic), values);
 });
 
-for (const limit of [{ 'local.retention.ms': '6h' }, { 'local.retention.bytes': '1 KiB' }]) {
+for (const limit of [{ 'local.retention.ms': '1' }, { 'local.retention.bytes': '1 KiB' }]) {
   test(`an idle topic with one large segment leaves the disk by ${Object.keys(limit)}`, async () => {
     using store = storeDirectory();
     await using fleet = await startTiered(store.path, {
@@ -145,7 +145,7 @@ for (const limit of [{ 'local.retention.ms': '6h' }, { 'local.retention.bytes': 
     const { client } = fleet;
     const large = numbered(0, 30, 100_000);
     await using producer = client.producer();
-    for (const value of large) await producer.send({ topic, value, timestamp: Date.now() - 86_400_000 });
+    for (const value of large) await producer.send({ topic, value });
     await client.admin.backup.sync();
     await client.admin.alterTopicConfig(topic, { set: { 'remote.storage.enable': 'true', ...limit } });
     await untilOffloaded(client);

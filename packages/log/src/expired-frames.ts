@@ -1,8 +1,6 @@
 /**
  * Finds the expired frames at the front of a segment that is still too young to delete. A compacted log needs this,
  * because it grows slowly and compaction merges its segments, so one segment can span many times `retentionMs`.
- *
- * Only append times count, so a writer's wrong clock neither shortens the life of its record nor delays the others.
  */
 import { isDomainError } from '@fleetmq/shared';
 import type { MaintenanceTime } from './retention.ts';

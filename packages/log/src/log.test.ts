@@ -284,14 +284,16 @@ test('retention deletes by size and age, never above the high watermark, and inc
   assert.ok(log.sizeBytes >= 500 && log.sizeBytes < 800, `${log.sizeBytes}`);
 });
 
-test('a future record timestamp does not retain a segment longer than its append time would', async () => {
-  const log = await openTestLog(new MemoryDisk(), { segmentBytes: 150, retentionMs: 1000 });
-  for (let i = 0; i < 4; i++) log.appendAsLeader(batch(['x'], { timestampMs: 9e12 }), at(5000));
-  await log.flush();
-  assert.equal((await log.applyRetention({ nowMs: 5900, highWatermark: toOffset(4) })).deletedSegments, 0);
-  await log.applyRetention({ nowMs: 6001, highWatermark: toOffset(4) });
-  assert.equal(log.startOffset, 4);
-});
+for (const [kind, timestampMs] of Object.entries({ old: 1, future: 9e12 })) {
+  test(`retention counts from the append, also for ${kind} timestamps`, async () => {
+    const log = await openTestLog(new MemoryDisk(), { segmentBytes: 150, retentionMs: 1000 });
+    for (let i = 0; i < 4; i++) log.appendAsLeader(batch(['x'], { timestampMs }), at(5000));
+    await log.flush();
+    assert.equal((await log.applyRetention({ nowMs: 6000, highWatermark: toOffset(4) })).deletedSegments, 0);
+    await log.applyRetention({ nowMs: 6001, highWatermark: toOffset(4) });
+    assert.equal(log.startOffset, 4);
+  });
+}
 
 test('timestamp lookups work across segments, compressed batches and unsynced data', async () => {
   const log = await openTestLog(new MemoryDisk(), { segmentBytes: 400, indexIntervalBytes: 60 });

@@ -332,7 +332,7 @@ export class Log implements PartitionLog {
     const { segments, gate } = this.#state.parts;
     return agesOf(segments).map((age, index) => {
       const segment = segments.list[index];
-      const gone = { maxTimeMs: Number.POSITIVE_INFINITY, lastAppendMs: Number.POSITIVE_INFINITY };
+      const gone = { lastAppendMs: Number.POSITIVE_INFINITY };
       return { ...age, times: () => gate.read(async () => (segment?.isRemoved ? gone : age.times())) };
     });
   }

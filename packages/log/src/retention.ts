@@ -1,9 +1,8 @@
 /**
  * Chooses the segments that retention deletes. It is a pure function of sizes and times, and deletes nothing itself.
  *
- * A segment's age is that of its newest record, with each timestamp capped at the append time, so a producer cannot
- * keep a segment forever with a future timestamp. Timestamps come from producers and `nowMs` from the caller, and
- * neither affects anything except when old data is deleted.
+ * A segment's age counts from its last append. Producers choose their records' timestamps, so those never count: an old one
+ * would delete a record that was just acknowledged, and a future one would keep its segment forever.
  */
 import type { Offset } from '@fleetmq/shared';
 import type { LogConfig } from './config.ts';
@@ -25,9 +24,7 @@ export interface RetentionRequest extends MaintenanceTime {
   readonly expiresFrames?: boolean;
 }
 
-/** A segment's highest frame timestamp and last append time. */
 export interface SegmentTimes {
-  readonly maxTimeMs: number;
   readonly lastAppendMs: number;
   /** Absent if it is unknown. */
   readonly firstAppendMs?: number;
@@ -69,6 +66,6 @@ async function isOld(
 ): Promise<boolean> {
   if (retentionMs < 0) return false;
   if (segment.endOffset <= (agedOffset ?? 0)) return true;
-  const { maxTimeMs, lastAppendMs } = await segment.times();
-  return nowMs - Math.min(maxTimeMs, lastAppendMs) > retentionMs;
+  const { lastAppendMs } = await segment.times();
+  return nowMs - lastAppendMs > retentionMs;
 }

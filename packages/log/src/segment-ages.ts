@@ -6,7 +6,7 @@ import type { SegmentAge, SegmentTimes } from './retention.ts';
 import type { Segment } from './segment.ts';
 import type { Segments } from './segments.ts';
 
-const unknownTimes: SegmentTimes = { maxTimeMs: Number.POSITIVE_INFINITY, lastAppendMs: Number.POSITIVE_INFINITY };
+const unknownTimes: SegmentTimes = { lastAppendMs: Number.POSITIVE_INFINITY };
 
 /** Returns the ages, oldest segment first. */
 export function agesOf(segments: Segments): readonly (SegmentAge & { readonly baseOffset: number })[] {
@@ -26,8 +26,7 @@ async function timesOf(segments: Segments, segment: Segment): Promise<SegmentTim
   if (segment.times !== undefined) return segment.times;
   const isSealed = segment !== segments.active;
   try {
-    const times = await segments.with(segment, async (_, { maxTimeMs, firstAppendMs, lastAppendMs }) => ({
-      maxTimeMs,
+    const times = await segments.with(segment, async (_, { firstAppendMs, lastAppendMs }) => ({
       firstAppendMs,
       lastAppendMs,
     }));
@@ -41,6 +40,6 @@ async function timesOf(segments: Segments, segment: Segment): Promise<SegmentTim
     if (!next?.size && error instanceof DamagedRangeError) return unknownTimes;
     if (next === undefined || !isDomainError(error) || isOutOfRoom(error)) throw error;
     const { lastAppendMs } = await timesOf(segments, next);
-    return { maxTimeMs: lastAppendMs, lastAppendMs };
+    return { lastAppendMs };
   }
 }

@@ -35,7 +35,6 @@ interface MarkedTopic {
 }
 
 const markPattern = /^(import-(\d{1,15})-[0-9a-f]{8})\/([0-9a-f]{1,64})(?:\/(\d+))?$/;
-const expiryHoldMaxMs = 86_400_000;
 
 export function formatImportMark(importId: string, sourceId: string): string {
   return `${importId}/${sourceId}`;
@@ -72,12 +71,12 @@ export function describeClosedTopic(name: string, isImport: boolean): string {
 }
 
 /**
- * Whether no record of a newly imported topic may expire by age yet. The source keeps expired records that share a segment
- * with newer ones, and the copy's segments end elsewhere, so a lagging consumer could otherwise lose records by moving.
+ * Whether no record of an imported topic may expire by age yet. A copy can have the source's append time, but is kept for
+ * the whole retention, like any other record that was just stored.
  */
 export function holdsExpiry(topic: MarkedTopic | undefined, retentionMs: number, nowMs: number): boolean {
   const openedAtMs = parseImportMark(topic?.restoredBy)?.openedAtMs;
-  return openedAtMs !== undefined && nowMs < openedAtMs + Math.min(retentionMs, expiryHoldMaxMs);
+  return openedAtMs !== undefined && nowMs < openedAtMs + retentionMs;
 }
 
 /** Whether tombstones must stay. The consumers of an imported topic get the whole grace period after it has opened. */

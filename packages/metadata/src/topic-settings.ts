@@ -21,7 +21,7 @@ export const topicDeclarations = {
     unlimited: -1,
     defaultValue: String(7 * dayMs),
     description:
-      'Deletes a segment, even the active one, when its newest record is older than this many milliseconds. For `compact,delete`, see also `retention.granularity`. -1 is unlimited.',
+      'Deletes a segment, even the active one, this many milliseconds after its newest record was stored, whatever the records\' timestamps. For `compact,delete`, see also `retention.granularity`. -1 is unlimited.',
   },
   'retention.granularity': {
     kind: 'choice',
@@ -152,7 +152,7 @@ export const topicDeclarations = {
     unlimited: -1,
     defaultValue: String(60 * 60_000),
     description:
-      "Rejects a batch whose newest timestamp is this many milliseconds ahead of the broker's clock, because it would escape retention. -1 is unlimited.",
+      "Rejects a batch whose newest timestamp is this many milliseconds ahead of the broker's clock, because it would mislead searches by time. -1 is unlimited.",
   },
   'schema.compatibility': {
     kind: 'choice',

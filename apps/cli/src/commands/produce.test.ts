@@ -116,13 +116,6 @@ test('records without a key are spread over all partitions', async () => {
   assert.deepEqual([parts.length, parts.reduce((sum, { records }) => sum + records, 0)], [3, 12_000]);
 });
 
-test('records that retention is about to delete get a warning', async () => {
-  await create('old');
-  const { code, err } = await execute(['produce', 'old', '--ndjson'], '{"value":"a","timestamp":"2001-01-01"}');
-  assert.equal(code, 0);
-  assert.match(err, /^warning: records as old as 2001-01-01T.* retention\.ms/m);
-});
-
 test('on a terminal it says that it is waiting for input, and Ctrl-C keeps what was typed', async () => {
   await create('typed');
   const stdin = new PassThrough();

@@ -2,7 +2,7 @@
  * `fleetmq produce`. It reads as fast as the producer accepts records. When it stops early, at a bad line, a failed record or Ctrl-C,
  * it first waits for the records already sent, and then reports where the input can be resumed.
  */
-import type { Client, CompressionName, DeliveryReport, RetryReport } from '@fleetmq/client';
+import type { CompressionName, DeliveryReport, RetryReport } from '@fleetmq/client';
 import { findSchema, valueCodecOf } from '@fleetmq/client/formats';
 import { errorCatalogue } from '@fleetmq/shared';
 import type { Acks } from '../arguments/parse.ts';
@@ -16,7 +16,7 @@ import { countOf, formatBytes } from '../output/words.ts';
 import type { SchemaOption } from '../records/decoding.ts';
 import { type ReadOptions, RecordReader } from '../records/record-reader.ts';
 import { type Extent, type Rejection, Upload } from '../records/upload.ts';
-import { type ConnectionOptions, createIfMissing, ifAvailable, withClient } from '../session.ts';
+import { type ConnectionOptions, createIfMissing, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
 
 interface ProduceOptions extends ConnectionOptions, ReadOptions, SchemaOption {
@@ -58,7 +58,6 @@ export async function produce(terminal: Terminal, topic: string, options: Produc
     const seconds = ((performance.now() - startedAtMs) / 1000).toFixed(1);
     await say(terminal, options, `${countOf(upload.written, 'record')} to ${topic} in ${seconds} s`);
     for (const note of reader.notes()) await say(terminal, options, note);
-    if (upload.written > 0) await warnIfExpired(terminal, options, client, topic, upload.oldestMs);
     if (options.output !== 'none') await printRows(terminal, options.output, upload.extents, columns);
 
     const resumeAt = (options.skip ?? 0) + upload.written;
@@ -156,26 +155,4 @@ function reportRetries(
       void say(terminal, options, `still trying: ${error.code}: ${error.message}`);
     },
   };
-}
-
-/** Retention goes by a record's own timestamp, so an import of old records can be deleted right after it is acknowledged. */
-async function warnIfExpired(
-  terminal: Terminal,
-  options: ProduceOptions,
-  { admin }: Client,
-  topic: string,
-  oldestMs: number,
-): Promise<void> {
-  const ageMs = Date.now() - oldestMs;
-  if (ageMs < 60_000 || options.quiet === true) return;
-  const described = await ifAvailable(options, (bounds) => admin.describeTopic(topic, bounds));
-  const setting = (name: string): string => described?.config.find((entry) => entry.name === name)?.value ?? '';
-  const retentionMs = Number(setting('retention.ms'));
-  if (!setting('cleanup.policy').includes('delete') || retentionMs < 0 || ageMs < retentionMs) return;
-  const oldest = new Date(oldestMs).toISOString();
-  await say(
-    terminal,
-    options,
-    `warning: records as old as ${oldest} are past the topic's retention.ms and may be deleted soon`,
-  );
 }

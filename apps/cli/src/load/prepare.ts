@@ -45,7 +45,7 @@ export async function prepare(bytes: AsyncIterable<Buffer>, file: string, option
     return { ...prepared, chunks, note: 'the file is an export, but with --key each whole record becomes a value' };
   }
   const asValues = prepared.format === 'json' ? 'json' : 'ndjson';
-  const note = `the file is an export: restoring keys, headers and timestamps, from which retention counts; --format ${asValues} stores it as values`;
+  const note = `the file is an export: restoring keys, headers and timestamps; --format ${asValues} stores it as values`;
   return { format: 'records', chunks, note };
 }
 

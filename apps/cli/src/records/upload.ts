@@ -27,8 +27,6 @@ export class Upload {
   written = 0;
   failed = 0;
   rejection: Rejection | undefined;
-  /** The oldest timestamp that the input gave a record. */
-  oldestMs: number = Number.POSITIVE_INFINITY;
   readonly #producer: Producer;
   readonly #extents = new Map<number, Extent>();
   readonly #rejected = new AbortController();
@@ -57,7 +55,6 @@ export class Upload {
     const nowMs = Date.now();
     let start = 0;
     for (const [at, record] of records.entries()) {
-      if (record.timestamp !== undefined) this.oldestMs = Math.min(this.oldestMs, record.timestamp);
       if (!this.#isUntried(record, nowMs)) continue;
       for (const run of [records.slice(start, at), [record]]) {
         await this.#enqueue(run, signal);

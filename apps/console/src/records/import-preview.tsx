@@ -74,7 +74,7 @@ const recordColumns: Column<string>[] = [
 const explanations = {
   csv: 'Each row becomes a JSON value.',
   ndjson: 'Each line becomes a value.',
-  records: 'It is an export, so keys, headers and timestamps are restored. Retention counts from those timestamps.',
+  records: 'It is an export, so keys, headers and timestamps are restored.',
 };
 
 interface PreviewProps extends Reading {

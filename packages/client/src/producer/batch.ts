@@ -111,7 +111,7 @@ export class ProducerBatch {
     return this.#hasDefaultTimes;
   }
 
-  /** Whether the records have no timestamps. They are not mixed with others, whose timestamps would decide when they expire. */
+  /** Whether the records have no timestamps. They are not mixed with others, whose timestamps would date them in searches by time. */
   get isUndated(): boolean {
     return this.#isUndated;
   }

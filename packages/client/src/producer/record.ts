@@ -26,7 +26,7 @@ export interface SendOptions<Key = Plain> {
   /** Overrides the key and the producer's `partitioner`. */
   readonly partition?: number | undefined;
   /**
-   * A Date, or milliseconds since 1970-01-01 UTC. Default: now.
+   * A Date, or milliseconds since 1970-01-01 UTC. Default: now. Retention counts from the append, whatever the timestamp.
    *
    * The default is the time of the device's clock. In two cases, the record gets the time at which the broker appends
    * it instead:
@@ -34,9 +34,8 @@ export interface SendOptions<Key = Plain> {
    * - The device's clock has differed from the gateway's by more than 10 seconds since the client was created. The
    *   client compares the clocks whenever it fetches a topic's metadata, and before a write if its clock has moved by
    *   over a minute since. With the option `brokers`, it has no gateway to compare with.
-   * - The record would expire early, because it arrives with a time that is behind the broker's by more than 3 minutes
-   *   or a tenth of the topic's `retention.ms`. This does not apply to a batch in which another record has its own
-   *   `timestamp`.
+   * - The record arrives with a time that is behind the broker's by more than 3 minutes. This does not apply to a batch
+   *   in which another record has its own `timestamp`.
    *
    * A client that was created with the option `clock` always uses that clock.
    */

@@ -126,7 +126,7 @@ export function importFrames(
     checksum,
   }: { readonly leaderEpoch: number; readonly nowMs: number; readonly checksum: Checksum },
 ): Uint8Array {
-  // With the current time, a gap would make its segment look new to retention and to searches by time.
+  // With the current time, a gap would make its segment look new to searches by time.
   const gapTimeMs = Math.min(range.gapTimeMs || nowMs, nowMs);
   const gap = (baseOffset: number, endOffset: number): Uint8Array =>
     gapFrames({ baseOffset, leaderEpoch, appendTimeMs: gapTimeMs }, endOffset, checksum);

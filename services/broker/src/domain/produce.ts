@@ -65,14 +65,9 @@ export function assertTimestamp(maxTimestampMs: number, clock: ClockReadings, bo
 /** This exceeds the time for which a producer retries by default, so a correct clock rarely reaches it. */
 const defaultTimeLagMaxMs = 180_000;
 
-/** Whether a timestamp that the application did not choose is so old that it would shorten the batch's retention. */
-export function wouldExpireEarly(
-  maxTimestampMs: number,
-  clock: ClockReadings,
-  retentionMs: number | undefined,
-): boolean {
-  if (maxTimestampMs === 0 || retentionMs === undefined) return false;
-  return clock.latestMs - maxTimestampMs > Math.min(defaultTimeLagMaxMs, retentionMs / 10);
+/** Whether a timestamp that the application did not choose must have come from a wrong clock. */
+export function isFromSlowClock(maxTimestampMs: number, clock: ClockReadings): boolean {
+  return maxTimestampMs !== 0 && clock.latestMs - maxTimestampMs > defaultTimeLagMaxMs;
 }
 
 function wrongTime(maxTimestampMs: number, distance: string, bound: string): DomainError {

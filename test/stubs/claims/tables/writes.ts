@@ -74,9 +74,9 @@ async function refusedRecords(send) {
 }
 
 /** Writes a record with each of these ages, and returns whether it has kept its timestamp. */
-async function keepsTimes(rpc, send, retention, agesMs) {
+async function keepsTimes(rpc, send, agesMs) {
   const place = { topic: unique(), partition: 0 };
-  await rpc.CreateTopic({ name: place.topic, config: { 'retention.ms': retention } });
+  await rpc.CreateTopic({ name: place.topic });
   const { logAppendTime } = await produce(rpc, { topicPartition: place });
   for (const ageMs of agesMs) {
     const timestamp = duration(Number(logAppendTime) - ageMs);
@@ -88,9 +88,7 @@ async function keepsTimes(rpc, send, retention, agesMs) {
 
 function replacesOldTimes(send) {
   return async (rpc) => {
-    assert.deepEqual(await keepsTimes(rpc, send, '7d', [120_000, 181_000]), [true, false]);
-    assert.deepEqual(await keepsTimes(rpc, send, '1000s', [40_000, 101_000]), [true, false]);
-    assert.deepEqual(await keepsTimes(rpc, send, '-1', [86_400_000]), [true]);
+    assert.deepEqual(await keepsTimes(rpc, send, [120_000, 181_000]), [true, false]);
   };
 }
 
@@ -193,11 +191,7 @@ export const rows = [
       ),
     ),
   ),
-  atGateway(
-    'ProduceRequest.default_timestamps',
-    "by more than 3 min or a tenth of the topic's retention.ms",
-    replacesOldTimes(produce),
-  ),
+  atGateway('ProduceRequest.default_timestamps', 'by more than 3 min', replacesOldTimes(produce)),
   atGateway('AppendRequest.default_timestamps', 'See ProduceRequest.default_timestamps.', replacesOldTimes(append)),
   atGateway(
     'ProducePartitionData.default_timestamps',

@@ -2,7 +2,7 @@
  * Writes failed records to the dead-letter topic. Whether that succeeds, and how long the record is then kept, must not
  * depend on the record's text, age or size, because a record that cannot be written stops its partition.
  *
- * A dead letter has the current time, since retention counts from a record's timestamp. One that is too large is
+ * A dead letter has the current time, which shows when it failed. One that is too large is
  * compressed, then loses most of its error text, and is finally split into parts. Its value is always kept in full.
  */
 import { defaultBatchLimits, type RecordHeader } from '@fleetmq/record';

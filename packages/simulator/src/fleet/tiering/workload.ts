@@ -111,7 +111,7 @@ export class TieringWorkload {
     const first = objectsOf(this.#parts.store, log).findLast((each) => each.startOffset <= startOffset);
     if (first === undefined || startOffset === endOffset || changes.includes('cleanup')) return undefined;
     const isTooLarge = cleanup === 'bytes' && bytesFrom(log, first.endOffset) > retentionBytes + logSegmentBytes;
-    return isTooLarge || (cleanup === 'age' && nowMs - first.maxTimeMs > retentionMs) ? first.key : undefined;
+    return isTooLarge || (cleanup === 'age' && nowMs - first.lastAppendMs > retentionMs) ? first.key : undefined;
   }
 
   get #logs(): LedgerLog[] {

@@ -8,8 +8,8 @@ import {
   assertPartOfTransaction,
   assertTimestamp,
   buildLooseBatch,
+  isFromSlowClock,
   type UncheckedBatch,
-  wouldExpireEarly,
 } from '../../domain/produce.ts';
 import type { RecordTimes } from '../../domain/record-times.ts';
 import type { ProduceParams } from '../../wire/produce.ts';
@@ -46,7 +46,7 @@ export class BatchChecks {
       throw new DomainError('INVALID_REQUEST', "continued_epochs is reserved for a gateway's Kafka clients");
     }
     assertPartOfTransaction(ask.transactionalId ?? '', batch.attributes);
-    const isTooOld = hasDefaultTimes && wouldExpireEarly(batch.maxTimestampMs, now, config.retentionMs);
+    const isTooOld = hasDefaultTimes && isFromSlowClock(batch.maxTimestampMs, now);
     if (config.usesAppendTime || (isTooOld && this.#options.canStoreAppendTime()))
       return { ...batch, usesAppendTime: true };
     if (ask.isOwn !== true) this.#recordTimes.onBatch(batch.maxTimestampMs, now, now.monotonicMs);

@@ -7,7 +7,7 @@ const mib = 1024 * 1024;
 const [intervalMs, hourMs] = [10_000, 3_600_000];
 
 /** Writes once per interval for six hours, and returns the times at which records left, and the most that stayed. */
-async function run({ writeBytes = 1_000, segmentBytes = 64 * mib, ageMs = 0, retentionMs = -1, retentionBytes = -1 }) {
+async function run({ writeBytes = 1_000, segmentBytes = 64 * mib, retentionMs = -1, retentionBytes = -1 }) {
   let [nowMs, from, localBytesMax, segments] = [0, 0, 0, []];
   const pace = new OffloadPace({ objectBytes: 8 * mib, intervalMs, clock: { monotonicMs: () => nowMs } });
   const retention = { retentionMs, retentionBytes };
@@ -17,7 +17,7 @@ async function run({ writeBytes = 1_000, segmentBytes = 64 * mib, ageMs = 0, ret
     const last = segments.at(-1);
     if (last === undefined || last.size + writeBytes > segmentBytes || nowMs - last.startMs > segmentMs)
       segments.push({ baseOffset: offset, size: 0, startMs: nowMs });
-    const times = { maxTimeMs: nowMs - ageMs, lastAppendMs: nowMs };
+    const times = { lastAppendMs: nowMs };
     const active = Object.assign(segments.at(-1), { endOffset: offset + 1, times: async () => times });
     active.size += writeBytes;
     nowMs += intervalMs;
@@ -34,15 +34,8 @@ async function run({ writeBytes = 1_000, segmentBytes = 64 * mib, ageMs = 0, ret
   return { offloads, localBytesMax };
 }
 
-test('a trickle leaves the disk once per segment, whatever its timestamps', async () => {
+test('a trickle leaves the disk once per segment', async () => {
   assert.equal((await run({ retentionMs: hourMs })).offloads.length, 4);
-  for (const ageMs of [2 * hourMs, 1_000 * hourMs])
-    assert.equal((await run({ retentionMs: hourMs, ageMs })).offloads.length, 5);
-});
-
-test('a backfill leaves a segment at a time, without waiting for the local retention', async () => {
-  const { offloads, localBytesMax } = await run({ retentionMs: hourMs, ageMs: 2 * hourMs, writeBytes: mib });
-  assert.deepEqual([offloads.length, localBytesMax], [33, 64 * mib]);
 });
 
 for (const [name, options] of Object.entries({

@@ -1,5 +1,5 @@
 /**
- * Postpones the offloading of small amounts, because an object costs five requests whatever its size. Otherwise old timestamps,
+ * Postpones the offloading of small amounts, because an object costs five requests whatever its size. Otherwise
  * tiny segments or a tiny local retention would cost every partition an object in every round of the backup.
  *
  * It never makes records leave earlier, and postpones less than one object's worth of sealed segments.
@@ -50,7 +50,7 @@ export class OffloadPace {
     // The active segment waits for a pause in the writes, since it would be due again with each.
     const sealedEnd = Math.min(expiredEnd, activeStart);
     if (bytesBefore(sealedEnd) >= objectBytes) this.#admittedEnd = sealedEnd;
-    const end = Math.min(expiredEnd, await expiredByAppendTime(backlog, this.#pauseMaxMs));
+    const end = Math.min(expiredEnd, await expiredOrQuiet(backlog, this.#pauseMaxMs));
     // The size of an active segment that was admitted before says nothing about what has been added.
     const bytes = bytesBefore(activeStart < start ? Math.min(end, activeStart) : end);
     const isLarge = bytes >= Math.min(smallObjectBytes, objectBytes / 2);
@@ -73,12 +73,8 @@ export class OffloadPace {
   }
 }
 
-/** Returns the end of the segments that exceed the retention by append time, or have had no append for `quietMs`. */
-async function expiredByAppendTime({ segments, from, age, retention }: Backlog, quietMs: number): Promise<number> {
+/** Returns the end of the segments that exceed the retention, or have had no append for `quietMs`. */
+async function expiredOrQuiet({ segments, from, age, retention }: Backlog, quietMs: number): Promise<number> {
   const limits = { ...retention, retentionMs: Math.min(retention.retentionMs, quietMs) };
-  const restamped = segments.map((segment) => ({
-    ...segment,
-    times: async () => ({ ...(await segment.times()), maxTimeMs: Number.POSITIVE_INFINITY }),
-  }));
-  return segments[(await countExpired(restamped, { ...age, startOffset: from }, limits)) - 1]?.endOffset ?? 0;
+  return segments[(await countExpired(segments, { ...age, startOffset: from }, limits)) - 1]?.endOffset ?? 0;
 }

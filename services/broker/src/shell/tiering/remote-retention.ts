@@ -17,7 +17,7 @@ interface RetentionPorts {
   readonly signal: AbortSignal;
 }
 
-type Extent = Pick<RemoteName, 'endOffset' | 'startBytes' | 'endBytes' | 'maxTimeMs' | 'lastAppendMs'>;
+type Extent = Pick<RemoteName, 'endOffset' | 'startBytes' | 'endBytes' | 'lastAppendMs'>;
 
 interface Start {
   readonly offset: number;
@@ -43,8 +43,8 @@ export class RemoteRetention {
       const rest = { ...own, size: totalBytes - extent.endBytes, endOffset: Number.POSITIVE_INFINITY };
       return (await countExpired([own, rest], { ...age, startOffset: remote.startOffset }, log.config)) > 0;
     };
-    if (await isExpired({ ...remote, maxTimeMs: remote.peakTimeMs, lastAppendMs: remote.peakTimeMs }))
-      return { offset: remote.endOffset, bytes: remote.endBytes };
+    const whole = { ...remote, lastAppendMs: await laterAppendMs(log, remote.endOffset) };
+    if (await isExpired(whole)) return { offset: remote.endOffset, bytes: remote.endBytes };
     let start = { offset: remote.startOffset, bytes: remote.startBytes };
     const last = this.#last;
     if (last?.offset === start.offset && last.bytes <= start.bytes && age.nowMs < last.untilMs) {
@@ -67,6 +67,12 @@ export class RemoteRetention {
       return start;
     });
   }
+}
+
+/** Returns a time by which all records before the offset had been appended, or Infinity if no local record shows one. */
+async function laterAppendMs(log: PartitionLog, offset: number): Promise<number> {
+  const next = log.segmentAges().find(({ endOffset, size }) => endOffset >= offset && size > 0);
+  return (await next?.times())?.lastAppendMs ?? Number.POSITIVE_INFINITY;
 }
 
 /** A segment that starts before the offset is left out, because counting its records twice would delete too much. */

@@ -54,8 +54,8 @@ async function retained(
   }
   const { remote } = range;
   if (remote === undefined || remote.endOffset > range.endOffset) return range;
-  const isExpired = ({ endBytes, peakTimeMs, lastAppendMs }: CountedObject): boolean =>
-    laterBytes + remote.endBytes - endBytes >= bytes || Math.min(peakTimeMs, lastAppendMs) < oldestMs;
+  const isExpired = ({ endBytes, lastAppendMs }: CountedObject): boolean =>
+    laterBytes + remote.endBytes - endBytes >= bytes || lastAppendMs < oldestMs;
   const last = await lastExpired({ ...range, remote }, isExpired, reader);
   return last === undefined ? range : startingAt(range, Math.min(last.endOffset, last.span.endOffset), last.endBytes);
 }
