@@ -236,7 +236,7 @@ export const brokerSchema = z.strictObject({
       'Partitions of `__groups`, fixed when it is created. At most this many brokers coordinate groups.',
     ),
     'replication-factor': count({ default: 3, min: 1, max: 16 }).describe(
-      'Replicas of `__groups` when it is created, capped at the number of brokers.',
+      'Replicas of `__groups` when it is created. With fewer brokers it starts with fewer, and gets up to three as they are added.',
     ),
     'session-timeout-ms': duration({ default: '45s', min: '1s', max: '1h' }).describe(
       'A member that is silent for this long is removed. It must be at least three times `groups.heartbeat-ms`.',
@@ -272,7 +272,7 @@ export const brokerSchema = z.strictObject({
         'per metadata character. When it is full, existing offsets can still advance.',
     ),
     'offsets-retention-ms': duration({ default: '7d', min: '1min' }).describe(
-      'An offset is removed once it is this old and no member has needed it for as long.',
+      "How long an offset that no member needs is kept, in addition to its topic's `retention.ms` and `segment.ms`. See [managing groups](docs/using/consuming.md#managing-groups).",
     ),
   }),
   transactions: z.strictObject({
@@ -280,7 +280,7 @@ export const brokerSchema = z.strictObject({
       'Partitions of `__transactions`, fixed when it is created. At most this many brokers coordinate transactions.',
     ),
     'replication-factor': count({ default: 3, min: 1, max: 16 }).describe(
-      'Replicas of `__transactions` when it is created, capped at the number of brokers.',
+      'Like `groups.replication-factor`, for `__transactions`.',
     ),
     'timeout-max-ms': duration({ default: '15min', min: '1s', max: '24h' }).describe(
       'The longest timeout that a producer can request. A transaction that exceeds its timeout is aborted.',

@@ -85,16 +85,20 @@ function patternName(topicPattern: string): string {
   return `/${topicPattern}`;
 }
 
+export function isPatternName(name: string): boolean {
+  return name.startsWith('/');
+}
+
 /** Whether the group expects topics to appear. Such a group is kept even if it has no members and no offsets. */
 export function awaitsTopics({ baselines }: Group): boolean {
   return [...baselines.values()].some(({ topicId }) => topicId === '');
 }
 
-/** Returns the names of the baselines to which no member has subscribed since `untilMs` (wall clock). */
-export function outdatedBaselines({ baselines, head, members }: Group, untilMs: number): string[] {
+/** Returns the names of the baselines to which no member has subscribed since their `untilMs` (wall clock). */
+export function outdatedBaselines({ baselines, head, members }: Group, untilMs: (name: string) => number): string[] {
   return [...baselines].flatMap(([name, { unsubscribedAtMs }]) => {
     const isInUse = members.size > 0 && unsubscribedAtMs === 0;
-    return !isInUse && (unsubscribedAtMs || head.emptySinceMs) <= untilMs ? [name] : [];
+    return !isInUse && (unsubscribedAtMs || head.emptySinceMs) <= untilMs(name) ? [name] : [];
   });
 }
 

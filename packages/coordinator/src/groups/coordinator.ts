@@ -9,10 +9,11 @@
 
 import { DomainError, formatTopicPartition, isTopicName, type TopicPartitionName } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
-import { outdatedBaselines, unstartedPartitions } from './baselines.ts';
+import { unstartedPartitions } from './baselines.ts';
 import { type ClassicDescription, describeClassic } from './classic/describe.ts';
 import { ClassicGroups, type KafkaGroupsOptions } from './classic/groups.ts';
 import { ConsumerGroups } from './consumer/groups.ts';
+import { GroupExpiry, type OnEvicted } from './expiry.ts';
 import { GroupChange, withoutMembers } from './group-change.ts';
 import type { GroupLimits } from './limits.ts';
 import { OffsetRoom } from './offset-room.ts';
@@ -23,7 +24,6 @@ import {
   decideDeletion,
   decideRestore,
   failUnstable,
-  outdatedOffsets,
   renewedOffsets,
   withoutOffsets,
 } from './offsets.ts';
@@ -87,6 +87,7 @@ export class GroupCoordinator {
   readonly #state = new GroupState();
   readonly #sessions: Sessions;
   readonly #onPresumedDead: OnPresumedDead | undefined;
+  readonly #onEvicted: OnEvicted | undefined;
   #nextSweepMs = 0;
   #startedAtMs: number | undefined;
 
@@ -95,7 +96,8 @@ export class GroupCoordinator {
     return this.#state.offsetBytes;
   }
 
-  constructor(limits: GroupLimits, onPresumedDead?: OnPresumedDead) {
+  constructor(limits: GroupLimits, onPresumedDead?: OnPresumedDead, onEvicted?: OnEvicted) {
+    this.#onEvicted = onEvicted;
     this.#onPresumedDead = onPresumedDead;
     this.#limits = limits;
     this.#sessions = new Sessions(limits.sessionTimeoutMs);
@@ -391,11 +393,12 @@ export class GroupCoordinator {
     this.#startedAtMs ??= nowMs;
     const isSweep = nowMs >= this.#nextSweepMs;
     if (isSweep) this.#nextSweepMs = nowMs + sweepMs;
+    const expiry = isSweep ? new GroupExpiry(this.#state, this.#limits, moment) : undefined;
     for (const group of this.groups.values()) {
       const overdue = this.#overdue(group, nowMs);
       if (isClassic(group)) yield* this.classic.expire(group, overdue, moment);
       else if (overdue.length > 0) yield { answer: overdue, records: withoutMembers(group, overdue, moment) };
-      if (isSweep) yield* this.#sweep(group, moment);
+      if (expiry !== undefined) yield* this.#sweep(group, expiry, moment);
     }
   }
 
@@ -406,13 +409,10 @@ export class GroupCoordinator {
     return [...overdue, ...dead];
   }
 
-  *#sweep(group: Group, { wallMs, earliestMs = wallMs }: CallMoment): Generator<Decision<readonly string[]>, void> {
+  *#sweep(group: Group, expiry: GroupExpiry, { wallMs }: CallMoment): Generator<Decision<readonly string[]>, void> {
     const { offsetsRetentionMs: retentionMs } = this.#limits;
-    const outdated = outdatedOffsets(group, earliestMs - retentionMs);
-    // Baselines are never refused. Above the memory limit, those that no member uses expire early instead.
-    const isOverLimit = this.#state.baselineBytes > this.#limits.offsetBytesMax;
-    const baselines = outdatedBaselines(group, isOverLimit ? Number.POSITIVE_INFINITY : earliestMs - retentionMs);
-    if (outdated.length + baselines.length > 0) yield withoutOffsets(group, outdated, baselines);
+    const expired = expiry.decide(group, this.#onEvicted);
+    if (expired !== undefined) yield expired;
     const renewed = renewedOffsets(group, { wallMs, retentionMs });
     if (renewed.length > 0) yield { answer: [], records: renewed };
   }

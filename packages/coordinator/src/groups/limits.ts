@@ -26,7 +26,7 @@ export interface GroupLimits {
   /** Rebalance timeouts are clamped to this range. Defaults 1 s and 10 min. */
   readonly rebalanceTimeoutMinMs: number;
   readonly rebalanceTimeoutMaxMs: number;
-  /** An offset expires once it is this old and no member has needed it for this long. Default 7 days. */
+  /** How long an offset that no member needs outlasts the records that it points to. Default 7 days. */
   readonly offsetsRetentionMs: number;
 }
 

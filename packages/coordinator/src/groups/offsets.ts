@@ -227,18 +227,18 @@ function longMetadata({ metadata }: OffsetToCommit): DomainError {
 }
 
 /**
- * Returns the offsets that no member has needed since `untilMs` (wall clock), or none while a transaction has staged
+ * Returns the offsets that no member has needed since their topic's `untilMs` (wall clock), or none while a transaction has staged
  * offsets. Members need the offsets of the topics that they subscribe to (KIP-211), but not those of topics that were
  * deleted or dropped from the subscription.
  */
-export function outdatedOffsets(group: Group, untilMs: number): CommittedOffset[] {
+export function outdatedOffsets(group: Group, untilMs: (topic: string) => number): CommittedOffset[] {
   const { head, offsets, staged } = group;
   if (staged.size > 0) return [];
   return [...offsets.values()].filter(({ topic, committedAtMs }) => {
     if (mayReadTopic(group, topic)) return false;
     const neededAtMs = Math.max(committedAtMs, head.emptySinceMs);
     // 0 means that the offset was stored before timestamps were recorded.
-    return neededAtMs > 0 && neededAtMs <= untilMs;
+    return neededAtMs > 0 && neededAtMs <= untilMs(topic);
   });
 }
 

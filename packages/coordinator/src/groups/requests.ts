@@ -26,6 +26,8 @@ export interface CallMoment {
   /** Returns the sorted names of the topics that match. Throws INVALID_REQUEST for an invalid pattern. */
   readonly matching: (topicPattern: string) => readonly string[];
   readonly rackOf: RackView;
+  /** Returns the longest time for which the topic keeps a record, which may be Infinity, or 0 if it does not exist. */
+  readonly recordLifetimeMs: (topic: string) => number;
   /** Whether the cluster's feature level allows baseline records. */
   readonly storesBaselines?: boolean;
 }

@@ -12,6 +12,7 @@ const startedAtMs = 1_700_000_000_000;
 
 export class ReplayingCoordinator extends StoredLog<GroupCoordinator, GroupRecord> {
   readonly topics = new Map<string, TopicView>();
+  readonly recordLifetimes = new Map<string, number>();
   /** The racks of the partition leaders, by topic and partition. */
   readonly racks = new Map<string, readonly string[]>();
   nowMs = 0;
@@ -33,6 +34,7 @@ export class ReplayingCoordinator extends StoredLog<GroupCoordinator, GroupRecor
       wallMs: startedAtMs + this.nowMs,
       storesBaselines: this.storesBaselines,
       topics: (name) => this.topics.get(name),
+      recordLifetimeMs: (topic) => this.recordLifetimes.get(topic) ?? 0,
       rackOf: ({ topic, partition }) => this.racks.get(topic)?.[partition] ?? '',
       matching: (pattern) => this.#patterns.matching(pattern, [...this.topics.keys()].sort()),
     };

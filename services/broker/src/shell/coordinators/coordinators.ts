@@ -6,7 +6,15 @@
 import type { CallMoment } from '@fleetmq/coordinator';
 import { assertCoordinatedId } from '@fleetmq/coordinator/internal';
 import { AdminService } from '@fleetmq/gen/controller/admin';
-import { apiVersion, hasLevel, type ListenerName, levelOf, type MetadataImage, partitionOfId } from '@fleetmq/metadata';
+import {
+  apiVersion,
+  effectiveTopicConfig,
+  hasLevel,
+  type ListenerName,
+  levelOf,
+  type MetadataImage,
+  partitionOfId,
+} from '@fleetmq/metadata';
 import { longIdsLevel } from '@fleetmq/metadata/internal';
 import type { ControllerCalls, MetadataWatch } from '@fleetmq/metadata/link';
 import {
@@ -42,8 +50,6 @@ export interface CoordinatorsOptions {
   readonly partitionCount: number;
   /** Capped at the number of brokers. */
   readonly replicationFactor: number;
-  /** The broker belongs to a server with `cluster.address`, whose cluster adds replicas as it grows. */
-  readonly canGrow?: boolean | undefined;
   /** Throws NOT_AVAILABLE or SHUTTING_DOWN while this broker may not serve requests. */
   readonly assertServing: () => void;
 }
@@ -215,6 +221,7 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
       topics: (name) => watch.image.topicByName(name),
       matching: (topicPattern) => matcher.matching(topicPattern),
       rackOf: ({ topic, partition }) => preferredRack(watch.image, topic, partition),
+      recordLifetimeMs: (name) => recordLifetimeMs(watch.image, name),
       storesBaselines: levelOf(watch.image.cluster.features, 'metadata.version') >= baselinesLevel,
     };
   }
@@ -234,16 +241,10 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
 
   /** Several brokers may request the topic at once, and only one of the requests creates it. */
   async #askForTopic(): Promise<void> {
-    const { calls, watch, timers, partitionCount, random, logger } = this.#options;
+    const { calls, watch, timers, partitionCount, random } = this.#options;
     const { topic: name } = this.#kind;
     const wanted = this.#options.replicationFactor;
     const replicationFactor = Math.min(wanted, watch.image.brokers().length);
-    if (replicationFactor < wanted && !this.#options.canGrow) {
-      logger.warn(
-        { topic: name, replicationFactor, wanted },
-        'too few brokers; creating the coordinator topic with a lower replication factor',
-      );
-    }
     const late = new AbortController();
     const timer = timers.after(createTimeoutMs, () => late.abort(creationLate(name)));
     const { signal } = late;
@@ -281,6 +282,14 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
 
 function creationLate(topic: string): DomainError {
   return new DomainError('NOT_AVAILABLE', `${topic} is being created`, { retryAfterMs: 100 });
+}
+
+/** A segment takes records for `segment.ms`, and is deleted `retention.ms` after the last one. */
+function recordLifetimeMs(image: MetadataImage, name: string): number {
+  const topic = image.topicByName(name);
+  if (topic === undefined) return 0;
+  const { deletes, retentionMs, segmentMs } = effectiveTopicConfig(topic, image.cluster, 1);
+  return deletes && retentionMs !== undefined ? retentionMs + segmentMs : Number.POSITIVE_INFINITY;
 }
 
 /** Returns the rack of the partition's preferred leader. */

@@ -15,14 +15,16 @@ import { Coordinators, type CoordinatorsOptions } from './coordinators.ts';
 export interface Groups extends Coordinators<GroupCoordinator, GroupRecord> {}
 
 export function createGroups(limits: GroupLimits, barriers: Barriers, options: CoordinatorsOptions): Groups {
-  const create = (): GroupCoordinator =>
-    new GroupCoordinator(limits, (groupId, { memberId, clientId }) => {
-      const reason = 'its connection was dropped, and it stayed silent for groups.disconnect-grace-ms';
-      options.logger.warn(
-        { groupId, memberId, clientId, reason },
-        'removing a group member before its session timeout',
-      );
-    });
+  const { logger } = options;
+  const onPresumedDead = (groupId: string, { memberId, clientId }: { memberId: string; clientId: string }): void => {
+    const reason = 'its connection was dropped, and it stayed silent for groups.disconnect-grace-ms';
+    logger.warn({ groupId, memberId, clientId, reason }, 'removing a group member before its session timeout');
+  };
+  const onEvicted = (groupId: string): void => {
+    const remedy = 'delete unused groups, or raise groups.per-partition and groups.offset-bytes';
+    logger.warn({ groupId, remedy }, 'removing the offsets of an idle group, because its coordinator is nearly full');
+  };
+  const create = (): GroupCoordinator => new GroupCoordinator(limits, onPresumedDead, onEvicted);
   return new Coordinators(
     {
       topic: groupsTopic,

@@ -1,6 +1,6 @@
 /**
  * Stores a load's checkpoint as the metadata of a committed offset, in a consumer group of its own. It is therefore
- * replicated, expires with `groups.offsets-retention-ms`, and does not outlive its topic.
+ * replicated, outlasts the loaded records as an offset does, and does not outlive its topic.
  *
  * Replacing a checkpoint is a compare-and-set. A writer joins the group as its only static member, which fences the
  * previous writer, and then checks that the checkpoint is still the one that it has read. The offset counts the writes,
