@@ -128,7 +128,7 @@ test('a table has its own keys, and follows changes and new partitions', async (
   await table.sync();
   assert.deepEqual([...table.keys()].sort(), ['ann/0', 'ann/4']);
 
-  await admin.addPartitions(topic, 3);
+  await admin.addPartitions(topic, 3, { force: true });
   await producer.send(['ann/new', 'bob'].map((key) => ({ topic, key, value: 'new', partition: 2 })));
   await waitFor('the new partition', () => table.has('ann/new'));
   assert.deepEqual(await feed.has(1), ['new']);

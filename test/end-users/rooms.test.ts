@@ -152,7 +152,7 @@ const endings = {
     );
   },
   'given a removal in a new partition': async ({ table }) => {
-    await admin.addPartitions(table, 3);
+    await admin.addPartitions(table, 3, { force: true });
     await producer.send(table, null, { key: 'ann/a', partition: 2 });
   },
   'erased by key': ({ table }) => admin.erase(table, { key: 'ann/a' }),

@@ -77,7 +77,8 @@ export const events: Record<string, (scene: Scene) => Promise<unknown>> = {
     await using client = await site.connect();
     for (const name of topicNames) {
       const partitions = await client.admin.listOffsets(name, 'latest');
-      await client.admin.addPartitions(name, partitions.length + 1);
+      // The shop's tables keep their keys in the first partitions.
+      await client.admin.addPartitions(name, partitions.length + 1, { force: true });
     }
     // Producers take this long to use them.
     await sleep(30_000);

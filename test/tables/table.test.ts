@@ -277,12 +277,23 @@ test('a record that it cannot use stops the table if onInvalid throws', async ()
   await assert.rejects(direct.table(topic, { ...json, onInvalid, maxBytes: 100 }), { code: 'LIMIT_EXCEEDED' });
 });
 
-test('after partitions are added, a key that would move is refused until the partitioner is pinned', async () => {
+test('a table with records cannot get more partitions', async () => {
+  const topic = await newTopic(2);
+  await admin.addPartitions(topic, 3);
+  await producer.send(topic, 1, { key: 'k', partition: 2 });
+  for (const validateOnly of [true, false]) {
+    const refusal = { code: 'INVALID_REQUEST', message: /is compacted.*copy the records/ };
+    await assert.rejects(admin.addPartitions(topic, 4, { validateOnly }), refusal);
+  }
+  assert.equal((await admin.describeTopic(topic)).topic.partitions.length, 3);
+});
+
+test('after partitions are added by force, a key that would move is refused until the partitioner is pinned', async () => {
   const topic = await newTopic(1);
   const [moved, added] = [...'abcdefgh'].filter((key) => partitionOfKey(codec.string.encode(key), 2) === 1);
   await using table = await fleet.client.table(topic, json);
   await table.set(moved, 1);
-  await admin.addPartitions(topic, 2);
+  await admin.addPartitions(topic, 2, { force: true });
   await producer.send(topic, 7, { key: added, partition: 1 });
   await table.sync();
   assert.deepEqual(contentsOf(table), { [moved]: 1, [added]: 7 });

@@ -513,7 +513,7 @@ export type AppendImportRequest = Message<"rustmq.client.AppendImportRequest"> &
   digest?: RecordsDigest | undefined;
 
   /**
-   * The time that retention assumes for the gaps, in milliseconds since 1970. 0 or a future time means now.
+   * The append time of the gaps, in milliseconds since 1970. 0 or a future time means now.
    *
    * @generated from field: uint64 gap_time_ms = 7;
    */

@@ -178,9 +178,8 @@ export type ProduceRequest = Message<"rustmq.client.ProduceRequest"> & {
 
   /**
    * The application chose none of the records' timestamps, which only come from the sender's clock. If the newest is
-   * behind the leader's clock by more than 3 min or a tenth of the topic's retention.ms, the records get the append time
-   * instead, so that they do not expire early. It has no effect on a topic without retention.ms, or below
-   * metadata.version 13. Brokers of release 0.8.0 ignore it.
+   * behind the leader's clock by more than 3 min, the records get the append time instead. It has no effect below
+   * metadata.version 13.
    *
    * @generated from field: bool default_timestamps = 20;
    */

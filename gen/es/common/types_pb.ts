@@ -258,7 +258,7 @@ export type RecordBatch = Message<"rustmq.common.RecordBatch"> & {
   firstTimestamp?: Timestamp | undefined;
 
   /**
-   * The largest timestamp in the batch, used for retention and to find offsets by time. The default is the append time.
+   * The largest timestamp in the batch, used to find offsets by time. The default is the append time.
    *
    * @generated from field: google.protobuf.Timestamp max_timestamp = 6;
    */

@@ -152,10 +152,10 @@ export async function growTopic(
   terminal: Terminal,
   name: string,
   total: number,
-  options: CommonOptions & { readonly dryRun?: boolean },
+  options: CommonOptions & { readonly dryRun?: boolean; readonly force?: boolean },
 ): Promise<void> {
   const topic = await withClient(terminal, options, ({ admin }) =>
-    admin.addPartitions(name, total, { validateOnly: options.dryRun ?? false }),
+    admin.addPartitions(name, total, { validateOnly: options.dryRun ?? false, force: options.force ?? false }),
   );
   await printOne(terminal, options.output, plainOf(TopicMetadataSchema, topic), () => [
     table(topic.partitions, partitionColumns),

@@ -89,6 +89,7 @@ export function addTopic(program: Command, terminal: Terminal): void {
     .action(action((m) => m.alterTopic));
   clusterCommand(topic, 'grow <topic>', 'add partitions, which changes the partition that a key maps to')
     .argument('<total>', 'the number of partitions afterwards', checked(parsePositive))
+    .option('--force', 'grow a compacted topic that has records, if every writer keeps its keys in their partitions')
     .option('--dry-run', 'show the new partitions without creating them')
     .addHelpText('after', examples('fleetmq topic grow orders 12'))
     .action(action((m) => m.growTopic));

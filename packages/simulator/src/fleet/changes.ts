@@ -82,7 +82,7 @@ export class LiveChanges {
     partitions: async () => {
       const known = this.#parts.invariants.partitions.filter(({ topic }) => topic === topicName).length;
       if (known >= this.#world.seed.partitions) return;
-      await this.#client.admin.addPartitions(topicName, known + 1, { timeoutMs });
+      await this.#client.admin.addPartitions(topicName, known + 1, { timeoutMs, force: true });
     },
     'replication-factor': () => this.#move(this.#anyPlace(topicName)),
     'coordinator-logs': () => this.#move(this.#anyPlace(this.#any([groupsTopic, transactionsTopic]))),

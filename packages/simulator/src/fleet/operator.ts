@@ -120,7 +120,7 @@ export class FleetOperator {
   /** `partitions` is the topic's new total. */
   addPartitions(partitions: number): void {
     void this.#try('add partitions', () =>
-      this.#client.admin.addPartitions(topicName, partitions, { timeoutMs: 5_000 }),
+      this.#client.admin.addPartitions(topicName, partitions, { timeoutMs: 5_000, force: true }),
     );
   }
 

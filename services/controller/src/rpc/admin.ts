@@ -124,7 +124,7 @@ export function adminRoutes(options: AdminRoutesOptions): ServiceRoutes {
       });
     },
     async addPartitions(request, { signal }) {
-      const plan = { name: request.name, totalCount: request.totalCount, assignments: [] };
+      const plan = { name: request.name, totalCount: request.totalCount, force: request.force, assignments: [] };
       const answer = await topics.addPartitions(plan, { signal, validateOnly: request.validateOnly });
       return create(AddPartitionsResponseSchema, {
         topic: topicAnswerToProto(answer),

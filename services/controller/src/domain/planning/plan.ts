@@ -109,6 +109,8 @@ export interface AddPartitionsPlan {
   readonly name: string;
   /** The partition count after the change. */
   readonly totalCount: number;
+  /** See `AddPartitionsRequest.force`. */
+  readonly force?: boolean;
   /** If empty, replicas are spread across racks and brokers. */
   readonly assignments: readonly Assignment[];
 }
@@ -126,6 +128,7 @@ export function planAddPartitions(view: MetadataView, plan: AddPartitionsPlan, l
   }
   checkPartitionCount(plan.totalCount, limits.partitionsPerTopicMax);
   checkAssignmentCount(plan.assignments, added);
+  if (!plan.force) assertKeysMayMove(view, topic);
   const assignments =
     plan.assignments.length > 0
       ? plan.assignments
@@ -135,6 +138,17 @@ export function planAddPartitions(view: MetadataView, plan: AddPartitionsPlan, l
           replicationFactor: view.replicationFactor(topic.topicId),
         });
   return { kind: 'add-partitions', topicId, currentCount, assignments };
+}
+
+/** A key that moves leaves its old value behind, which no tombstone removes. An import copies each record to its source's partition. */
+function assertKeysMayMove(view: MetadataView, topic: TopicImage): void {
+  if (topic.restoreId !== undefined || !effectiveTopicConfig(topic, view.cluster, 1).compacts) return;
+  throw new DomainError(
+    'INVALID_REQUEST',
+    `topic ${topic.name} is compacted and may have records, so adding partitions would separate its keys from their values: ` +
+      'create a topic with more partitions, and copy the records to it with "fleetmq consume" and "fleetmq load". ' +
+      'If every writer keeps the existing keys in their partitions, run "fleetmq topic grow" with --force',
+  );
 }
 
 /** If `name` is undefined, the change applies to the cluster defaults. */

@@ -2,13 +2,15 @@
  * Forwards a call of AdminService to the controllers' leader. After a change, it waits until this gateway's metadata
  * includes it, so that a client can write to a topic immediately after creating it.
  */
-import type { DescMessage, DescMethodUnary, MessageShape } from '@bufbuild/protobuf';
+import { type DescMessage, type DescMethodUnary, isMessage, type MessageShape } from '@bufbuild/protobuf';
+import { AddPartitionsRequestSchema } from '@fleetmq/gen/controller/admin';
 import type { ControllerCalls } from '@fleetmq/metadata/link';
 import { traitsOf } from '@fleetmq/rpc';
 import { DomainError } from '@fleetmq/shared';
 import type { ServiceContext } from '@fleetmq/shared/node';
 import type { CallContext } from './broker-calls.ts';
 import { budgetMs } from './leader-calls.ts';
+import { forcedIfEmpty } from './table-growth.ts';
 import { forwardedHeaders, type Upstreams } from './upstreams.ts';
 
 export interface AdminDeps {
@@ -31,6 +33,8 @@ export async function callAdmin<Input extends DescMessage, Output extends DescMe
   const { signal } = context;
   const idempotent = traitsOf(method).retry === 'safe';
   if (!idempotent) ports?.assertWritable?.();
+  const isGrowth = isMessage(request, AddPartitionsRequestSchema);
+  const forwarded = isGrowth ? await forcedIfEmpty(upstreams, request, context) : request;
   const options = {
     signal,
     idempotent,
@@ -38,7 +42,7 @@ export async function callAdmin<Input extends DescMessage, Output extends DescMe
     headers: forwardedHeaders(context),
   };
   // The cast is safe because a message is a valid initializer for its own type.
-  const response = await calls.unary(method, request as never, options);
+  const response = await calls.unary(method, forwarded as never, options);
   const { metadataVersion } = response as { metadataVersion?: bigint };
   if (!idempotent && metadataVersion !== undefined)
     await upstreams.reachVersion(Number(metadataVersion), catchUpMs, signal);
