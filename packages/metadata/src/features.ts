@@ -173,6 +173,9 @@ export const largeRecordsLevel = { name: 'metadata.version', level: 24 } as cons
 /** The level at which a group ID or a transactional ID may have over 249 characters. */
 export const longIdsLevel = { name: 'metadata.version', level: 24 } as const;
 
+/** The level at which early topics get more replicas on separate brokers. An older controller would not record that an operator has canceled that. */
+export const raisingLevel = { name: 'metadata.version', level: 25 } as const;
+
 /** The highest supported level of each feature, sorted by name. A node advertises these to the controllers. */
 export const supportedFeatures: FeatureLevels = new Map(
   Object.entries(features)

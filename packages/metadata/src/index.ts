@@ -18,6 +18,7 @@ export {
   levelOf,
   partitionAclsLevel,
   queuesLevel,
+  raisingLevel,
   requireLevel,
   schemasLevel,
   supportedFeatures,

@@ -21,7 +21,7 @@ export const topicDeclarations = {
     unlimited: -1,
     defaultValue: String(7 * dayMs),
     description:
-      'Deletes a segment, even the active one, this many milliseconds after its newest record was stored, whatever the records\' timestamps. For `compact,delete`, see also `retention.granularity`. -1 is unlimited.',
+      "Deletes a segment, even the active one, this many milliseconds after its newest record was stored, whatever the records' timestamps. For `compact,delete`, see also `retention.granularity`. -1 is unlimited.",
   },
   'retention.granularity': {
     kind: 'choice',

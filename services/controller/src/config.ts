@@ -85,7 +85,7 @@ export const controllerSchema = z.strictObject({
         'leaders.',
     ),
     'bytes-per-second': rate({ default: '32 MiB', min: '1 KiB', max: '1 TiB' }).describe(
-      'The rate at which each server copies replicas when servers join or leave. While writes outrun a copy, its ' +
+      'The rate at which each broker copies replicas when brokers are added, or servers leave. While writes outrun a copy, its ' +
         'rate doubles every 20 s, up to 16 times this value.',
     ),
   }),

@@ -60,8 +60,6 @@ export interface CoreOptions extends BackupPorts {
   readonly logger: Logger;
   readonly conditions: Conditions;
   readonly memoryBudget: MemoryBudget;
-  /** The broker belongs to a server with `cluster.address`, whose cluster adds replicas as it grows. */
-  readonly canGrow?: boolean | undefined;
   /** See `ServiceContext`. */
   readonly listServerDirectory?: (() => Promise<readonly string[]>) | undefined;
   readonly disk: Disk;

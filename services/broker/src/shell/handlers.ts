@@ -192,7 +192,6 @@ function createCoordinators(
   const authorizer = config.security.mode === 'open' ? undefined : options.gate.authorizer;
   const matcher = new TopicMatcher({ image: watch.image, timers, authorizer });
   const coordinating = {
-    canGrow: options.canGrow,
     matcher,
     partitions,
     producer,

@@ -25,11 +25,10 @@ export function recordMoves(view: MetadataView, moves: readonly ReplicaMove[]): 
  */
 export function recordCancellation(view: MetadataView, reverted: readonly PartitionImage[]): MetadataEvent[] {
   const registry = view.cluster.servers;
-  if (registry === undefined) return [];
-  const staying = registry.servers.filter(
+  const staying = (registry?.servers ?? []).filter(
     ({ serverId, state }) => state === 'leaving' && reverted.some(({ replicas }) => replicas.includes(serverId)),
   );
-  if (staying.length > 0) {
+  if (registry !== undefined && staying.length > 0) {
     const servers = staying.reduce((next, server) => withServer(next, { ...server, state: 'member' }), registry);
     return [{ kind: 'cluster-changed', cluster: { ...view.cluster, servers } }];
   }

@@ -112,7 +112,7 @@ class ReplicaChooser {
       return `${name} needs ${replicasMinOf(topic)} replicas: add a server, or lower its min.insync.replicas`;
     const obstacles = others.flatMap((id) => obstacleOf(this.#situation, id) ?? []);
     if (kept.length + others.length - obstacles.length < count) return obstacles.join('; ');
-    return [...kept, ...this.#takeLeastLoaded(others, count - kept.length)];
+    return this.#complete(kept, others, count);
   }
 
   /** Returns 0 if the topic must not be raised now. */
@@ -122,11 +122,21 @@ class ReplicaChooser {
     return mayRaise ? Math.min(chosenReplicas, this.#members.length) : 0;
   }
 
-  #takeLeastLoaded(serverIds: readonly BrokerId[], count: number): BrokerId[] {
-    const loadOf = (id: BrokerId): number => this.#situation.view.holding(id).replicaCount + (this.#added.get(id) ?? 0);
-    const usable = serverIds.filter((id) => obstacleOf(this.#situation, id) === undefined);
-    const taken = usable.sort((left, right) => loadOf(left) - loadOf(right)).slice(0, count);
-    for (const id of taken) this.#added.set(id, (this.#added.get(id) ?? 0) + 1);
-    return taken;
+  /** Adds servers until there are `count`. Racks without a replica come first, and then the servers with the fewest. */
+  #complete(kept: readonly BrokerId[], others: readonly BrokerId[], count: number): BrokerId[] {
+    const { view } = this.#situation;
+    const chosen = [...kept];
+    const rackOf = (id: BrokerId): string => view.broker(id)?.rackId ?? '';
+    const inRackOf = (id: BrokerId): number =>
+      chosen.filter((each) => rackOf(id) && rackOf(each) === rackOf(id)).length;
+    const loadOf = (id: BrokerId): number => view.holding(id).replicaCount + (this.#added.get(id) ?? 0);
+    const usable = others.filter((id) => obstacleOf(this.#situation, id) === undefined);
+    while (chosen.length < count) {
+      usable.sort((left, right) => inRackOf(left) - inRackOf(right) || loadOf(left) - loadOf(right));
+      const next = usable.shift() as BrokerId;
+      this.#added.set(next, (this.#added.get(next) ?? 0) + 1);
+      chosen.push(next);
+    }
+    return chosen;
   }
 }

@@ -45,9 +45,9 @@ export interface Plan {
 const throttleFactorMax = 16;
 
 export function planServers(situation: Situation): Plan {
-  const { view, registry } = situation;
+  const { registry } = situation;
   const replicas = planReplicas(situation);
-  const batch = view.reassignments().find(({ automatic, endedAtMs }) => automatic && endedAtMs === 0);
+  const batch = runningBatch(situation);
   const steps = [
     ...registry.servers.map((server) => updateEntry(situation, server)),
     promoteVoters(situation),
@@ -59,6 +59,22 @@ export function planServers(situation: Situation): Plan {
     awaitThirdServer(situation),
   ];
   return { steps: steps.filter((step) => step !== undefined), pendingPartitions: replicas.pendingCount, batch };
+}
+
+/** With separate services, operators manage the quorum and the balance, so the planner only adds the missing replicas. */
+export function planSeparateBrokers(situation: Situation): Plan {
+  const { moves, pendingCount } = planReplicas(situation);
+  const batch = runningBatch(situation);
+  const step = batch === undefined ? copyReplicas(moves) : superviseBatch(situation, batch);
+  return { steps: step === undefined ? [] : [step], pendingPartitions: pendingCount, batch };
+}
+
+function runningBatch({ view }: Situation): ReassignmentImage | undefined {
+  return view.reassignments().find(({ automatic, endedAtMs }) => automatic && endedAtMs === 0);
+}
+
+function copyReplicas(moves: readonly ReplicaMove[]): Step | undefined {
+  return moves.length === 0 ? undefined : { description: 'copying replicas', action: { kind: 'move-replicas', moves } };
 }
 
 function updateEntry(situation: Situation, server: ServerImage): Step | undefined {
@@ -155,7 +171,7 @@ function retireController(situation: Situation, id: BrokerId): Step | undefined 
 }
 
 function startBatch(situation: Situation, { moves, obstacle }: ReplicaPlan): Step | undefined {
-  if (moves.length > 0) return { description: 'copying replicas', action: { kind: 'move-replicas', moves } };
+  if (moves.length > 0) return copyReplicas(moves);
   const reordered = planLeaders(situation);
   if (reordered.length > 0)
     return { description: 'balancing leaders', action: { kind: 'move-replicas', moves: reordered } };

@@ -57,6 +57,15 @@ export function dependableCount(view: MetadataView): number {
     .length;
 }
 
+/** Returns the registry that the planner assumes for separate services, whose members are the brokers in service. */
+export function registryOfBrokers(view: MetadataView): ServerRegistry {
+  const servers = view
+    .brokers()
+    .filter(({ state }) => state === 'active')
+    .map(({ brokerId }): ServerImage => ({ serverId: brokerId, host: '', port: 0, machineHash: '', state: 'member' }));
+  return { revision: 0, servers, nextId: 0, invitations: [], hasGrown: true };
+}
+
 export function revised(registry: ServerRegistry, change: Partial<ServerRegistry>): ServerRegistry {
   return { ...registry, ...change, revision: registry.revision + 1 };
 }

@@ -1,6 +1,6 @@
 /** What is wrong with this controller and, while it leads, with the cluster as a whole. */
 
-import { type MetadataImage, noBroker, replicationFactorOf } from '@fleetmq/metadata';
+import { hasLevel, type MetadataImage, noBroker, raisingLevel, replicationFactorOf } from '@fleetmq/metadata';
 import type { Clock } from '@fleetmq/shared';
 import { type Conditions, countOf, type Finding, nearCapacity, taskFailing } from '@fleetmq/shared/internal';
 import { clusterFindings, diskFull } from '@fleetmq/shared/runtime/internal';
@@ -75,7 +75,7 @@ function* unavailableTopics(image: MetadataImage): Generator<Finding> {
 /** A topic that sets `min.insync.replicas` itself has chosen its durability. An internal one never has. */
 function* unreplicatedTopics(image: MetadataImage): Generator<Finding> {
   // A cluster of servers raises the other topics itself.
-  const { servers } = image.cluster;
+  const { servers, features } = image.cluster;
   const brokerCount = image.brokers().filter(({ state }) => state === 'active').length;
   const topics = (brokerCount > 1 ? image.topics() : []).filter(
     ({ topicId, config, internal, chosenReplicas }) =>
@@ -87,13 +87,16 @@ function* unreplicatedTopics(image: MetadataImage): Generator<Finding> {
     const message = `${countOf(topics.length, 'topic')} have a single replica, and only ${namedTopicsMax} are named`;
     yield { code: 'TOPIC_NOT_REPLICATED', subject: 'cluster', message };
   }
-  for (const { name, internal } of topics.slice(0, namedTopicsMax)) {
+  const isRaising = hasLevel(features, raisingLevel);
+  for (const { name, internal, chosenReplicas } of topics.slice(0, namedTopicsMax)) {
+    const willRise = isRaising && chosenReplicas !== 1;
     const move = `run "fleetmq partition move TOPIC -r ${Math.min(brokerCount, 3)}"`;
+    const raise = willRise ? 'keep three brokers in service until the cluster has added its replicas' : move;
     yield {
       code: 'TOPIC_NOT_REPLICATED',
       subject: `topic ${name}`,
       message: `topic ${name} has a single replica, although the cluster has ${brokerCount} brokers`,
-      remedy: internal ? move : `${move}, or accept that with "fleetmq topic alter TOPIC -c min.insync.replicas=1"`,
+      remedy: internal ? raise : `${raise}, or accept that with "fleetmq topic alter TOPIC -c min.insync.replicas=1"`,
     };
   }
 }

@@ -5,11 +5,13 @@
 
 import {
   equalValues,
+  hasLevel,
   type MetadataEvent,
   type MetadataImage,
   type ReassignmentImage,
   requireLevel,
 } from '@fleetmq/metadata';
+import { serversLevel } from '@fleetmq/metadata/internal';
 import { type BrokerId, DomainError, type LogIndex, pause, type Random, randomId, type Timers } from '@fleetmq/shared';
 import { LimitExceeded, Waiters } from '@fleetmq/shared/internal';
 import { previewCommand } from '../../domain/apply/apply.ts';
@@ -156,7 +158,7 @@ export class ReassignmentAdmin {
       call,
       (image, brokers): PlannedReassignment => {
         requireLevel(image.cluster.features, { name: 'metadata.version', level: 2, what: 'reassigning replicas' });
-        const choice = image.cluster.servers && chosenBy && { chosenBy };
+        const choice = hasLevel(image.cluster.features, serversLevel) && chosenBy && { chosenBy };
         return { kind: 'start-reassignment', reassignmentId: '', moves: plan(image, brokers), ...throttle, ...choice };
       },
       (planned) => this.#carryOut(planned, call),

@@ -1,7 +1,9 @@
 /**
  * Runs `domain/servers/planner.ts` on the controllers' leader, one action per round. It plans again only when the metadata
- * or a node's state has changed, and sets no timer on a follower or in a cluster without registered servers.
+ * or a node's state has changed, and sets no timer on a follower or with one broker and no registered servers.
  */
+import { hasLevel, raisingLevel } from '@fleetmq/metadata';
+import type { ServerRegistry } from '@fleetmq/metadata/internal';
 import {
   type Clock,
   type DomainError,
@@ -12,7 +14,8 @@ import {
   type Timers,
 } from '@fleetmq/shared';
 import { type Conditions, SupervisedTask } from '@fleetmq/shared/internal';
-import { type Action, type Plan, planServers } from '../../domain/servers/planner.ts';
+import { type Action, type Plan, planSeparateBrokers, planServers } from '../../domain/servers/planner.ts';
+import { registryOfBrokers } from '../../domain/servers/registry.ts';
 import type { Situation } from '../../domain/servers/situation.ts';
 import { StalledReassignments } from '../../domain/stalled-reassignments.ts';
 import type { BrokerSessions } from '../metadata/broker-sessions.ts';
@@ -62,7 +65,7 @@ export class ServerPlanner implements AsyncDisposable {
     const { clock, timers, logger, conditions, leadership } = options;
     this.#options = options;
     const supervision = {
-      name: 'adding or removing servers',
+      name: 'adding replicas or changing servers',
       clock,
       logger,
       conditions,
@@ -84,7 +87,9 @@ export class ServerPlanner implements AsyncDisposable {
 
   get #isInCharge(): boolean {
     const { leadership, leader } = this.#options;
-    return leadership.isReady && leader.image.cluster.servers !== undefined;
+    if (!leadership.isReady) return false;
+    const { servers, features } = leader.image.cluster;
+    return servers !== undefined || (hasLevel(features, raisingLevel) && leader.image.brokers().length > 1);
   }
 
   onChange(): void {
@@ -93,10 +98,13 @@ export class ServerPlanner implements AsyncDisposable {
 
   /** Returns undefined in a cluster without registered servers. */
   observe(): Situation | undefined {
+    const { servers } = this.#options.leader.image.cluster;
+    return servers && this.#situationWith(servers);
+  }
+
+  #situationWith(registry: ServerRegistry): Situation {
     const { leader, quorum, driver, sessions, reassignments, clock, bytesPerSecond } = this.#options;
     const view = leader.image;
-    const registry = view.cluster.servers;
-    if (registry === undefined) return undefined;
     const { progress, commit } = driver.status();
     const controllers = quorum.members().map(({ controllerId, host, port, isVoter, isActive }) => {
       const isCaughtUp = (progress.get(controllerId)?.match ?? 0) >= Math.max(1, commit - lagEntriesMax);
@@ -130,7 +138,8 @@ export class ServerPlanner implements AsyncDisposable {
       if (!isFit) unfit.push(candidacy);
       return isFit;
     };
-    this.#cached = { key, plan: planServers({ ...situation, mayLead }), unfit };
+    const planner = view.cluster.servers === undefined ? planSeparateBrokers : planServers;
+    this.#cached = { key, plan: planner({ ...situation, mayLead }), unfit };
     return this.#cached.plan;
   }
 
@@ -138,9 +147,8 @@ export class ServerPlanner implements AsyncDisposable {
   async #round(signal: AbortSignal): Promise<void> {
     const failures = new Map<string, DomainError>();
     while (this.#isInCharge && !signal.aborted) {
-      const situation = this.observe();
-      const step =
-        situation && this.plan(situation).steps.find((each) => each.action && !failures.has(each.description));
+      const situation = this.observe() ?? this.#situationWith(registryOfBrokers(this.#options.leader.image));
+      const step = this.plan(situation).steps.find((each) => each.action && !failures.has(each.description));
       if (step?.action === undefined) break;
       try {
         await this.#carryOut(step.action, signal);
