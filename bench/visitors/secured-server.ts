@@ -23,7 +23,7 @@ export async function startSecuredServer(options: SuiteOptions, name: string): P
   const tls = { ca: await read('ca.crt'), cert: await read('gateway.crt'), key: await read('gateway.key') };
   const url = node.url.replace('http:', 'https:');
   const auth = { username: 'admin', password: (await read('admin.password')).trim() };
-  const backend = stack.use(await connect({ url, tls: { ca: tls.ca }, auth, defaults: '0.8' }));
+  const backend = stack.use(await connect({ url, tls: { ca: tls.ca }, auth }));
   const opened = stack.move();
   return { node, url, tls, backend, [Symbol.asyncDispose]: () => opened.disposeAsync() };
 }

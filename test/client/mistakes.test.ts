@@ -5,6 +5,7 @@ import { createServer } from 'node:net';
 import { after, test } from 'node:test';
 import { StringValueSchema } from '@bufbuild/protobuf/wkt';
 import { codec, connect } from '@fleetmq/client';
+import { isInteractive } from '@fleetmq/client/formats';
 import { connect as connectNode } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
@@ -80,8 +81,8 @@ for (const [name, [mistake, message]] of Object.entries(mistakes)) {
   test(name, () => assert.rejects(async () => await mistake(), { name: 'DomainError', message }));
 }
 
-test('a client without defaults, such as that of the CLI, names no calls for a missing topic', async () => {
-  await using plain = await connectNode({ url });
+test('the client of the CLI and the console names no calls for a missing topic', async () => {
+  await using plain = await connectNode({ url, [isInteractive]: true });
   await assert.rejects(plain.producer().send('nope', 'v'), { code: 'TOPIC_NOT_FOUND', message: /no topic nope$/ });
 });
 

@@ -1,9 +1,9 @@
-/** `connect` from `@fleetmq/client` has the recommended defaults on every platform. */
+/** `connect` from `@fleetmq/client` works on every platform, and defaults to a local server. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import * as node from '@fleetmq/client';
 import { startFleet } from '@fleetmq/testkit';
-import { withRootDefaults } from '../../packages/client/src/root-options.ts';
+import { withLocalAddress } from '../../packages/client/src/root-options.ts';
 import * as web from '../../packages/client/src/root-web.ts';
 
 const settings = { broker: { 'groups.partitions': 1 } };
@@ -16,23 +16,7 @@ test('both platforms export the same names', () => {
   assert.deepEqual(Object.keys(web), Object.keys(node));
 });
 
-for (const [platform, { connect, codec }] of Object.entries({ node, web })) {
-  test(`a new group reads the existing records (${platform})`, async () => {
-    await using client = await connect({ url, defaults: undefined });
-    const consumer = client.consumer({ topic: 't', group: platform, until: 'end', value: codec.string });
-    assert.deepEqual(await Array.fromAsync(consumer, ({ value }) => value), ['old']);
-  });
-
-  test(`the client is strict, unless strict is false (${platform})`, async () => {
-    const refusal = { code: 'INVALID_CONFIG', message: /does not accept "colour"/ };
-    await assert.rejects(connect({ url, colour: 'red' }), refusal);
-    await assert.rejects(connect({ url, defaults: 'newest' }), /defaults is "newest"/);
-    await using strict = await connect({ url });
-    assert.throws(() => strict.producer({ colour: 'red' }), refusal);
-    await using lenient = await connect({ url, strict: false });
-    await lenient.producer({ colour: 'red' }).close();
-  });
-
+for (const [platform, { connect }] of Object.entries({ node, web })) {
   test(`an argument that is not an object is refused, and never replaced by the local address (${platform})`, async () => {
     for (const address of [url, new URL(url)]) await assert.rejects(connect(address), /as connect\(\{ url \}\)/);
     await assert.rejects(connect([url]), /expected an object/);
@@ -48,7 +32,7 @@ test('Node can connect to brokers, and a browser cannot', async () => {
 });
 
 test('without an address, the client calls the default port of this machine', async () => {
-  assert.equal(withRootDefaults({}).url, '127.0.0.1:7600');
+  assert.equal(withLocalAddress({}).url, '127.0.0.1:7600');
   const origins = new Set();
   function redirected(input, init) {
     const { origin, pathname } = new URL(input);

@@ -1,7 +1,8 @@
-/** A strict client refuses what a lenient one in the same process ignores. */
+/** Every call refuses the keys that it does not know, also in nested options. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { connect } from '@fleetmq/client/node';
+import { connect, previewLoad } from '@fleetmq/client/node';
+import { openTelemetry } from '@fleetmq/client/tracing';
 import { connect as connectWeb } from '@fleetmq/client/web';
 import { startFleet } from '@fleetmq/testkit';
 
@@ -17,14 +18,14 @@ const acl = { principal: 'User:a', operation: 'READ', resourceType: 'topic', res
 
 for (const [platform, open] of Object.entries({ node: connect, web: connectWeb })) {
   test(`every kind of call refuses an unknown key or a malformed option (${platform})`, async () => {
-    await using client = await open({ url, strict: true });
+    await using client = await open({ url });
     const { admin } = client;
     const [producer, queue, table] = [client.producer(), client.queue('q'), await client.table('kv')];
     const transactional = client.transactionalProducer({ transactionalId: platform });
     const member = client.consumer({ topic: 't', group: 'g' });
     const unknown = [
-      () => open({ url, strict: true, ...own }),
-      () => open({ url, strict: true, auth: { token: 'a', ...own } }),
+      () => open({ url, ...own }),
+      () => open({ url, auth: { token: 'a', ...own } }),
       () => client.whoAmI(own),
       () => client.close(own),
       () => client.producer(own),
@@ -58,6 +59,9 @@ for (const [platform, open] of Object.entries({ node: connect, web: connectWeb }
       () => client.query({ topic: 't', ...own }),
       () => client.events({ topic: 't', ...own }),
       () => client.load('t', 'a\n1\n', { format: 'csv', csv: own }),
+      () => previewLoad('a\n1\n', { format: 'csv', ...own }),
+      () => previewLoad('a\n1\n', { format: 'csv', csv: own }),
+      () => openTelemetry(own),
       () => admin.createTopic('n', own),
       () => admin.groups.list(own),
       () => admin.groups.describe('g', own),
@@ -73,13 +77,14 @@ for (const [platform, open] of Object.entries({ node: connect, web: connectWeb }
       () => admin.groups.reset('g', 'earliest', { dryRun: 'no' }),
     ];
     for (const call of malformed) await assert.rejects(async () => call(), / is .*, expected/, String(call));
+    await assert.rejects(admin.acls.create({ ...acl, type: 'deny' }), /"type": .*allow: false/);
     assert.throws(() => client.producer({ lingreMs: 1 }), /did you mean lingerMs/);
     assert.equal((await admin.listOffsets('t', 'latest'))[0].offset, 0);
   });
 }
 
-test("a strict client accepts the client's own results", async () => {
-  await using client = await connect({ url, strict: true });
+test('a client accepts its own results', async () => {
+  await using client = await connect({ url });
   const { admin } = client;
   const producer = client.producer();
   await admin.createTopic('t', { ifNotExists: true, partitions: 1 });
@@ -92,15 +97,4 @@ test("a strict client accepts the client's own results", async () => {
   await admin.acls.create(acl);
   await admin.acls.delete(await admin.acls.list());
   assert.deepEqual(await admin.acls.list(), []);
-});
-
-test('a lenient client ignores time limits that it lacks, and fields that the caller has translated', async (t) => {
-  t.mock.method(console, 'warn', () => {});
-  const { client } = fleet;
-  const bounds = { timeoutMs: 30_000 };
-  const runAt = new Date(Date.now() + 3_600_000);
-  await client.queue('q').add('v', bounds);
-  await client.queue('q').addMany([{ value: 'v', ...own }], bounds);
-  assert.equal((await client.queue('q').add('v', { runAt, at: runAt })).offset, 2);
-  assert.equal(await client.transactionalProducer({ transactionalId: 'x' }).transaction(() => 7, bounds), 7);
 });

@@ -26,7 +26,7 @@ const otherUser = { code: 'UNAUTHENTICATED', message: /another user than ann/ };
 
 function openTab(cookie, auth = {}) {
   const token = async () => (await backend.createToken({ subject: await cookie(), scope })).token;
-  return connect({ url: fleet.url, tls: { ca: fleet.security.ca }, auth: { token, ...auth }, strict: true });
+  return connect({ url: fleet.url, tls: { ca: fleet.security.ca }, auth: { token, ...auth } });
 }
 
 test("every kind of pending write fails, and later ones are the new user's", async () => {
@@ -71,7 +71,7 @@ test("onlySubject refuses another user's tokens altogether", async () => {
 test('a strict client refuses onlySubject with credentials that it cannot check', async () => {
   for (const auth of [{ token: 'fixed' }, { username: 'ann', password: 'secret' }])
     await assert.rejects(
-      connect({ url: fleet.url, auth: { ...auth, onlySubject: 'ann' }, strict: true }),
+      connect({ url: fleet.url, auth: { ...auth, onlySubject: 'ann' } }),
       /without a token function/,
     );
 });

@@ -109,7 +109,7 @@ const headerForms = [
 ];
 
 for (const [kind, { connect, send }] of Object.entries(kinds)) {
-  const open = async (ownFetch = send) => opened.use(await connect({ url, defaults: '0.8', fetch: ownFetch }));
+  const open = async (ownFetch = send) => opened.use(await connect({ url, fetch: ownFetch }));
 
   /** Returns a client whose calls of the methods with these names wait until `release` is called. */
   async function slowClient(names: RegExp) {

@@ -61,7 +61,7 @@ async function pageOf(subject, rooms, options = {}) {
   const { token } = await backend.createToken({ subject, scope });
   const url = `https://127.0.0.1:${proxy.address().port}`;
   if (isPage) return opened.use(await connectPage({ url, auth: { token }, ...options }));
-  return opened.use(await connect({ url, tls: { ca: fleet.security.ca }, auth: { token }, strict: true, ...options }));
+  return opened.use(await connect({ url, tls: { ca: fleet.security.ca }, auth: { token }, ...options }));
 }
 
 function shows(store, expected, read = ({ records }) => records.map(({ value }) => value)) {

@@ -36,7 +36,13 @@ test('members that start together in a new group read only new records', async (
   const seen: string[] = [];
   const owners = new Map<number, number>();
   const read = async (client: Client, number: number): Promise<void> => {
-    const consumer = client.consumer({ group: 'new', topic: 'orders', value: codec.string, signal: ending.signal });
+    const consumer = client.consumer({
+      group: 'new',
+      topic: 'orders',
+      from: 'latest',
+      value: codec.string,
+      signal: ending.signal,
+    });
     consumer.on('rebalance', ({ assigned }) => {
       for (const { partition } of assigned) owners.set(partition, number);
     });

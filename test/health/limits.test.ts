@@ -42,7 +42,7 @@ test("a group's limit is a condition of that group, even if only some offsets of
   await using fleet = await startFleet({ ...single, settings, topics: { orders: { partitions: 2 } } });
   const { client, clock } = fleet;
   await client.producer().send([0, 1].map((partition) => ({ topic: 'orders', partition, value: 'a' })));
-  const consumer = client.consumer({ topic: 'orders', group: 'billing', from: 'earliest', onError: () => undefined });
+  const consumer = client.consumer({ topic: 'orders', group: 'billing' });
   const reading = Array.fromAsync(consumer).catch(() => undefined);
   const { subject, setting, source } = await raised(client, 'LIMIT_REACHED');
   assert.deepEqual([subject, setting, source], ['group billing', 'groups.offsets', 'broker 1']);

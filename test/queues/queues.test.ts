@@ -285,10 +285,9 @@ test('invalid jobs are refused before anything is sent', async () => {
     await assert.rejects(queue.add('x', options), { code: 'INVALID_REQUEST', message });
     await assert.rejects(queue.addMany([{ value: 'fine' }, { value: 'x', ...options }]), { message });
   }
-  // In a listed job, this ordinary word only gets a warning.
   await assert.rejects(queue.add('x', { ttl: 5 }), /do not expire/);
   await assert.rejects(queue.add(null), /value is null/);
-  await assert.rejects(queue.addMany([{ to: 'a' }]), /jobs\[0\]: value is undefined/);
+  await assert.rejects(queue.addMany([{ to: 'a' }]), /jobs\[0\]: .* does not accept "to"/);
   await assert.rejects(queue.addMany([{ value: 1 }], { delayMs: 5 }), /put it in each job/);
   await assert.rejects(queue.add('x', { signal: AbortSignal.abort() }), { code: 'CANCELLED' });
   assert.throws(() => queue.work(() => undefined, { concurrency: 0 }), { code: 'INVALID_CONFIG' });

@@ -27,7 +27,10 @@ test('a rate limit holds across workers and a restart, until it is removed', asy
   await stopsAt(6);
   await client.admin.queues.configure('q', { rateLimit: false });
   await idle();
-  await assert.rejects(client.admin.queues.configure('q', { rateLimit: { max: 1, duration: 5 } }), /no setting/);
+  await assert.rejects(
+    client.admin.queues.configure('q', { rateLimit: { max: 1, duration: 5 } }),
+    /rateLimit is an object/,
+  );
 });
 
 test('postponing uses no attempt, a timeout does, and events report both ends', async (t) => {
@@ -77,15 +80,11 @@ test("a worker's jobs count as consumed", async (t) => {
   await waitFor('the consumed rate', isCounted, { intervalMs: 200 });
 });
 
-test("BullMQ's order of arguments is refused, and the application's own options are not", async (t) => {
-  const { client, queue, describe } = await startQueue(t);
-  const warn = t.mock.method(console, 'warn', () => {});
-  await queue.add('text', { tenant: 1 });
-  await assert.rejects(client.queue('q').add('welcome', { to: 'a' }, {}), /only "welcome"/);
-  await queue.add({ to: 'a' }, { tenant: 1 });
-  await queue.add('text', { key: 'k', tenant: 1 });
-  await client.queue('q').add('text', { tenant: 1 });
-  assert.deepEqual([(await describe()).waiting, warn.mock.callCount()], [4, 1]);
+test("BullMQ's order of arguments is refused", async (t) => {
+  const { queue, describe } = await startQueue(t);
+  await assert.rejects(queue.add('welcome', { to: 'a' }, {}), /"to": .* but no name/);
+  await assert.rejects(queue.add('welcome', {}, { priority: 1 }), /only "welcome"/);
+  assert.equal((await describe()).waiting, 0);
 });
 
 plainWorkerTest(

@@ -105,6 +105,7 @@ async function openClient(
   withinMs: number,
 ): Promise<Client> {
   const { connect } = await import('@fleetmq/client/node');
+  const { isInteractive } = await import('@fleetmq/client/formats');
   const { url, brokers } = target.settings;
   const signal = terminal.interrupted;
   await using opened = new AsyncDisposableStack();
@@ -117,6 +118,7 @@ async function openClient(
     connectTimeoutMs: Math.max(withinMs, pingTimeoutMs),
     signal,
     discoverGateways: discoversGateways,
+    [isInteractive]: true,
     ping: false,
   });
   opened.use(client);

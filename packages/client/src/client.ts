@@ -23,7 +23,7 @@ import { checkAuth, type PasswordAuth } from './auth/options.ts';
 import { Session } from './auth/session.ts';
 import type { CreateTokenOptions } from './auth/token-scope.ts';
 import { type Child, type ChildKind, Children } from './children.ts';
-import { type ClientOptions, clientRules, modeOf } from './client-options.ts';
+import type { ClientOptions } from './client-options.ts';
 import { type Consumer, createConsumer } from './consumer/consumer.ts';
 import { GroupConsumer } from './consumer/groups/group-consumer.ts';
 import type { GroupConsumerOptions } from './consumer/groups/options.ts';
@@ -39,9 +39,9 @@ import type { ViewOptions } from './live/view-types.ts';
 import { loadPart } from './load/on-demand.ts';
 import type { LoadOptions, LoadProgress } from './load/options.ts';
 import type { LoadSource } from './load/source.ts';
-import { type CallBounds, checkArgument, checkCloseBounds, checkReadBounds } from './options/call-bounds.ts';
-import { type CheckMode, checkOptions, is, lenient, show } from './options/check-options.ts';
-import { createAdviceOf, defaultsOf } from './options/defaults.ts';
+import { type CallBounds, checkArgument, checkBounds, checkCloseBounds } from './options/call-bounds.ts';
+import { is, show } from './options/check-options.ts';
+import { createAdvice, isInteractiveClient } from './options/defaults.ts';
 import { type AppendOptions, type AppendRecord, checkAppend } from './producer/append.ts';
 import type { AppendReceipt } from './producer/append-sender.ts';
 import { Appender } from './producer/appender.ts';
@@ -103,7 +103,6 @@ export class Client implements AsyncDisposable {
   /** Manages topics, groups, users, ACLs, brokers and controllers. */
   readonly admin: Admin;
   readonly #deps: ClientDeps;
-  readonly #mode: CheckMode;
   readonly #metadata: Metadata;
   readonly #session: Session;
   readonly #ports: ProducerPorts;
@@ -121,17 +120,15 @@ export class Client implements AsyncDisposable {
   #appender: Appender | undefined;
   #closed: Promise<void> | undefined;
 
+  /** `connect` has checked the options. */
   constructor(options: ClientOptions, deps: ClientDeps) {
-    // `connect` has checked the keys, among which are those of its platform.
-    const checked = checkOptions(lenient, 'Client', options, clientRules, { added: ['defaults', 'strict'] });
-    this.#mode = { ...modeOf(checked), defaults: defaultsOf(checked.defaults, deps.canGoOffline === true) };
-    const { clientId = 'fleetmq', timeoutMs = 30_000, clock = ambientPorts.clock } = checked;
+    const { clientId = 'fleetmq', timeoutMs = 30_000, clock = ambientPorts.clock } = options;
     this.#timeoutMs = timeoutMs;
-    this.#ownTimeoutMs = checked.timeoutMs;
+    this.#ownTimeoutMs = options.timeoutMs;
     this.#deps = deps;
     this.#connection = new Connection(deps.entrance.urls);
     const timers = hasTimers(clock) ? clock : ambientPorts.timers;
-    const tracing = checked.tracing?.hooks;
+    const tracing = options.tracing?.hooks;
     const platform = { ...ambientPorts, clock, timers, tracing, ...deps.ports };
     const watched = createChannelPool((url) => intercept(deps.pool.channel(url), this.#connection.watch(url)));
     const probe = () => this.#probe(watched);
@@ -140,15 +137,15 @@ export class Client implements AsyncDisposable {
       ports: platform,
       connection: this.#connection,
       probe,
-      hasOwnTimeout: checked.timeoutMs !== undefined,
+      hasOwnTimeout: options.timeoutMs !== undefined,
     };
     const ports = {
       ...platform,
       network: deps.canGoOffline ? new Network(network) : undefined,
       gatewayClock: platform.clock === ambientPorts.clock ? new GatewayClock(clock) : undefined,
     };
-    const { auth, allowPlaintextAuth = false } = checked;
-    this.#session = new Session(auth && checkAuth(this.#mode, auth), {
+    const { auth, allowPlaintextAuth = false } = options;
+    this.#session = new Session(auth && checkAuth(auth), {
       ports,
       timeoutMs,
       parts: new Parts(ports, timeoutMs, deps.parts),
@@ -175,7 +172,7 @@ export class Client implements AsyncDisposable {
       ports: this.#ports,
       clientId,
       timeoutMs,
-      createAdvice: createAdviceOf(this.#mode),
+      createAdvice: isInteractiveClient(options) ? '' : createAdvice,
       isEndUser: () => this.#session.isEndUser,
       subject: () => this.#session.subject,
     });
@@ -186,7 +183,6 @@ export class Client implements AsyncDisposable {
       }),
     );
     this.#childDeps = {
-      ...this.#mode,
       metadata: this.#metadata,
       clientId,
       codecs: deps.codecs,
@@ -234,7 +230,7 @@ export class Client implements AsyncDisposable {
    * @throws INVALID_REQUEST if the client has neither a token function nor a password.
    */
   async renewToken(bounds: CallBounds = {}): Promise<void> {
-    await this.#session.renewNow(checkReadBounds(this.#mode, 'renewToken()', bounds));
+    await this.#session.renewNow(checkBounds('renewToken()', bounds));
   }
 
   /**
@@ -243,9 +239,7 @@ export class Client implements AsyncDisposable {
    * @throws NOT_AVAILABLE or TIMEOUT if it does not.
    */
   async ping(bounds: CallBounds = {}): Promise<{ readonly clusterId: string; readonly serverVersion: string }> {
-    const { clusterId, serverVersion } = await this.admin.clusterMetadata(
-      checkReadBounds(this.#mode, 'ping()', bounds),
-    );
+    const { clusterId, serverVersion } = await this.admin.clusterMetadata(checkBounds('ping()', bounds));
     return { clusterId, serverVersion };
   }
 
@@ -375,7 +369,7 @@ export class Client implements AsyncDisposable {
     options: AppendOptions<Key, Value>,
   ): Promise<AppendReceipt> {
     const defaults = { timeoutMs: this.#timeoutMs, nowMs: this.#ports.clock.wallMs() };
-    const append = checkAppend(this.#mode, { topic, partition, records }, options, defaults);
+    const append = checkAppend({ topic, partition, records }, options, defaults);
     this.#children.assertOpen('producer');
     this.#appender ??= this.#own('producer', (deps) => new Appender(deps));
     return await this.#appender.append(append);
@@ -387,7 +381,7 @@ export class Client implements AsyncDisposable {
    *
    * @throws INVALID_REQUEST or INVALID_CONFIG for an invalid or misspelled option.
    * @example
-   * const consumer = client.consumer({ topic: 'orders', group: 'billing', from: 'earliest', value: codec.string });
+   * const consumer = client.consumer({ topic: 'orders', group: 'billing', value: codec.string });
    * for await (const record of consumer) console.log(record.value);
    */
   consumer<Key = Uint8Array, Value = Uint8Array>(options: GroupConsumerOptions<Key, Value>): GroupConsumer<Key, Value>;
@@ -410,15 +404,7 @@ export class Client implements AsyncDisposable {
         `consumer() was given ${show(options)}, expected an object with a topic`,
       );
     }
-    // Checked here, because the default would hide a misspelling of it.
-    const { requestTimeoutMs = this.#ownTimeoutMs } = checkOptions<{ requestTimeoutMs?: number | undefined }>(
-      lenient,
-      'consumer()',
-      options,
-      {
-        requestTimeoutMs: is.number(1),
-      },
-    );
+    const requestTimeoutMs = options.requestTimeoutMs ?? this.#ownTimeoutMs;
     return this.#own<Consumer<Key, Value>>('consumer', (deps) =>
       isOfGroup(options)
         ? new GroupConsumer({ ...options, requestTimeoutMs }, deps)
@@ -540,7 +526,7 @@ export class Client implements AsyncDisposable {
     options: TableOptions<Key, Value> = {},
   ): Promise<Table<Key, Value>> {
     return await this.#parts.call(tablePart, [options], ({ checkTableOptions, Table }, [given]) => {
-      const settings = checkTableOptions(this.#mode, topic, given, this.#timeoutMs);
+      const settings = checkTableOptions(topic, given, this.#timeoutMs);
       // It closes with the producers, so that a consumer's last handlers can still use it.
       return Table.open(this.#own('producer', (deps) => new Table(settings, deps)));
     });
@@ -637,7 +623,7 @@ export class Client implements AsyncDisposable {
    * process.once('SIGTERM', () => client.close({ timeoutMs: 25_000 }));
    */
   async close(bounds: CallBounds = {}): Promise<void> {
-    const checked = checkCloseBounds(this.#mode, bounds);
+    const checked = checkCloseBounds(bounds);
     if (this.#closed === undefined) {
       if (this.#jobOrder.hasCancelled) this.#children.add('job calls', () => this.#jobOrder);
       this.#closed = this.#close(checked);
@@ -657,7 +643,7 @@ export class Client implements AsyncDisposable {
     run: (calls: AuthCalls, args: Args) => Promise<Result>,
   ): Promise<Result> {
     return this.#parts.call(authPart, args, (code, given) =>
-      run(new code.AuthCalls(this.#metadata, this.#session, this.#childDeps.clientId, this.#mode), given),
+      run(new code.AuthCalls(this.#metadata, this.#session, this.#childDeps.clientId), given),
     );
   }
 

@@ -9,7 +9,7 @@ import { DomainError } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/runtime/checksum';
 import { oldNodeMessage } from '@fleetmq/shared/supported-node';
 import { Client, whenReached } from './client.ts';
-import { checkConnectOptions, modeOf } from './client-options.ts';
+import { checkConnectOptions } from './client-options.ts';
 import { allParts } from './node/all-parts.ts';
 import { explainClosed } from './node/closed-calls.ts';
 import { ClusterGuard } from './node/cluster-guard.ts';
@@ -21,6 +21,7 @@ import { checkTls, tlsRule } from './node/tls-options.ts';
 import { UnreachableWarning } from './node/unreachable-warning.ts';
 import type { NodeConnectOptions } from './node-options.ts';
 import { is } from './options/check-options.ts';
+import { isInteractiveClient } from './options/defaults.ts';
 import { parseAddresses } from './rpc/addresses.ts';
 import { type Channel, createChannelPool } from './rpc/channel.ts';
 import { intercept } from './rpc/interceptor.ts';
@@ -66,7 +67,7 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
   if ((url === undefined) === (brokers === undefined)) {
     throw new DomainError('INVALID_CONFIG', 'connect() needs exactly one of url (a gateway) and brokers');
   }
-  const tls = checked.tls && checkTls(modeOf(checked), checked.tls);
+  const tls = checked.tls && checkTls(checked.tls);
   const entrance = parseAddresses(url === undefined ? 'brokers' : 'url', url ?? brokers, tls !== undefined);
   const discovered = checked.discoverGateways && url !== undefined ? new DiscoveredGateways(entrance.urls) : undefined;
   const hasOthers = discovered !== undefined || (url !== undefined && entrance.urls.length > 1);
@@ -77,8 +78,7 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
   const limits = { receiveBufferBytes, callsMax: subscriptionsMax };
   const subscriptions = createRpcPool({ ...connecting, limits, spreadCalls: true });
   const tlsFailures = new TlsFailures(entrance.urls);
-  // Without `ping` or `defaults`, a program such as the CLI reports an unreachable cluster in its own way.
-  const unreachable = ping || checked.defaults !== undefined ? new UnreachableWarning(entrance.urls) : undefined;
+  const unreachable = isInteractiveClient(checked) ? undefined : new UnreachableWarning(entrance.urls);
   const channelTo = (baseUrl: string): Channel =>
     laneChannel(
       baseUrl,

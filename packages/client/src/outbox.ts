@@ -30,7 +30,6 @@ export interface RelayOptions {
   readonly onError?: ((error: DomainError) => void) | undefined;
 }
 
-const strict = { isStrict: true };
 const relayRules = {
   pool: is.objectWith("a pool, such as pg's Pool", 'connect'),
   client: is.objectWith('the result of connect()', 'queue'),
@@ -56,7 +55,7 @@ export class Outbox {
 
   /** Names the table, without calling the database. */
   constructor(options: OutboxOptions = {}) {
-    const { table = 'outbox' } = checkOptions(strict, 'Outbox', options, { table: is.string });
+    const { table = 'outbox' } = checkOptions('Outbox', options, { table: is.string });
     this.#table = new OutboxTable(table);
   }
 
@@ -78,7 +77,7 @@ export class Outbox {
 
   /** Starts to move committed rows to their queues. Any number of relays can run, in any processes. */
   relay(options: RelayOptions): Relay {
-    const checked = checkOptions(strict, 'relay()', options, relayRules);
+    const checked = checkOptions('relay()', options, relayRules);
     const { pool, client, pollMs = 200, onRelayed, onError = warn } = checked;
     checkArgument('pool', pool, relayRules.pool);
     checkArgument('client', client, relayRules.client);

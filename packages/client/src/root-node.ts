@@ -1,13 +1,13 @@
 /** `@fleetmq/client` in Node. It must export the same names and types as `root-web.ts`. */
 import type { Client } from './client.ts';
 import { connect as connectNode } from './node.ts';
-import { type ConnectOptions, withRootDefaults } from './root-options.ts';
+import { type ConnectOptions, withLocalAddress } from './root-options.ts';
 
 /**
  * Connects to a cluster, by default to a local `fleetmq server`. One client serves any number of producers and consumers.
  *
- * The client has the recommended defaults: it refuses unknown options, a new group starts at `'earliest'`, and a consumer
- * without an end waits through an outage.
+ * The client refuses unknown options, a new group starts at `'earliest'`, and a consumer without an end waits through an
+ * outage.
  *
  * In Node, the client warns once if it cannot reach any of its addresses, and retries until `timeoutMs`.
  *
@@ -20,7 +20,7 @@ import { type ConnectOptions, withRootDefaults } from './root-options.ts';
  * await client.producer().send('orders', 'one coffee');
  */
 export async function connect(options: ConnectOptions = {}): Promise<Client> {
-  return await connectNode(withRootDefaults(options));
+  return await connectNode(withLocalAddress(options));
 }
 
 export * from './index.ts';

@@ -1,4 +1,4 @@
-/** Completes the options of the root entry point's `connect` with the recommended defaults and a local server's address. */
+/** Completes the options of the root entry point's `connect` with a local server's address. */
 import { DomainError } from '@fleetmq/shared';
 import type { NodeConnectOptions } from './node-options.ts';
 import { requireObject } from './options/check-options.ts';
@@ -18,25 +18,17 @@ export interface ConnectOptions extends NodeConnectOptions, Pick<WebConnectOptio
    * call, for a proxy that routes by it and strips it.
    */
   readonly url?: Addresses | undefined;
-  /** The set of defaults, which is `'0.8'` here whether or not you name it. */
-  readonly defaults?: '0.8' | undefined;
-  /**
-   * Makes every call of this client refuse an unknown or malformed option, or an unknown field of a record. Default true.
-   *
-   * @see docs/reference/client-api.md#unknown-options
-   */
-  readonly strict?: boolean | undefined;
 }
 
 /** It has no scheme, so that the option `tls` selects HTTPS. */
 const localAddress = '127.0.0.1:7600';
 
-export function withRootDefaults(options: ConnectOptions): ConnectOptions {
+export function withLocalAddress(options: ConnectOptions): ConnectOptions {
   // The message leaves out the address, which may contain a password.
   if (typeof options === 'string' || options instanceof URL) {
     throw new DomainError('INVALID_CONFIG', 'connect() takes an object: pass the address as connect({ url })');
   }
   requireObject('connect()', options, {});
   const url = options.url ?? (options.brokers ? undefined : localAddress);
-  return { ...options, url, defaults: options.defaults ?? '0.8', strict: options.strict ?? true };
+  return { ...options, url };
 }

@@ -1,13 +1,13 @@
 /** `@fleetmq/client` in browsers, and on any other platform with `fetch`. It must export the same names and types as `root-node.ts`. */
 import type { Client } from './client.ts';
-import { type ConnectOptions, withRootDefaults } from './root-options.ts';
+import { type ConnectOptions, withLocalAddress } from './root-options.ts';
 import { connect as connectWeb, type WebConnectOptions } from './web.ts';
 
 /**
  * Connects to a cluster, by default to a local `fleetmq server`. One client serves any number of producers and consumers.
  *
- * The client has the recommended defaults: it refuses unknown options, a new group starts at `'earliest'`, and a consumer
- * without an end waits through an outage. For a web page, `@fleetmq/client/page` is a much smaller download.
+ * The client refuses unknown options, a new group starts at `'earliest'`, and a consumer without an end waits through an
+ * outage. For a web page, `@fleetmq/client/page` is a much smaller download.
  *
  * In Node, the client warns once if it cannot reach any of its addresses, and retries until `timeoutMs`.
  *
@@ -21,7 +21,7 @@ import { connect as connectWeb, type WebConnectOptions } from './web.ts';
  */
 export async function connect(options: ConnectOptions = {}): Promise<Client> {
   // The URL is missing only if `brokers` is given, which the web client refuses.
-  return await connectWeb(withRootDefaults(options) as WebConnectOptions);
+  return await connectWeb(withLocalAddress(options) as WebConnectOptions);
 }
 
 export * from './index.ts';

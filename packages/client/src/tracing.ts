@@ -5,7 +5,7 @@
 import { isSampled } from '@fleetmq/shared';
 import { type Context, context, ROOT_CONTEXT, SpanKind, type TracerProvider, trace } from '@opentelemetry/api';
 import { checkArgument } from './options/call-bounds.ts';
-import { checkOptions, is, lenient } from './options/check-options.ts';
+import { checkOptions, is } from './options/check-options.ts';
 import type { TracingHooks } from './producer/tracing-hooks.ts';
 import { intercept } from './rpc/interceptor.ts';
 import type { TracedRecord } from './rpc/tracing-hooks.ts';
@@ -68,7 +68,7 @@ const producerKind = { kind: SpanKind.PRODUCER };
  * await using client = await connect({ url: 'localhost:7600', tracing });
  */
 export function openTelemetry(options: TracingOptions = {}): Tracing {
-  const checked = checkOptions(lenient, 'openTelemetry()', options, optionRules);
+  const checked = checkOptions('openTelemetry()', options, optionRules);
   const { tracerProvider = trace, rootSampleRatio = 1, propagateUnsampled = false } = checked;
   const tracer = tracerProvider.getTracer('@fleetmq/client');
   const isSkipped = (parent: Context): boolean =>

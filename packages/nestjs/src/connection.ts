@@ -23,10 +23,10 @@ export class Connection {
 
   static async open(options: FleetMQOptions): Promise<Connection> {
     check(isObject(options), 'the options of FleetMQModule', 'an object', options);
-    const { workers = true, onFatalError, ping = false, strict = true, ...rest } = options;
+    const { workers = true, onFatalError, ping = false, ...rest } = options;
     check(['boolean', 'function'].includes(typeof workers), 'workers', 'a boolean or a function', workers);
     check(['undefined', 'function'].includes(typeof onFatalError), 'onFatalError', 'a function', onFatalError);
-    return new Connection(await connect({ ...rest, ping, strict }), options);
+    return new Connection(await connect({ ...rest, ping }), options);
   }
 
   /** A test may have replaced `client`. After a failed startup Nest calls no hooks, so this closes the connection itself. */

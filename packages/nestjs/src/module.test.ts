@@ -54,8 +54,10 @@ async function start(imports, providers = []) {
   return { get: (token) => app.get(token), close: () => app.close(), [Symbol.asyncDispose]: () => app.close() };
 }
 
-test('the module passes `defaults` to its client', async () => {
-  await using app = await start([root({ defaults: '0.8' })]);
+test('a new group starts at the earliest record, and unknown options are refused', async () => {
+  assert.throws(() => FleetMQModule.forRootAsync({ useFactory: () => ({}), injects: [] }), /injects/);
+  await assert.rejects(start([root({ strict: false })]), /does not accept "strict"/);
+  await using app = await start([root()]);
   const client = app.get(Client);
   await client.admin.createTopic('existing');
   await client.producer().send('existing', 'old');

@@ -52,7 +52,9 @@ export class FleetMQModule {
 
   /** Like `forRoot`, with options that a factory creates from other providers. */
   static forRootAsync(options: FleetMQAsyncOptions): DynamicModule {
-    const { imports = [], inject = [], useFactory } = options;
+    const { imports = [], inject = [], useFactory, ...unknown } = options;
+    const names = Object.keys(unknown);
+    check(names.length === 0, 'the options of forRootAsync()', 'imports, inject and useFactory', names);
     check(typeof useFactory === 'function', 'useFactory', 'a function', useFactory);
     return {
       module: FleetMQModule,

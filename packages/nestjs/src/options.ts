@@ -9,7 +9,7 @@ import {
 } from '@fleetmq/client/node';
 import type { FactoryProvider, ModuleMetadata } from '@nestjs/common';
 
-/** The options of `connect`, of which `strict` defaults to true here, and those of the module. */
+/** The options of `connect` and those of the module. */
 export interface FleetMQOptions extends NodeConnectOptions {
   /**
    * Whether this process runs its processors. Default true. A function decides for each queue, and can return options that

@@ -16,6 +16,7 @@ import {
   startFleetProcesses,
 } from '@fleetmq/shared/runtime/fleet';
 import { diskSpaceOf } from '@fleetmq/shared/runtime/internal';
+import { checkChoice, checkKeys, checkRoles } from './options.ts';
 import { connectAdministrator, type FleetSecurity, fleetSecurityOf, type Secured } from './security.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 import { waitForActiveBrokers } from './waiting.ts';
@@ -76,7 +77,7 @@ const memoryFolderBytesMin = 1024 ** 3;
  * Starts each controller, broker and gateway as a separate process, and resolves when every broker is in service. Use
  * it to test signals, memory use or real disks; otherwise `startFleet` starts much faster.
  *
- * @throws INVALID_CONFIG if a node count is invalid.
+ * @throws INVALID_CONFIG for an unknown option, or if a node count is invalid.
  * @throws TIMEOUT if the brokers are not in service within `startTimeoutMs`. A process that fails to start also rejects
  *   the call.
  * @example
@@ -86,6 +87,7 @@ const memoryFolderBytesMin = 1024 ** 3;
 export function startTestFleet(options: TestFleetOptions & { readonly secure: true }): Promise<TestFleet & Secured>;
 export function startTestFleet(options?: TestFleetOptions): Promise<TestFleet>;
 export async function startTestFleet(options: TestFleetOptions = {}): Promise<TestFleet> {
+  checkTestFleetOptions(options);
   await using stack = new AsyncDisposableStack();
   const { controllers = 3, brokers = 3, gateway = true, startTimeoutMs = 60_000 } = options;
   const dataFolder = options.dataFolder ?? temporaryFolder(stack, options.inMemory ? memoryFolder() : os.tmpdir());
@@ -120,6 +122,24 @@ export async function startTestFleet(options: TestFleetOptions = {}): Promise<Te
     waitForActiveBrokers: (count, timeoutMs = 30_000) => waitForActiveBrokers(client, count, timeoutMs),
     [Symbol.asyncDispose]: () => owned.disposeAsync(),
   };
+}
+
+function checkTestFleetOptions(options: TestFleetOptions): void {
+  checkKeys('startTestFleet()', options, [
+    'controllers',
+    'brokers',
+    'gateway',
+    'secure',
+    'dataFolder',
+    'inMemory',
+    'startTimeoutMs',
+    'flags',
+    'onStarted',
+  ]);
+  checkChoice('gateway', options.gateway, [true, false]);
+  checkChoice('secure', options.secure, [true, false, 'tls']);
+  checkChoice('inMemory', options.inMemory, [true, false]);
+  checkRoles('flags', options.flags);
 }
 
 /** Returns the path of the entry point for a role's service, for starting it with Node. */

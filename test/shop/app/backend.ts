@@ -23,7 +23,7 @@ const tokenLifetimeMs = 60_000;
 const { url, kafka, passwordFile, firstUnit, unitsPerSecond } = JSON.parse(process.argv[2]);
 const ca = readFileSync(process.env['NODE_EXTRA_CA_CERTS'], 'utf8');
 const auth = { username: 'shop', password: () => readFileSync(passwordFile, 'utf8').trimEnd() };
-const client = await connect({ url, tls: { ca }, auth, strict: true });
+const client = await connect({ url, tls: { ca }, auth });
 const recorder = new RecordRecorder({ nowMs: () => performance.now(), write: (event) => process.send({ event }) });
 // A restore may lose records and reuse their offsets, so each backend has its own history.
 const history = new StubHistory(recorder, (unit) => Number(unit) >= firstUnit);

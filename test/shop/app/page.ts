@@ -4,7 +4,7 @@ import { report } from './outage.ts';
 
 const { user, url } = Object.fromEntries(new URLSearchParams(location.search));
 const token = async () => (await fetch(`/token?user=${user}`, { method: 'POST' })).text();
-const client = await connect({ url, auth: { token }, strict: true });
+const client = await connect({ url, auth: { token } });
 const json = { key: codec.string, value: codec.json() };
 const producer = client.producer(json);
 const labels = client.queue('labels', json);

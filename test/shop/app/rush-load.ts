@@ -23,7 +23,7 @@ const burst = { records: 2_048, recordBytes: 1_024 };
 const { url, kafka, passwordFile, visitorCount } = JSON.parse(process.argv[2]);
 const ca = readFileSync(process.env['NODE_EXTRA_CA_CERTS'], 'utf8');
 const auth = { username: 'shop', password: readFileSync(passwordFile, 'utf8').trimEnd() };
-const connectBackend = () => connect({ url, tls: { ca }, auth, timeoutMs: 120_000, strict: true });
+const connectBackend = () => connect({ url, tls: { ca }, auth, timeoutMs: 120_000 });
 const client = await connectBackend();
 const progress: Progress = { rounds: listOf(laneCount, () => 0), writtenBytes: 0, replayedBytes: 0, shown: 0 };
 
@@ -109,7 +109,7 @@ async function admitVisitors(lane: number) {
 async function visit(visitor: number) {
   const scope = [{ operation: 'READ', resourceType: 'key', resourceName: feedTopic, keyPrefix: 'room-' }];
   const { token } = await persist(() => client.createToken({ subject: `visitor-${visitor}`, scope }));
-  const page = await persist(() => connectPage({ url, auth: { token }, timeoutMs: 120_000, strict: true }));
+  const page = await persist(() => connectPage({ url, auth: { token }, timeoutMs: 120_000 }));
   const open = (feed: number) => {
     const onlyKeys = [roomOf(visitor * feedsPerVisitor + feed)];
     const records = page.consumer({ topic: feedTopic, onlyKeys, from: 'earliest' });

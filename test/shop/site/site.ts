@@ -110,6 +110,6 @@ export class Site {
   connect(first = 0): Promise<Client> {
     const url = [...this.#urls.slice(first), ...this.#urls.slice(0, first)].join();
     const tls = { ca: readFileSync('certs/ca.crt') };
-    return connect({ url, tls, auth: administrator, timeoutMs: 120_000, strict: true });
+    return connect({ url, tls, auth: administrator, timeoutMs: 120_000 });
   }
 }

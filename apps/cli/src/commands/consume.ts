@@ -57,8 +57,13 @@ export async function consume(terminal: Terminal, topic: string, options: Consum
         throw new Cancelled(`interrupted after ${countOf(count, 'record')}, before --until`, advice);
     }
   });
-  const isEmptyByDefault = count === 0 && from === undefined && until !== undefined && group === undefined;
-  await say(terminal, options, countOf(count, 'record') + (isEmptyByDefault ? `; ${earliestHint}` : ''));
+  await say(terminal, options, countOf(count, 'record'));
+}
+
+/** Only a plain tail, which has neither a group nor an end, skips the existing records. */
+function startOf({ from, until, count, group }: ConsumeOptions): Start {
+  const isTail = group === undefined && until === undefined && count === undefined;
+  return from ?? (isTail ? 'latest' : 'earliest');
 }
 
 const earliestHint = 'add --from earliest to read existing records';
@@ -82,7 +87,8 @@ async function openConsumer(
   topic: string,
   options: ConsumeOptions,
 ): Promise<Consumer> {
-  const { from = 'latest', until, count, group, outOfRange, timeout } = options;
+  const { until, count, group, outOfRange, timeout } = options;
+  const from = startOf(options);
   const onUnreadable: MemberOptions['onUnreadable'] = async (error) => {
     if (options.skipUnreadable !== true) {
       throw new CommandError({
@@ -138,7 +144,9 @@ async function sayIfResuming(
   );
 }
 
-function describeWait(consumer: Consumer, topic: string, { group, from = 'latest', until }: ConsumeOptions): string {
+function describeWait(consumer: Consumer, topic: string, options: ConsumeOptions): string {
+  const { group, until } = options;
+  const from = startOf(options);
   const { assignment } = consumer;
   if (assignment.length === 0) {
     return group === undefined

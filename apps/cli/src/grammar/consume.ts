@@ -30,7 +30,7 @@ export function addConsume(program: Command, terminal: Terminal): void {
   })
     .option(
       '--from <position>',
-      'earliest, latest, an offset, @TIME, or -N for the last N of each partition (default: latest)',
+      'earliest, latest, an offset, @TIME, or -N for the last N of each partition (default: earliest with --group, --until or -n, and otherwise latest)',
       checked(parseStart),
     )
     .option('--until <end>', 'stop at end (the current end), an offset or @TIME', checked(parseEnd))
@@ -53,10 +53,10 @@ export function addConsume(program: Command, terminal: Terminal): void {
     .addHelpText(
       'after',
       examples(
-        'fleetmq consume orders --from earliest --until end',
+        'fleetmq consume orders --until end',
         "fleetmq consume orders --from -10 -f '%p %o %k %s\\n'",
         'fleetmq consume orders --from @-1h30m --until end -o ndjson',
-        "fleetmq consume '/^orders/' --group exporters --from earliest",
+        "fleetmq consume '/^orders/' --group exporters",
       ),
     )
     .action(action((m) => m.consume));

@@ -84,7 +84,7 @@ export interface OptionHabit {
 export const optionHabits: readonly OptionHabit[] = [
   { on: ['consume'], flags: ['--from-beginning'], means: { words: ['--from', 'earliest'] } },
   { on: ['consume'], flags: ['--offset'], means: { option: '--from', convert: startOf } },
-  { on: ['consume'], flags: ['-e'], means: { words: ['--until', 'end'], startsAtEarliest: true } },
+  { on: ['consume'], flags: ['-e'], means: { words: ['--until', 'end'] } },
   { on: ['consume'], flags: ['-c', '--max-messages', '--num'], means: { option: '--count' } },
   { on: ['consume'], flags: ['-G'], means: { option: '--group' } },
   { on: ['consume'], flags: ['--partitions'], means: { option: '--partition' } },

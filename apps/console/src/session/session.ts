@@ -2,6 +2,7 @@
  * The login state of this tab, which follows the logins and logouts of the other tabs. Only a token is kept. There are no
  * cookies, so another site cannot make a call in the user's name.
  */
+import { isInteractive } from '@fleetmq/client/formats';
 import { type Client, connect, type Identity, type LoginMethods, type OidcProvider } from '@fleetmq/client/web';
 import { gatewayUrl } from '../state/client.ts';
 import { hasCode, messageOf } from '../state/errors.ts';
@@ -33,7 +34,8 @@ const retryAfterMs = 2_000;
 
 function createClient(token?: string): Promise<Client> {
   const auth = token === undefined ? undefined : { token };
-  return connect({ url: gatewayUrl, clientId: 'console', timeoutMs: 10_000, ping: false, auth });
+  const options = { url: gatewayUrl, clientId: 'console', timeoutMs: 10_000, ping: false, auth, [isInteractive]: true };
+  return connect(options);
 }
 
 async function withAnonymousClient<Result>(use: (client: Client) => Promise<Result>): Promise<Result> {

@@ -13,8 +13,8 @@ import {
   type ResourceType,
 } from '../auth/grants.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../options/call-bounds.ts';
-import { type CheckMode, is, type Rules } from '../options/check-options.ts';
+import { checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
+import { is, type Rules } from '../options/check-options.ts';
 import { checkBody } from '../rpc/errors.ts';
 import type { AdminCalls } from './calls.ts';
 
@@ -96,8 +96,8 @@ export class Acls {
    * ]);
    */
   async create(acls: Acl | readonly Acl[], options: CallBounds = {}): Promise<void> {
-    const request = { clientId: this.#calls.clientId, acls: aclsToProto(this.#calls, acls) };
-    const bounds = checkBounds(this.#calls, 'acls.create()', options);
+    const request = { clientId: this.#calls.clientId, acls: aclsToProto(acls) };
+    const bounds = checkBounds('acls.create()', options);
     const { metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.createAcls, request, call), 'create ACLs'),
     );
@@ -110,8 +110,8 @@ export class Acls {
    * `list`.
    */
   async delete(acls: Acl | readonly Acl[], options: CallBounds = {}): Promise<number> {
-    const request = { clientId: this.#calls.clientId, acls: aclsToProto(this.#calls, acls) };
-    const bounds = checkBounds(this.#calls, 'acls.delete()', options);
+    const request = { clientId: this.#calls.clientId, acls: aclsToProto(acls) };
+    const bounds = checkBounds('acls.delete()', options);
     if (request.acls.length === 0) return 0;
     const { deletedCount, metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.deleteAcls, request, call), 'delete ACLs'),
@@ -128,7 +128,7 @@ export class Acls {
       resourceType = '',
       resourceName = '',
       ...bounds
-    } = checkCall(this.#calls, 'acls.list()', options, rules);
+    } = checkCall('acls.list()', options, rules);
     const request = { clientId: this.#calls.clientId, principal, resourceType, resourceName };
     const { acls } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.listAcls, request, call), 'list ACLs'),
@@ -146,7 +146,7 @@ export class Acls {
    * });
    */
   async check(access: Access, options: CallBounds = {}): Promise<AclDecision> {
-    const checked = checkGrant(this.#calls, 'acls.check()', access, accessRules);
+    const checked = checkGrant('acls.check()', access, accessRules);
     const { principal, host, operation, resourceType, resourceName } = completeAcl(checked);
     const groups = [...(checked.groups ?? [])];
     const request = {
@@ -160,15 +160,15 @@ export class Acls {
       partitions: [...(checked.partitions ?? [])],
     };
     const { allowed, decidedBy } = await this.#calls.idempotent(
-      checkReadBounds(this.#calls, 'acls.check()', options),
+      checkBounds('acls.check()', options),
       async (channel, call) => checkBody(await channel.unary(AdminService.method.evaluateAcl, request, call), 'check'),
     );
     return { allowed, decidedBy: decidedBy && completeAcl(decidedBy) };
   }
 }
 
-function aclsToProto(mode: CheckMode, acls: Acl | readonly Acl[]): Omit<WireAcl, '$typeName'>[] {
-  return checkEach<Acl>(mode, 'an ACL', acls, aclRules).map(completeAcl).map(grantToProto);
+function aclsToProto(acls: Acl | readonly Acl[]): Omit<WireAcl, '$typeName'>[] {
+  return checkEach<Acl>('an ACL', acls, aclRules).map(completeAcl).map(grantToProto);
 }
 
 function completeAcl(acl: Acl | WireAcl): AclListing {

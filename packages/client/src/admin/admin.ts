@@ -8,7 +8,7 @@ import { MetadataService, type TopicSummary } from '@fleetmq/gen/client/metadata
 import type { BrokerMetadata, ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
 import type { ControllerStatus } from '@fleetmq/gen/controller/admin';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkReadBounds } from '../options/call-bounds.ts';
+import { checkBounds } from '../options/call-bounds.ts';
 import { checkBody } from '../rpc/errors.ts';
 import type { PartitionListing, PartitionRef, Position } from '../rpc/offsets.ts';
 import type { Acls } from './acls.ts';
@@ -266,7 +266,7 @@ export class Admin {
 
   /** Returns the cluster's ID, nodes, security mode and versions, as the responding server knows them. */
   async clusterMetadata(given: CallBounds = {}): Promise<ClusterMetadata> {
-    const options = checkReadBounds(this.#deps, 'clusterMetadata()', given);
+    const options = checkBounds('clusterMetadata()', given);
     // `connect` makes this call, so it must not need the admin part.
     const { metadata, clientId, timeoutMs } = this.#deps;
     const response = await metadata.call({ timeoutMs, ...options }, async (channel, call) =>

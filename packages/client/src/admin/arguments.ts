@@ -1,10 +1,9 @@
 /**
  * Validation rules for the arguments of admin calls. The client checks types, and the cluster checks limits and state.
  */
-import { DomainError } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument } from '../options/call-bounds.ts';
-import { type CheckMode, checkOptions, is, type Rules, show } from '../options/check-options.ts';
+import { checkOptions, is, type Rules } from '../options/check-options.ts';
 import type { PartitionRef } from '../rpc/offsets.ts';
 import type { ConfigChanges, CreateTopicOptions } from './types.ts';
 
@@ -39,23 +38,22 @@ export function toSettings(settings: Readonly<Record<string, string>> = {}): Rec
   return Object.fromEntries(entries.map(([name, value]) => [name, String(value)]));
 }
 
-export function checkChanges(
-  mode: CheckMode,
-  call: string,
-  changes: ConfigChanges,
-): { set: Record<string, string>; remove: string[] } {
+export function checkChanges(call: string, changes: ConfigChanges): { set: Record<string, string>; remove: string[] } {
   const rules = { set: objectRule, remove: is.listOf(is.string) };
-  const { set, remove = [] } = checkOptions(mode, call, changes, rules, { code: 'INVALID_REQUEST' });
-  const setting = Object.keys(changes).find((key) => key.includes('.'));
-  if (setting !== undefined) {
-    throw new DomainError('INVALID_REQUEST', `${call} does not accept ${show(setting)}: put settings in { set }`);
-  }
+  const settings = Object.keys(Object(changes)).filter((key) => key.includes('.'));
+  const hints = Object.fromEntries(settings.map((name) => [name, 'put settings in { set }']));
+  const { set, remove = [] } = checkOptions(call, changes, rules, { code: 'INVALID_REQUEST', hints });
   return { set: toSettings(set), remove: [...remove] };
+}
+
+/** Keeps only the fields that name each partition, so that records and results can be passed as partitions. */
+export function partitionRefsOf(call: string, entries: readonly PartitionRef[]): PartitionRef[] {
+  const refOf = (entry: PartitionRef): PartitionRef => ({ topic: entry?.topic, partition: entry?.partition });
+  return checkPartitions(call, Array.isArray(entries) ? Array.from(entries, refOf) : entries, {});
 }
 
 /** Checks a list of partitions, each with further fields that follow `rules`. */
 export function checkPartitions<Entry extends PartitionRef>(
-  mode: CheckMode,
   call: string,
   entries: readonly Entry[],
   rules: NoInfer<Rules<Omit<Entry, keyof PartitionRef>>>,
@@ -63,7 +61,7 @@ export function checkPartitions<Entry extends PartitionRef>(
   checkArgument('partitions', entries, is.rule('a list of { topic, partition }', Array.isArray));
   const allRules = { topic: is.anything, partition: is.anything, ...rules } as Rules<Entry>;
   return Array.from(entries, (entry) => {
-    const checked = checkOptions(mode, call, entry, allRules, { code: 'INVALID_REQUEST' });
+    const checked = checkOptions(call, entry, allRules, { code: 'INVALID_REQUEST' });
     checkArgument('topic', checked.topic, is.string);
     checkArgument('partition', checked.partition, idRule);
     return checked;

@@ -11,7 +11,7 @@ import {
 } from '@fleetmq/gen/client/backup';
 import { DomainError } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkArgument, checkCall, checkReadBounds, readSettings } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { checkBody, durationMs } from '../rpc/errors.ts';
 import { sleep } from '../rpc/retry.ts';
@@ -56,7 +56,7 @@ export class Backup {
 
   /** Returns how far behind the backup is, or undefined if backup is off. */
   async status(options: CallBounds = {}): Promise<BackupStatus | undefined> {
-    const response = await this.#status(checkReadBounds(this.#calls, 'backup.status()', options));
+    const response = await this.#status(checkBounds('backup.status()', options));
     const { url, coordinatorId, backupTime, laggingPartitionCount, restoreIds, blockedRestoreIds } = response;
     if (url === '') return undefined;
     return {
@@ -85,9 +85,7 @@ export class Backup {
    * `backup.restore-url`.
    */
   async unfinishedRestores(options: CallBounds = {}): Promise<readonly string[] | undefined> {
-    const { url, restoreUrl, restoreIds } = await this.#status(
-      checkReadBounds(this.#calls, 'backup.unfinishedRestores()', options),
-    );
+    const { url, restoreUrl, restoreIds } = await this.#status(checkBounds('backup.unfinishedRestores()', options));
     return url === '' && restoreUrl === '' ? undefined : restoreIds;
   }
 
@@ -101,7 +99,7 @@ export class Backup {
    * @throws INVALID_REQUEST if `reclaim` is set and a copy may still be running.
    */
   async resume(options: CallBounds & { readonly reclaim?: boolean | undefined } = {}): Promise<number> {
-    const { reclaim = false, ...given } = checkCall(this.#calls, 'backup.resume()', options, { reclaim: is.boolean });
+    const { reclaim = false, ...given } = checkCall('backup.resume()', options, { reclaim: is.boolean });
     const bounds = { timeoutMs: longCallMs, ...given };
     const request = { clientId: this.#calls.clientId, reclaim };
     const { backupTime } = await this.#calls.idempotent(bounds, async (channel, call) =>
@@ -115,7 +113,7 @@ export class Backup {
    * minutes.
    */
   async sync(options: CallBounds = {}): Promise<number> {
-    const bounds = { timeoutMs: longCallMs, ...checkReadBounds(this.#calls, 'backup.sync()', options) };
+    const bounds = { timeoutMs: longCallMs, ...checkBounds('backup.sync()', options) };
     const { backupTime } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(method.syncBackup, { clientId: this.#calls.clientId }, call), 'sync backup'),
     );
@@ -124,7 +122,7 @@ export class Backup {
 
   /** Lists the backups in the store, most recent first. They may be of other clusters. */
   async list(options: CallBounds = {}): Promise<readonly ClusterBackup[]> {
-    const bounds = { timeoutMs: longCallMs, ...checkReadBounds(this.#calls, 'backup.list()', options) };
+    const bounds = { timeoutMs: longCallMs, ...checkBounds('backup.list()', options) };
     const { clusters } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(method.listBackups, { clientId: this.#calls.clientId }, call), 'list backups'),
     );
@@ -137,11 +135,7 @@ export class Backup {
    */
   async verify(options: VerifyOptions = {}): Promise<VerifyProgress> {
     const rules = { clusterId: is.string, onProgress: is.function };
-    const {
-      clusterId = '',
-      onProgress,
-      ...bounds
-    } = checkCall(this.#calls, 'backup.verify()', options, rules, readSettings);
+    const { clusterId = '', onProgress, ...bounds } = checkCall('backup.verify()', options, rules);
     const { input, output } = method.verifyBackup;
     const request = toBinary(input, create(input, { clientId: this.#calls.clientId, clusterId }));
     return await this.#calls.idempotent(bounds, async (channel) => {
@@ -197,7 +191,7 @@ export class Backup {
       replicationFactor = 0,
       config,
       ...bounds
-    } = checkCall(this.#calls, 'backup.plan()', options, rules, readSettings);
+    } = checkCall('backup.plan()', options, rules);
     const request = {
       clientId: this.#calls.clientId,
       clusterId,
@@ -227,7 +221,7 @@ export class Backup {
       partial = false,
       onProgress,
       ...given
-    } = checkCall(this.#calls, 'backup.restore()', options, { partial: is.boolean, onProgress: is.function });
+    } = checkCall('backup.restore()', options, { partial: is.boolean, onProgress: is.function });
     const bounds = { timeoutMs: longCallMs, ...given };
     const request = { clientId: this.#calls.clientId, restoreId, partial };
     await this.#calls.idempotent(bounds, async (channel, call) =>
@@ -245,9 +239,8 @@ export class Backup {
   async progress(restoreId: string, options: CallBounds = {}): Promise<RestoreProgress> {
     checkArgument('restoreId', restoreId, is.string);
     const request = { clientId: this.#calls.clientId, restoreId };
-    const response = await this.#calls.idempotent(
-      checkReadBounds(this.#calls, 'backup.progress()', options),
-      async (channel, call) => checkBody(await channel.unary(method.getRestore, request, call), 'get restore'),
+    const response = await this.#calls.idempotent(checkBounds('backup.progress()', options), async (channel, call) =>
+      checkBody(await channel.unary(method.getRestore, request, call), 'get restore'),
     );
     this.#calls.noteVersion(response.metadataVersion);
     return {

@@ -7,27 +7,24 @@
 
 import { DomainError, type ErrorName } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
-import type { CheckMode } from '../options/check-options.ts';
 import type { Metadata } from '../rpc/metadata.ts';
 import { orDone, type Run } from '../rpc/or-done.ts';
 import type { Parts } from '../rpc/parts.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 
-export interface AdminDeps extends CheckMode {
+export interface AdminDeps {
   readonly metadata: Metadata;
   readonly parts: Parts;
   readonly clientId: string;
   readonly timeoutMs: number;
 }
 
-export class AdminCalls implements CheckMode {
+export class AdminCalls {
   readonly #metadata: Metadata;
   readonly #timeoutMs: number;
   readonly clientId: string;
-  readonly isStrict: boolean | undefined;
 
-  constructor({ metadata, clientId, timeoutMs, isStrict }: AdminDeps) {
-    this.isStrict = isStrict;
+  constructor({ metadata, clientId, timeoutMs }: AdminDeps) {
     this.#metadata = metadata;
     this.clientId = clientId;
     this.#timeoutMs = timeoutMs;

@@ -1,7 +1,7 @@
 /** The cluster-wide defaults for topic settings. */
 import { AdminService, type DescribeClusterConfigResponse } from '@fleetmq/gen/controller/admin';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkCall, checkReadBounds } from '../options/call-bounds.ts';
+import { checkBounds, checkCall } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { checkBody } from '../rpc/errors.ts';
 import { checkChanges } from './arguments.ts';
@@ -31,13 +31,11 @@ export class ClusterConfig {
   /** Returns the defaults. The read is linearizable. */
   async describe(options: CallBounds = {}): Promise<ClusterConfigDescription> {
     const request = { clientId: this.#calls.clientId };
-    return this.#calls.idempotent(
-      checkReadBounds(this.#calls, 'clusterConfig.describe()', options),
-      async (channel, call) =>
-        checkBody(
-          await channel.unary(AdminService.method.describeClusterConfig, request, call),
-          'settings of the cluster',
-        ),
+    return this.#calls.idempotent(checkBounds('clusterConfig.describe()', options), async (channel, call) =>
+      checkBody(
+        await channel.unary(AdminService.method.describeClusterConfig, request, call),
+        'settings of the cluster',
+      ),
     );
   }
 
@@ -49,14 +47,14 @@ export class ClusterConfig {
    * response was lost.
    */
   async alter(changes: ConfigChanges, given: AlterClusterConfigOptions = {}): Promise<ClusterConfigDescription> {
-    const options = checkCall(this.#calls, 'clusterConfig.alter()', given, {
+    const options = checkCall('clusterConfig.alter()', given, {
       validateOnly: is.boolean,
       expectedVersion: versionRule,
     });
     const { validateOnly = false, expectedVersion = 0n } = options;
     const request = {
       clientId: this.#calls.clientId,
-      ...checkChanges(this.#calls, 'clusterConfig.alter()', changes),
+      ...checkChanges('clusterConfig.alter()', changes),
       validateOnly,
       expectedVersion,
     };

@@ -1,6 +1,6 @@
 /** What is wrong with the cluster now, which a gateway collects from all nodes. */
 import { ConditionService, Severity } from '@fleetmq/gen/client/conditions';
-import { type CallBounds, checkReadBounds } from '../options/call-bounds.ts';
+import { type CallBounds, checkBounds } from '../options/call-bounds.ts';
 import type { AdminCalls } from './calls.ts';
 
 /** One thing that is wrong with the cluster now. */
@@ -34,7 +34,7 @@ export async function listConditions(calls: AdminCalls, given: CallBounds): Prom
   // A clock that the application supplies need not be the machine's.
   const callerTimeMs = (): bigint => BigInt(ports.gatewayClock === undefined ? 0 : Math.floor(ports.clock.wallMs()));
   const { conditions } = await calls.idempotent(
-    checkReadBounds(calls, 'conditions()', given),
+    checkBounds('conditions()', given),
     (channel, call) =>
       channel.unary(ConditionService.method.listConditions, { clientId, callerTimeMs: callerTimeMs() }, call),
     attemptMinMs,

@@ -72,7 +72,7 @@ export async function eraseSelected(
   topic: string,
   given: EraseSelectedOptions,
 ): Promise<EraseResult> {
-  const options = checkCall({ isStrict: true }, 'erase()', given, optionRules, { hints });
+  const options = checkCall('erase()', given, optionRules, { hints });
   const name = onlyOneOf(searchNames, given, optionRules);
   const selector = selectorOf(options.anyOf ?? [{ [name]: options[name] }]);
   const search = { selector, validateOnly: options.dryRun === true };
@@ -106,7 +106,7 @@ function onlyOneOf<Name extends string>(
 function selectorOf(entries: readonly { subject?: string; key?: Plain; keyPrefix?: Plain }[]): Search['selector'] {
   const selector: Search['selector'] = { subjects: [], keys: [], keyPrefixes: [] };
   for (const entry of entries) {
-    const { subject, key, keyPrefix } = checkOptions({ isStrict: true }, 'anyOf', entry, selectorRules, {
+    const { subject, key, keyPrefix } = checkOptions('anyOf', entry, selectorRules, {
       code: 'INVALID_REQUEST',
     });
     onlyOneOf(['subject', 'key', 'keyPrefix'], entry, selectorRules);

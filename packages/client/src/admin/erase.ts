@@ -130,10 +130,9 @@ async function eraseInTopic(
     await Promise.all(some.map(({ partition, endOffset }) => call(partition, recordsBefore(endOffset), false)));
 }
 
-/** Always strict, because a misspelled or undefined `offset` would erase all of the key's records. */
+/** An `offset` that is undefined must be refused, because it would erase all of the key's records. */
 function checkEraseOptions(given: EraseOptions): EraseOptions {
   const options = checkCall(
-    { isStrict: true },
     'erase()',
     given,
     {

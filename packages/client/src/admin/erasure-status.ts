@@ -60,7 +60,7 @@ export async function erasureStatus(
   given: CallBounds & { readonly erasedAtMs?: number },
 ): Promise<ErasureStatus> {
   checkArgument('topic', topic, topicName);
-  const options = checkCall({ isStrict: true }, 'erasureStatus()', given, { erasedAtMs: timeRule });
+  const options = checkCall('erasureStatus()', given, { erasedAtMs: timeRule });
   const time = options.erasedAtMs !== undefined && { erasedTime: timestampFromMs(Math.ceil(options.erasedAtMs)) };
   const request = { clientId: calls.clientId, topic, ...time };
   const { erasedTime, goneTime, holders } = await calls.idempotent(

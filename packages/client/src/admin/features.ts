@@ -1,7 +1,7 @@
 /** Feature levels, which enable new formats and behavior once every node supports them. */
 import { AdminService, type FeatureLevel } from '@fleetmq/gen/controller/admin';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkArgument, checkCall, checkReadBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { checkBody } from '../rpc/errors.ts';
 import { idRule, objectRule } from './arguments.ts';
@@ -29,10 +29,8 @@ export class Features {
   /** Returns each feature's level, and the levels that the nodes support. The read is linearizable. */
   async list(options: CallBounds = {}): Promise<readonly FeatureLevel[]> {
     const request = { clientId: this.#calls.clientId };
-    const response = await this.#calls.idempotent(
-      checkReadBounds(this.#calls, 'features.list()', options),
-      async (channel, call) =>
-        checkBody(await channel.unary(AdminService.method.listFeatures, request, call), 'list features'),
+    const response = await this.#calls.idempotent(checkBounds('features.list()', options), async (channel, call) =>
+      checkBody(await channel.unary(AdminService.method.listFeatures, request, call), 'list features'),
     );
     return response.features;
   }
@@ -44,11 +42,7 @@ export class Features {
    */
   async update(options: UpdateFeaturesOptions = {}): Promise<readonly FeatureLevel[]> {
     const rules = { levels: objectRule, validateOnly: is.boolean };
-    const {
-      levels = {},
-      validateOnly = false,
-      ...bounds
-    } = checkCall(this.#calls, 'features.update()', options, rules);
+    const { levels = {}, validateOnly = false, ...bounds } = checkCall('features.update()', options, rules);
     for (const [name, level] of Object.entries(levels)) checkArgument(`the level of ${name}`, level, idRule);
     const request = { clientId: this.#calls.clientId, levels: { ...levels }, validateOnly };
     const response = await this.#calls.idempotent(bounds, async (channel, call) =>

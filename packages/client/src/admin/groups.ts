@@ -2,8 +2,8 @@
 import { ConsumerService, type GroupLag, type GroupMember, type GroupSummary } from '@fleetmq/gen/client/consumer';
 import { type CommitResult, resultOf } from '../consumer/groups/commit-result.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { boundsRules, checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
-import { checkIfStrict, is } from '../options/check-options.ts';
+import { checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
+import { is } from '../options/check-options.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
 import { checkBody } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
@@ -70,13 +70,12 @@ export class Groups {
    * @example
    * for (const { groupId, lag } of await client.admin.groups.list({ lag: true })) console.log(groupId, lag ?? 'unknown');
    */
-  async list(options: ListGroupsOptions = {}): Promise<readonly GroupSummary[]> {
-    checkIfStrict(this.#calls, 'groups.list()', options, {
+  async list(given: ListGroupsOptions = {}): Promise<readonly GroupSummary[]> {
+    const options = checkCall('groups.list()', given, {
       prefix: is.string,
       topic: is.string,
       lag: is.boolean,
       onMissing: is.function,
-      ...boundsRules,
     });
     const { clientId } = this.#calls;
     const selection = { prefix: options.prefix ?? '', topic: options.topic ?? '', includeLag: options.lag ?? false };
@@ -97,7 +96,7 @@ export class Groups {
    * @throws GROUP_NOT_FOUND if the group does not exist.
    */
   async describe(groupId: string, options: CallBounds = {}): Promise<GroupDescription> {
-    checkIfStrict(this.#calls, 'groups.describe()', options, boundsRules);
+    checkBounds('groups.describe()', options);
     const request = { clientId: this.#calls.clientId, groupId };
     const answer = await this.#coordinator.call(this.#calls.bounds(options), async (channel, call) =>
       checkBody(await channel.unary(ConsumerService.method.describeGroup, request, call), `group ${groupId}`),
@@ -113,7 +112,7 @@ export class Groups {
   async delete(groupId: string, options: CallBounds = {}): Promise<void> {
     const request = { clientId: this.#calls.clientId, groupId };
     await this.#coordinator.call(
-      this.#calls.bounds(checkChange(this.#calls, 'groups.delete()', options, {})),
+      this.#calls.bounds(checkBounds('groups.delete()', options)),
       orDone('GROUP_NOT_FOUND', async (channel, call) =>
         checkBody(await channel.unary(ConsumerService.method.deleteGroup, request, call), `group ${groupId}`),
       ),
@@ -131,7 +130,7 @@ export class Groups {
     checkArgument('member', member, is.string);
     const request = { clientId: this.#calls.clientId, groupId, memberId: member };
     await this.#coordinator.call(
-      this.#calls.bounds(checkBounds(this.#calls, 'groups.removeMember()', options)),
+      this.#calls.bounds(checkBounds('groups.removeMember()', options)),
       orDone('UNKNOWN_MEMBER', async (channel, call) =>
         checkBody(await channel.unary(ConsumerService.method.removeMember, request, call), `group ${groupId}`),
       ),
@@ -149,7 +148,7 @@ export class Groups {
     checkArgument('topic', topic, is.string);
     const request = { clientId: this.#calls.clientId, groupId, topic };
     const answer = await this.#coordinator.call(
-      this.#calls.bounds(checkChange(this.#calls, 'groups.deleteOffsets()', options, {})),
+      this.#calls.bounds(checkBounds('groups.deleteOffsets()', options)),
       orDone('GROUP_NOT_FOUND', async (channel, call) =>
         checkBody(await channel.unary(ConsumerService.method.deleteOffsets, request, call), `group ${groupId}`),
       ),
@@ -165,12 +164,10 @@ export class Groups {
    * given.
    */
   async reset(groupId: string, position: Position, given: ResetOptions = {}): Promise<readonly CommitResult[]> {
-    checkIfStrict(this.#calls, 'groups.reset()', given, {
+    const options = checkCall('groups.reset()', given, {
       partitions: is.listOf(objectRule),
       dryRun: is.boolean,
-      ...boundsRules,
     });
-    const options = checkChange(this.#calls, 'groups.reset()', given, { partitions: is.anything, dryRun: is.anything });
     const request = {
       clientId: this.#calls.clientId,
       groupId,
@@ -205,12 +202,6 @@ function withLag(description: GroupDescription): GroupDescription {
   const lag = lags.reduce((sum, each) => sum + (each.lag ?? 0n), 0n);
   return { ...description, group: { ...description.group, lag }, lags };
 }
-
-/** Release 0.3.0 did not check these calls' options, which may even be the index that `map` passes. */
-const checkChange: typeof checkCall = (mode, call, options, rules) =>
-  checkCall(mode, call, mode.isStrict || typeof options === 'object' ? options : ({} as never), rules, {
-    added: ['timeoutMs', 'signal', 'partitions'],
-  });
 
 function warnOfMissing({ partition, reason }: { readonly partition: number; readonly reason: string }): void {
   console.warn(`fleetmq: the list lacks the groups of __groups-${partition}: ${reason}`);

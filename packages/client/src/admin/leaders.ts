@@ -33,7 +33,7 @@ export class Leaders {
    * `electLeaders`.
    */
   async elect(wanted: readonly WantedLeader[], options: CallBounds = {}): Promise<readonly ElectedLeader[]> {
-    const checked = checkPartitions(this.#calls, 'leaders.elect()', wanted, {
+    const checked = checkPartitions('leaders.elect()', wanted, {
       leaderId: idRule,
       unsafeLoseRecords: is.boolean,
     });
@@ -45,10 +45,8 @@ export class Leaders {
         unsafeLoseRecords,
       })),
     };
-    const response = await this.#calls.idempotent(
-      checkBounds(this.#calls, 'leaders.elect()', options),
-      async (channel, call) =>
-        checkBody(await channel.unary(AdminService.method.electLeaders, request, call), 'elect leaders'),
+    const response = await this.#calls.idempotent(checkBounds('leaders.elect()', options), async (channel, call) =>
+      checkBody(await channel.unary(AdminService.method.electLeaders, request, call), 'elect leaders'),
     );
     this.#calls.noteVersion(response.metadataVersion);
     return response.results;

@@ -77,7 +77,7 @@ export class Metrics {
    * console.log(samples.at(-1)?.recordsInPerSecond);
    */
   async throughput(options: ThroughputOptions = {}): Promise<Throughput> {
-    const { windowMs, ...bounds } = checkCall(this.#calls, 'metrics.throughput()', options, {
+    const { windowMs, ...bounds } = checkCall('metrics.throughput()', options, {
       windowMs: is.integer(1, 3_600_000),
     });
     const request = { clientId: this.#calls.clientId, ...(windowMs !== undefined && { window: toDuration(windowMs) }) };
@@ -92,7 +92,7 @@ export class Metrics {
 
   /** Returns the size and current rates of each topic that the caller may describe. */
   async topics(options: TopicUsageOptions = {}): Promise<TopicUsageList> {
-    const { prefix = '', ...bounds } = checkCall(this.#calls, 'metrics.topics()', options, { prefix: is.string });
+    const { prefix = '', ...bounds } = checkCall('metrics.topics()', options, { prefix: is.string });
     const pages = await allPages((pageToken) => {
       const request = { clientId: this.#calls.clientId, prefix, pageSize, pageToken };
       return this.#calls.idempotent(bounds, async (channel, call) =>

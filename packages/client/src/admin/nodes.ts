@@ -3,7 +3,7 @@
 import type { BrokerMetadata } from '@fleetmq/gen/common/metadata';
 import { AdminService, type ControllerStatus } from '@fleetmq/gen/controller/admin';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { checkBody } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
@@ -35,7 +35,7 @@ export class Nodes {
   }
 
   async describeCluster(given: CallBounds = {}): Promise<ClusterDescription> {
-    const options = checkReadBounds(this.#calls, 'describeCluster()', given);
+    const options = checkBounds('describeCluster()', given);
     return this.#calls.idempotent(options, async (channel, call) =>
       checkBody(
         await channel.unary(AdminService.method.describeCluster, { clientId: this.#clientId }, call),
@@ -45,11 +45,11 @@ export class Nodes {
   }
 
   async listControllers(options: CallBounds = {}): Promise<readonly ControllerStatus[]> {
-    return this.#calls.idempotent(checkReadBounds(this.#calls, 'listControllers()', options), this.#listControllers);
+    return this.#calls.idempotent(checkBounds('listControllers()', options), this.#listControllers);
   }
 
   async addController(address: ControllerAddress, given: AddControllerOptions = {}): Promise<number> {
-    const options = checkCall(this.#calls, 'addController()', given, {
+    const options = checkCall('addController()', given, {
       id: idRule,
       diskId: is.string,
       learnerOnly: is.boolean,
@@ -69,7 +69,7 @@ export class Nodes {
     given: Omit<AddControllerOptions, 'learnerOnly'> = {},
   ): Promise<number> {
     checkArgument('replacedId', replacedId, idRule);
-    const options = checkCall<AddControllerOptions>(this.#calls, 'replaceController()', given, {
+    const options = checkCall<AddControllerOptions>('replaceController()', given, {
       id: idRule,
       diskId: is.string,
       learnerOnly: is.rule('false, because it replaces a voter', (value) => value === false),
@@ -87,7 +87,7 @@ export class Nodes {
 
   async removeController(id: number, given: CallBounds & { readonly force?: boolean } = {}): Promise<void> {
     checkArgument('id', id, idRule);
-    const options = checkCall(this.#calls, 'removeController()', given, { force: is.boolean });
+    const options = checkCall('removeController()', given, { force: is.boolean });
     const request = { clientId: this.#clientId, controllerId: id, force: options.force ?? false };
     await this.#calls.change(
       'INVALID_REQUEST',
@@ -100,7 +100,7 @@ export class Nodes {
 
   async transferController(target = 0, given: CallBounds = {}): Promise<number> {
     checkArgument('target', target, idRule);
-    const options = checkBounds(this.#calls, 'transferController()', given);
+    const options = checkBounds('transferController()', given);
     const request = { clientId: this.#clientId, targetId: target };
     const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.transferController, request, call), 'transfer controllers'),
@@ -110,7 +110,7 @@ export class Nodes {
 
   async drainBroker(id: number, given: DrainOptions = {}): Promise<DrainedBroker> {
     checkArgument('id', id, idRule);
-    const options = checkCall(this.#calls, 'drainBroker()', given, {
+    const options = checkCall('drainBroker()', given, {
       moveReplicas: is.boolean,
       cancel: is.boolean,
       bytesPerSecondMax: throttleRule,
@@ -126,7 +126,7 @@ export class Nodes {
 
   async unregisterBroker(id: number, given: CallBounds & { readonly force?: boolean } = {}): Promise<void> {
     checkArgument('id', id, idRule);
-    const options = checkCall(this.#calls, 'unregisterBroker()', given, { force: is.boolean });
+    const options = checkCall('unregisterBroker()', given, { force: is.boolean });
     const request = { clientId: this.#clientId, brokerId: id, force: options.force ?? false };
     const done = await this.#calls.change('BROKER_NOT_FOUND', options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.unregisterBroker, request, call), `unregister broker ${id}`),
@@ -135,7 +135,7 @@ export class Nodes {
   }
 
   async brokers(given: CallBounds = {}): Promise<readonly BrokerMetadata[]> {
-    const options = checkReadBounds(this.#calls, 'brokers()', given);
+    const options = checkBounds('brokers()', given);
     return this.#metadata.brokers(this.#calls.bounds(options));
   }
 

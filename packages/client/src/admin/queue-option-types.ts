@@ -19,8 +19,6 @@ export interface QueueOption<Name extends string = string> {
   readonly per?: string;
   /** Whether `false` stands for the default. */
   readonly takesFalse?: boolean;
-  /** Whether the option is newer than queues, so that an application may be using its name for a key of its own. */
-  readonly isAdded?: boolean;
   /** The release that introduced it, if an older cluster may not know the setting. */
   readonly release?: string;
   /** The field that reports a value other than the default. */

@@ -1,6 +1,7 @@
 /** Checks the options that stand for a queue's settings, and converts them to topic settings, by the table in `queue-options.ts`. */
 import { DomainError } from '@fleetmq/shared';
-import { type CheckMode, checkIfStrict, is, type Rule, show } from '../options/check-options.ts';
+import { invalid } from '../options/call-bounds.ts';
+import { checkOptions, is, type Rule, show } from '../options/check-options.ts';
 import { objectRule, toSettings } from './arguments.ts';
 import type { QueueOption, RateLimit } from './queue-option-types.ts';
 import { type QueueOptionName, queueOptions } from './queue-options.ts';
@@ -30,15 +31,12 @@ export const settingRules = {
   config: objectRule,
 };
 
-/** See `CheckSettings.added`. */
-export const added: readonly string[] = queueOptions.filter(({ isAdded }) => isAdded).map(({ name }) => name);
-
 /** The options whose settings an older cluster may not know. */
 export const newerOptions: readonly QueueOption[] = queueOptions.filter(({ release }) => release !== undefined);
 
 /** The topic settings that the options stand for. */
-export function configOf(mode: CheckMode, options: ConfigureQueueOptions): Record<string, string> {
-  checkIfStrict(mode, 'rateLimit', options.rateLimit || {}, { max: is.anything, perMs: is.anything });
+export function configOf(options: ConfigureQueueOptions): Record<string, string> {
+  checkOptions('rateLimit', options.rateLimit || {}, { max: is.anything, perMs: is.anything }, invalid);
   const config = toSettings(options.config);
   for (const option of queueOptions) {
     for (const [name, value] of settingsOf(option, options[option.name])) {

@@ -7,7 +7,7 @@ import { type DrainQueueResponse, QueueService } from '@fleetmq/gen/client/queue
 import type { TopicMetadata } from '@fleetmq/gen/common/metadata';
 import { DomainError, type ErrorName, isDomainError, isTopicName, jobsPerCallMax } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkArgument, checkBounds, checkCall, checkReadBounds, readSettings } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { checkBody, toClientError } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
@@ -16,7 +16,7 @@ import { createTopicRules } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';
 import { readJobPage } from './job-pages.ts';
 import { type QueueCall, queueCalls } from './queue-calls.ts';
-import { added, configOf, newerOptions, settingRules } from './queue-settings.ts';
+import { configOf, newerOptions, settingRules } from './queue-settings.ts';
 import type {
   ChangedJobs,
   CompletedJob,
@@ -55,7 +55,7 @@ interface TopicCalls {
   deleteRecords(requests: readonly (PartitionRef & { beforeOffset: number })[], bounds: CallBounds): Promise<unknown>;
 }
 
-const warnings = {
+const hints = {
   limiter: 'use rateLimit',
   defaultJobOptions: 'use attempts, backoffMs, deduplicationMs, keepDeadMs and keepResultsMs',
   jitter: 'it is an option of queue.work()',
@@ -103,18 +103,9 @@ export class Queues {
    * await client.admin.queues.create('emails', { attempts: 5, ifNotExists: true });
    */
   async create(name: string, given: CreateQueueOptions = {}): Promise<TopicMetadata> {
-    const options = checkCall(
-      this.#calls,
-      'queues.create()',
-      given,
-      { ...createTopicRules, ...settingRules },
-      { added, warnings },
-    );
+    const options = checkCall('queues.create()', given, { ...createTopicRules, ...settingRules }, { hints });
     // A new queue has no limit to remove, and an older cluster would refuse the setting.
-    const settings = configOf(
-      this.#calls,
-      pick(options, (value) => value !== false),
-    );
+    const settings = configOf(pick(options, (value) => value !== false));
     const config = { 'cleanup.policy': 'queue', 'segment.bytes': String(segmentBytes), ...settings };
     checkArgument('cleanup.policy', config['cleanup.policy'], is.oneOf('queue'));
     const topicOptions = pick(options, (_, name) => !Object.hasOwn(settingRules, name));
@@ -138,8 +129,8 @@ export class Queues {
    * @throws INVALID_CONFIG for an invalid value or a topic that is not a queue; TOPIC_NOT_FOUND.
    */
   async configure(name: string, settings: ConfigureQueueOptions): Promise<void> {
-    const options = checkCall(this.#calls, 'queues.configure()', settings, settingRules, { added, warnings });
-    const set = configOf(this.#calls, options);
+    const options = checkCall('queues.configure()', settings, settingRules, { hints });
+    const set = configOf(options);
     if (Object.keys(set).length === 0) {
       const expected = Object.keys(settingRules).join(', ');
       throw new DomainError('INVALID_REQUEST', `queues.configure() was given no setting, expected one of ${expected}`);
@@ -156,7 +147,7 @@ export class Queues {
   /** Stops leasing jobs to workers. Running jobs finish, and jobs can still be added. */
   async pause(name: string, options: CallBounds = {}): Promise<void> {
     await this.configure(name, {
-      ...checkBounds(this.#calls, 'queues.pause()', options),
+      ...checkBounds('queues.pause()', options),
       config: { 'queue.paused': 'true' },
     });
   }
@@ -164,7 +155,7 @@ export class Queues {
   /** Resumes a paused queue. */
   async resume(name: string, options: CallBounds = {}): Promise<void> {
     await this.configure(name, {
-      ...checkBounds(this.#calls, 'queues.resume()', options),
+      ...checkBounds('queues.resume()', options),
       config: { 'queue.paused': 'false' },
     });
   }
@@ -175,7 +166,7 @@ export class Queues {
    * @throws INVALID_CONFIG for a topic that is not a queue; TOPIC_NOT_FOUND.
    */
   async delete(name: string, options: CallBounds = {}): Promise<void> {
-    const bounds = checkBounds(this.#calls, 'queues.delete()', options);
+    const bounds = checkBounds('queues.delete()', options);
     await this.#topicOf(name, bounds);
     await this.#topics.deleteTopic(name, bounds);
   }
@@ -188,7 +179,7 @@ export class Queues {
    * @throws INVALID_CONFIG for a topic that is not a queue; TOPIC_NOT_FOUND.
    */
   async purge(name: string, options: CallBounds = {}): Promise<void> {
-    const bounds = checkBounds(this.#calls, 'queues.purge()', options);
+    const bounds = checkBounds('queues.purge()', options);
     await this.#topicOf(name, bounds);
     const ends = await this.#topics.listOffsets(name, 'latest', bounds);
     await this.#topics.deleteRecords(
@@ -221,7 +212,7 @@ export class Queues {
    */
   async drain(name: string, given: DrainQueueOptions = {}): Promise<{ readonly count: number }> {
     checkArgument('name', name, is.string);
-    const options = checkCall(this.#calls, 'queues.drain()', given, { delayed: is.boolean });
+    const options = checkCall('queues.drain()', given, { delayed: is.boolean });
     const call = this.#callsTo(name);
     let count = 0;
     let last: DrainQueueResponse | undefined;
@@ -243,7 +234,7 @@ export class Queues {
    * for (const queue of await client.admin.queues.list()) console.log(queue.name, queue.error ?? queue.waiting);
    */
   async list(options: CallBounds = {}): Promise<readonly QueueListing[]> {
-    const bounds = this.#calls.bounds(checkReadBounds(this.#calls, 'queues.list()', options));
+    const bounds = this.#calls.bounds(checkBounds('queues.list()', options));
     const { clock } = this.#calls.ports;
     const deadlineMs = clock.monotonicMs() + bounds.timeoutMs;
     const request = { clientId: this.#calls.clientId };
@@ -275,7 +266,7 @@ export class Queues {
    */
   async describe(name: string, options: CallBounds = {}): Promise<QueueDescription> {
     checkArgument('name', name, is.string);
-    const bounds = this.#calls.bounds(checkReadBounds(this.#calls, 'queues.describe()', options));
+    const bounds = this.#calls.bounds(checkBounds('queues.describe()', options));
     return queueOf(name, await this.#callsTo(name)('describeQueue', {}, bounds));
   }
 
@@ -295,7 +286,7 @@ export class Queues {
   jobs(name: string, options?: ListAnyJobsOptions): AsyncIterableIterator<JobDescription | CompletedJob>;
   async *jobs(name: string, given: ListAnyJobsOptions = {}): AsyncIterableIterator<JobDescription | CompletedJob> {
     checkArgument('name', name, is.string);
-    const options = checkCall(this.#calls, 'queues.jobs()', given, listRules, readSettings);
+    const options = checkCall('queues.jobs()', given, listRules);
     const call = this.#callsTo(name);
     let { from, limit = Number.POSITIVE_INFINITY } = options;
     while (limit > 0) {
@@ -317,7 +308,7 @@ export class Queues {
   async jobPage(name: string, given: ListAnyJobsOptions = {}): Promise<JobPage<JobDescription | CompletedJob>> {
     checkArgument('name', name, is.string);
     const rules = { ...listRules, limit: is.integer(1, Number.MAX_SAFE_INTEGER) };
-    const options = checkCall(this.#calls, 'queues.jobPage()', given, rules, readSettings);
+    const options = checkCall('queues.jobPage()', given, rules);
     return await readJobPage(this.#callsTo(name), options, this.#calls.bounds(options));
   }
 
@@ -325,7 +316,7 @@ export class Queues {
   async job(name: string, position: JobPosition, options: CallBounds = {}): Promise<JobDescription | undefined> {
     checkArgument('name', name, is.string);
     checkArgument('position', position, positionRule);
-    const bounds = checkReadBounds(this.#calls, 'queues.job()', options);
+    const bounds = checkBounds('queues.job()', options);
     const request = { start: toWirePosition(position), limit: 1 };
     const [first] = (await this.#callsTo(name)('listJobs', request, this.#calls.bounds(bounds))).jobs.map(jobOf);
     if (first?.partition === position.partition && first.offset === position.offset) return first;
@@ -353,7 +344,7 @@ export class Queues {
    * const { count } = await client.admin.queues.retry('emails', 'dead');
    */
   async retry(name: string, jobs: readonly JobPosition[] | 'dead', options: CallBounds = {}): Promise<ChangedJobs> {
-    return await this.#change('retryJobs', name, jobs, checkBounds(this.#calls, 'queues.retry()', options));
+    return await this.#change('retryJobs', name, jobs, checkBounds('queues.retry()', options));
   }
 
   /**
@@ -367,7 +358,7 @@ export class Queues {
     jobs: readonly JobPosition[] | 'dead',
     options: CallBounds & { readonly skipRunning?: boolean | undefined } = {},
   ): Promise<ChangedJobs> {
-    const { skipRunning, ...bounds } = checkCall(this.#calls, 'queues.discard()', options, { skipRunning: is.boolean });
+    const { skipRunning, ...bounds } = checkCall('queues.discard()', options, { skipRunning: is.boolean });
     return await this.#change('discardJobs', name, jobs, bounds, skipRunning ? 'jobsUnlessRunning' : 'jobs');
   }
 

@@ -6,7 +6,7 @@ import { AdminService, type Quota as WireQuota } from '@fleetmq/gen/controller/a
 import { DomainError } from '@fleetmq/shared';
 import { checkEach } from '../auth/grants.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkBounds, checkReadBounds } from '../options/call-bounds.ts';
+import { checkBounds } from '../options/call-bounds.ts';
 import { is, type Rules } from '../options/check-options.ts';
 import { checkBody, durationMs, toDuration } from '../rpc/errors.ts';
 import type { AdminCalls } from './calls.ts';
@@ -59,7 +59,7 @@ export class Quotas {
    * await client.admin.quotas.set({ user: 'billing', produceBytesPerSecond: 10_000_000 });
    */
   async set(quotas: Quota | readonly Quota[], options: CallBounds = {}): Promise<void> {
-    const checked = checkEach<Quota>(this.#calls, 'a quota', quotas, quotaRules);
+    const checked = checkEach<Quota>('a quota', quotas, quotaRules);
     if (checked.some(({ user: _user, clientId: _clientId, ...limits }) => Object.keys(limits).length === 0)) {
       throw new DomainError('INVALID_REQUEST', 'a quota needs at least one limit; to remove a quota, delete it');
     }
@@ -68,7 +68,7 @@ export class Quotas {
 
   /** Removes the quotas of the given targets, if they have any. `{}` is the default quota. */
   async delete(targets: QuotaTarget | readonly QuotaTarget[], options: CallBounds = {}): Promise<void> {
-    const checked = checkEach<Quota>(this.#calls, 'a quota', targets, quotaRules).map(({ user, clientId }) => ({
+    const checked = checkEach<Quota>('a quota', targets, quotaRules).map(({ user, clientId }) => ({
       user,
       clientId,
     }));
@@ -78,16 +78,14 @@ export class Quotas {
   /** Returns the quotas, ordered by user and client ID. The read is linearizable. Kafka: `describeClientQuotas`. */
   async list(options: CallBounds = {}): Promise<readonly Quota[]> {
     const request = { clientId: this.#calls.clientId };
-    const { quotas } = await this.#calls.idempotent(
-      checkReadBounds(this.#calls, 'quotas.list()', options),
-      async (channel, call) =>
-        checkBody(await channel.unary(AdminService.method.listQuotas, request, call), 'list quotas'),
+    const { quotas } = await this.#calls.idempotent(checkBounds('quotas.list()', options), async (channel, call) =>
+      checkBody(await channel.unary(AdminService.method.listQuotas, request, call), 'list quotas'),
     );
     return quotas.map(fromWire);
   }
 
   async #send(verb: 'set' | 'delete', quotas: readonly Quota[], options: CallBounds): Promise<void> {
-    const bounds = checkBounds(this.#calls, `quotas.${verb}()`, options);
+    const bounds = checkBounds(`quotas.${verb}()`, options);
     const request = { clientId: this.#calls.clientId, quotas: quotas.map(toWire) };
     const { metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.setQuotas, request, call), `${verb} quotas`),

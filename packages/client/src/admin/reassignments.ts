@@ -10,7 +10,7 @@ import {
 import type { PlannedMove } from '@fleetmq/gen/controller/cluster';
 import { DomainError } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { checkBody } from '../rpc/errors.ts';
 import type { PartitionRef } from '../rpc/offsets.ts';
@@ -65,8 +65,8 @@ export class Reassignments {
     given: StartReassignmentOptions = {},
   ): Promise<StartedReassignment> {
     const name = 'reassignments.start()';
-    const options = checkCall(this.#calls, name, given, { validateOnly: is.boolean, bytesPerSecondMax: throttleRule });
-    const checked = checkPartitions(this.#calls, name, partitions, {
+    const options = checkCall(name, given, { validateOnly: is.boolean, bytesPerSecondMax: throttleRule });
+    const checked = checkPartitions(name, partitions, {
       replicas: is.listOf(idRule),
       replicationFactor: countRule,
     });
@@ -95,10 +95,8 @@ export class Reassignments {
   /** Returns the partitions that are moving, and the progress of each reassignment. The read is linearizable. */
   async list(options: CallBounds = {}): Promise<ReassignmentList> {
     const request = { clientId: this.#calls.clientId };
-    return this.#calls.idempotent(
-      checkReadBounds(this.#calls, 'reassignments.list()', options),
-      async (channel, call) =>
-        checkBody(await channel.unary(AdminService.method.listReassignments, request, call), 'list reassignments'),
+    return this.#calls.idempotent(checkBounds('reassignments.list()', options), async (channel, call) =>
+      checkBody(await channel.unary(AdminService.method.listReassignments, request, call), 'list reassignments'),
     );
   }
 
@@ -111,7 +109,7 @@ export class Reassignments {
    */
   async *watch(id: string, options: CallBounds = {}): AsyncGenerator<ReassignmentProgress, void> {
     checkArgument('id', id, is.string);
-    const bounds = checkReadBounds(this.#calls, 'reassignments.watch()', options);
+    const bounds = checkBounds('reassignments.watch()', options);
     const { clock, timers } = this.#calls.ports;
     let reported: string | undefined;
     for (;;) {
@@ -136,7 +134,7 @@ export class Reassignments {
     checkArgument('id', id, is.string);
     const request = { clientId: this.#calls.clientId, reassignmentId: id };
     const response = await this.#calls.idempotent(
-      checkBounds(this.#calls, 'reassignments.cancel()', options),
+      checkBounds('reassignments.cancel()', options),
       async (channel, call) =>
         checkBody(await channel.unary(AdminService.method.cancelReassignment, request, call), `cancel ${id}`),
     );

@@ -9,7 +9,7 @@ import { AdminService } from '@fleetmq/gen/controller/admin';
 import { pruneProtobuf } from '@fleetmq/schema';
 import { DomainError } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkArgument, checkCall, checkReadBounds, readSettings, upsertSettings } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { checkBody } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
@@ -127,7 +127,7 @@ export class Schemas {
     source: SchemaSource,
     given: CallBounds & { readonly force?: boolean | undefined } = {},
   ): Promise<SetSchemaResult> {
-    const options = checkCall(this.#calls, 'schemas.set()', given, { force: is.boolean }, upsertSettings);
+    const options = checkCall('schemas.set()', given, { force: is.boolean });
     const request = { ...this.#head(topic), definition: toDefinition(source), force: options.force ?? false };
     const { schema, unchanged, earlierVersion, warnings, findings, metadataVersion } = await this.#calls.idempotent(
       options,
@@ -147,7 +147,7 @@ export class Schemas {
     source: SchemaSource,
     given: CallBounds & { readonly rejectSuperseded?: boolean | undefined } = {},
   ): Promise<SchemaCheck> {
-    const options = checkCall(this.#calls, 'schemas.check()', given, { rejectSuperseded: is.boolean }, readSettings);
+    const options = checkCall('schemas.check()', given, { rejectSuperseded: is.boolean });
     const request = { ...this.#head(topic), definition: toDefinition(source) };
     const { findings, unchanged, earlierVersion, warnings, newestVersion } = await this.#calls.idempotent(
       options,
@@ -171,10 +171,7 @@ export class Schemas {
    * @throws SCHEMA_NOT_FOUND or TOPIC_NOT_FOUND.
    */
   async get(topic: string, given: VersionOptions = {}): Promise<TopicSchema> {
-    const { schema } = await this.#read(
-      topic,
-      checkCall(this.#calls, 'schemas.get()', given, { version: idRule }, readSettings),
-    );
+    const { schema } = await this.#read(topic, checkCall('schemas.get()', given, { version: idRule }));
     return { ...toSummary(topic, schema), content: schema?.definition?.content ?? new Uint8Array(0) };
   }
 
@@ -184,13 +181,13 @@ export class Schemas {
    * @throws SCHEMA_NOT_FOUND or TOPIC_NOT_FOUND.
    */
   async versions(topic: string, given: CallBounds = {}): Promise<readonly SchemaSummary[]> {
-    const { versions } = await this.#read(topic, checkReadBounds(this.#calls, 'schemas.versions()', given));
+    const { versions } = await this.#read(topic, checkBounds('schemas.versions()', given));
     return versions.map((version) => toSummary(topic, version));
   }
 
   /** Returns the newest version of every topic that has a schema, ordered by topic. */
   async list(given: CallBounds = {}): Promise<readonly SchemaSummary[]> {
-    const topics = await this.#admin.listTopics(checkReadBounds(this.#calls, 'schemas.list()', given));
+    const topics = await this.#admin.listTopics(checkBounds('schemas.list()', given));
     return topics.flatMap(({ name, schema }) => (schema === undefined ? [] : toSummary(name, schema)));
   }
 
@@ -201,7 +198,7 @@ export class Schemas {
    * @throws INVALID_REQUEST if it would leave a topic that has `schema.enforce=true` without a schema.
    */
   async delete(topic: string, given: VersionOptions = {}): Promise<void> {
-    const options = checkCall(this.#calls, 'schemas.delete()', given, { version: idRule });
+    const options = checkCall('schemas.delete()', given, { version: idRule });
     const request = { ...this.#head(topic), schemaVersion: options.version ?? 0 };
     const done = await this.#calls.change('SCHEMA_NOT_FOUND', options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.deleteSchema, request, call), `delete the schema of ${topic}`),

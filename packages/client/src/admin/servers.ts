@@ -1,6 +1,6 @@
 /** The servers of a cluster that grows by invitation, each of which is one `fleetmq server` process. */
 import { AdminService } from '@fleetmq/gen/controller/admin';
-import { type CallBounds, checkArgument, checkCall, checkReadBounds } from '../options/call-bounds.ts';
+import { type CallBounds, checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { checkBody } from '../rpc/errors.ts';
 import { countRule, idRule } from './arguments.ts';
@@ -85,7 +85,7 @@ export class Servers {
    * @throws UNSUPPORTED_VERSION below `metadata.version` 22.
    */
   async invite(options: CallBounds & { readonly lifetimeMs?: number } = {}): Promise<ServerInvitation> {
-    const { lifetimeMs = 0, ...bounds } = checkCall(this.#calls, 'servers.invite()', options, {
+    const { lifetimeMs = 0, ...bounds } = checkCall('servers.invite()', options, {
       lifetimeMs: countRule,
     });
     const request = { clientId: this.#calls.clientId, lifetimeMs: BigInt(lifetimeMs) };
@@ -98,7 +98,7 @@ export class Servers {
 
   /** Returns the servers, and the progress of adding or removing them. The read is linearizable. */
   async list(options: CallBounds = {}): Promise<ServerListing> {
-    const bounds = checkReadBounds(this.#calls, 'servers.list()', options);
+    const bounds = checkBounds('servers.list()', options);
     const request = { clientId: this.#calls.clientId };
     const response = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.listServers, request, call), 'list servers'),
@@ -126,7 +126,7 @@ export class Servers {
   /** Ends an invitation before it expires, and returns whether the cluster had it. A server that has joined with it stays. */
   async revokeInvitation(invitationId: string, options: CallBounds = {}): Promise<boolean> {
     checkArgument('the invitation ID', invitationId, is.string);
-    const bounds = checkCall(this.#calls, 'servers.revokeInvitation()', options, {});
+    const bounds = checkCall('servers.revokeInvitation()', options, {});
     const request = { clientId: this.#calls.clientId, invitationId };
     const { revoked } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.revokeInvitation, request, call), 'revoke an invitation'),
@@ -143,7 +143,7 @@ export class Servers {
    */
   async remove(id: number, options: CallBounds & { readonly validateOnly?: boolean } = {}): Promise<void> {
     checkArgument('the server ID', id, idRule);
-    const { validateOnly = false, ...bounds } = checkCall(this.#calls, 'servers.remove()', options, {
+    const { validateOnly = false, ...bounds } = checkCall('servers.remove()', options, {
       validateOnly: is.boolean,
     });
     const request = { clientId: this.#calls.clientId, serverId: id, validateOnly };

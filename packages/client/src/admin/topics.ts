@@ -4,8 +4,8 @@ import type { ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
 import { AdminService, type DescribeTopicResponse } from '@fleetmq/gen/controller/admin';
 import { isDomainError, type Offset, randomId, toOffset } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkArgument, checkBounds, checkCall, checkReadBounds, readSettings } from '../options/call-bounds.ts';
-import { is, lenient } from '../options/check-options.ts';
+import { checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
+import { is } from '../options/check-options.ts';
 import { checkBody } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
 import {
@@ -16,7 +16,15 @@ import {
   type Position,
 } from '../rpc/offsets.ts';
 import type { Run } from '../rpc/or-done.ts';
-import { checkChanges, checkPartitions, createTopicRules, idRule, offsetRule, toSettings } from './arguments.ts';
+import {
+  checkChanges,
+  checkPartitions,
+  createTopicRules,
+  idRule,
+  offsetRule,
+  partitionRefsOf,
+  toSettings,
+} from './arguments.ts';
 import { type AdminCalls, allPages } from './calls.ts';
 import { type EraseOptions, erase } from './erase.ts';
 import type { EraseResult, EraseSelectedOptions } from './erase-selected.ts';
@@ -46,7 +54,7 @@ export class Topics {
 
   async createTopic(name: string, given: CreateTopicOptions = {}): Promise<TopicMetadata> {
     checkArgument('name', name, is.string);
-    const options = checkCall(this.#calls, 'createTopic()', given, createTopicRules);
+    const options = checkCall('createTopic()', given, createTopicRules);
     try {
       return await this.#createTopic(name, options);
     } catch (error) {
@@ -57,7 +65,7 @@ export class Topics {
   }
 
   async deleteTopic(name: string, given: CallBounds = {}): Promise<void> {
-    const options = checkBounds(this.#calls, 'deleteTopic()', given);
+    const options = checkBounds('deleteTopic()', given);
     const { topicId } = (await this.describeTopic(name, options)).topic;
     const done = await this.#calls.change('TOPIC_NOT_FOUND', options, async (channel, call) =>
       checkBody(
@@ -70,7 +78,7 @@ export class Topics {
 
   async describeTopic(name: string, given: CallBounds = {}): Promise<TopicDescription> {
     checkArgument('name', name, is.string);
-    const options = checkReadBounds(this.#calls, 'describeTopic()', given);
+    const options = checkBounds('describeTopic()', given);
     const response = await this.#calls.idempotent(options, this.#describeTopic(name));
     this.#metadata.noteTopic(name, response.metadataVersion);
     const { topic, config, failedReplicas } = response;
@@ -83,11 +91,11 @@ export class Topics {
     given: CallBounds & { readonly validateOnly?: boolean } = {},
   ): Promise<readonly ConfigEntry[]> {
     checkArgument('name', name, is.string);
-    const options = checkCall(this.#calls, 'alterTopicConfig()', given, { validateOnly: is.boolean });
+    const options = checkCall('alterTopicConfig()', given, { validateOnly: is.boolean });
     const request = {
       clientId: this.#clientId,
       name,
-      ...checkChanges(this.#calls, 'alterTopicConfig()', changes),
+      ...checkChanges('alterTopicConfig()', changes),
       validateOnly: options.validateOnly ?? false,
     };
     const response = await this.#calls.idempotent(options, async (channel, call) =>
@@ -104,7 +112,7 @@ export class Topics {
   ): Promise<TopicMetadata> {
     checkArgument('name', name, is.string);
     checkArgument('total', total, idRule);
-    const options = checkCall(this.#calls, 'addPartitions()', given, { validateOnly: is.boolean });
+    const options = checkCall('addPartitions()', given, { validateOnly: is.boolean });
     const request = { clientId: this.#clientId, name, totalCount: total, validateOnly: options.validateOnly ?? false };
     const describe = this.#describeTopic(name);
     const added = await this.#calls.change(
@@ -121,13 +129,7 @@ export class Topics {
   }
 
   async listTopics(given: ListTopicsOptions = {}): Promise<readonly TopicSummary[]> {
-    const options = checkCall(
-      this.#calls,
-      'listTopics()',
-      given,
-      { prefix: is.string, includeInternal: is.boolean },
-      readSettings,
-    );
+    const options = checkCall('listTopics()', given, { prefix: is.string, includeInternal: is.boolean });
     const { prefix = '', includeInternal = false } = options;
     const pages = await allPages((pageToken) => {
       const request = { clientId: this.#clientId, prefix, includeInternal, pageSize, pageToken };
@@ -144,11 +146,7 @@ export class Topics {
     given: ListOffsetsOptions = {},
   ): Promise<readonly PartitionListing[]> {
     const rules = { sizes: is.boolean, isolation: is.oneOf('committed', 'uncommitted') };
-    const {
-      sizes = false,
-      isolation = 'uncommitted',
-      ...options
-    } = checkCall(this.#calls, 'listOffsets()', given, rules, readSettings);
+    const { sizes = false, isolation = 'uncommitted', ...options } = checkCall('listOffsets()', given, rules);
     const bounds = this.#calls.bounds(options);
     const partitions: readonly PartitionRef[] =
       typeof target === 'string'
@@ -156,7 +154,7 @@ export class Topics {
             topic: target,
             partition,
           }))
-        : checkPartitions(lenient, 'listOffsets()', target, {});
+        : partitionRefsOf('listOffsets()', target);
     const questions = partitions.map((ref) => ({ ...ref, position }));
     const results = await listOffsets(this.#metadata, this.#clientId, questions, {
       ...bounds,
@@ -181,8 +179,8 @@ export class Topics {
     requests: readonly (PartitionRef & { readonly beforeOffset: number })[],
     given: CallBounds = {},
   ): Promise<readonly OffsetListing[]> {
-    const options = checkBounds(this.#calls, 'deleteRecords()', given);
-    const checked = checkPartitions(this.#calls, 'deleteRecords()', requests, { beforeOffset: is.anything });
+    const options = checkBounds('deleteRecords()', given);
+    const checked = checkPartitions('deleteRecords()', requests, { beforeOffset: is.anything });
     for (const { beforeOffset } of checked) checkArgument('beforeOffset', beforeOffset, offsetRule);
     const offsets = await deleteRecordsBefore(this.#metadata, this.#clientId, checked, this.#calls.bounds(options));
     return requests.map(({ topic, partition }, index) => ({ topic, partition, offset: offsets[index] as Offset }));
@@ -198,8 +196,8 @@ export class Topics {
 
   async repairPartition(target: PartitionRef, given: RepairOptions = {}): Promise<PartitionRepair> {
     const rules = { dryRun: is.boolean, unsafeLoseRecords: is.boolean, goneSources: is.listOf(sourceRule) };
-    const options = checkCall(this.#calls, 'repairPartition()', given, rules);
-    const [checked] = checkPartitions(this.#calls, 'repairPartition()', [target], {});
+    const options = checkCall('repairPartition()', given, rules);
+    const [checked] = checkPartitions('repairPartition()', [target], {});
     const { dryRun = false, unsafeLoseRecords = false, goneSources = [] } = options;
     const repairId = randomId(this.#metadata.ports.random, 8);
     const request = { clientId: this.#clientId, repairId, dryRun, unsafeLoseRecords, goneSources: [...goneSources] };

@@ -5,7 +5,7 @@ import {
   type TransactionSummary,
 } from '@fleetmq/gen/client/producer';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkArgument, checkBounds, checkCall, checkReadBounds, readSettings } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
 import { checkBody } from '../rpc/errors.ts';
@@ -39,12 +39,7 @@ export class Transactions {
    */
   async list(options: ListTransactionsOptions = {}): Promise<TransactionSummary[]> {
     const rules = { prefix: is.string, openOnly: is.boolean, onMissing: is.function };
-    const {
-      prefix = '',
-      openOnly = false,
-      onMissing,
-      ...bounds
-    } = checkCall(this.#calls, 'transactions.list()', options, rules, readSettings);
+    const { prefix = '', openOnly = false, onMissing, ...bounds } = checkCall('transactions.list()', options, rules);
     const allowMissing = onMissing !== undefined;
     const lists = await this.#metadata.call(this.#calls.bounds(bounds), async (_any, call) => {
       const channels = await this.#metadata.everyPart(call);
@@ -75,7 +70,7 @@ export class Transactions {
    */
   async describe(transactionalId: string, options: CallBounds = {}): Promise<DescribeTransactionResponse> {
     checkArgument('transactionalId', transactionalId, is.string);
-    const bounds = checkReadBounds(this.#calls, 'transactions.describe()', options);
+    const bounds = checkBounds('transactions.describe()', options);
     const request = { clientId: this.#calls.clientId, transactionalId };
     return this.#coordinator.call(this.#calls.bounds(bounds), async (channel, call) =>
       checkBody(await channel.unary(ProducerService.method.describeTransaction, request, call), transactionalId),
@@ -89,7 +84,7 @@ export class Transactions {
    */
   async abort(transactionalId: string, options: CallBounds = {}): Promise<boolean> {
     checkArgument('transactionalId', transactionalId, is.string);
-    const bounds = checkBounds(this.#calls, 'transactions.abort()', options);
+    const bounds = checkBounds('transactions.abort()', options);
     const request = { clientId: this.#calls.clientId, transactionalId };
     const { aborted } = await this.#coordinator.call(this.#calls.bounds(bounds), async (channel, call) =>
       checkBody(await channel.unary(ProducerService.method.forceAbortTransaction, request, call), transactionalId),

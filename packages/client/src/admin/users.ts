@@ -4,7 +4,7 @@ import { AuthService } from '@fleetmq/gen/client/auth';
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { deriveCredential, fetchParameters, scramMechanism } from '@fleetmq/security/scram';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkArgument, checkBounds, checkCall, checkReadBounds, upsertSettings } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { checkBody, toClientError } from '../rpc/errors.ts';
 import { countRule } from './arguments.ts';
@@ -62,13 +62,7 @@ export class Users {
       iterations,
       keepPreviousMs = 0,
       ...bounds
-    } = checkCall(
-      this.#calls,
-      'users.set()',
-      options,
-      { iterations: countRule, keepPreviousMs: is.integer(0, keepMaxMs) },
-      upsertSettings,
-    );
+    } = checkCall('users.set()', options, { iterations: countRule, keepPreviousMs: is.integer(0, keepMaxMs) });
     const isRotation = keepPreviousMs > 0;
     const current = await this.#parametersOf(name, bounds, isRotation);
     const credential = await deriveCredential(password, {
@@ -95,7 +89,7 @@ export class Users {
    */
   async revokePreviousPassword(name: string, options: CallBounds = {}): Promise<void> {
     checkArgument('name', name, is.string);
-    const bounds = checkBounds(this.#calls, 'users.revokePreviousPassword()', options);
+    const bounds = checkBounds('users.revokePreviousPassword()', options);
     const request = { clientId: this.#calls.clientId, name };
     const { metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.revokePreviousPassword, request, call), `user ${name}`),
@@ -111,7 +105,7 @@ export class Users {
    */
   async delete(name: string, options: CallBounds = {}): Promise<void> {
     checkArgument('name', name, is.string);
-    const bounds = checkBounds(this.#calls, 'users.delete()', options);
+    const bounds = checkBounds('users.delete()', options);
     const request = { clientId: this.#calls.clientId, name };
     const response = await this.#calls.change('USER_NOT_FOUND', bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.deleteScramUser, request, call), `delete user ${name}`),
@@ -122,10 +116,8 @@ export class Users {
   /** Returns the users, ordered by name. The read is linearizable. Kafka: `describeUserScramCredentials`. */
   async list(options: CallBounds = {}): Promise<readonly UserListing[]> {
     const request = { clientId: this.#calls.clientId };
-    const { users } = await this.#calls.idempotent(
-      checkReadBounds(this.#calls, 'users.list()', options),
-      async (channel, call) =>
-        checkBody(await channel.unary(AdminService.method.listScramUsers, request, call), 'list users'),
+    const { users } = await this.#calls.idempotent(checkBounds('users.list()', options), async (channel, call) =>
+      checkBody(await channel.unary(AdminService.method.listScramUsers, request, call), 'list users'),
     );
     return users.map(({ name, mechanism, iterations, previousPasswordExpiresAt: expiry }) => ({
       name,

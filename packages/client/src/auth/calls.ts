@@ -2,8 +2,8 @@
 import { AuthService } from '@fleetmq/gen/client/auth';
 import { chunksOf, DomainError } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../options/call-bounds.ts';
-import { type CheckMode, is } from '../options/check-options.ts';
+import { checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
+import { is } from '../options/check-options.ts';
 import { checkBody, durationMs, toDuration } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
 import { orDone } from '../rpc/or-done.ts';
@@ -74,13 +74,11 @@ interface Session {
 const checksPerCall = 100;
 
 export class AuthCalls {
-  readonly #mode: CheckMode;
   readonly #metadata: Metadata;
   readonly #session: Session;
   readonly #clientId: string;
 
-  constructor(metadata: Metadata, session: Session, clientId: string, mode: CheckMode) {
-    this.#mode = mode;
+  constructor(metadata: Metadata, session: Session, clientId: string) {
     this.#metadata = metadata;
     this.#session = session;
     this.#clientId = clientId;
@@ -88,7 +86,7 @@ export class AuthCalls {
 
   async whoAmI(bounds: CallBounds): Promise<Identity> {
     const { principal, groups, method, expiresAt, scope, subject } = await this.#metadata.call(
-      checkReadBounds(this.#mode, 'whoAmI()', bounds),
+      checkBounds('whoAmI()', bounds),
       async (channel, call) => checkBody(await channel.unary(AuthService.method.whoAmI, {}, call), 'identity'),
     );
     return {
@@ -103,7 +101,7 @@ export class AuthCalls {
 
   async checkPermissions(permissions: readonly PermissionCheck[], options: CallBounds): Promise<boolean[]> {
     const { prefixed: _, ...rules } = grantRules;
-    const all = checkEach<PermissionCheck>(this.#mode, 'a permission', permissions, {
+    const all = checkEach<PermissionCheck>('a permission', permissions, {
       ...rules,
       anyPartition: is.boolean,
     }).map((permission) => {
@@ -111,7 +109,7 @@ export class AuthCalls {
       const check = { ...grant, anyPartition: permission.anyPartition ?? false };
       return partitions?.map((partition) => ({ ...check, partition })) ?? [check];
     });
-    const bounds = checkReadBounds(this.#mode, 'checkPermissions()', options);
+    const bounds = checkBounds('checkPermissions()', options);
     const results: boolean[] = [];
     for (const checks of chunksOf(all.flat(), checksPerCall)) {
       const { allowed } = await this.#metadata.call(bounds, async (channel, call) =>
@@ -127,7 +125,7 @@ export class AuthCalls {
 
   async loginMethods(bounds: CallBounds): Promise<LoginMethods> {
     const { securityMode, methods, oidc } = await this.#metadata.call(
-      checkReadBounds(this.#mode, 'loginMethods()', bounds),
+      checkBounds('loginMethods()', bounds),
       async (channel, call) => {
         const response = await channel.unary(AuthService.method.listLoginMethods, {}, { ...call, token: '' });
         return checkBody(response, 'login methods');
@@ -141,7 +139,7 @@ export class AuthCalls {
   }
 
   async createToken(options: CreateTokenOptions): Promise<AccessToken> {
-    const { scope, subject, lifetimeMs, ...bounds } = checkTokenOptions(this.#mode, options);
+    const { scope, subject, lifetimeMs, ...bounds } = checkTokenOptions(options);
     const request = {
       clientId: this.#clientId,
       scope,
@@ -159,7 +157,7 @@ export class AuthCalls {
   }
 
   async revokeTokens(options: RevokeTokensOptions): Promise<void> {
-    const { subject, ...bounds } = checkCall({ isStrict: true }, 'revokeTokens()', options, { subject: is.string });
+    const { subject, ...bounds } = checkCall('revokeTokens()', options, { subject: is.string });
     checkArgument('subject', subject, is.string);
     const request = { clientId: this.#clientId, subject };
     await this.#metadata.call(bounds, async (channel, call) =>
@@ -171,10 +169,7 @@ export class AuthCalls {
     if (this.#session.hasCredentials) {
       throw new DomainError('INVALID_REQUEST', 'this client already has credentials: log out, or use another client');
     }
-    const token = await this.#session.logIn(
-      checkPasswordAuth(this.#mode, 'login()', auth),
-      checkBounds(this.#mode, 'login()', bounds),
-    );
+    const token = await this.#session.logIn(checkPasswordAuth('login()', auth), checkBounds('login()', bounds));
     const { clock } = this.#metadata.ports;
     return { token: token.value, expiresAt: new Date(clock.wallMs() + token.expiresAtMs - clock.monotonicMs()) };
   }
@@ -183,7 +178,7 @@ export class AuthCalls {
     const logout = orDone('UNAUTHENTICATED', async (channel, call) =>
       checkBody(await channel.unary(AuthService.method.logout, {}, call), 'log out'),
     );
-    await this.#metadata.call(checkBounds(this.#mode, 'logout()', bounds), logout);
+    await this.#metadata.call(checkBounds('logout()', bounds), logout);
     this.#session.forget();
   }
 }

@@ -1,8 +1,6 @@
 /** The vocabulary that ACLs and the scopes of tokens share. */
-import { DomainError } from '@fleetmq/shared';
 import { checkArgument } from '../options/call-bounds.ts';
-import { type CheckMode, type CheckSettings, checkOptions, is, type Rules } from '../options/check-options.ts';
-import { warnOfIgnored } from '../options/ignored-keys.ts';
+import { type CheckSettings, checkOptions, is, type Rules } from '../options/check-options.ts';
 
 /**
  * Allowing READ, WRITE, ALTER or DELETE also allows DESCRIBE. DESCRIBE_CONFIGS and ALTER_CONFIGS are the parts of DESCRIBE and
@@ -49,19 +47,19 @@ const partitionType = 'partition';
 const partitionList = is.listOf(is.integer(0, 2 ** 31 - 1));
 
 const noPartitions = is.rule('none, because only topics have them', (value) => (value ?? null) === null);
-const wholeTopic = 'the whole topic is meant unless partitions is a list such as [0]';
-const everyKey = "every key is meant, unless a token's grant has resourceType: 'key'";
+const usePartitions = 'use partitions, with a list such as [0]';
+const useKeyGrant = "only a token's grant with resourceType: 'key' selects keys";
 
 const grantSettings: CheckSettings = {
   code: 'INVALID_REQUEST',
-  added: ['partitions', 'anyPartition'],
-  warnings: {
-    partition: wholeTopic,
-    partitionId: wholeTopic,
-    partitionIds: wholeTopic,
-    key: everyKey,
-    keyPrefix: everyKey,
-    keysFrom: everyKey,
+  hints: {
+    partition: usePartitions,
+    partitionId: usePartitions,
+    partitionIds: usePartitions,
+    key: useKeyGrant,
+    keyPrefix: useKeyGrant,
+    keysFrom: useKeyGrant,
+    type: 'use resourceType for the kind of resource, and allow: false for an ACL that denies',
   },
 };
 
@@ -79,54 +77,23 @@ export const grantRules: Rules<Grant> = {
 
 /** Checks one item or a list of them, and returns a list. */
 export function checkEach<Item extends object>(
-  mode: CheckMode,
   call: string,
   items: Item | readonly Item[],
   rules: NoInfer<Rules<Item>>,
 ): Item[] {
   const list = (Array.isArray(items) ? items : [items]) as readonly Item[];
-  const isGrant = 'partitions' in rules;
-  return Array.from(list, (item) => {
-    if (!isGrant) return checkOptions(mode, call, item, rules, { code: 'INVALID_REQUEST' });
-    checkSelection(call, Object(item));
-    return checkGrant(mode, call, item, rules);
-  });
+  return Array.from(list, (item) =>
+    'partitions' in rules
+      ? checkGrant(call, item, rules)
+      : checkOptions(call, item, rules, { code: 'INVALID_REQUEST' }),
+  );
 }
 
-const isTopicType = (type: unknown): boolean => ['topic', partitionType].includes(String(type).toLowerCase());
-const isList = (value: unknown): boolean => typeof value === 'object' && Symbol.iterator in Object(value);
-
-/** Refuses an evident attempt to select partitions that would grant the whole topic. Zero cannot be a count. */
-function checkSelection(call: string, grant: Readonly<Record<string, unknown>>): void {
-  const { resourceType, partitions } = grant;
-  if (!isTopicType(resourceType)) return;
-  if (partitions === 0) checkArgument('partitions', partitions, grantRules.partitions);
-  for (const key of ['partition', 'partitionId', 'partitionIds']) {
-    if (!['number', 'bigint'].includes(typeof grant[key]) && !isList(grant[key])) continue;
-    throw new DomainError(
-      'INVALID_REQUEST',
-      `${call} does not accept "${key}": use partitions, with a list such as [0]`,
-    );
-  }
-}
-
-/**
- * `partitions` may be the application's own key, such as a count or an empty column. A list for a topic is a request to
- * limit the grant, though, so an invalid one is refused: the whole topic would certainly be too much.
- */
-export function checkGrant<Item extends object>(
-  mode: CheckMode,
-  call: string,
-  item: Item,
-  rules: NoInfer<Rules<Item>>,
-): Item {
+export function checkGrant<Item extends object>(call: string, item: Item, rules: NoInfer<Rules<Item>>): Item {
   const { partitions, resourceType }: Record<string, unknown> = Object(item);
-  const isTopic = isTopicType(resourceType);
-  if (isTopic && isList(partitions)) checkArgument('partitions', partitions, grantRules.partitions);
-  else if (mode.isStrict) checkArgument('partitions', partitions, isTopic ? is.anything : noPartitions);
-  else if (partitions !== undefined) warnOfIgnored(call, 'partitions', isTopic ? wholeTopic : 'only topics have them');
-  const checked = checkOptions(mode, call, item, rules, grantSettings);
-  return isTopic ? checked : { ...checked, partitions: undefined };
+  const isTopic = ['topic', partitionType].includes(String(resourceType).toLowerCase());
+  if (!isTopic) checkArgument('partitions', partitions, noPartitions);
+  return checkOptions(call, item, rules, grantSettings);
 }
 
 /** Also converts a grant from the wire, whose words the cluster has validated. */

@@ -1,6 +1,6 @@
 /** The credentials that a client can be given, and their validation. No message ever quotes a password or a token. */
 import { DomainError } from '@fleetmq/shared';
-import { type CheckMode, checkOptions, checkValue, is } from '../options/check-options.ts';
+import { checkOptions, checkValue, is } from '../options/check-options.ts';
 
 /** A user's name and password. The client logs in with SCRAM-SHA-256, so the password itself is never sent. */
 export interface PasswordAuth {
@@ -64,31 +64,24 @@ const hints = {
 };
 
 /** Throws INVALID_CONFIG unless it is exactly one kind of credentials. */
-export function checkAuth(mode: CheckMode, auth: Auth): Auth {
+export function checkAuth(auth: Auth): Auth {
   const hasFunction = typeof (auth as TokenAuth).token === 'function';
   const subjectRule = hasFunction ? usernameRule : is.rule('none without a token function', () => false);
   const rules = { username: is.anything, password: is.anything, token: is.anything, onlySubject: subjectRule };
-  const { token, onlySubject, ...login } = checkOptions<Partial<PasswordAuth & TokenAuth>>(mode, 'auth', auth, rules, {
+  const { token, onlySubject, ...login } = checkOptions<Partial<PasswordAuth & TokenAuth>>('auth', auth, rules, {
     hints,
-    added: ['onlySubject'],
   });
   if ((token === undefined) === (Object.keys(login).length === 0)) {
     throw new DomainError('INVALID_CONFIG', 'auth needs either a username and a password, or a token');
   }
-  if (token === undefined) return checkPasswordAuth(mode, 'auth', login as PasswordAuth);
+  if (token === undefined) return checkPasswordAuth('auth', login as PasswordAuth);
   if (typeof token !== 'function') checkValue('token', token, tokenRule);
   return { token, ...(onlySubject && { onlySubject }) };
 }
 
-export function checkPasswordAuth(mode: CheckMode, call: string, auth: PasswordAuth): PasswordAuth {
+export function checkPasswordAuth(call: string, auth: PasswordAuth): PasswordAuth {
   checkValue(`the argument of ${call}`, auth, is.secret(is.rule('{ username, password }', authRule.accepts)));
-  const { username, password } = checkOptions(
-    mode,
-    call,
-    auth,
-    { username: is.anything, password: is.anything },
-    { hints },
-  );
+  const { username, password } = checkOptions(call, auth, { username: is.anything, password: is.anything }, { hints });
   checkValue('username', username, usernameRule);
   if (typeof password !== 'function') checkValue('password', password, passwordRule);
   return { username, password };

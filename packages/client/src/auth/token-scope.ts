@@ -1,10 +1,7 @@
-/**
- * Checks the options of `createToken`. A mistake in an end user's token could give away other users' data, so a call with a
- * subject or a key grant is checked strictly, whatever the client's mode.
- */
+/** Checks the options of `createToken`. A mistake in an end user's token could give away other users' data. */
 import type { Grant as GrantMessage } from '@fleetmq/gen/client/auth';
 import { type CallBounds, checkArgument, checkCall } from '../options/call-bounds.ts';
-import { type CheckMode, checkOptions, is } from '../options/check-options.ts';
+import { checkOptions, is } from '../options/check-options.ts';
 import { type Complete, checkEach, completeGrant, type Grant, grantRules, grantToProto } from './grants.ts';
 
 /** READ, WRITE, DELETE or ALL for some keys of a topic or queue. Set exactly one of `key`, `keyPrefix` and `keysFrom`. */
@@ -43,25 +40,23 @@ const text = is.rule('a string that is not empty', (value) => is.string.accepts(
 const isKeyGrant = (grant: unknown): grant is KeyGrant => String(Object(grant).resourceType).toLowerCase() === 'key';
 
 /** Throws INVALID_REQUEST. The result's grants are in the form of the request. */
-export function checkTokenOptions(clientMode: CheckMode, options: CreateTokenOptions): CheckedOptions {
+export function checkTokenOptions(options: CreateTokenOptions): CheckedOptions {
   const { scope, subject } = Object(options);
-  const isForEndUser = (subject ?? undefined) !== undefined || (Array.isArray(scope) && scope.some(isKeyGrant));
-  const mode = isForEndUser ? { isStrict: true } : clientMode;
   const rules = { scope: is.anything, subject: text, lifetimeMs: is.number(1) };
-  const checked = checkCall(mode, 'createToken()', options, rules, { added: ['subject'] });
+  const checked = checkCall('createToken()', options, rules);
   checkArgument('scope', scope, scopeRule);
-  if (mode.isStrict && 'subject' in options) checkArgument('subject', subject, text);
+  if ('subject' in options) checkArgument('subject', subject, text);
   const check = (grant: Grant | KeyGrant): CheckedOptions['scope'] =>
     isKeyGrant(grant)
       ? [checkKeyGrant(grant)]
-      : checkEach<Grant>(mode, 'a grant in scope', [grant], grantRules).map(completeGrant).map(grantToProto);
+      : checkEach<Grant>('a grant in scope', [grant], grantRules).map(completeGrant).map(grantToProto);
   return { ...checked, scope: [...checked.scope].flatMap(check) };
 }
 
 function checkKeyGrant(grant: KeyGrant): KeyGrant & { prefixed: boolean } {
   const { partitions: _, ...shared } = grantRules;
   const rules = { ...shared, key: text, keyPrefix: text, keysFrom: text, keySeparator: text };
-  const checked = checkOptions({ isStrict: true }, 'a key grant', grant, rules, { code: 'INVALID_REQUEST' });
+  const checked = checkOptions('a key grant', grant, rules, { code: 'INVALID_REQUEST' });
   checkArgument("a key grant's key or keyPrefix", checked.key ?? checked.keyPrefix ?? checked.keysFrom, text);
   return { ...checked, prefixed: checked.prefixed ?? false };
 }

@@ -56,7 +56,7 @@ test('an unclear subscription or assignment is refused', () => {
     [{ group: 5, topic: 't' }, /group is 5/],
     [{ group: 'g', topic: 't', instanceId: 7 }, /instanceId is 7/],
     [{ group: 'g', topic: 't', topics: ['u'] }, /exactly one of topic and topics/],
-    [{ group: 'g', topic: 't', assignment: [ref] }, /no assignment/],
+    [{ group: 'g', topic: 't', assignment: [ref] }, /the group assigns the partitions/],
     [{ assignment: ref }, /assignment is an object/],
     [{ assignment: [{ topic: 't' }] }, /assignment\[0\].partition is undefined/],
     [{ assignment: [{ ...ref, offset: 2 }] }, /"offset": use from/],
@@ -90,9 +90,9 @@ test('an invalid argument is refused with its name, and leaves the consumer usab
 });
 
 test('absent options and partitions with other properties are accepted', async () => {
-  const options = { from: 1, until: 'end', group: undefined, commit: undefined, signal: null };
+  const options = { from: 1, until: 'end', group: undefined, signal: null };
   assert.deepEqual(await readAll(client, { ...options, assignment: [{ ...ref, from: undefined }] }), ['v1', 'v2']);
-  assert.deepEqual(await readAll(client, { ...options, assignment: [{ ...ref, offset: 0, from: 2 }] }), ['v2']);
+  assert.deepEqual(await readAll(client, { ...options, assignment: [{ ...ref, from: 2 }] }), ['v2']);
   await using consumer = client.consumer({ topic: 't', from: 'earliest' });
   const records = consumer[Symbol.asyncIterator]();
   await consumer.seek((await records.next()).value, 'earliest');

@@ -11,8 +11,8 @@
 import { type DomainError, formatTopicPartition, type Offset, type Timers } from '@fleetmq/shared';
 import { type Deferred, deferred, isHistoryCursor } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkCloseBounds, checkReadBounds } from '../options/call-bounds.ts';
-import { type CheckMode, checkNoOptions, is, wholeNumber } from '../options/check-options.ts';
+import { checkBounds, checkCloseBounds } from '../options/call-bounds.ts';
+import { checkNoOptions, is, wholeNumber } from '../options/check-options.ts';
 import { cancelled } from '../rpc/errors.ts';
 import type { PartitionRef, Position } from '../rpc/offsets.ts';
 import { withDeadline } from '../rpc/retry.ts';
@@ -46,7 +46,6 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   readonly #source: PartitionSource;
   readonly #signal: AbortSignal | undefined;
   readonly #onClosed: (() => void) | undefined;
-  readonly #mode: CheckMode;
   readonly #timers: Timers;
   /** Resolves with the reason when a caller of `close` stops waiting for work in progress. */
   readonly #expired = deferred<DomainError>();
@@ -59,18 +58,12 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   constructor(
     reader: RecordReader<Key, Value>,
     source: PartitionSource,
-    {
-      signal,
-      onClosed,
-      ports,
-      isStrict,
-    }: Pick<ReaderOptions<Key, Value>, 'signal'> & Pick<ConsumerDeps, 'onClosed' | 'ports' | 'isStrict'>,
+    { signal, onClosed, ports }: Pick<ReaderOptions<Key, Value>, 'signal'> & Pick<ConsumerDeps, 'onClosed' | 'ports'>,
   ) {
     this.#reader = reader;
     this.#source = source;
     this.#signal = signal;
     this.#onClosed = onClosed;
-    this.#mode = { isStrict };
     this.#timers = ports.timers;
     if (signal === undefined) return;
     if (signal.aborted) this.#abort();
@@ -110,7 +103,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
    * this call does.
    */
   start(none?: undefined): Promise<void> {
-    checkNoOptions(this.#mode, 'start()', none);
+    checkNoOptions('start()', none);
     this.#starting ??= this.#source.start();
     return this.#starting;
   }
@@ -170,7 +163,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   ): Promise<void> {
     checkPartition('partition', partition);
     checkPosition('position', position);
-    const checked = checkReadBounds(this.#mode, 'seek()', bounds);
+    const checked = checkBounds('seek()', bounds);
     await this.#untilReadable();
     if (this.#reader.partition(partition.topic, partition.partition) === undefined) await this.start();
     const progress = this.#reader.partition(partition.topic, partition.partition);
@@ -190,7 +183,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
    * for await (const { records } of consumer.batches()) await insertRows(records);
    */
   async *batches(none?: undefined): AsyncGenerator<ConsumedBatch<Key, Value>, void, undefined> {
-    checkNoOptions(this.#mode, 'batches()', none);
+    checkNoOptions('batches()', none);
     this.#reader.claim();
     try {
       for (let batch = await this.#next(); batch !== undefined; batch = await this.#next()) {
@@ -214,7 +207,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
    * work that should cover many partitions at once, such as a transaction. Kafka: `poll()`.
    */
   async *polls(none?: undefined): AsyncGenerator<readonly ConsumedBatch<Key, Value>[], void, undefined> {
-    checkNoOptions(this.#mode, 'polls()', none);
+    checkNoOptions('polls()', none);
     this.#reader.claim();
     try {
       for (let first = await this.#next(); first !== undefined; first = await this.#next()) {
@@ -261,7 +254,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
    * process.once('SIGTERM', () => consumer.close({ timeoutMs: 20_000 }));
    */
   async close(bounds: CallBounds = {}): Promise<void> {
-    const { timeoutMs, signal } = checkCloseBounds(this.#mode, bounds);
+    const { timeoutMs, signal } = checkCloseBounds(bounds);
     // The default must not cut short the timeout of an earlier call.
     const waitMs = timeoutMs ?? (this.#closed === undefined ? this.#source.closeTimeoutMs : undefined);
     this.#closed ??= this.#close(timeoutMs !== undefined);
@@ -339,7 +332,7 @@ export function createConsumer<Key, Value>(
   given: ConsumerOptions<Key, Value>,
   deps: ConsumerDeps,
 ): Consumer<Key, Value> {
-  const options = checkConsumerOptions(deps, given);
+  const options = checkConsumerOptions(given, deps.ports);
   const { onDenied = warnOfDenied, key: serde = codec.bytes as Serde<Key> } = options;
   const report = async (keys: readonly Uint8Array[]): Promise<void> => {
     try {

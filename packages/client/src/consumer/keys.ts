@@ -10,7 +10,7 @@ import {
 import { DomainError, toOffset } from '@fleetmq/shared';
 import { toLatin1 } from '@fleetmq/shared/internal';
 import { type CallBounds, checkArgument } from '../options/call-bounds.ts';
-import { checkIfStrict, is, type Rule } from '../options/check-options.ts';
+import { checkOptions, is, type Rule } from '../options/check-options.ts';
 import { checkBody, toClientError, toDuration } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
 import type { PartitionRef, Position } from '../rpc/offsets.ts';
@@ -47,7 +47,7 @@ export function selectionOf(onlyKeys: unknown, serde: Partial<Serde<unknown>> = 
   if (onlyKeys === undefined) return undefined;
   const { prefix } = Object(onlyKeys);
   if ('prefix' in Object(onlyKeys)) {
-    checkIfStrict({ isStrict: true }, 'onlyKeys', onlyKeys as object, { prefix: is.anything });
+    checkOptions('onlyKeys', onlyKeys as object, { prefix: is.anything }, { code: 'INVALID_REQUEST' });
     const nonEmpty = is.rule('text or bytes, and not empty', (value) => isPlain(value) && value.length > 0);
     checkArgument('onlyKeys.prefix', prefix, nonEmpty);
     return { keys: [], prefixes: [Uint8Array.from(plainSerde.encode(prefix))] };

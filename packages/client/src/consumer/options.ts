@@ -3,16 +3,8 @@
 import type { Codecs } from '@fleetmq/record';
 import { type Checksum, DomainError, formatTopicPartition } from '@fleetmq/shared';
 import { type HistoryCursor, isHistoryCursor } from '@fleetmq/shared/internal';
-import {
-  type CheckMode,
-  type CheckSettings,
-  checkIfStrict,
-  checkOptions,
-  is,
-  type Rule,
-  type Rules,
-  wholeNumber,
-} from '../options/check-options.ts';
+import { invalid } from '../options/call-bounds.ts';
+import { checkOptions, is, type Rule, type Rules, wholeNumber } from '../options/check-options.ts';
 import { withOutageDefault } from '../options/defaults.ts';
 import type { Later } from '../producer/budget.ts';
 import type { Metadata } from '../rpc/metadata.ts';
@@ -86,7 +78,7 @@ export interface ReaderOptions<Key, Value> {
    * How long a partition's leader may be unreachable before the consumer fails. Through a gateway, which waits for
    * leaders itself, this limits how long no gateway is reachable. An outage of tiered storage does not count.
    * It may be Infinity. Default 120,000 ms, which in the web client does not run while the client is offline.
-   * In Node, the default is Infinity for a consumer without `until`, unless the client is from `/node` and has no `defaults`.
+   * In Node, the default is Infinity for a consumer without `until`.
    *
    * @see docs/reference/consumers.md#offline
    */
@@ -113,8 +105,9 @@ export interface ConsumerOptions<Key, Value> extends ReaderOptions<Key, Value> {
   /** Reads only these partitions, each from its own `from` if it has one. Kafka: `assign()`. */
   readonly assignment?: readonly (PartitionRef & { readonly from?: Position })[];
   /**
-   * Where to start: `'earliest'`, `'latest'` (default), an offset, the first record at or after a `Date`, or `{ last: 50 }`
+   * Where to start: `'earliest'`, `'latest'`, an offset, the first record at or after a `Date`, or `{ last: 50 }`
    * for the newest records of one topic, counted across its partitions. The `newer` of a page of `history()` continues that page.
+   * Default: `'earliest'` with `until`, and `'latest'` without it.
    */
   readonly from?: Position | Last | HistoryCursor;
   /** Reads only the committed records with these keys, of one topic. A gateway filters them, and a key grant requires this. */
@@ -129,7 +122,7 @@ export interface ConsumerOptions<Key, Value> extends ReaderOptions<Key, Value> {
   readonly discoverMs?: number;
 }
 
-export interface ConsumerDeps extends CheckMode {
+export interface ConsumerDeps {
   readonly metadata: Metadata;
   readonly clientId: string;
   readonly codecs: Codecs;
@@ -172,16 +165,12 @@ export const readingRules: Rules<
   signal: is.signal,
 };
 
-/** A list of `partitions` selects some, as in a query, whereas a number may be meant for `createTopic`. */
-function selectionSettings(given: object): CheckSettings {
-  const selects = Array.isArray(Object(given).partitions) && Object(given).assignment === undefined;
-  return selects ? { warnings: { partitions: 'use assignment: [{ topic, partition }] instead of topic' } } : {};
-}
+const hints = { partitions: 'use assignment: [{ topic, partition }] instead of topic' };
 
-/** Validates the options of a consumer without a group, and returns those that are present or that the client's `defaults` set. */
+/** Validates the options of a consumer without a group, and returns those that are present or have a default here. */
 export function checkConsumerOptions<Key, Value>(
-  mode: CheckMode,
   given: ConsumerOptions<Key, Value>,
+  ports: ClientPorts,
 ): ConsumerOptions<Key, Value> {
   // `group` is absent here. It has a rule so that a mistake for it is recognized.
   const rules = {
@@ -192,21 +181,18 @@ export function checkConsumerOptions<Key, Value>(
     onlyKeys: onlyKeysRule,
     onDenied: is.function,
   };
-  const options = checkOptions(mode, 'consumer()', given, rules, {
-    ...selectionSettings(given),
-    added: ['onlyKeys', 'onErase', 'onDenied'],
-  });
+  const options = checkOptions('consumer()', given, rules, { hints });
   checkReading(
-    mode,
     isLast(options.from) || isHistoryCursor(options.from) ? { ...options, from: 'latest' } : options,
     'a list of topic names (use topic for one; a pattern needs a group)',
   );
   const { topic, topics, assignment } = options;
-  if (assignment !== undefined) checkAssignment(mode, assignment, options.from !== undefined);
+  if (assignment !== undefined) checkAssignment(assignment);
   if (options.onlyKeys !== undefined || isLast(options.from)) checkKeyRead(options);
   const targets = [topic, topics, assignment].filter((target) => target !== undefined);
   if (targets.length === 1 && topics?.length !== 0 && assignment?.length !== 0) {
-    return withOutageDefault(mode, options, options.until !== undefined);
+    const hasEnd = options.until !== undefined;
+    return withOutageDefault(ports, { from: hasEnd ? 'earliest' : 'latest', ...options }, hasEnd);
   }
   const text = 'a consumer needs exactly one of topic, topics and assignment, and it must not be empty';
   throw new DomainError('INVALID_REQUEST', text);
@@ -214,7 +200,7 @@ export function checkConsumerOptions<Key, Value>(
 
 function checkKeyRead({ topics, assignment, isolation, from }: ConsumerOptions<unknown, unknown>): void {
   if (isLast(from)) {
-    checkIfStrict({ isStrict: true }, 'from', from, { last: is.anything });
+    checkOptions('from', from, { last: is.anything }, invalid);
     checkArgument('from.last', from.last, is.integer(1, 10_000));
   }
   if (new Set(topics ?? assignment?.map(({ topic }) => topic)).size > 1 || isolation === 'uncommitted')
@@ -222,11 +208,7 @@ function checkKeyRead({ topics, assignment, isolation, from }: ConsumerOptions<u
 }
 
 /** Throws INVALID_REQUEST for the options that say what to read. `expectedTopics` describes a valid `topics`. */
-export function checkReading(
-  mode: CheckMode,
-  options: ConsumerOptions<unknown, unknown>,
-  expectedTopics: string,
-): void {
+export function checkReading(options: ConsumerOptions<unknown, unknown>, expectedTopics: string): void {
   const rules: Partial<Record<keyof typeof options, Rule>> = {
     topic: nonEmptyString,
     topics: is.rule(expectedTopics, is.listOf(nonEmptyString).accepts),
@@ -238,39 +220,30 @@ export function checkReading(
     if (value !== undefined) checkArgument(name, value, rule);
   }
   if (options.from !== undefined) checkPosition('from', options.from as Position);
-  if (options.until !== undefined) checkUntil(mode, options.until);
+  if (options.until !== undefined) checkUntil(options.until);
 }
 
-function checkUntil(mode: CheckMode, until: Until): void {
+function checkUntil(until: Until): void {
   if (typeof until === 'number' || until instanceof Date) {
     checkPosition('until', until);
   } else if (until !== 'end') {
     const counted = is.rule('"end", an offset, a Date or { count }', (value) => 'count' in Object(value));
     checkArgument('until', until, counted);
-    checkIfStrict(mode, 'until', until, { count: is.anything });
+    checkOptions('until', until, { count: is.anything }, invalid);
     checkArgument('until.count', until.count, wholeNumber);
   }
 }
 
-function checkAssignment(
-  mode: CheckMode,
-  assignment: NonNullable<ConsumerOptions<never, never>['assignment']>,
-  hasFrom: boolean,
-): void {
+function checkAssignment(assignment: NonNullable<ConsumerOptions<never, never>['assignment']>): void {
   checkPartitions('assignment', assignment);
   const names = new Set<string>();
   for (const [index, entry] of assignment.entries()) {
     const name = formatTopicPartition(entry.topic, entry.partition);
     if (names.has(name)) throw new DomainError('INVALID_REQUEST', `assignment lists ${name} twice`);
     names.add(name);
-    if (entry.from !== undefined && entry.from !== null) {
-      checkPosition(`assignment[${index}].from`, entry.from);
-      if (!mode.isStrict) continue;
-    }
-    // Without any `from`, KafkaJS's `offset` is evidently meant as the start.
-    const hints = hasFrom ? {} : { offset: 'use from' };
     const rules = { topic: is.anything, partition: is.anything, from: is.anything };
-    checkOptions(mode, `assignment[${index}]`, entry, rules, { code: 'INVALID_REQUEST', hints });
+    const { from } = checkOptions(`assignment[${index}]`, entry, rules, { ...invalid, hints: { offset: 'use from' } });
+    if (from !== undefined) checkPosition(`assignment[${index}].from`, from);
   }
 }
 

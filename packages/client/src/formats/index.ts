@@ -2,6 +2,7 @@
 export { binaryFormatOf, headOf, markedEncodingOf } from '@fleetmq/record/rows';
 export { formatPartitionRanges, parseDuration, parsePartitionRange } from '@fleetmq/shared';
 export { type DecodedValue, decodePrefixedJson, type ValueCodec, valueCodecOf } from '../admin/value-codec.ts';
+export { isInteractive } from '../options/defaults.ts';
 export { escapeBytes, escapeJson, escapeLines, escapeText, toText } from '../values/escape.ts';
 export {
   bytesToJson,

@@ -5,7 +5,7 @@ import { nonEmptyString } from '../consumer/arguments.ts';
 import { type OnlyKeys, onlyKeysRule } from '../consumer/keys.ts';
 import { type ReaderOptions, readingRules } from '../consumer/options.ts';
 import type { ConsumedRecord } from '../consumer/record.ts';
-import { type CallBounds, checkArgument, checkCall, readSettings } from '../options/call-bounds.ts';
+import { type CallBounds, checkArgument, checkCall } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 
 export interface HistoryOptions<Key, Value>
@@ -47,7 +47,7 @@ export function checkHistoryOptions<Key, Value>(options: HistoryOptions<Key, Val
     value: readingRules.value,
     onUnreadable: readingRules.onUnreadable,
   };
-  const checked = checkCall({ isStrict: true }, 'history()', options, rules, readSettings);
+  const checked = checkCall('history()', options, rules);
   checkArgument('topic', checked.topic, nonEmptyString);
   checkArgument('onlyKeys', checked.onlyKeys, onlyKeysRule);
   return checked;

@@ -1,6 +1,4 @@
-/**
- * Plain JavaScript may pass anything: a mistake is refused with its name, and an application's own keys are ignored.
- */
+/** Plain JavaScript may pass anything: a mistake is refused with its name. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { codec, connect } from '../node.ts';
@@ -84,13 +82,13 @@ test('refuses invalid admin arguments before it changes anything', () =>
     [() => admin.listTopics({ timeoutMs: Number.NaN }), /timeoutMs is NaN/],
   ]));
 
-test('accepts one object for several calls, and the other forms that JavaScript offers', async () => {
-  const options = { partitions: 1, ifNotExists: true, validateOnly: false, timeoutMs: Number.POSITIVE_INFINITY };
+test('accepts the other forms that JavaScript offers', async () => {
+  const options = { timeoutMs: Number.POSITIVE_INFINITY };
   await admin.createTopic('n', options);
   await admin.describeTopic('n', options);
   await admin.deleteTopic('n', options);
   const record = { topic: 't', value: 'v', headers: new Map([['h', '1']]), timestamp: '5000', partition: null };
-  const receipt = await producer.send(record.topic, record.value, record);
+  const receipt = await producer.send(record);
   assert.equal((await admin.listOffsets([receipt], 'latest', options))[0].offset, 1);
   const read = (topic) => Array.fromAsync(client.consumer({ topic, from: 'earliest', until: 'end' }));
   const [original] = await read('t');
@@ -102,20 +100,5 @@ test('accepts one object for several calls, and the other forms that JavaScript 
     copy.headers.map(({ key, value }) => [key, codec.string.decode(value)]),
     [['h', '1']],
   );
-});
-
-test("ignores an application's own keys and options without effect, as 0.1.0 did", async () => {
-  const own = { id: 7, type: 'a', name: 'b', data: {}, host: 'h', port: 1, content: 'c', username: 'u', ssl: false };
-  const config = { ...own, url, topic: 'own', partitions: 1, timeoutMs: 9000, retries: 3, transactionalId: 'x' };
-  for (const open of [connect, connectWeb]) {
-    await using app = await open({ ...config, tls: false, auth: false });
-    await app.admin.createTopic('own', { ...config, ifNotExists: true });
-    await app.transactionalProducer({ ...config, acks: 'leader', idempotent: false }).close(config);
-    await app.producer(config).send([{ ...config, value: 'v' }], config);
-  }
-  const options = { ...config, from: 'earliest', until: 'end', value: codec.string, commit: 'auto', discoverMs: 50 };
-  const consumer = client.consumer(options);
-  await consumer.start(config);
-  assert.deepEqual(await Array.fromAsync(consumer, ({ value }) => value), ['v', 'v']);
-  await client.consumer({ ...options, group: 'g' }).close('SIGTERM');
+  await client.consumer({ topic: 't' }).close('SIGTERM');
 });

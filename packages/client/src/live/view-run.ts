@@ -5,7 +5,7 @@
 import { pause } from '@fleetmq/shared';
 import type { HistoryCursor } from '@fleetmq/shared/internal';
 import { checkArgument, invalid, nameRule } from '../options/call-bounds.ts';
-import { checkStrictly, is } from '../options/check-options.ts';
+import { checkOptionsTersely, is } from '../options/check-options.ts';
 import { toDomainError } from '../rpc/errors.ts';
 import { bytesSerde, type Serde } from '../values/serde.ts';
 import type { Run } from './run.ts';
@@ -55,7 +55,7 @@ export class ViewRun<Value> {
   #onOlder: (() => void) | undefined;
 
   constructor(given: ViewOptions<Value>, run: Run<ViewSnapshot<Value>>, source: ViewSource) {
-    const options = checkStrictly('view()', given, rules, invalid);
+    const options = checkOptionsTersely('view()', given, rules, invalid);
     checkArgument('topic', options.topic, nameRule);
     source.check(options);
     this.#source = source;

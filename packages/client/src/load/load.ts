@@ -65,7 +65,7 @@ export class Load {
     checkArgument('topic', topic, is.string);
     this.#topic = topic;
     this.#source = source;
-    this.#options = checkLoadOptions(deps, options);
+    this.#options = checkLoadOptions(options);
     this.#deps = deps;
     this.#sentFormat = sentFormats[this.#options.format] ?? this.#options.format;
     const { loadId = randomId(deps.ports.random) } = this.#options;

@@ -2,8 +2,8 @@
 import { DomainError } from '@fleetmq/shared';
 import type { TopicSchema } from '../admin/schemas.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkCall } from '../options/call-bounds.ts';
-import { type CheckMode, checkOptions, checkValue, is, lenient } from '../options/check-options.ts';
+import { boundsRules, checkCall } from '../options/call-bounds.ts';
+import { checkOptions, checkValue, is } from '../options/check-options.ts';
 import { isBytes } from '../values/serde.ts';
 import type { LoadRemedy } from './fault.ts';
 
@@ -167,21 +167,18 @@ const csvRules = {
   textColumns: is.listOf(is.string),
 };
 
-export function checkLoadOptions(mode: CheckMode, options: LoadOptions): LoadOptions {
-  if ((options as { dryRun?: unknown } | undefined)?.dryRun) {
-    throw new DomainError('INVALID_REQUEST', 'load() has no dryRun option: call previewLoad() instead');
-  }
-  const rules = {
-    ...readRules,
-    loadId: is.string,
-    key: is.string,
-    partition: is.integer(0, 2 ** 31 - 1),
-    allowDuplicates: is.boolean,
-    onProgress: is.function,
-  };
+const loadRules = {
+  ...readRules,
+  loadId: is.string,
+  key: is.string,
+  partition: is.integer(0, 2 ** 31 - 1),
+  allowDuplicates: is.boolean,
+  onProgress: is.function,
+};
+
+export function checkLoadOptions(options: LoadOptions): LoadOptions {
   const checked = checkReading(
-    mode,
-    checkCall(mode, 'load()', options, rules, { added: ['partition'], demands: { role: 'write' } }),
+    checkCall('load()', options, loadRules, { hints: { dryRun: 'call previewLoad() instead' } }),
   );
   if (checked.format === 'records' && checked.key) {
     throw new DomainError(
@@ -195,18 +192,17 @@ export function checkLoadOptions(mode: CheckMode, options: LoadOptions): LoadOpt
 /** Accepts the options of a load, so that one object serves both calls. */
 export function checkPreviewOptions(options: PreviewOptions): PreviewOptions {
   const rules = {
-    ...readRules,
+    ...loadRules,
+    ...boundsRules,
     limit: is.integer(0, 10_000),
-    signal: is.signal,
     schema: is.rule('a result of admin.schemas.get()', (value) => isBytes(Object(value).content)),
   };
-  const shared = ['loadId', 'key', 'partition', 'allowDuplicates', 'onProgress', 'timeoutMs'];
-  const checked = checkOptions(lenient, 'previewLoad()', options, rules, { code: 'INVALID_REQUEST', shared });
+  const checked = checkOptions('previewLoad()', options, rules, { code: 'INVALID_REQUEST' });
   checkValue('format', checked.format, is.oneOf('csv', 'ndjson', 'records'), 'INVALID_REQUEST');
-  return checkReading(lenient, checked);
+  return checkReading(checked);
 }
 
-function checkReading<Options extends ReadOptions>(mode: CheckMode, options: Options): Options {
+function checkReading<Options extends ReadOptions>(options: Options): Options {
   const { format, encoding } = options;
   const expect = (expected: string, isValid: boolean): void =>
     checkValue(
@@ -217,7 +213,7 @@ function checkReading<Options extends ReadOptions>(mode: CheckMode, options: Opt
     );
   expect('csv or ndjson, because an encoding is set', encoding === undefined || format !== 'batches');
   if (options.csv === undefined) return options;
-  const csv = checkOptions(mode, 'csv', options.csv, csvRules, { code: 'INVALID_REQUEST' });
+  const csv = checkOptions('csv', options.csv, csvRules, { code: 'INVALID_REQUEST' });
   const isSet = (value: unknown): boolean => (Array.isArray(value) ? value.length > 0 : Boolean(value));
   expect(
     'csv, because CSV options are set',

@@ -1,7 +1,7 @@
 /** Validates the `tls` option of the Node client. No message ever quotes a key. */
 import { createSecureContext } from 'node:tls';
 import { DomainError } from '@fleetmq/shared';
-import { type CheckMode, checkOptions, is, type Rules } from '../options/check-options.ts';
+import { checkOptions, is, type Rules } from '../options/check-options.ts';
 import type { Pem, TlsOptions } from '../options/tls.ts';
 
 interface CheckedTls {
@@ -28,8 +28,8 @@ const rules: Rules<TlsOptions> = {
 };
 
 /** Throws INVALID_CONFIG, also for a key that does not match its certificate. */
-export function checkTls(mode: CheckMode, options: TlsOptions): CheckedTls {
-  const { ca, cert, key, servername } = checkOptions(mode, 'tls', options, rules);
+export function checkTls(options: TlsOptions): CheckedTls {
+  const { ca, cert, key, servername } = checkOptions('tls', options, rules);
   if ((cert === undefined) !== (key === undefined)) {
     throw new DomainError('INVALID_CONFIG', 'tls needs both cert and key, or neither');
   }

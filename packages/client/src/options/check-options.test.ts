@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runInNewContext } from 'node:vm';
-import { checkOptions, is, lenient } from './check-options.ts';
-import { resemblanceOf } from './mistaken-keys.ts';
+import { checkOptions, is } from './check-options.ts';
 
 const rules = { lingerMs: is.number(0, 100), name: is.string, verify: is.boolean, ids: is.listOf(is.integer(1, 9)) };
-const check = (options, settings) => checkOptions(lenient, 'open()', options, rules, settings);
+const check = (options, settings) => checkOptions('open()', options, rules, settings);
 
 test('returns the known options that are present', () => {
-  const options = { lingerMs: 0, name: null, verify: undefined, unknown: undefined, other: 1 };
+  const options = { lingerMs: 0, name: null, verify: undefined };
   assert.deepEqual(check(options), { lingerMs: 0 });
 });
 
@@ -20,19 +19,11 @@ test('names a mistaken key, and what was probably meant', () => {
   assert.throws(() => check(runInNewContext('({ ssl: true })'), { hints: { ssl: 'use https' } }), /"ssl": use https$/);
 });
 
-test('accepts a similar key if the option is also given, or if its value is not valid for the option', () => {
-  assert.deepEqual(check({ linger: 1, lingerMs: 2 }), { lingerMs: 2 });
-  assert.deepEqual(check({ linger: 'forever' }), {});
-  assert.deepEqual(check({ ssl: false }, { hints: { ssl: 'use https' } }), {});
-});
-
-test('ordinary keys are not mistaken for options', () => {
-  const options = `topic key value headers partition timestamp context url brokers tls auth ping clock clientId tracing
-    group from until commit rackId instanceId signal acks force config levels id set remove retry`.split(/\s+/);
-  const ordinary = `uid ids type name data host port path uri urls url2 ttl time date keys _key values content contact
-    comment commits readers leaders topicId partitions partitionKey timestamps tracking trackId clientIp client clients
-    groups author authors lock block pin ring single signed source forced label unit region logger CLIENT_ID URL`;
-  for (const key of ordinary.split(/\s+/)) assert.equal(resemblanceOf(key, options), undefined, key);
+test('refuses every unknown key, whatever its value and the other keys', () => {
+  for (const options of [{ linger: 1, lingerMs: 2 }, { linger: 'forever' }, { ssl: false }, { constructor: 1 }]) {
+    assert.throws(() => check(options), /does not accept/);
+  }
+  assert.throws(() => check({ colour: 'red' }), /"colour": expected one of lingerMs, name, verify, ids$/);
 });
 
 test('names a wrong value and shows its type', () => {
@@ -52,9 +43,8 @@ test('names a wrong value and shows its type', () => {
   }
 });
 
-test('an instance of a class may have getters and other members, but no misspelled option', () => {
+test('an instance of a class may have getters, but no misspelled option', () => {
   class Settings {
-    logger = console;
     get lingerMs() {
       return 7;
     }

@@ -1,16 +1,11 @@
 /**
  * Validates what callers pass to the client, who may be writing plain JavaScript. An invalid option is refused with its
  * name, and one that is `undefined` or `null` counts as absent.
- *
- * An object may also hold the application's own keys, or options for another call. Those are ignored, unless a key is
- * evidently a mistake for an option that is absent (`mistaken-keys.ts`), or evidently asks for something that the call
- * cannot do (`demands.ts`). A key that may be either gets a warning. A strict client refuses them all.
+ * A key that the call does not know is refused too, because ignoring it would hide a mistake.
  */
 import { DomainError, type ErrorName } from '@fleetmq/shared';
 import { isWellFormed } from '@fleetmq/shared/internal';
-import { type DemandSettings, findDemands } from './demands.ts';
-import { warnOfIgnored } from './ignored-keys.ts';
-import { resemblanceOf } from './mistaken-keys.ts';
+import { similarName } from './similar-names.ts';
 
 export interface Rule {
   /** Completes the message "x is 3, expected ...". */
@@ -23,39 +18,13 @@ export interface Rule {
 /** One rule for each option, so that the compiler reports an option without one. */
 export type Rules<Options> = { readonly [Name in keyof Options]-?: Rule };
 
-/** How a client treats the keys that a call does not know or is not given. The dependencies of its parts extend this. */
-export interface CheckMode {
-  /** See `ClientOptions.strict`. */
-  readonly isStrict?: boolean | undefined;
-  /** See `ClientOptions.defaults`. They are applied after the check, because a default would hide a misspelling of its option. */
-  readonly defaults?: { readonly groupFrom: 'earliest'; readonly waitsThroughOutages: boolean } | undefined;
-}
-
-/** For calls that have no client, and for objects that are data rather than options. */
-export const lenient: CheckMode = {};
-
 export interface CheckSettings {
   /** Default `INVALID_CONFIG`. */
   readonly code?: ErrorName;
-  /** Keys that a lenient client ignores although they resemble an option. */
-  readonly shared?: readonly string[];
-  /**
-   * Keys that are refused unless they are false, because ignoring them gives a wrong result, with what to do instead.
-   */
+  /** What to do instead, for unknown keys that callers are likely to try. */
   readonly hints?: Readonly<Record<string, string>>;
-  /** Like `hints`, for keys that a release has accepted. They are ignored with a warning. */
-  readonly warnings?: Readonly<Record<string, string>>;
-  /**
-   * Options whose names were free for the application's own keys in a release. A value that breaks the rule, or a key
-   * that resembles the name, is ignored with a warning.
-   */
-  readonly added?: readonly string[];
-  /** Options that have a rule only when they are given, and that a strict client's advice should still name. */
-  readonly otherNames?: readonly string[];
-  /** Follows a strict client's list of the options, if an unknown key resembles none. */
+  /** Follows the list of the options, if an unknown key resembles none. */
   readonly note?: string;
-  /** Reports the keys that ask for a condition, a transaction, a later start or a time limit. */
-  readonly demands?: DemandSettings;
 }
 
 /** The longest delay that a platform timer accepts. */
@@ -107,35 +76,20 @@ export function checkValue(name: string, value: unknown, rule: Rule, code: Error
 }
 
 /**
- * Returns a copy of `options` that holds only the known options that are present. Throws for a mistaken key, and for a
+ * Returns a copy of `options` that holds only the known options that are present. Throws for an unknown key, and for a
  * value that breaks its rule. `call` names the caller's call in messages, as in `producer()`.
  */
 export function checkOptions<Options extends object>(
-  mode: CheckMode,
   call: string,
   options: Options,
   rules: NoInfer<Rules<Options>>,
   settings: CheckSettings = {},
 ): Options {
-  if (mode.isStrict) return checkStrictly(call, options, rules, settings, (key) => adviceFor(key, rules, settings));
-  requireObject(call, options, settings);
-  checkKeys(call, options, rules, settings);
-  const checked: Record<string, unknown> = {};
-  for (const [name, rule] of Object.entries<Rule>(rules)) {
-    const value = (options as Record<string, unknown>)[name];
-    if (value === undefined || value === null) continue;
-    if (settings.added?.includes(name) && !rule.accepts(value)) {
-      warnOfIgnored(call, name, `expected ${rule.expected}`);
-      continue;
-    }
-    checkValue(name, value, rule, settings.code);
-    checked[name] = value;
-  }
-  return checked as Options;
+  return checkOptionsTersely(call, options, rules, settings, (key) => adviceFor(key, Object.keys(rules), settings));
 }
 
-/** `checkOptions` in strict mode. Without `advise`, which says what to do about an unknown key, it needs far less code. */
-export function checkStrictly<Options extends object>(
+/** `checkOptions` for the page's client. Without `advise`, which says what to do about an unknown key, it needs far less code. */
+export function checkOptionsTersely<Options extends object>(
   call: string,
   options: Options,
   rules: NoInfer<Rules<Options>>,
@@ -164,63 +118,16 @@ export function requireObject(call: string, options: unknown, { code = 'INVALID_
     throw new DomainError(code, `${call} was given ${show(options)}, expected an object`);
 }
 
-/** A strict client's check for an object that a lenient one takes as it is. Mistakes are INVALID_REQUEST. */
-export function checkIfStrict<Options extends object>(
-  mode: CheckMode,
-  call: string,
-  options: Options,
-  rules: NoInfer<Rules<Options>>,
-): void {
-  if (mode.isStrict) checkOptions(mode, call, options, rules, { code: 'INVALID_REQUEST' });
-}
-
 /** For a call without options. */
-export function checkNoOptions(mode: CheckMode, call: string, given: unknown): void {
-  checkIfStrict(mode, call, given ?? {}, {});
+export function checkNoOptions(call: string, given: unknown): void {
+  checkOptions(call, given ?? {}, {}, { code: 'INVALID_REQUEST' });
 }
 
-function adviceFor(key: string, rules: object, { hints, warnings, otherNames = [], note = '' }: CheckSettings): string {
-  const hint = new Map(Object.entries({ ...hints, ...warnings })).get(key);
-  if (hint !== undefined) return hint;
-  const names = [...new Set([...Object.keys(rules), ...otherNames])];
+function adviceFor(key: string, names: readonly string[], { hints = {}, note = '' }: CheckSettings): string {
+  if (Object.hasOwn(hints, key)) return hints[key] as string;
   if (names.length === 0) return 'it has no options';
-  const similar = resemblanceOf(key, names)?.option;
+  const similar = similarName(key, names);
   return similar === undefined ? `expected one of ${names.join(', ')}${note}` : `did you mean ${similar}?`;
-}
-
-function checkKeys(
-  call: string,
-  options: object,
-  rules: Readonly<Record<string, Rule>>,
-  settings: CheckSettings,
-): void {
-  const { code = 'INVALID_CONFIG', shared = [], hints = {}, warnings = {}, added = [], demands } = settings;
-  const isAbsent = (name: string): boolean => ((options as Record<string, unknown>)[name] ?? undefined) === undefined;
-  const refusal = (key: string, advice: string | undefined): DomainError =>
-    new DomainError(code, `${call} does not accept ${show(key)}: ${advice}`);
-  const unknown = Object.keys(options).filter((key) => !Object.hasOwn(rules, key) && !shared.includes(key));
-  if (unknown.length === 0) return;
-  for (const key of unknown) {
-    if (Object.hasOwn(warnings, key) && Object.getOwnPropertyDescriptor(options, key)?.value !== undefined) {
-      warnOfIgnored(call, key, warnings[key] as string);
-    }
-    const similar = resemblanceOf(key, Object.keys(rules));
-    const isHinted = Object.hasOwn(hints, key);
-    // The application's own properties are not even read, because they may be getters.
-    if ((similar === undefined && !isHinted) || isAbsent(key)) continue;
-    const value = (options as Record<string, unknown>)[key];
-    if (isHinted && value !== false) throw refusal(key, hints[key]);
-    if (similar === undefined || !isAbsent(similar.option)) continue;
-    if (!similar.isCertain && !rules[similar.option]?.accepts(value)) continue;
-    const advice = `did you mean ${similar.option}?`;
-    if (!added.includes(similar.option)) throw refusal(key, advice);
-    warnOfIgnored(call, key, advice);
-  }
-  if (demands === undefined) return;
-  for (const demand of findDemands(options as Record<string, unknown>, unknown, Object.keys(rules), demands)) {
-    if (demand.isRefused) throw refusal(demand.key, demand.advice);
-    warnOfIgnored(call, demand.key, demand.advice);
-  }
 }
 
 /** Whether it was written as a literal, in any realm, or has no prototype. */

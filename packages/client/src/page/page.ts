@@ -1,4 +1,4 @@
-/** The page's client. Its methods have the names and meanings of those of `Client`, and always refuse an unknown option. */
+/** The page's client. Its methods have the names and meanings of those of `Client`. */
 import { DomainError } from '@fleetmq/shared';
 import { assertEncrypted } from '../auth/encryption.ts';
 import type { TokenAuth } from '../auth/options.ts';
@@ -9,8 +9,7 @@ import { View } from '../live/view.ts';
 import { ViewRun } from '../live/view-run.ts';
 import type { ViewOptions } from '../live/view-types.ts';
 import { checkArgument } from '../options/call-bounds.ts';
-import { checkStrictly, checkValue, is } from '../options/check-options.ts';
-import { defaultsRule } from '../options/defaults.ts';
+import { checkOptionsTersely, checkValue, is } from '../options/check-options.ts';
 import type { ConnectionState } from '../rpc/connection.ts';
 import { ambientPorts } from '../rpc/ports.ts';
 import type { Plain, Serde } from '../values/serde.ts';
@@ -37,10 +36,6 @@ export interface PageOptions {
   readonly fetch?: typeof globalThis.fetch | undefined;
   /** Allows a token over `http://` to another host than localhost. */
   readonly allowPlaintextAuth?: boolean | undefined;
-  /** It has no effect, because this client is always strict, has no groups, and its views wait through any outage. */
-  readonly defaults?: '0.8' | undefined;
-  /** It has no effect, because this client is always strict. */
-  readonly strict?: boolean | undefined;
 }
 
 const urlRule = is.rule('an http:// or https:// URL', (url) => /^https?:\/\/[^/?#]+[^?#]*$/.test(String(url)));
@@ -54,13 +49,11 @@ const rules = {
   timeoutMs: is.number(1),
   fetch: is.function,
   allowPlaintextAuth: is.boolean,
-  defaults: defaultsRule,
-  strict: is.boolean,
 };
 
 /**
  * A page's connection to a gateway. Create one with `connect`, and share it within the page. Its calls mean what they
- * do in `Client`, but it has only text keys, and refuses every unknown option.
+ * do in `Client`, but it has only text keys.
  */
 export class Page implements AsyncDisposable {
   readonly #calls: Calls;
@@ -92,7 +85,7 @@ export class Page implements AsyncDisposable {
   }
 
   static async connect(given: PageOptions): Promise<Page> {
-    const options = checkStrictly('connect()', given, rules);
+    const options = checkOptionsTersely('connect()', given, rules);
     const { url, auth, ping = true } = options;
     checkValue('url', url, urlRule);
     if (auth !== undefined) checkAuth(auth);
@@ -166,7 +159,7 @@ export class Page implements AsyncDisposable {
 
 function checkAuth(auth: TokenAuth): void {
   checkValue('auth', auth, is.secret(is.rule('{ token }', () => typeof auth === 'object')));
-  const { token, onlySubject } = checkStrictly('auth', auth, { token: tokenRule, onlySubject: is.string });
+  const { token, onlySubject } = checkOptionsTersely('auth', auth, { token: tokenRule, onlySubject: is.string });
   checkValue('auth.token', token, tokenRule);
   if (onlySubject !== undefined) checkValue('with onlySubject, auth.token', token, is.secret(is.function));
 }

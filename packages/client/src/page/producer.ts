@@ -1,7 +1,7 @@
 /** A page's producer, and the options that its messages and jobs share. */
 import type { Message } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { boundsRules, type CallBounds, checkArgument, invalid, nameRule } from '../options/call-bounds.ts';
-import { checkStrictly, is, isPlainObject, type Rules, timerMsMax } from '../options/check-options.ts';
+import { checkOptionsTersely, is, isPlainObject, type Rules, timerMsMax } from '../options/check-options.ts';
 import type { HeaderInput } from '../producer/record.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { ambientPorts } from '../rpc/ports.ts';
@@ -35,7 +35,7 @@ export class PageProducer<Value> {
 
   constructor(options: { readonly value?: Serde<Value> | undefined }, sender: Sender) {
     this.#serde =
-      checkStrictly('producer()', options, { value: codecRule }).value ??
+      checkOptionsTersely('producer()', options, { value: codecRule }).value ??
       (plainSerde as Serde<unknown> as Serde<Value>);
     this.#sender = sender;
   }
@@ -47,7 +47,7 @@ export class PageProducer<Value> {
    * @throws Any error with `outcomeUnknown` if the message may have been stored.
    */
   async send(topic: string, value: Value | null, options: PageSendOptions = {}): Promise<PageReceipt> {
-    const checked = checkStrictly('send()', options, sendRules, invalid);
+    const checked = checkOptionsTersely('send()', options, sendRules, invalid);
     return await send(this.#sender, topic, value === null ? undefined : this.#serde.encode(value), checked);
   }
 }

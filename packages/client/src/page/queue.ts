@@ -3,7 +3,7 @@ import type { JobStatus } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { assert, pause } from '@fleetmq/shared';
 import { jobIfPendingHeader, longJobDelayMaxMs } from '@fleetmq/shared/internal';
 import { boundsRules, type CallBounds, checkArgument, invalid, nameRule } from '../options/call-bounds.ts';
-import { checkStrictly, is, timerMsMax } from '../options/check-options.ts';
+import { checkOptionsTersely, is, timerMsMax } from '../options/check-options.ts';
 import type { JobError } from '../queues/job-error.ts';
 import {
   eventsOf,
@@ -66,7 +66,7 @@ export class PageQueue<Value, Result, Chunk> {
   readonly #deps: PageQueueDeps;
 
   constructor(name: string, options: PageQueueOptions<Value, Result, Chunk>, deps: PageQueueDeps) {
-    const given = checkStrictly('queue()', options, { value: codecRule, result: codecRule, chunk: codecRule });
+    const given = checkOptionsTersely('queue()', options, { value: codecRule, result: codecRule, chunk: codecRule });
     this.name = name;
     this.#serdes = { value: plainSerde, result: defaultResultSerde, chunk: stringSerde, ...given } as never;
     this.#deps = deps;
@@ -78,7 +78,7 @@ export class PageQueue<Value, Result, Chunk> {
    * @throws Any error with `outcomeUnknown` if the job may have been added. With a `jobId`, it is safe to add it again.
    */
   async add(value: Value, options: PageJobOptions = {}): Promise<PageReceipt> {
-    const { jobId, delayMs = 0, ifPending, ...rest } = checkStrictly('add()', options, jobRules, invalid);
+    const { jobId, delayMs = 0, ifPending, ...rest } = checkOptionsTersely('add()', options, jobRules, invalid);
     checkArgument('value', value, valueRule);
     const headers = headersOf(rest.headers);
     if (ifPending) {
@@ -97,7 +97,11 @@ export class PageQueue<Value, Result, Chunk> {
    */
   async result(job: WatchedJob, options: ResultOptions = {}): Promise<Result> {
     const rules = { ...boundsRules, onProgress: is.function };
-    const { onProgress, timeoutMs = resultTimeoutMs, signal } = checkStrictly('result()', options, rules, invalid);
+    const {
+      onProgress,
+      timeoutMs = resultTimeoutMs,
+      signal,
+    } = checkOptionsTersely('result()', options, rules, invalid);
     const wait = async (inner: AbortSignal): Promise<Result> => {
       for await (const { result } of this.#updates(job, false, inner))
         if (result) return this.#serdes.result.decode(result());
@@ -126,7 +130,7 @@ export class PageQueue<Value, Result, Chunk> {
     job: WatchedJob,
     options: Pick<CallBounds, 'signal'> = {},
   ): AsyncGenerator<JobStreamEvent<Chunk, Result>, void> {
-    const { signal = new AbortController().signal } = checkStrictly(
+    const { signal = new AbortController().signal } = checkOptionsTersely(
       'stream()',
       options,
       { signal: is.signal },
@@ -140,7 +144,7 @@ export class PageQueue<Value, Result, Chunk> {
    * completed, or is unknown. Unlike the full client, it returns true for a job that was already cancelled.
    */
   async cancel(job: WatchedJob, options: CallBounds = {}): Promise<boolean> {
-    const bounds = checkStrictly('cancel()', options, boundsRules, invalid);
+    const bounds = checkOptionsTersely('cancel()', options, boundsRules, invalid);
     const request = { queue: this.name, ...queryOf(job) };
     const { calls, sender } = this.#deps;
     const cancelling = calls.call('CancelJob', () => request, { ...bounds, after: this.#added(job) });

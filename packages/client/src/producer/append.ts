@@ -2,14 +2,14 @@
 import { isTopicName } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkCall } from '../options/call-bounds.ts';
-import { type CheckMode, is, type Rule, wholeNumber } from '../options/check-options.ts';
+import { is, type Rule, wholeNumber } from '../options/check-options.ts';
 import type { PartitionRef } from '../rpc/offsets.ts';
 import { type Plain, plainSerde, type Serde } from '../values/serde.ts';
 import type { OutgoingRecord } from './batch.ts';
 import { completeSpread } from './forwarding.ts';
 import { producerRules } from './options.ts';
 import { acceptRecord, keepRecord, type ProducerRecord, withContext } from './record.ts';
-import { sendChecksOf } from './send-checks.ts';
+import { checkRecordKeys } from './send-checks.ts';
 
 export interface Append extends PartitionRef {
   /** Nothing may change them until the append has settled. */
@@ -67,7 +67,6 @@ const recordList = is.rule(
 const recordRule = is.rule('an object with a value', (value) => 'value' in Object(value));
 
 export function checkAppend<Key, Value>(
-  mode: CheckMode,
   given: { topic: string; partition: number; records: readonly AppendRecord<Key, Value>[] },
   options: AppendOptions<Key, Value>,
   defaults: { readonly timeoutMs: number; readonly nowMs: number },
@@ -78,13 +77,7 @@ export function checkAppend<Key, Value>(
   checkArgument('records', given.records, recordList);
   const { key, value } = producerRules;
   const rules = { expectedOffset: wholeNumber, retainedOffset: wholeNumber, topicId: is.string, key, value };
-  // An append is atomic, and its offset keeps a repeated call from writing twice.
-  const shared = ['atomic', 'idempotencyKey'];
-  const checked = checkCall(mode, 'append()', options, rules, {
-    shared,
-    added: ['retainedOffset'],
-    demands: { role: 'write' },
-  });
+  const checked = checkCall('append()', options, rules);
   const { expectedOffset, retainedOffset, topicId, timeoutMs = defaults.timeoutMs, signal } = checked;
   checkArgument('expectedOffset', expectedOffset, wholeNumber);
   const serdes = {
@@ -95,7 +88,7 @@ export function checkAppend<Key, Value>(
     try {
       const record = completeSpread(input, ['key', 'value', 'headers']);
       checkArgument('the record', record, recordRule);
-      sendChecksOf(mode).record.check(record);
+      checkRecordKeys(record);
       return keepRecord(acceptRecord<Key, Value>(topic, record.value, record, serdes, defaults.nowMs));
     } catch (error) {
       throw withContext(`records[${index}]`, error);

@@ -2,7 +2,6 @@
 
 import type { Codecs } from '@fleetmq/record';
 import type { Checksum } from '@fleetmq/shared';
-import type { CheckMode } from '../options/check-options.ts';
 import type { Metadata } from '../rpc/metadata.ts';
 import type { Parts } from '../rpc/parts.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
@@ -15,7 +14,7 @@ export interface ProducerPorts extends ClientPorts {
   readonly tracing?: TracingHooks | undefined;
 }
 
-export interface ProducerDeps extends CheckMode {
+export interface ProducerDeps {
   readonly metadata: Metadata;
   readonly clientId: string;
   readonly codecs: Codecs;

@@ -1,7 +1,7 @@
 /** The options of a producer, with their defaults and limits. They are checked once, when the producer is created. */
 import { type BuildOptions, type Codecs, codecId, requireCodec } from '@fleetmq/record';
 import { DomainError, type Random } from '@fleetmq/shared';
-import { type CheckMode, type CheckSettings, checkOptions, is, type Rules, show } from '../options/check-options.ts';
+import { checkOptions, is, type Rules, show } from '../options/check-options.ts';
 import type { Serde } from '../values/serde.ts';
 import { type Acks, checkAcks } from './acks.ts';
 import { lingerMaxMs, lingerMinMs } from './pace.ts';
@@ -149,18 +149,9 @@ export const producerRules: Rules<ProducerOptions<never, never>> = {
   random: is.objectWith('an object with next()', 'next'),
 };
 
-/** One object may configure the client and both kinds of producer. */
-export const producerSettings: CheckSettings = {
-  shared: ['timeoutMs', 'signal', 'transactionalId', 'transactionTimeoutMs'],
-  demands: { role: 'settings', advice: { transaction: 'use transaction() of a client.transactionalProducer()' } },
-};
-
 /** Returns the options that are present. Throws INVALID_CONFIG for one that is misspelled or invalid. */
-export function checkProducerOptions<Key, Value>(
-  mode: CheckMode,
-  options: ProducerOptions<Key, Value>,
-): ProducerOptions<Key, Value> {
-  return checkOptions(mode, 'producer()', options, producerRules, producerSettings);
+export function checkProducerOptions<Key, Value>(options: ProducerOptions<Key, Value>): ProducerOptions<Key, Value> {
+  return checkOptions('producer()', options, producerRules);
 }
 
 /** Throws INVALID_ACKS, or UNSUPPORTED_CODEC for a codec that cannot compress on this platform. */

@@ -10,7 +10,7 @@
 import { DomainError, isTopicName, whenAborted } from '@fleetmq/shared';
 import { recognizeAcrossCopies } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkArgument, checkCall, checkCloseBounds, checkReadBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkCloseBounds } from '../options/call-bounds.ts';
 import { is, show } from '../options/check-options.ts';
 import { cancelled, toClientError, withOutcome } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
@@ -33,7 +33,7 @@ import {
   type SendOptions,
   withContext,
 } from './record.ts';
-import { boundsOf, checkListOptions, type SendChecks, sendChecksOf } from './send-checks.ts';
+import { boundsOf, checkListOptions, checkRecordKeys, checkSendKeys } from './send-checks.ts';
 import type { SendTrace } from './tracing-hooks.ts';
 
 /** This many more records reuse one clock reading, which would otherwise be a tenth of a small record's cost. */
@@ -56,7 +56,6 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
   readonly #deps: ProducerDeps;
   readonly #serdes: { readonly key: Serde<Key>; readonly value: Serde<Value> };
   readonly #wallMs: () => number;
-  readonly #checks: SendChecks;
   readonly #budget: Budget;
   readonly #reports: DeliveryReports;
   #pipeline: Pipeline;
@@ -67,7 +66,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
   #stopListening: (() => void) | undefined;
 
   constructor(given: ProducerOptions<Key, Value>, deps: ProducerDeps) {
-    const options = checkProducerOptions(deps, given);
+    const options = checkProducerOptions(given);
     this.#options = withDefaults(options, deps.codecs);
     this.#deps = deps;
     this.#serdes = {
@@ -75,9 +74,8 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
       value: options.value ?? (plainSerde as unknown as Serde<Value>),
     };
     const { bufferBytes, bufferRecords } = this.#options;
-    const { transaction, ports } = deps;
+    const { ports } = deps;
     const { clock, timers } = ports;
-    this.#checks = sendChecksOf(deps, transaction !== undefined);
     this.#wallMs = () => Math.floor(clock.wallMs());
     this.#budget = new Budget({
       bytesMax: bufferBytes,
@@ -141,7 +139,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     const trace = this.#deps.ports.tracing?.startSend(target);
     let sent: Promise<Receipt | Receipt[]>;
     try {
-      const bounds = boundsOf(this.#deps, typeof target === 'string' ? options : value);
+      const bounds = boundsOf(typeof target === 'string' ? options : value);
       if (bounds?.signal?.aborted) throw cancelled(bounds.signal.reason);
       if (typeof target === 'string')
         sent = this.#sendOne(this.#acceptValue(target, value as Value | null, options, trace));
@@ -197,8 +195,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     trace: SendTrace | undefined,
   ): Promise<void> {
     checkArgument('records', records, recordsRule);
-    const bounds =
-      options === noOptions ? options : checkCall(this.#deps, 'sendBatch()', options, {}, this.#checks.batch);
+    const bounds = options === noOptions ? options : checkBounds('sendBatch()', options);
     let index = 0;
     let nowMs = 0;
     let timedRecords = 0;
@@ -225,7 +222,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
    * @throws TIMEOUT or CANCELLED if it stops waiting. The records are still sent.
    */
   async flush(options: CallBounds = {}): Promise<void> {
-    const bounds = checkReadBounds(this.#deps, 'flush()', options);
+    const bounds = checkBounds('flush()', options);
     await withDeadline(this.#settleAll(), 'flush', this.#deps.ports.timers, bounds);
     this.#reports.throwUnreported();
   }
@@ -237,7 +234,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
    * @throws What `flush` throws.
    */
   async close(options: CallBounds = {}): Promise<void> {
-    const bounds = checkCloseBounds(this.#deps, options);
+    const bounds = checkCloseBounds(options);
     if (this.#pipeline.isEnded) return;
     if (this.#closing === undefined) {
       this.#closing = this.flush();
@@ -280,12 +277,12 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
 
   #acceptValue(topic: string, value: Value | null, given: SendOptions<Key>, trace: SendTrace | undefined): Accepted {
     const options = completeSpread(given, optionNames);
-    this.#checks.options.check(options);
+    checkSendKeys(options);
     return this.#accept(topic, value, options, trace);
   }
 
   #acceptList(records: readonly RecordInput<Key, Value>[], extra: unknown, trace: SendTrace | undefined): Accepted[] {
-    checkListOptions(extra, this.#checks);
+    checkListOptions(extra);
     return Array.from(records, (record, index) => this.#acceptAt(index, record, trace, this.#wallMs()));
   }
 
@@ -295,15 +292,15 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
       const text = `send() was given ${show(record)}, expected a topic and a value, { topic, value }, or a list of those`;
       throw new DomainError('INVALID_REQUEST', text);
     }
-    checkListOptions(extra, this.#checks);
-    this.#checks.record.check(record);
+    checkListOptions(extra);
+    checkRecordKeys(record);
     return this.#accept(record.topic, record.value, record, trace);
   }
 
   #acceptAt(index: number, input: RecordInput<Key, Value>, trace: SendTrace | undefined, nowMs: number): Accepted {
     try {
       const record = completeSpread(input, contentNames) as ProducerRecord<Key, Value>;
-      this.#checks.record.check(record);
+      checkRecordKeys(record);
       return this.#accept(record.topic, record.value, record, trace, nowMs);
     } catch (error) {
       throw withContext(`records[${index}]`, error);

@@ -18,7 +18,7 @@ export class EventFeed<Key = Uint8Array, Value = Uint8Array>
   readonly #stream: StreamLifetime;
 
   constructor(options: EventsOptions<Key, Value>, deps: StreamDeps) {
-    this.#options = checkEventsOptions(deps, options);
+    this.#options = checkEventsOptions(options, deps.ports);
     this.#point = new ResumePoint('cursor', this.#options.cursor);
     this.#stream = new StreamLifetime(this.#options, deps, true);
   }

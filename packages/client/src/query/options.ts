@@ -2,10 +2,11 @@
 import { DomainError } from '@fleetmq/shared';
 import { checkPosition, nonEmptyString } from '../consumer/arguments.ts';
 import { readingRules } from '../consumer/options.ts';
-import { type CheckMode, checkOptions, is, type Rule, type Rules } from '../options/check-options.ts';
+import { checkOptions, is, type Rule, type Rules } from '../options/check-options.ts';
 import { withOutageDefault } from '../options/defaults.ts';
 import type { Isolation, Position } from '../rpc/offsets.ts';
 import { unavailableRule } from '../rpc/outages.ts';
+import type { ClientPorts } from '../rpc/ports.ts';
 import type { Serde } from '../values/serde.ts';
 import type { QueryProgress } from './progress.ts';
 
@@ -14,8 +15,7 @@ export interface StreamOptions {
   /**
    * How long the client tries to reconnect after losing its gateway. Default 120,000 ms. The first connection has the
    * client's `timeoutMs` instead, unless this is Infinity. In the web client, neither default runs while an event feed
-   * or a query with `follow` is offline. In Node, the default of those two is Infinity, unless the client is from `/node`
-   * and has no `defaults`.
+   * or a query with `follow` is offline. In Node, the default of those two is Infinity.
    */
   readonly unavailableTimeoutMs?: number | undefined;
   /** Called with the error before each attempt to reconnect. If it throws, the loop fails. */
@@ -168,35 +168,32 @@ const hints = { filter: 'use where', start: 'use from', orderBy: 'sort the resul
 
 /** Returns the options that are present. `call` names the caller's call in errors. */
 export function checkQueryOptions<Key, Value>(
-  mode: CheckMode,
   call: string,
   given: QueryOptions<Key, Value>,
+  ports: ClientPorts,
 ): QueryOptions<Key, Value> {
-  const options = checkOptions(mode, call, given, queryRules, {
+  const options = checkOptions(call, given, queryRules, {
     code: 'INVALID_REQUEST',
     hints,
-    demands: { role: 'read' },
   });
   const { from, until, follow } = options;
   if (from !== undefined) checkPosition('from', from);
   if (until !== undefined && until !== 'end') checkPosition('until', until);
   if (follow === true && until !== undefined) throw invalid('until cannot be used with follow');
   if (typeof from === typeof until && Number(from) > Number(until)) throw invalid('from is after until');
-  return withOutageDefault(mode, options, follow !== true);
+  return withOutageDefault(ports, options, follow !== true);
 }
 
 /** Returns the options that are present. */
 export function checkEventsOptions<Key, Value>(
-  mode: CheckMode,
   given: EventsOptions<Key, Value>,
+  ports: ClientPorts,
 ): EventsOptions<Key, Value> {
-  const checked = checkOptions(mode, 'events()', given, eventsRules, {
-    added: ['partitions'],
+  const checked = checkOptions('events()', given, eventsRules, {
     code: 'INVALID_REQUEST',
     hints,
-    demands: { role: 'read' },
   });
-  const options = withOutageDefault(mode, checked, false);
+  const options = withOutageDefault(ports, checked, false);
   if (options.from !== undefined) checkPosition('from', options.from);
   if (topicsOf(options).length > 0) return options;
   if (!options.cluster?.length) throw invalid('events() needs topic, topics or cluster');

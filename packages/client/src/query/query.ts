@@ -32,7 +32,7 @@ export class Query<Result> implements AsyncIterable<Result>, AsyncDisposable {
   #run: QueryRun | undefined;
 
   constructor(options: QueryOptions<unknown, unknown>, deps: QueryDeps) {
-    this.#options = checkQueryOptions(deps, 'query()', options);
+    this.#options = checkQueryOptions('query()', options, deps.ports);
     if (topicsOf(this.#options).length === 0) throw new DomainError('INVALID_REQUEST', 'query() needs topic or topics');
     this.#deps = deps;
     this.#point = new ResumePoint('pageToken', this.#options.pageToken, this.#options.newestFirst);
@@ -86,7 +86,7 @@ export class Query<Result> implements AsyncIterable<Result>, AsyncDisposable {
    * @throws INVALID_REQUEST with `follow`, unless `limit` or `timeMaxMs` ends the query.
    */
   async toArray(none?: undefined): Promise<Result[]> {
-    checkNoOptions(this.#deps, 'toArray()', none);
+    checkNoOptions('toArray()', none);
     const { follow, limit, timeMaxMs } = this.#options;
     if (follow === true && (limit ?? timeMaxMs) === undefined) {
       throw new DomainError('INVALID_REQUEST', 'toArray() would never return: with follow, give limit or timeMaxMs');

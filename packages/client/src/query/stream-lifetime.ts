@@ -1,7 +1,6 @@
 /** Lets a query or event feed be read once, and be closed at any time, even before the code that reads it has loaded. */
 
 import { DomainError } from '@fleetmq/shared';
-import type { CheckMode } from '../options/check-options.ts';
 import { cancelled } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
 import { unavailableMsDefault } from '../rpc/outages.ts';
@@ -9,7 +8,7 @@ import type { Part, Parts } from '../rpc/parts.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 import type { StreamOptions } from './options.ts';
 
-export interface StreamDeps extends CheckMode {
+export interface StreamDeps {
   readonly metadata: Pick<Metadata, 'anyChannel'>;
   readonly clientId: string;
   readonly ports: ClientPorts;

@@ -16,7 +16,7 @@ export type QueryValidation =
 
 export async function validateQuery(given: QueryOptions<unknown, unknown>, deps: StreamDeps): Promise<QueryValidation> {
   try {
-    const options = checkQueryOptions(deps, 'validateQuery()', given);
+    const options = checkQueryOptions('validateQuery()', given, deps.ports);
     const { limit = 0, scanBytesMax, timeMaxMs } = options;
     const pageToken = new ResumePoint('pageToken', options.pageToken).rewind();
     const stream = new StreamLifetime(options, deps);

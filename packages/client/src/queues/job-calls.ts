@@ -12,14 +12,7 @@ import { mapConcurrently } from '@fleetmq/shared/internal';
 import { lookUp, lookupsInFlightMax, type QueueCall, queueCalls } from '../admin/queue-calls.ts';
 import type { JobPosition } from '../admin/queue-types.ts';
 import { finishedStates, positionOf, positionRule, toWirePosition } from '../admin/queue-wire.ts';
-import {
-  type CallBounds,
-  checkArgument,
-  checkBounds,
-  checkCall,
-  checkReadBounds,
-  readSettings,
-} from '../options/call-bounds.ts';
+import { type CallBounds, checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
 import { is, show } from '../options/check-options.ts';
 import { toClientError } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
@@ -54,13 +47,13 @@ export class JobCalls<Key, Value, Result> {
     options: CallBounds,
     after?: Promise<unknown>,
   ): Promise<JobStatus<Key, Value, Result> | undefined> {
-    const bounds = await this.#waitFor(after, checkReadBounds(this.#deps, 'job()', options));
+    const bounds = await this.#waitFor(after, checkBounds('job()', options));
     const found = await this.#find(job, bounds);
     return found && statusOf(found, this.#serdes);
   }
 
   async cancel(job: JobRef, options: CallBounds, after?: Promise<unknown>): Promise<boolean> {
-    const bounds = await this.#waitFor(after, checkBounds(this.#deps, 'cancel()', options));
+    const bounds = await this.#waitFor(after, checkBounds('cancel()', options));
     let found: JobMessage | undefined;
     try {
       found = await this.#find(job, bounds);
@@ -77,8 +70,7 @@ export class JobCalls<Key, Value, Result> {
   }
 
   async result(job: JobRef, options: ResultOptions, after?: Promise<unknown>): Promise<Result> {
-    const settings = { ...readSettings, added: ['onProgress'] };
-    const { onProgress, ...given } = checkCall(this.#deps, 'result()', options, { onProgress: is.function }, settings);
+    const { onProgress, ...given } = checkCall('result()', options, { onProgress: is.function });
     const bounds = await this.#waitFor(after, { timeoutMs: resultTimeoutMs, ...given });
     const wait = (within: CallBounds): Promise<Ended> =>
       hasId(job) ? this.#awaitId(job, within) : this.#await(job, within);

@@ -2,16 +2,7 @@
 
 import { DomainError, isTopicName, jobIdBytesMax } from '@fleetmq/shared';
 import { longJobDelayMaxMs } from '@fleetmq/shared/internal';
-import {
-  type CheckMode,
-  type CheckSettings,
-  checkOptions,
-  is,
-  type Rule,
-  type Rules,
-  show,
-} from '../options/check-options.ts';
-import { warnOfIgnored } from '../options/ignored-keys.ts';
+import { type CheckSettings, checkOptions, is, type Rule, type Rules, show } from '../options/check-options.ts';
 import type { Receipt } from '../producer/receipts.ts';
 import type { HeaderInput } from '../producer/record.ts';
 import type { Transaction } from '../transactions/transactional.ts';
@@ -53,8 +44,7 @@ export interface JobOptions<Key = string> extends JobDelay, RunOptions {
   readonly ifPending?: 'keep' | 'replace' | undefined;
   /**
    * With `ifPending: 'replace'`: the job is due at most this long after the first of the jobs that it replaces was
-   * added, so that steady updates cannot delay it forever. Without `'replace'`, a strict client and the outbox refuse
-   * this option, and other clients ignore it with a warning.
+   * added, so that steady updates cannot delay it forever. Without `'replace'`, this option is refused.
    */
   readonly maxWaitMs?: number | undefined;
   /** The job's own headers, as for any record. */
@@ -91,11 +81,12 @@ export const queueNameRule: Rule = is.rule(
   'a valid queue name',
   (value) => typeof value === 'string' && isTopicName(value),
 );
-const addRules: Rules<Omit<AddOptions, 'checkDuplicate'>> = {
+const addRules: Rules<AddOptions> = {
   transaction: is.objectWith('the transaction that producer.transaction() passes to its work', 'send'),
   signal: is.signal,
+  checkDuplicate: is.boolean,
 };
-export const jobRules: Rules<Omit<JobOptions, keyof RunOptions | 'ifPending' | 'maxWaitMs'>> = {
+export const jobRules: Rules<JobOptions> = {
   ...delayRules,
   key: is.anything,
   headers: is.anything,
@@ -103,86 +94,56 @@ export const jobRules: Rules<Omit<JobOptions, keyof RunOptions | 'ifPending' | '
     `a string of 1 to ${jobIdBytesMax} bytes`,
     (value) => is.string.accepts(value) && value !== '' && encodeText(value as string).length <= jobIdBytesMax,
   ),
-};
-const laterJobRules = {
   ...runRules,
   ifPending: is.oneOf('keep', 'replace'),
   maxWaitMs: is.integer(0, longJobDelayMaxMs),
 };
-const laterAddRules = { checkDuplicate: is.boolean };
-const laterRules = { ...laterJobRules, ...laterAddRules };
 const oneJobRules = { ...jobRules, ...addRules };
 const listedJobRules = { ...jobRules, value: is.anything };
 
 export const queueSetting = 'it is a setting of the queue, so pass it to admin.queues.create() or configure()';
-/** Mostly BullMQ's options, which would otherwise be ignored as the application's own keys. */
+/** Mostly for BullMQ's options. */
 export const hints = {
   id: "use jobId, and pass the job's data as its value",
   deduplication: 'use jobId, with ifPending to keep or replace a waiting job',
   delay: 'use delayMs',
+  startAfter: 'use delayMs or at',
+  singletonKey: 'use jobId',
   repeat: 'use queue.schedule()',
-};
-export const advice = {
-  condition: 'use jobId, which drops a duplicate',
-  expiry: 'jobs do not expire, so check job.addedAtMs in the handler',
-  timeout: "pass timeoutMs to queue.work() to limit a job's attempts, or a signal to limit this call",
-};
-const warnings = {
+  ttl: 'jobs do not expire, so check job.addedAtMs in the handler',
+  timeoutMs: "pass it to queue.work() to limit a job's attempts, or a signal to limit this call",
   removeOnComplete: `a jobId is remembered for deduplicationMs after its job has completed: ${queueSetting}, or use ifPending`,
   lifo: 'jobs start in the order in which they were added, so use priority',
   removeOnFail: `use keepDeadMs or keepDeadCount: ${queueSetting}`,
 };
-const added = ['ifPending', 'checkDuplicate', 'maxWaitMs'];
-const demands = { role: 'write', advice } as const;
 const nameAdvice = "it takes the job's value and then its options, but no name, so use add({ name, ...data }, options)";
-const oneJobSettings: CheckSettings = {
-  code: 'INVALID_REQUEST',
-  demands,
-  hints,
-  warnings,
-  added,
-  otherNames: Object.keys(laterRules),
-};
+const oneJobSettings: CheckSettings = { code: 'INVALID_REQUEST', hints };
 /** A text may be BullMQ's job name, and the options may then be the job's data. */
 const textJobSettings: CheckSettings = { ...oneJobSettings, note: `; ${nameAdvice}` };
+const secondArgument = 'pass it in the second argument of addMany()';
 const listedJobSettings: CheckSettings = {
   code: 'INVALID_REQUEST',
-  demands: { role: 'record', advice },
-  otherNames: Object.keys(laterJobRules),
-  hints: { ...hints, transaction: 'pass it in the second argument of addMany()' },
-  warnings: { ...warnings, checkDuplicate: 'pass it in the second argument of addMany()' },
-  added,
+  hints: { ...hints, transaction: secondArgument, checkDuplicate: secondArgument },
 };
 const listSettings: CheckSettings = {
   code: 'INVALID_REQUEST',
-  demands,
-  hints: {
-    ...hints,
-    ...Object.fromEntries(Object.keys({ ...jobRules, ...runRules }).map((name) => [name, 'put it in each job'])),
-  },
-  warnings: { ...warnings, ifPending: 'put it in each job', maxWaitMs: 'put it in each job' },
-  added,
+  hints: { ...hints, ...Object.fromEntries(Object.keys(jobRules).map((name) => [name, 'put it in each job'])) },
 };
 
-export function checkOneJob<Key>(
-  mode: CheckMode,
-  value: unknown,
-  options: JobOptions<Key> & AddOptions,
-): JobOptions<Key> & AddOptions {
+export function checkOneJob<Key>(value: unknown, options: JobOptions<Key> & AddOptions): JobOptions<Key> & AddOptions {
   const settings = typeof value === 'string' ? textJobSettings : oneJobSettings;
-  return checkOptions(mode, 'add()', options, withGiven(oneJobRules, laterRules, options), settings);
+  return checkOptions('add()', options, oneJobRules, settings);
 }
 
-export function checkListedJob<Key, Value>(mode: CheckMode, job: NewJob<Key, Value>): NewJob<Key, Value> {
-  return checkOptions(mode, 'addMany()', job, withGiven(listedJobRules, laterJobRules, job), listedJobSettings);
+export function checkListedJob<Key, Value>(job: NewJob<Key, Value>): NewJob<Key, Value> {
+  return checkOptions('addMany()', job, listedJobRules, listedJobSettings);
 }
 
-/** For a job that is stored now and added later, so unknown options are always refused. */
+/** For a job that is stored now and added later. */
 export function checkJobOptions(what: string, options: JobOptions): JobOptions {
-  const rules = { ...jobRules, ...laterJobRules };
-  const checked = checkOptions({ isStrict: true }, what, options, rules, { code: 'INVALID_REQUEST', hints });
+  const checked = checkOptions(what, options, jobRules, oneJobSettings);
   checkIfPending(checked);
-  maxWaitOf({ isStrict: true }, checked);
+  maxWaitOf(checked);
   return checked;
 }
 
@@ -191,46 +152,17 @@ export function checkIfPending({ ifPending, jobId }: Pick<JobOptions, 'ifPending
     throw new DomainError('INVALID_REQUEST', 'ifPending needs a jobId');
 }
 
-/** Before release 0.6.0, the name was free for the application, so a lenient client only warns where it does not apply. */
-export function maxWaitOf(mode: CheckMode, { maxWaitMs, ifPending }: JobOptions<unknown>): number | undefined {
+export function maxWaitOf({ maxWaitMs, ifPending }: JobOptions<unknown>): number | undefined {
   if (maxWaitMs === undefined || ifPending === 'replace') return maxWaitMs;
-  const advice = "needs ifPending: 'replace'";
-  if (mode.isStrict) throw new DomainError('INVALID_REQUEST', `maxWaitMs ${advice}`);
-  warnOfIgnored('add()', 'maxWaitMs', `it ${advice}`);
-  return undefined;
+  throw new DomainError('INVALID_REQUEST', "maxWaitMs needs ifPending: 'replace'");
 }
 
-export function checkList(mode: CheckMode, options: AddOptions): AddOptions {
-  return checkOptions(mode, 'addMany()', options, withGiven(addRules, laterAddRules, options), listSettings);
+export function checkList(options: AddOptions): AddOptions {
+  return checkOptions('addMany()', options, addRules, listSettings);
 }
 
-/**
- * Adds the rules of the `later` options that are given. Releases before 0.5.0 ignored their names if they were inherited or
- * false, and any similar name, so those must stay unread.
- */
-export function withGiven<Options extends object>(
-  rules: object,
-  later: Record<string, Rule>,
-  options: Options,
-): Rules<Options> {
-  let all = rules;
-  for (const name of Object.keys(Object(options))) {
-    if (Object.hasOwn(later, name) && (options[name as keyof Options] !== false || name === 'checkDuplicate'))
-      all = { ...all, [name]: later[name] };
-  }
-  return all as Rules<Options>;
-}
-
-/**
- * Catches BullMQ's `add(name, data, options)`, which would store only the name. Without the third argument, it looks
- * like a text job whose options include the application's own keys, so it only gets a warning.
- */
-export function checkNameFirst(name: string, options: object, third: unknown): void {
-  const ignored = Object.keys(options).find(
-    (key) => !Object.hasOwn(oneJobRules, key) && !Object.hasOwn(laterRules, key),
-  );
-  if (typeof third === 'object' && third !== null && (ignored !== undefined || Object.keys(third).length > 0)) {
-    throw new DomainError('INVALID_REQUEST', `add() would store only ${show(name)}: ${nameAdvice}`);
-  }
-  if (ignored !== undefined) warnOfIgnored('add()', ignored, nameAdvice);
+/** Catches BullMQ's `add(name, {}, options)`, which would store only the name. Data with a field fails as unknown options. */
+export function checkNameFirst(name: string, third: unknown): void {
+  if (typeof third !== 'object' || third === null || Object.keys(third).length === 0) return;
+  throw new DomainError('INVALID_REQUEST', `add() would store only ${show(name)}: ${nameAdvice}`);
 }

@@ -7,7 +7,7 @@ import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, jobDelayHeader, jobDelayMaxMs, jobIdHeader } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument } from '../options/call-bounds.ts';
-import { type CheckSettings, checkOptions, checkStrictly, is } from '../options/check-options.ts';
+import { type CheckSettings, checkOptions, is } from '../options/check-options.ts';
 import { producerRules } from '../producer/options.ts';
 import { Producer } from '../producer/producer.ts';
 import { frozenJob, jobSerdes, type ProducerRecord, withContext } from '../producer/record.ts';
@@ -22,7 +22,6 @@ import { delayOf, type Job, type RunningJob } from './job.ts';
 import type { JobCalls } from './job-calls.ts';
 import {
   type AddOptions,
-  advice,
   checkIfPending,
   checkList,
   checkListedJob,
@@ -80,9 +79,11 @@ const valueRule = is.rule("a value for the queue's codec", (value) => value !== 
 const producerRule = is.rule('the result of client.producer()', (value) => value instanceof Producer);
 const jobOrQueue = 'pass it to add(), or set it for all jobs with admin.queues.create() or configure()';
 const queueSettings: CheckSettings = {
-  hints: { ...hints, attempts: jobOrQueue, backoff: jobOrQueue, priority: 'pass it to add()' },
-  added: ['result', 'producer', 'chunk'],
-  warnings: {
+  hints: {
+    ...hints,
+    attempts: jobOrQueue,
+    backoff: jobOrQueue,
+    priority: 'pass it to add()',
     rateLimit: queueSetting,
     keepResultsMs: queueSetting,
     keepDeadMs: queueSetting,
@@ -92,9 +93,6 @@ const queueSettings: CheckSettings = {
     order: queueSetting,
     streamTopic: queueSetting,
   },
-  // It may be meant for work().
-  shared: ['signal'],
-  demands: { role: 'settings', advice },
 };
 
 const defaultChunkSerde: Serde<string> = { encode: plainSerde.encode, decode: codec.string.decode };
@@ -125,7 +123,7 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
       result = defaultResultSerde,
       chunk = defaultChunkSerde,
       producer,
-    } = checkOptions(deps, 'queue()', options, rules, queueSettings);
+    } = checkOptions('queue()', options, rules, queueSettings);
     this.name = name;
     this.#serdes = { key, value, result, chunk } as QueueSerdes<Key, Value, Result, Chunk>;
     this.#deps = deps;
@@ -137,8 +135,7 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    * it.
    *
    * The call rejects a value that is `null` or exceeds `max.message.bytes`. BullMQ's form `add('name', data, options)`
-   * is refused. The form `add('name', data)` adds a job whose value is the text `'name'`, and the first such call
-   * prints a warning.
+   * is refused, and so is `add('name', data)` unless the data's fields are all options.
    *
    * @throws INVALID_REQUEST or RECORD_TOO_LARGE for an invalid job.
    * @throws TOPIC_NOT_FOUND if there is no such queue, and INVALID_CONFIG if the topic is not a queue.
@@ -148,8 +145,8 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    */
   add(value: Input, options: JobOptions<Key> & AddOptions = {}, none?: undefined): Promise<JobReceipt> {
     try {
-      const checked = checkOneJob(this.#deps, value, options);
-      if (typeof value === 'string') checkNameFirst(value, options, none);
+      const checked = checkOneJob(value, options);
+      if (typeof value === 'string') checkNameFirst(value, none);
       const record = this.#recordOf(value, checked, checked);
       const ids = checked.jobId === undefined ? [] : [checked.jobId];
       const sent = this.#send(checked, [record], ids, (producer, [only]) => producer.send(only as JobRecord));
@@ -171,11 +168,11 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
   addMany(jobs: readonly NewJob<Key, Input>[], options: AddOptions = {}): Promise<JobReceipt[]> {
     try {
       checkArgument('jobs', jobs, is.rule('a list of { value }', Array.isArray));
-      const checked = checkList(this.#deps, options);
+      const checked = checkList(options);
       const ids: string[] = [];
       const records = Array.from(jobs, (job, index) => {
         try {
-          const fields = checkListedJob(this.#deps, job);
+          const fields = checkListedJob(job);
           if (fields.jobId !== undefined) ids.push(fields.jobId);
           return this.#recordOf(fields.value, fields, checked);
         } catch (error) {
@@ -292,7 +289,7 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
     job: WatchedJob,
     options: Pick<CallBounds, 'signal'> = {},
   ): AsyncGenerator<JobStreamEvent<Chunk, Result>, void> {
-    const { signal } = checkStrictly('stream()', options, { signal: is.signal }, { code: 'INVALID_REQUEST' });
+    const { signal } = checkOptions('stream()', options, { signal: is.signal }, { code: 'INVALID_REQUEST' });
     const after = this.#deps.order.changesOf(this.name, job);
     const { eventsOf, watchJob } = await this.#deps.parts.load(queuePart, { signal });
     if (after !== undefined) await withDeadline(after, 'the job', this.#deps.ports.timers, { signal });
@@ -377,7 +374,7 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
     if (delayMs > 0 || options.at !== undefined)
       headers.push({ key: jobDelayHeader, value: encodeText(String(delayMs)) });
     if (options.jobId !== undefined) headers.push({ key: jobIdHeader, value: encodeText(options.jobId) });
-    const maxWaitMs = maxWaitOf(this.#deps, options);
+    const maxWaitMs = maxWaitOf(options);
     const runHeaders = runHeadersOf(options, options.ifPending, maxWaitMs);
     headers.push(...runHeaders);
     const isPlain = runHeaders.length === 0 && delayMs <= jobDelayMaxMs && !checkDuplicate;

@@ -16,7 +16,7 @@ import { checkBody, toClientError, toDuration } from '../rpc/errors.ts';
 import { sleep, withDeadline } from '../rpc/retry.ts';
 import { longPollsOf } from './long-polls.ts';
 
-export type ResultDeps = Pick<ProducerDeps, 'metadata' | 'clientId' | 'later' | 'isStrict'>;
+export type ResultDeps = Pick<ProducerDeps, 'metadata' | 'clientId' | 'later'>;
 
 interface Wanted extends Deferred<JobMessage> {
   readonly position: JobPosition;

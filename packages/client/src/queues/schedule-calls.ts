@@ -3,10 +3,9 @@
 import type { JobSchedule } from '@fleetmq/gen/client/queue';
 import type { QueueCall } from '../admin/queue-calls.ts';
 import type { Serdes } from '../consumer/record.ts';
-import { type CallBounds, checkBounds, checkCall, checkReadBounds } from '../options/call-bounds.ts';
+import { type CallBounds, checkBounds, checkCall } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { toHeaders } from '../producer/record-fields.ts';
-import { withGiven } from './job-options.ts';
 import type { ResultDeps } from './result-waiter.ts';
 import { checkFor, runHeadersOf, runRules } from './run-options.ts';
 import {
@@ -37,8 +36,8 @@ export class ScheduleCalls<Key, Value> {
     value: Uint8Array,
     options: ScheduleOptions<Key>,
   ): Promise<ScheduleDescription<Key, Value>> {
-    const rules = { key: is.anything, headers: is.anything, skipIfPending: is.boolean };
-    const checked = checkCall(this.#deps, 'schedule()', options, withGiven(rules, runRules, options), scheduleSettings);
+    const rules = { key: is.anything, headers: is.anything, skipIfPending: is.boolean, ...runRules };
+    const checked = checkCall('schedule()', options, rules, scheduleSettings);
     const { skipIfPending = false } = checked;
     const runHeaders = runHeadersOf(checked);
     const record = {
@@ -46,7 +45,7 @@ export class ScheduleCalls<Key, Value> {
       value,
       headers: [...toHeaders(checked.headers ?? []), ...runHeaders],
     };
-    const wanted = { id, ...toWireTiming(this.#deps, timing), record, skipIfPending };
+    const wanted = { id, ...toWireTiming(timing), record, skipIfPending };
     if (skipIfPending || runHeaders.length > 0) {
       const { metadata } = this.#deps;
       const queue = await metadata.refresh(this.#name, checked);
@@ -58,11 +57,11 @@ export class ScheduleCalls<Key, Value> {
   }
 
   async list(options: CallBounds): Promise<ScheduleDescription<Key, Value>[]> {
-    const { schedules } = await this.#call('listSchedules', {}, checkReadBounds(this.#deps, 'schedules()', options));
+    const { schedules } = await this.#call('listSchedules', {}, checkBounds('schedules()', options));
     return schedules.map((schedule) => scheduleOf(schedule, this.#serdes));
   }
 
   async delete(id: string, options: CallBounds): Promise<boolean> {
-    return (await this.#call('deleteSchedule', { id }, checkBounds(this.#deps, 'unschedule()', options))).deleted;
+    return (await this.#call('deleteSchedule', { id }, checkBounds('unschedule()', options))).deleted;
   }
 }

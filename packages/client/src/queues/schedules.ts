@@ -4,7 +4,7 @@ import type { JobSchedule } from '@fleetmq/gen/client/queue';
 import type { RecordHeader } from '@fleetmq/record';
 import type { Serdes } from '../consumer/record.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { type CheckMode, type CheckSettings, checkOptions, is } from '../options/check-options.ts';
+import { type CheckSettings, checkOptions, is } from '../options/check-options.ts';
 import type { HeaderInput } from '../producer/record.ts';
 import { durationMs, toDuration } from '../rpc/errors.ts';
 import { hints as jobHints } from './job-options.ts';
@@ -65,8 +65,6 @@ const hints = {
 
 /** For the fourth argument of `schedule`. */
 export const scheduleSettings: CheckSettings = {
-  demands: { role: 'write', refusesAll: true },
-  added: ['skipIfPending'],
   hints: {
     ...jobHints,
     ...hints,
@@ -75,16 +73,14 @@ export const scheduleSettings: CheckSettings = {
   },
 };
 
-export function toWireTiming(mode: CheckMode, timing: ScheduleTiming) {
+export function toWireTiming(timing: ScheduleTiming) {
   const {
     cron = '',
     timeZone = '',
     everyMs,
-  } = checkOptions(mode, 'schedule()', timing, timingRules, {
+  } = checkOptions('schedule()', timing, timingRules, {
     code: 'INVALID_REQUEST',
-    demands: { role: 'write', refusesAll: true, advice: { delay: unbounded, expiry: unbounded } },
-    hints,
-    warnings: { skipIfPending: 'pass it in the fourth argument' },
+    hints: { ...hints, skipIfPending: 'pass it in the fourth argument' },
   });
   return { cron, timeZone, ...(everyMs !== undefined && { every: toDuration(everyMs) }) };
 }

@@ -6,8 +6,8 @@ import { deferred } from '@fleetmq/shared/internal';
 import { Emitter } from '../consumer/emitter.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkCloseBounds } from '../options/call-bounds.ts';
-import { type CheckSettings, checkOptions, is, type Rules, timerMsMax } from '../options/check-options.ts';
-import { createAdviceOf } from '../options/defaults.ts';
+import { checkOptions, is, type Rules, timerMsMax } from '../options/check-options.ts';
+import { createAdvice } from '../options/defaults.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
 import { Producer } from '../producer/producer.ts';
 import { cancelled } from '../rpc/errors.ts';
@@ -73,12 +73,8 @@ const hints = {
   leaseMs: leaseAdvice,
   attempts: queueSetting,
   limiter: 'pass rateLimit to admin.queues.create() or configure()',
-};
-const workSettings: CheckSettings = {
-  hints,
-  added: ['timeoutMs', 'jitter', 'prefetch'],
-  warnings: { rateLimit: queueSetting, keepResultsMs: queueSetting },
-  demands: { role: 'settings' },
+  rateLimit: queueSetting,
+  keepResultsMs: queueSetting,
 };
 
 /**
@@ -114,7 +110,7 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
   #interruption: DomainError | undefined;
 
   constructor(task: Task | PrefixTask, options: WorkOptions, deps: WorkerDeps) {
-    const checked = checkOptions(deps, 'work()', options, workRules, workSettings);
+    const checked = checkOptions('work()', options, workRules, { hints });
     const { concurrency = 1, prefetch = 0, closeTimeoutMs = 30_000, jitter = 0, signal, onError } = checked;
     const timeoutMs = checked.timeoutMs ? Math.min(checked.timeoutMs, timerMsMax) : undefined;
     const { queue } = task;
@@ -132,7 +128,7 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
       ending.abort();
       deps.onClosed?.();
       if (cause === undefined || cause === this.#interruption) return done.resolve();
-      const advice = cause.code === 'TOPIC_NOT_FOUND' ? createAdviceOf(deps) : '';
+      const advice = cause.code === 'TOPIC_NOT_FOUND' ? createAdvice : '';
       const error = new DomainError(cause.code, `${this.#name} has stopped: ${cause.message}${advice}`, { cause });
       report(error);
       // As with Node's own emitters, an error that has a listener does not end the process.
@@ -209,7 +205,7 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
    * @throws TIMEOUT or CANCELLED if it stops waiting for a job. The worker is closed regardless.
    */
   async close(bounds: CallBounds = {}): Promise<void> {
-    const { timeoutMs = this.#closeTimeoutMs, signal } = checkCloseBounds(this.#deps, bounds);
+    const { timeoutMs = this.#closeTimeoutMs, signal } = checkCloseBounds(bounds);
     this.#loop.stop();
     try {
       await withDeadline(this.#ended, `closing ${this.#name}`, this.#deps.ports.timers, { timeoutMs, signal });

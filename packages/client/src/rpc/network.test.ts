@@ -43,8 +43,8 @@ for (const [name, options, feedOptions, expected] of [
   ['the defaults of the web client', {}, {}, 'connected'],
   ["the client's own timeout", { timeoutMs: 5000 }, {}, 'NOT_AVAILABLE'],
   ["the feed's own timeout", {}, { unavailableTimeoutMs: 5000 }, 'NOT_AVAILABLE'],
-  ["Node's defaults", { canGoOffline: false }, {}, 'NOT_AVAILABLE'],
-  ['Infinity in Node', { canGoOffline: false }, { unavailableTimeoutMs: Infinity }, 'connected'],
+  ["Node's defaults", { canGoOffline: false }, {}, 'connected'],
+  ['a timeout in Node', { canGoOffline: false }, { unavailableTimeoutMs: 5000 }, 'NOT_AVAILABLE'],
 ]) {
   test(`a feed that is opened offline, with ${name}`, async () => {
     const { time, gateway, client, open } = setUp(options);

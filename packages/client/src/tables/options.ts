@@ -3,7 +3,7 @@
 import { nonEmptySelectionOf, type OnlyKeys, onlyKeysRule, type Selection } from '../consumer/keys.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkCall } from '../options/call-bounds.ts';
-import { type CheckMode, checkOptions, is, type Rules } from '../options/check-options.ts';
+import { checkOptions, is, type Rules } from '../options/check-options.ts';
 import { topicName } from '../producer/append.ts';
 import type { Partitioner } from '../producer/partitioner.ts';
 import { codec, plainSerde, type Serde } from '../values/serde.ts';
@@ -90,34 +90,27 @@ const rules: Rules<TableOptions<never, never>> = {
   signal: is.signal,
 };
 
-const advice = {
-  condition: 'use create(), or check the condition in the function that you pass to update()',
+const conditionAdvice = 'use create(), or check the condition in the function that you pass to update()';
+const hints = {
+  ifNotExists: conditionAdvice,
+  expectedOffset: conditionAdvice,
   transaction: 'a table cannot write in a transaction, so call transaction.send(topic, value, { key })',
-  expiry: 'keys expire if the topic has cleanup.policy=compact,delete, after its retention.ms',
+  ttl: 'keys expire if the topic has cleanup.policy=compact,delete, after its retention.ms',
 };
 
 /** Throws INVALID_REQUEST for an invalid option, or one that asks for something that a table's write cannot do. */
-export function checkWriteOptions(
-  mode: CheckMode,
-  call: 'set()' | 'update()' | 'delete()',
-  options: CallBounds,
-): CallBounds {
-  const shared = call === 'delete()' ? ['atomic', 'ifExists'] : ['atomic'];
-  return checkCall(mode, call, options, {}, { shared, demands: { role: 'write', advice } });
+export function checkWriteOptions(call: 'set()' | 'update()' | 'delete()', options: CallBounds): CallBounds {
+  return checkCall(call, options, {}, { hints });
 }
 
 /** Throws INVALID_REQUEST for an invalid topic name, and INVALID_CONFIG for an invalid or misspelled option. */
 export function checkTableOptions<Key, Value>(
-  mode: CheckMode,
   topic: string,
   given: TableOptions<Key, Value>,
   callTimeoutMs: number,
 ): TableSettings<Key, Value> {
   checkArgument('topic', topic, topicName);
-  const options = checkOptions(mode, 'table()', given, rules, {
-    added: ['onlyKeys'],
-    demands: { role: 'settings', advice },
-  });
+  const options = checkOptions('table()', given, rules, { hints });
   const { key = codec.string as Serde<never>, value = plainSerde as Serde<never> } = options;
   const { maxBytes = 256 * 1024 * 1024, timeoutMs = 120_000 } = options;
   return {

@@ -3,7 +3,7 @@
 import { DomainError, whenAborted } from '@fleetmq/shared';
 import { type KeySelection, selectsKey, toLatin1 } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkArgument, checkBounds, checkCloseBounds, checkReadBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkCloseBounds } from '../options/call-bounds.ts';
 import { is, show } from '../options/check-options.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
 import { cancelled } from '../rpc/errors.ts';
@@ -142,7 +142,7 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
    * for the transactions that are open in the topic.
    */
   async sync(bounds: CallBounds = {}): Promise<void> {
-    const { timeoutMs = this.#settings.callTimeoutMs, signal } = checkReadBounds(this.#deps, 'sync()', bounds);
+    const { timeoutMs = this.#settings.callTimeoutMs, signal } = checkBounds('sync()', bounds);
     const what = 'sync(), which also waits for open transactions,';
     await this.#use(what, { timeoutMs, signal }, (scan, valid) => scan.refresh('uncommitted', valid));
   }
@@ -154,7 +154,7 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
    */
   async set(key: Key, value: Value, bounds: CallBounds = {}): Promise<void> {
     checkArgument('value', value, valueRule);
-    const checked = checkWriteOptions(this.#deps, 'set()', bounds);
+    const checked = checkWriteOptions('set()', bounds);
     const target = this.#admit(key, checked);
     await this.#writer.write({ ...target, change: this.#recordOf(target.keyBytes, value) }, checked);
   }
@@ -169,7 +169,7 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
   async create(key: Key, value: Value, bounds: CallBounds = {}): Promise<boolean> {
     checkArgument('value', value, valueRule);
     // No release has ignored this call's unknown options.
-    const checked = checkBounds({ isStrict: true }, 'create()', bounds);
+    const checked = checkBounds('create()', bounds);
     const target = this.#admit(key, checked);
     const write = { ...target, change: this.#recordOf(target.keyBytes, value), isCreation: true };
     return (await this.#writer.write(write, checked)).record !== undefined;
@@ -180,7 +180,7 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
    * It throws like `set`.
    */
   async delete(key: Key, bounds: CallBounds = {}): Promise<void> {
-    const checked = checkWriteOptions(this.#deps, 'delete()', bounds);
+    const checked = checkWriteOptions('delete()', bounds);
     const target = this.#admit(key, checked);
     const tombstone = { ...target, change: this.#recordOf(target.keyBytes, null) };
     const writes = this.#entries.copiesOf(target.id).map(({ partition }) => ({ ...tombstone, partition }));
@@ -202,7 +202,7 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
   update(key: Key, updater: Updater<Value>, bounds?: CallBounds): Promise<Value | undefined>;
   async update(key: Key, updater: Updater<Value>, bounds: CallBounds = {}): Promise<Value | undefined> {
     checkArgument('updater', updater, is.function);
-    const checked = checkWriteOptions(this.#deps, 'update()', bounds);
+    const checked = checkWriteOptions('update()', bounds);
     return (await this.#writer.write({ ...this.#admit(key, checked), change: updater }, checked)).value;
   }
 
@@ -211,7 +211,7 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
    * expires or `signal` aborts first, the remaining writes fail with CANCELLED.
    */
   async close(bounds: CallBounds = {}): Promise<void> {
-    const checked = checkCloseBounds(this.#deps, bounds);
+    const checked = checkCloseBounds(bounds);
     this.#isClosing = true;
     // The writes report their own failures.
     await withDeadline(this.#writer.idle(), 'closing', this.#deps.ports.timers, checked).catch(() => undefined);

@@ -1,8 +1,8 @@
 /** The options of a transactional producer and of its transactions, and their validation. */
 
 import type { GroupConsumer } from '../consumer/groups/group-consumer.ts';
-import { type CheckMode, checkOptions, checkValue, is } from '../options/check-options.ts';
-import { type ProducerOptions, producerRules, producerSettings } from '../producer/options.ts';
+import { checkOptions, checkValue, is } from '../options/check-options.ts';
+import { type ProducerOptions, producerRules } from '../producer/options.ts';
 
 export interface TransactionalOptions<Key, Value>
   extends Omit<ProducerOptions<Key, Value>, 'acks' | 'idempotent' | 'onDelivery'> {
@@ -36,23 +36,15 @@ const idRule = is.rule(
 );
 
 /** Returns the options that are present. Throws INVALID_CONFIG for one that is misspelled or invalid. */
-export function checkTransactionalOptions<Key, Value>(
-  mode: CheckMode,
-  given: AcceptedOptions<Key, Value>,
-): AcceptedOptions<Key, Value> {
+export function checkTransactionalOptions<Key, Value>(given: AcceptedOptions<Key, Value>): AcceptedOptions<Key, Value> {
   const rules = { ...producerRules, transactionalId: idRule, transactionTimeoutMs: is.number(1) };
-  const options = checkOptions(mode, 'transactionalProducer()', given, rules, producerSettings);
+  const options = checkOptions('transactionalProducer()', given, rules);
   checkValue('transactionalId', options.transactionalId, idRule);
   return options;
 }
 
-export function checkTransactionOptions(mode: CheckMode, options: TransactionOptions): TransactionOptions {
+export function checkTransactionOptions(options: TransactionOptions): TransactionOptions {
   const rules = { consumer: is.objectWith('a consumer with a group', 'beginTransaction') };
-  const advice = { timeout: 'pass transactionTimeoutMs to client.transactionalProducer()' };
-  const shared = ['transactionalId', 'atomic'];
-  return checkOptions(mode, 'transaction()', options, rules, {
-    code: 'INVALID_REQUEST',
-    shared,
-    demands: { role: 'write', advice },
-  });
+  const hints = { timeoutMs: 'pass transactionTimeoutMs to client.transactionalProducer()' };
+  return checkOptions('transaction()', options, rules, { code: 'INVALID_REQUEST', hints });
 }

@@ -75,7 +75,7 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
   #isClosed = false;
 
   constructor(given: TransactionalOptions<Key, Value>, deps: ProducerDeps) {
-    const { transactionalId, transactionTimeoutMs = 60_000, ...options } = checkTransactionalOptions(deps, given);
+    const { transactionalId, transactionTimeoutMs = 60_000, ...options } = checkTransactionalOptions(given);
     withDefaults(options, deps.codecs); // Refuses an unsupported codec now, rather than in the first transaction.
     this.#transactionalId = transactionalId;
     this.#timeoutMs = transactionTimeoutMs;
@@ -100,7 +100,7 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
    */
   async transaction<Result>(work: Work<Key, Value, Result>, options: TransactionOptions = {}): Promise<Result> {
     checkArgument('work', work, is.function);
-    const { consumer } = checkTransactionOptions(this.#deps, options);
+    const { consumer } = checkTransactionOptions(options);
     if (this.#running !== undefined) {
       throw new DomainError(
         'INVALID_REQUEST',
@@ -149,7 +149,7 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
    * @throws TIMEOUT if the transaction is still open, as it always is when `close` is awaited inside its own work.
    */
   async close(options: CallBounds = {}): Promise<void> {
-    const bounds = checkCloseBounds(this.#deps, options);
+    const bounds = checkCloseBounds(options);
     this.#isClosed = true;
     const ended = Promise.resolve(this.#running?.catch(() => undefined));
     try {

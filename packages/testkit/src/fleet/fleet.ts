@@ -12,6 +12,7 @@ import { type Disk, DomainError, type Logger, silentLogger } from '@fleetmq/shar
 import { checkDataFolder, FleetPlan, type FleetRole, fleetSize, freePorts } from '@fleetmq/shared/runtime/fleet';
 import type { MetricDeclaration } from '@fleetmq/shared/runtime/internal';
 import { waitFor } from '@fleetmq/shared/testing/wait';
+import { checkChoice, checkKeys, checkRoles } from '../options.ts';
 import { connectAdministrator, type FleetSecurity, fleetSecurityOf, type Secured } from '../security.ts';
 import { temporaryFolder } from '../temporary-folder.ts';
 import { waitForActiveBrokers } from '../waiting.ts';
@@ -133,7 +134,7 @@ const triesMax = 3;
  * Starts a cluster in this process, and resolves when every node is in service and `options.topics` exist. Dispose of
  * it with `await using`, or by calling `fleet[Symbol.asyncDispose]()`.
  *
- * @throws INVALID_CONFIG if a node count or a setting is invalid, or the directory holds a cluster with a different
+ * @throws INVALID_CONFIG for an unknown option, if a node count or a setting is invalid, or the directory holds a cluster with a different
  *   number of controllers.
  * @throws TIMEOUT if the nodes are not in service within `startTimeoutMs`. Any other error from starting a node or
  *   creating a topic is passed on.
@@ -144,6 +145,7 @@ const triesMax = 3;
 export function startFleet(options: FleetOptions & { readonly secure: true }): Promise<Fleet & Secured>;
 export function startFleet(options?: FleetOptions): Promise<Fleet>;
 export async function startFleet(options: FleetOptions = {}): Promise<Fleet> {
+  checkFleetOptions(options);
   for (let tries = 1; ; tries++) {
     try {
       await using opened = new AsyncDisposableStack();
@@ -160,6 +162,26 @@ export async function startFleet(options: FleetOptions = {}): Promise<Fleet> {
 /** Returns the metrics that each role has declared in a cluster from `startFleet`. */
 export function declaredMetrics(fleet: Fleet): Record<FleetRole, readonly MetricDeclaration[]> {
   return (fleet as FleetInProcess).declaredMetrics();
+}
+
+function checkFleetOptions(options: FleetOptions): void {
+  checkKeys('startFleet()', options, [
+    'controllers',
+    'brokers',
+    'gateway',
+    'secure',
+    'storage',
+    'memoryBytesMax',
+    'settings',
+    'topics',
+    'logger',
+    'startTimeoutMs',
+  ]);
+  const { gateway, secure, settings, storage = 'memory' } = options;
+  checkChoice('gateway', gateway, [true, false]);
+  checkChoice('secure', secure, [true, false]);
+  checkRoles('settings', settings);
+  if (storage !== 'memory') checkKeys('storage', storage, ['folder']);
 }
 
 async function planFleet(options: FleetOptions): Promise<FleetInProcess> {

@@ -77,7 +77,7 @@ test("in manual mode, eventually commits a new group's start offset and nothing 
     await using __ = client;
     const { group } = cluster;
     group.onCommit = () => (group.commits === 1 ? 'LIMIT_EXCEEDED' : undefined);
-    const consumer = client.consumer({ group: 'g', topic: 't', commit: 'manual', commitIntervalMs });
+    const consumer = client.consumer({ group: 'g', topic: 't', from: 'latest', commit: 'manual', commitIntervalMs });
     await consumer.start();
     if (commitIntervalMs > 10) assert.equal(group.offsets.size, 0);
     await using producer = client.producer();

@@ -54,7 +54,7 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
    * @internal
    */
   constructor(given: GroupConsumerOptions<Key, Value>, deps: ProducerDeps) {
-    const options = checkGroupOptions(deps, given);
+    const options = checkGroupOptions(given, deps.ports);
     const settings = groupSettingsOf(options);
     const reader = new RecordReader(options, deps);
     const partitions = new GroupPartitions(options, settings, deps, reader);
@@ -99,7 +99,7 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
    */
   commit(offsets?: readonly PartitionOffset[]): Promise<void>;
   async commit(offsets?: readonly PartitionOffset[], extra?: unknown): Promise<void> {
-    checkCommitExtra(this.#deps, extra);
+    checkCommitExtra(extra);
     if (offsets !== undefined) checkNextOffsets(offsets);
     await this.#partitions.commit(offsets);
   }
@@ -155,7 +155,7 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
    * });
    */
   async run(options: RunOptions<Key, Value>): Promise<void> {
-    const given = checkRunOptions(this.#deps, options, this.#topics);
+    const given = checkRunOptions(options, this.#topics);
     const eachRecord = this.#deps.ports.tracing?.handler(given.eachRecord, this.#group) ?? given.eachRecord;
     const checked = { ...given, eachRecord };
     this.#reader.claim();

@@ -1,11 +1,11 @@
 /** A group consumer's options, with their defaults and limits. */
 
 import { DomainError } from '@fleetmq/shared';
-import { type CheckMode, checkOptions, is, type Rules } from '../../options/check-options.ts';
+import { checkOptions, is, type Rules } from '../../options/check-options.ts';
 import { withOutageDefault } from '../../options/defaults.ts';
 import type { Position } from '../../rpc/offsets.ts';
+import type { ClientPorts } from '../../rpc/ports.ts';
 import { checkArgument, nonEmptyString } from '../arguments.ts';
-import { onlyKeysRule } from '../keys.ts';
 import { checkReading, type ReaderOptions, readingRules } from '../options.ts';
 
 /** The options of a group consumer. Pass exactly one of `topic` and `topics`. */
@@ -21,9 +21,8 @@ export interface GroupConsumerOptions<Key, Value> extends ReaderOptions<Key, Val
    */
   readonly topics?: readonly string[] | RegExp;
   /**
-   * Where to start in topics for which the group has no committed offsets. Default `'earliest'`. A client from `/node`
-   * or `/web` without `defaults` starts at `'latest'` instead, and so skips existing records. Topics and partitions that
-   * are created later are read from the beginning. Kafka: `auto.offset.reset`.
+   * Where to start in topics for which the group has no committed offsets. Default `'earliest'`. Topics and
+   * partitions that are created later are read from the beginning. Kafka: `auto.offset.reset`.
    */
   readonly from?: Position;
   /**
@@ -116,29 +115,31 @@ const rules: Rules<GroupConsumerOptions<never, never>> = {
   closeTimeoutMs: is.number(1),
 };
 
-/** Validates the options and returns those that are present or that the client's `defaults` set. Throws INVALID_REQUEST or INVALID_CONFIG. */
+const hints = {
+  onlyKeys: 'a group reads whole partitions, so leave out the group',
+  assignment: 'the group assigns the partitions, so use topic or topics',
+};
+
+/** Validates the options and returns those that are present. Throws INVALID_REQUEST or INVALID_CONFIG. */
 export function checkGroupOptions<Key, Value>(
-  mode: CheckMode,
   given: GroupConsumerOptions<Key, Value>,
+  ports: ClientPorts,
 ): GroupConsumerOptions<Key, Value> {
-  const selectsKeys = onlyKeysRule.accepts(Object(given).onlyKeys);
-  const hints = selectsKeys ? { onlyKeys: 'a group reads whole partitions, so leave out the group' } : {};
-  const options = checkOptions(mode, 'consumer()', given, rules, { hints, added: ['onErase'] });
+  const options = checkOptions('consumer()', given, rules, { hints });
   const { group, topic, topics = [], until } = options;
   checkArgument('group', group, nonEmptyString);
   const names = topics instanceof RegExp ? [] : topics;
-  checkReading(mode, { ...options, topics: names }, 'a list of topic names or a RegExp (use topic for one)');
+  checkReading({ ...options, topics: names }, 'a list of topic names or a RegExp (use topic for one)');
   const isSubscribed = topic === undefined ? topics instanceof RegExp || names.length > 0 : !('topics' in options);
-  if (!isSubscribed || ('assignment' in given && given.assignment !== undefined && given.assignment !== null)) {
-    const text = `a consumer in group ${group} needs exactly one of topic and topics, and no assignment: the group assigns the partitions`;
+  if (!isSubscribed) {
+    const text = `a consumer in group ${group} needs exactly one of topic and topics`;
     throw new DomainError('INVALID_REQUEST', text);
   }
   if (until !== undefined) {
     const endOrCount = is.rule('"end" or { count } in a group', (value) => value === 'end' || 'count' in Object(value));
     checkArgument('until', until, endOrCount);
   }
-  const started = mode.defaults === undefined ? options : { from: mode.defaults.groupFrom, ...options };
-  return withOutageDefault(mode, started, until !== undefined);
+  return withOutageDefault(ports, options, until !== undefined);
 }
 
 /** Applies the defaults to options that have been validated. */
@@ -148,7 +149,7 @@ export function groupSettingsOf(options: GroupConsumerOptions<unknown, unknown>)
   return {
     topics: topics instanceof RegExp ? [] : topics,
     topicPattern: topics instanceof RegExp ? patternOf(topics) : '',
-    from: options.from ?? 'latest',
+    from: options.from ?? 'earliest',
     commit: options.commit ?? 'auto',
     commitIntervalMs: options.commitIntervalMs ?? 5000,
     instanceId: options.instanceId ?? '',
@@ -168,11 +169,11 @@ function patternOf({ source, flags }: RegExp): string {
 }
 
 /** `commit` has no options, so this throws for a second argument that asks for something. */
-export function checkCommitExtra(mode: CheckMode, extra: unknown): void {
+export function checkCommitExtra(extra: unknown): void {
   if (typeof extra !== 'object' || extra === null) return;
-  const advice = {
+  const hints = {
     transaction: 'pass { consumer } to producer.transaction()',
-    timeout: 'pass requestTimeoutMs to client.consumer()',
+    timeoutMs: 'pass requestTimeoutMs to client.consumer()',
   };
-  checkOptions(mode, 'commit()', { ...extra }, {}, { code: 'INVALID_REQUEST', demands: { role: 'write', advice } });
+  checkOptions('commit()', { ...extra }, {}, { code: 'INVALID_REQUEST', hints });
 }

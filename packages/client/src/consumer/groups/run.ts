@@ -1,6 +1,6 @@
 /** The options of a group consumer's `run`, and their validation. */
 import { DomainError } from '@fleetmq/shared';
-import { type CheckMode, checkOptions, checkValue, is, type Rules } from '../../options/check-options.ts';
+import { checkOptions, checkValue, is, type Rules } from '../../options/check-options.ts';
 import { checkArgument, nonEmptyString } from '../arguments.ts';
 import type { ConsumedRecord } from '../record.ts';
 
@@ -90,26 +90,21 @@ const runRules: Rules<RunOptions<never, never>> = {
   onFailure: is.function,
 };
 
-/** KafkaJS takes it here, and ignoring `false` would commit what the application means to commit itself. */
-const autoCommitAdvice = 'run() does not accept "autoCommit": pass commit to client.consumer()';
+const hints = {
+  autoCommit: 'pass commit to client.consumer()',
+  signal: 'pass it to client.consumer()',
+};
 
 /** Validates the options and returns those that are present. `topics` is the consumer's subscription. */
 export function checkRunOptions<Key, Value>(
-  mode: CheckMode,
   given: RunOptions<Key, Value>,
   topics: readonly string[] | RegExp,
 ): RunOptions<Key, Value> {
   checkArgument('eachRecord', given?.eachRecord, is.rule('a function, as in run({ eachRecord })', is.function.accepts));
-  const advice = { timeout: 'pass a signal to client.consumer(), or limit the time in your handler' };
-  // The consumer may have been given the same signal.
-  const options = checkOptions(mode, 'run()', given, runRules, {
-    shared: ['signal'],
-    demands: { role: 'settings', advice },
-  });
-  if ('autoCommit' in given && given.autoCommit === false) throw new DomainError('INVALID_CONFIG', autoCommitAdvice);
+  const options = checkOptions('run()', given, runRules, { hints });
   if (options.deadLetterTopic !== undefined) checkDeadLetters(options.deadLetterTopic, topics);
   if (options.retry === undefined) return options;
-  const retry = checkOptions(mode, 'retry', options.retry, {
+  const retry = checkOptions('retry', options.retry, {
     attempts: is.anything,
     baseMs: is.anything,
     maxMs: is.anything,

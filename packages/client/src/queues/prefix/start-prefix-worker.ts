@@ -93,13 +93,7 @@ function checkTask(
 ): { prefix: string; task: Task } {
   const given = source as { readonly queuePrefix: string } & Partial<Task['serdes']>;
   checkValue('the queuePrefix in the first argument of work()', given.queuePrefix, prefixRule);
-  const { queuePrefix, ...codecs } = checkOptions(
-    { isStrict: true },
-    'the first argument of work()',
-    given,
-    sourceRules,
-    { hints },
-  );
+  const { queuePrefix, ...codecs } = checkOptions('the first argument of work()', given, sourceRules, { hints });
   checkArgument('handler', handler, is.function);
   if (prefetch > 0) {
     const text =

@@ -1,7 +1,4 @@
-/**
- * Decides whether an unknown key is evidently a mistake for one of the client's options. Applications pass objects that
- * also hold their own keys, and a false alarm stops a working program, so every doubt is resolved in the key's favour.
- */
+/** Finds the option that the error for an unknown key suggests. It only affects the message. */
 
 /** The names that KafkaJS, other Kafka tools and the client's own results have for its options. */
 const foreignNames: ReadonlyMap<string, string> = new Map(
@@ -33,7 +30,7 @@ const foreignNames: ReadonlyMap<string, string> = new Map(
     configEntries: 'config',
     configs: 'config',
     leader: 'leaderId',
-    // Ignoring one of these would make an ACL or a quota apply more widely than was meant.
+    // ACLs and quotas
     permissionType: 'allow',
     permission: 'allow',
     effect: 'allow',
@@ -46,27 +43,13 @@ const foreignNames: ReadonlyMap<string, string> = new Map(
   }),
 );
 
-/** Ordinary words that are one letter away from an option. */
-const ordinaryWords: ReadonlySet<string> = new Set(['content', 'contest', 'tracking', 'trading']);
-
-export interface Resemblance {
-  readonly option: string;
-  /** False if the key could also be the application's own, so that its value has to decide. */
-  readonly isCertain: boolean;
-}
-
 /** The option among `options` for which `key` may have been meant. */
-export function resemblanceOf(key: string, options: readonly string[]): Resemblance | undefined {
+export function similarName(key: string, options: readonly string[]): string | undefined {
   const foreign = foreignNames.get(key);
-  if (foreign !== undefined && options.includes(foreign)) return { option: foreign, isCertain: true };
-  // Names such as `_key`, `url2` and `CLIENT_ID` are deliberate.
-  if (!/^[A-Za-z][A-Za-z._-]*$/.test(key) || key === key.toUpperCase()) return undefined;
+  if (foreign !== undefined && options.includes(foreign)) return foreign;
   const letters = key.toLowerCase().replace(/[._-]/g, '');
   const respelled = options.find((option) => option.toLowerCase() === letters);
-  if (respelled !== undefined) return { option: respelled, isCertain: true };
-  if (ordinaryWords.has(letters)) return undefined;
-  const option = options.find((each) => lacksSuffix(letters, each) || isTypo(letters, each));
-  return option === undefined ? undefined : { option, isCertain: false };
+  return respelled ?? options.find((option) => lacksSuffix(letters, option) || isTypo(letters, option));
 }
 
 /** As `linger` is to `lingerMs`, and `ack` to `acks`. */
