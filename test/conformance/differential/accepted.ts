@@ -76,6 +76,7 @@ export const accepted: Readonly<Record<string, readonly Rule[]>> = {
   'Fetch sessions': [['entries/new session', /sessionId$/, number, '0']],
   'Control records': [],
   'Newest timestamp': [['history/truncated/newest', /^ListOffsets .*(offset|timestamp)$/, number, /^-?\d+$/]],
+  'Growing a compacted topic': [],
   Retention: [],
   'Automatic creation': [['metadata/automatic creation', 'Metadata', 'UNKNOWN_TOPIC_OR_PARTITION', 'NONE']],
   'Default settings': [

@@ -171,14 +171,15 @@ export class Admin {
 
   /**
    * Grows a topic to `total` partitions, which changes the partition of most keys. With `validateOnly`, nothing
-   * changes. Kafka: `createPartitions`.
+   * changes. A compacted topic that has records needs `force`, and every writer must then keep the existing keys in their
+   * partitions. Kafka: `createPartitions`.
    *
-   * @throws INVALID_REQUEST unless `total` exceeds the current count; TOPIC_NOT_FOUND.
+   * @throws INVALID_REQUEST unless `total` exceeds the current count, or for such a compacted topic; TOPIC_NOT_FOUND.
    */
   addPartitions(
     name: string,
     total: number,
-    options: CallBounds & { readonly validateOnly?: boolean } = {},
+    options: CallBounds & { readonly validateOnly?: boolean; readonly force?: boolean } = {},
   ): Promise<TopicMetadata> {
     return this.#topics.addPartitions(name, total, options);
   }

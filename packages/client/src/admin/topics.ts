@@ -108,12 +108,13 @@ export class Topics {
   async addPartitions(
     name: string,
     total: number,
-    given: CallBounds & { readonly validateOnly?: boolean } = {},
+    given: CallBounds & { readonly validateOnly?: boolean; readonly force?: boolean } = {},
   ): Promise<TopicMetadata> {
     checkArgument('name', name, is.string);
     checkArgument('total', total, idRule);
-    const options = checkCall('addPartitions()', given, { validateOnly: is.boolean });
-    const request = { clientId: this.#clientId, name, totalCount: total, validateOnly: options.validateOnly ?? false };
+    const options = checkCall('addPartitions()', given, { validateOnly: is.boolean, force: is.boolean });
+    const { validateOnly = false, force = false } = options;
+    const request = { clientId: this.#clientId, name, totalCount: total, validateOnly, force };
     const describe = this.#describeTopic(name);
     const added = await this.#calls.change(
       'INVALID_REQUEST',

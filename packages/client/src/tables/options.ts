@@ -30,7 +30,7 @@ export interface TableOptions<Key, Value> {
    * it, which covers every partition, and `set` it again.
    *
    * After partitions are added, the first write to a moved key can fail with PARTITIONS_CHANGED, and writes nothing.
-   * Before you add partitions, make every table and producer keep using the old count, here 4:
+   * Before you add partitions with `force`, make every table and producer keep using the old count, here 4:
    *
    * @example
    * partitioner: ({ key }) => key && partitionOfKey(key, 4)
