@@ -1,16 +1,21 @@
 /** What a group's Subscribe guarantees to a member that has only generated stubs. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { silentLogger } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { recordsOf, recordsWith, stubsOf } from './testing/stubs.ts';
 
 let fleet: Fleet;
 let rpc: ReturnType<typeof stubsOf>;
+/** The groups that have lost a member before its session timeout. */
+const removedEarly: string[] = [];
 
 before(async () => {
   const broker = { 'groups.partitions': 1, 'groups.heartbeat-ms': 100, 'transactions.partitions': 1 };
-  fleet = await startFleet({ controllers: 1, brokers: 1, settings: { broker } });
+  const warn = ({ groupId, reason }) => /since it joined/.test(reason) && removedEarly.push(groupId);
+  const logger = { ...silentLogger, warn, child: () => logger };
+  fleet = await startFleet({ controllers: 1, brokers: 1, settings: { broker }, logger });
   rpc = stubsOf(fleet.url);
 });
 
@@ -182,4 +187,20 @@ test('a stream of a quiet topic responds at once, with a cursor from which nothi
     partitions: [resumed],
   } = await rpc.FetchBatch({ topics: ['quiet'], cursor });
   assert.deepEqual(recordsOf(resumed), [{ offset: 3, value: 'new' }]);
+});
+
+test('the retry of a JoinGroup or of a first Pull gets the records, long before a session would end', async () => {
+  await fill('rejoined', { size: 3 });
+  await rpc.JoinGroup({ groupId: 'rejoined', topics: ['rejoined'] });
+  await using member = await join('rejoined');
+  const pull = { topic: 'rejoined', group: 'pulled', wait: { seconds: 1 } };
+  assert.equal((await rpc.Pull(pull)).messages.length, 3);
+  let cursor = '';
+  await waitFor('the retry of the Pull to get the messages', async () => {
+    const response = await rpc.Pull({ ...pull, cursor });
+    cursor = response.cursor;
+    return response.messages.length === 3;
+  });
+  await waitFor('the second member to get the records', () => member.count === 3);
+  assert.ok(removedEarly.includes('pulled') && removedEarly.includes('rejoined'));
 });

@@ -1,6 +1,6 @@
 /**
- * Times the silence of one group's members, or one queue's workers, whose connections were dropped. Nothing is stored,
- * and a wrong verdict costs only repeated work, because epochs and lease IDs fence the suspect.
+ * Times the silence of one group's members, or one queue's workers, whose connections were dropped, and of members that have
+ * just joined. Nothing is stored, and a wrong verdict costs only repeated work, because epochs and lease IDs fence the suspect.
  *
  * Silence counts only while the suspect's peers are heard. If none is, the fault is probably in a shared proxy or in this
  * broker, and nobody could take over anyway.
@@ -18,6 +18,14 @@ export class Suspicions {
   /** A repeated report does not restart the grace period. */
   suspect(id: string, graceMs: number, nowMs: number): void {
     if (!this.#deadlines.has(id)) this.#deadlines.set(id, this.#countedBy(nowMs) + graceMs);
+  }
+
+  get isEmpty(): boolean {
+    return this.#deadlines.size === 0;
+  }
+
+  suspects(): Iterable<string> {
+    return this.#deadlines.keys();
   }
 
   clear(id: string): void {

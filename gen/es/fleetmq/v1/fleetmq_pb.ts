@@ -346,8 +346,9 @@ export type PullRequest = Message$1<"fleetmq.v1.PullRequest"> & {
 
   /**
    * In a group, without a cursor: a random ID for the new member, such as a UUID, which no other loop has used. A retry with
-   * the same ID adds no second member. Without it, the member of a lost response keeps its partitions for its
-   * processing_timeout. Release 0.8.0 ignores this in protobuf, and refuses it in JSON.
+   * the same ID adds no second member. If neither this nor processing_timeout is set, the first response counts as lost
+   * when the member does not call again within 10 s while other members are active. They then get its partitions, and
+   * the messages of that response. Release 0.8.0 ignores this in protobuf, and refuses it in JSON.
    *
    * @generated from field: string member_id = 13;
    */

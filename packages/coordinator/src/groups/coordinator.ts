@@ -100,7 +100,7 @@ export class GroupCoordinator {
     this.#onEvicted = onEvicted;
     this.#onPresumedDead = onPresumedDead;
     this.#limits = limits;
-    this.#sessions = new Sessions(limits.sessionTimeoutMs);
+    this.#sessions = new Sessions(limits);
     const options: KafkaGroupsOptions = {
       limits,
       state: this.#state,
@@ -169,6 +169,9 @@ export class GroupCoordinator {
     change.restart(change.member(memberId) as Member);
     // A new member's session starts when `expire` first sees it stored, so a join that is never stored leaks nothing.
     if (group.members.has(memberId)) this.#sessions.touch(groupId, memberId, moment.nowMs, request.sessionTimeoutMs);
+    // The retry of a static member replaces it, and a member with its own timeout has said how long it may be silent.
+    else if (instanceId === '' && request.sessionTimeoutMs === undefined)
+      this.#sessions.suspectNewcomer(groupId, memberId, moment.nowMs);
     const member = change.member(memberId) as Member;
     this.#sessions.noteStream(groupId, memberId, noStreamStarts, member.epoch);
     this.#sessions.noteProgress(groupId, memberId, moment.nowMs);
@@ -199,6 +202,7 @@ export class GroupCoordinator {
       memberEpoch,
     );
     this.#sessions.touch(groupId, memberId, moment.nowMs, member.sessionTimeoutMs);
+    if (request.nextCallMs !== undefined) this.#sessions.suspect(groupId, memberId, request.nextCallMs, moment.nowMs);
     const known = this.#sessions.streamStartsOf(groupId, memberId) ?? noStreamStarts;
     const starts = streamStartsAfter(known, request.streamStarts ?? [], member, moment.topics);
     this.#sessions.noteStream(groupId, memberId, starts, memberEpoch);
@@ -394,6 +398,7 @@ export class GroupCoordinator {
     const isSweep = nowMs >= this.#nextSweepMs;
     if (isSweep) this.#nextSweepMs = nowMs + sweepMs;
     const expiry = isSweep ? new GroupExpiry(this.#state, this.#limits, moment) : undefined;
+    this.#sessions.forgetStrangers(this.groups);
     for (const group of this.groups.values()) {
       const overdue = this.#overdue(group, nowMs);
       if (isClassic(group)) yield* this.classic.expire(group, overdue, moment);
@@ -404,7 +409,10 @@ export class GroupCoordinator {
 
   #overdue(group: Group, nowMs: number): string[] {
     const overdue = this.#sessions.overdue(group, nowMs);
-    const dead = this.#sessions.presumedDead(group.groupId).filter((memberId) => !overdue.includes(memberId));
+    // The leader of a classic group is silent while it computes the assignment, which Kafka Streams does slowly.
+    const busyId = group.head.classic?.phase === 'syncing' ? group.head.classic.leaderId : undefined;
+    const suspects = this.#sessions.presumedDead(group.groupId);
+    const dead = suspects.filter((memberId) => memberId !== busyId && !overdue.includes(memberId));
     for (const memberId of dead) this.#onPresumedDead?.(group.groupId, group.members.get(memberId) as Member);
     return [...overdue, ...dead];
   }

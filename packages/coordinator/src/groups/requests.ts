@@ -85,6 +85,8 @@ export interface HeartbeatRequest {
   readonly streamStarts?: readonly StreamStart[];
   /** How long the member has had records of Subscribe and committed none, if its gateway knows that. */
   readonly stalledMs?: number | undefined;
+  /** The member is removed if it stays silent for this long while other members are heard. */
+  readonly nextCallMs?: number | undefined;
 }
 
 /** Where a member's Subscribe started in a partition. See `repeated-input.ts`. */

@@ -3,6 +3,7 @@
  * a coordinator that takes over gives every member the full timeouts again.
  */
 import { Suspicions } from '../suspicions.ts';
+import type { GroupLimits } from './limits.ts';
 import type { StreamStarts } from './repeated-input.ts';
 import type { Group, Member } from './values.ts';
 
@@ -23,14 +24,19 @@ interface Session {
   committedAtMs?: number;
 }
 
+/** How long a new member may stay silent while other members are heard. */
+const joinGraceMs = 6_000;
+
 export class Sessions {
   readonly #timeoutMs: number;
+  readonly #joinGraceMs: number;
   readonly #groups = new Map<string, Map<string, Session>>();
-  /** By group ID, for the groups that have had a suspect. */
+  /** By group ID, for the groups that have a suspect. */
   readonly #suspicions = new Map<string, Suspicions>();
 
-  constructor(timeoutMs: number) {
-    this.#timeoutMs = timeoutMs;
+  constructor({ sessionTimeoutMs, heartbeatMs }: GroupLimits) {
+    this.#timeoutMs = sessionTimeoutMs;
+    this.#joinGraceMs = Math.max(joinGraceMs, 3 * heartbeatMs);
   }
 
   /** Extends a member's session. Some members choose their own timeout. */
@@ -88,18 +94,31 @@ export class Sessions {
     this.#suspicions.getOrInsertComputed(groupId, () => new Suspicions()).suspect(memberId, graceMs, nowMs);
   }
 
+  /** Suspects a new member until its next call, because the response with its ID may be lost, and its client would join again. */
+  suspectNewcomer(groupId: string, memberId: string, nowMs: number): void {
+    this.suspect(groupId, memberId, this.#joinGraceMs, nowMs);
+  }
+
   /** Returns the suspects that have stayed silent for their grace period. */
   presumedDead(groupId: string): string[] {
     return this.#suspicions.get(groupId)?.overdue() ?? [];
+  }
+
+  /** Forgets the suspects whose join was never stored. */
+  forgetStrangers(groups: ReadonlyMap<string, Group>): void {
+    for (const [groupId, suspicions] of this.#suspicions) {
+      for (const memberId of suspicions.suspects()) {
+        if (groups.get(groupId)?.members.has(memberId) !== true) suspicions.clear(memberId);
+      }
+      if (suspicions.isEmpty) this.#suspicions.delete(groupId);
+    }
   }
 
   forget(groupId: string, memberId: string): void {
     const sessions = this.#groups.get(groupId);
     sessions?.delete(memberId);
     this.#suspicions.get(groupId)?.clear(memberId);
-    if (sessions?.size !== 0) return;
-    this.#groups.delete(groupId);
-    this.#suspicions.delete(groupId);
+    if (sessions?.size === 0) this.#groups.delete(groupId);
   }
 
   /**

@@ -53,7 +53,9 @@ export function heartbeatFromProto(request: GroupHeartbeatRequest): HeartbeatReq
   }));
   const owned = request.owned.map(targetOf);
   const stalledMs = durationFromProto(request.stalledFor, 'stalled_for');
-  return { groupId, memberId, memberEpoch, topics, ...(extend && { extend }), owned, streamStarts, stalledMs };
+  const nextCallMs = durationFromProto(request.nextCallWithin, 'next_call_within');
+  const heartbeat = { groupId, memberId, memberEpoch, topics, owned, streamStarts, stalledMs };
+  return { ...heartbeat, ...(extend && { extend }), ...(nextCallMs && { nextCallMs }) };
 }
 
 export function classicCallerFromProto({

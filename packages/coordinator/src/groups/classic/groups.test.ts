@@ -101,6 +101,31 @@ function pair(fields = { a: {}, b: {} }) {
   return group;
 }
 
+test('a rebalance does not wait for a member that never got the response to its first join', () => {
+  const patient = { sessionTimeoutMs: 45_000, rebalanceTimeoutMs: 300_000 };
+  const group = start();
+  group.join('lost', patient);
+  assert.equal(group.join('retry', patient), 'pending');
+  const removed = [];
+  for (let second = 0; second < 8; second++) {
+    group.poll('retry');
+    removed.push(...group.pass(0));
+  }
+  assert.deepEqual(removed, ['lost']);
+  assert.equal(group.poll('retry'), '2 range led by retry retry:retry');
+});
+
+test('a new leader may take its time to assign the partitions', () => {
+  const patient = { sessionTimeoutMs: 45_000, rebalanceTimeoutMs: 300_000 };
+  const group = start();
+  group.join('gone', patient);
+  group.join('a', patient);
+  group.join('b', patient);
+  group.leave('gone');
+  assert.match(group.poll('a'), /^2 range led by a/);
+  assert.deepEqual(group.pass(20, ['b']), []);
+});
+
 test('a rebalance waits for every member, and then for the assignment, also across failovers', () => {
   const group = start();
   assert.equal(group.join('a'), '1 range led by a a:a');

@@ -73,7 +73,7 @@ export class ClassicGroups {
   /** Throws UNKNOWN_MEMBER, MEMBER_FENCED, INCONSISTENT_PROTOCOL, GROUP_NOT_EMPTY, INVALID_REQUEST or LIMIT_EXCEEDED. */
   join(request: ClassicJoinRequest, moment: CallMoment): Decision<ClassicJoined | Pending> {
     const { groupId, joinId, instanceId } = request;
-    const { groupToJoin, assertRoom, limits } = this.#options;
+    const { groupToJoin, assertRoom, limits, sessions } = this.#options;
     assertJoinIds(request);
     const group = groupToJoin(groupId);
     assertProtocol(group, 'classic', request.protocolType);
@@ -89,6 +89,8 @@ export class ClassicGroups {
     const member = change.members.get(memberId) as ClassicMember;
     // A new member's session starts when `expire` first sees it stored.
     if (isKnown) this.#touch(groupId, member, moment);
+    // A member's ID is that of its first JoinGroup, so its client may not know it yet.
+    if (memberId === joinId && instanceId === '') sessions.suspectNewcomer(groupId, memberId, moment.nowMs);
     return { answer: joinResult(change, member), records: change.records() };
   }
 

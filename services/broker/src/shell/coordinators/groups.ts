@@ -17,7 +17,8 @@ export interface Groups extends Coordinators<GroupCoordinator, GroupRecord> {}
 export function createGroups(limits: GroupLimits, barriers: Barriers, options: CoordinatorsOptions): Groups {
   const { logger } = options;
   const onPresumedDead = (groupId: string, { memberId, clientId }: { memberId: string; clientId: string }): void => {
-    const reason = 'its connection was dropped, and it stayed silent for groups.disconnect-grace-ms';
+    const reason =
+      'it has not called since it joined, or its connection was dropped and it stayed silent for groups.disconnect-grace-ms';
     logger.warn({ groupId, memberId, clientId, reason }, 'removing a group member before its session timeout');
   };
   const onEvicted = (groupId: string): void => {

@@ -32,6 +32,8 @@ interface MemberDeps {
 const { method } = ConsumerService;
 const callMs = 20_000;
 const lateMax = 3;
+/** A caller that has not sent its first cursor back after this long has probably never received it. */
+const firstCursorMs = 10_000;
 const idleBeats = 5;
 /** A busy gateway's rounds are late, and must not make all members send their own heartbeats. A session allows for 2. */
 const keptIntervals = 1.75;
@@ -212,6 +214,17 @@ export class PullMember {
   async abandon(): Promise<void> {
     this.#context = { ...within(this.#context, callMs), signal: new AbortController().signal, deadlineMs: 2_000 };
     await this.#leave().catch((error: unknown) => {
+      if (!isDomainError(error)) throw error;
+    });
+  }
+
+  /** Makes the coordinator remove the member soon if the response is lost. If that fails, its session expires instead. */
+  async expectNextCall(): Promise<void> {
+    // It names every partition of the cursor, so it releases none. The next call learns of any new assignment.
+    const owned = this.#targetsOf(this.cursor.positions);
+    const request = { ...this.#calls.caller, owned, nextCallWithin: durationToProto(firstCursorMs) };
+    const context = within(this.#context, this.#beatMaxMs);
+    await askCoordinator(this.#deps, method.groupHeartbeat, request, context).catch((error: unknown) => {
       if (!isDomainError(error)) throw error;
     });
   }

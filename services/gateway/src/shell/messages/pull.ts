@@ -72,6 +72,7 @@ export class PullCall {
     try {
       await member.resume();
       await this.#fill(cursor, member);
+      if (params.mayStrandMember) await member.expectNextCall();
       if (member.hasRejoined) this.#warn(rejoinWarning);
       if (member.hasUsedStart) this.#warnings.push(startWarning);
       if (params.cursor === undefined && cursor.positions.length === 0) this.#warnings.push(idleWarning);

@@ -21,6 +21,8 @@ export interface PullParams
   readonly bytesMax: number;
   readonly waitMs: number;
   readonly timeoutMs: number;
+  /** Whether a retry of this call would add a second member, and the caller has not said how long it may be silent. */
+  readonly mayStrandMember: boolean;
   /** The caller's IP address. */
   readonly clientHost: string;
 }
@@ -63,6 +65,7 @@ export function readPull(bytes: Uint8Array, bounds: FetchBounds, checksum: Check
     clientId,
     memberId: group === '' ? '' : request.memberId,
     timeoutMs,
+    mayStrandMember: cursor === undefined && request.memberId === '' && request.processingTimeout === undefined,
     cursor,
     start: startOf(request),
     messagesMax: maxMessages || messages.default,
