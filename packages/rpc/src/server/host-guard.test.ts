@@ -38,11 +38,17 @@ for (const [what, headers, isRefused] of [
   });
 }
 
-test('only listeners on loopback are guarded, unless every name is allowed', () => {
-  const hosts = ['localhost', '127.0.0.2', '::1', '0.0.0.0', '::', '10.0.0.1', 'fe80::1'];
-  assert.deepEqual(
-    hosts.filter((listenHost) => createHostGuard({ listenHost })),
-    ['localhost', '127.0.0.2', '::1'],
+test("every address is guarded, and those beyond loopback also serve services' names", () => {
+  const foreign = ['page.example', 'svc.example', 'internal.example', 'printer.local'];
+  const services = ['gateway', 'mq.shop.svc', 'mq-0.mq.shop.svc.cluster.local', 'host.docker.internal'];
+  const refusedAt = (listenHost) =>
+    [...foreign, ...services].filter((name) => createHostGuard({ listenHost })(page(`${name}:7600`)));
+  for (const host of ['localhost', '127.0.0.2', '::1']) assert.deepEqual(refusedAt(host), [...foreign, ...services]);
+  for (const host of ['0.0.0.0', '::', '10.0.0.1', 'fe80::1']) assert.deepEqual(refusedAt(host), foreign);
+  assert.equal(createHostGuard({ listenHost: 'mq.example' })(page('mq.example')), undefined);
+  assert.equal(
+    createHostGuard({ listenHost: '0.0.0.0' })({ host: 'mq.example', 'user-agent': 'Prometheus/3' }),
+    undefined,
   );
   assert.equal(createHostGuard({ listenHost: '127.0.0.1', allowedHosts: ['*'] }), undefined);
 });

@@ -1,7 +1,7 @@
 /**
- * Protects a listener that has neither logins nor TLS, and relies on loopback alone, from DNS rebinding: a web page whose
- * host name comes to resolve to 127.0.0.1 is same-origin with the listener, so CORS does not apply, and only the Host
- * header gives it away.
+ * Protects a listener that has neither logins nor TLS from DNS rebinding: a web page whose host name comes to resolve to the
+ * listener's address is same-origin with it, so CORS does not apply, and only the Host header gives it away. That works for a
+ * private address or a container's published port as well as for 127.0.0.1.
  *
  * It refuses only what such a page can send. Other clients may use any host name, and so may a page behind a proxy that
  * terminates TLS or adds `Via`. `X-Forwarded-For` proves nothing, because a script can set it (Fetch Standard, "forbidden
@@ -23,23 +23,31 @@ export interface HostGuardOptions {
   readonly allowsOrigin?: ((origin: string) => boolean) | undefined;
 }
 
-/** Returns undefined for a listener that other machines can reach, whose names cannot be known. */
+/**
+ * Names that nobody can register in the public DNS: those of one label, as Compose's and Kubernetes' services have, Kubernetes'
+ * longer forms, and `.internal`, as in `host.docker.internal`.
+ */
+const privateName = /^[^.]+$|\.(svc|cluster\.local|internal)$/;
+
+/** Returns undefined if every name is allowed. */
 export function createHostGuard({
   listenHost,
   allowedHosts = [],
   allowsOrigin,
 }: HostGuardOptions): HostGuard | undefined {
+  if (allowedHosts.includes('*')) return undefined;
+  // The local network may resolve a private name, and no service name leads to a listener on loopback.
   const isLoopback = /^(localhost|(::ffff:)?127(\.\d+){3}|\[?[0:]+:0*1\]?)$/i.test(listenHost);
-  if (!isLoopback || allowedHosts.includes('*')) return undefined;
-  const allowed = new Set(allowedHosts.map(hostNameOf));
+  const allowed = new Set([listenHost, ...allowedHosts].map(hostNameOf));
   return (headers) => {
     if (!mayBeRebound(headers)) return undefined;
     const authority = String(headers[':authority'] ?? headers.host ?? '');
     const name = hostNameOf(authority);
     if (isIP(name) !== 0 || /(^|\.)localhost$/.test(name) || allowed.has(name)) return undefined;
+    if (!isLoopback && privateName.test(name)) return undefined;
     if (allowsOrigin?.(headers.origin ?? `http://${authority}`) === true) return undefined;
     const refusal = `this listener has no logins, and refuses browsers that reach it as ${JSON.stringify(name.slice(0, 253))}`;
-    const advice = 'use localhost, or add that name to security.allowed-hosts';
+    const advice = 'use localhost or an IP address, or add that name to security.allowed-hosts';
     return new DomainError('UNAUTHORIZED', `${refusal} (DNS rebinding): ${advice}`);
   };
 }
