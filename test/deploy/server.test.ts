@@ -106,6 +106,8 @@ test('keeps its records after SIGKILL, and in secured mode creates certificates 
 test('refuses settings that would expose or hide data, with exit code 2', async () => {
   const cases = [
     [[], /security\.mode is required because .* has run in secured mode/],
+    [['--security.mode=open'], /has been secured.*security\.confirm-open/],
+    [['--security.mode=secured', '--security.confirm-open'], /confirm-open contradicts/],
     [['--listen.client.host=0.0.0.0'], /security\.mode is required because listen\.client\.host is 0\.0\.0\.0/],
     [['--listen.kafka.host=0.0.0.0', '--listen.kafka.port=0'], /required because listen\.kafka\.host is 0\.0\.0\.0/],
     [['--data.folder', join(data, 'broker-1')], /data directory of a single service: add --role/],
@@ -122,7 +124,7 @@ test('refuses settings that would expose or hide data, with exit code 2', async 
 test("names the broker's directory if it is lost, and starts once it is back", async () => {
   const [directoryOfBroker, saved] = [join(data, 'broker-1'), join(directory, 'saved')];
   renameSync(directoryOfBroker, saved);
-  await using failed = server(['--security.mode=open']);
+  await using failed = server(['--security.mode=open', '--security.confirm-open']);
   const { code, stderr } = await failed.ended;
   assert.match(stderr, /broker-1 is not the directory that has this server's records: put the original back/);
   assert.equal(code, 1);

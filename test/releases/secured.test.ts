@@ -33,6 +33,11 @@ async function assertRooms(client, topic) {
 }
 
 for (const { version, secured } of releases().filter((release) => 'secured' in release)) {
+  test(`the secured cluster of release ${version} does not start open`, async (t) => {
+    using directory = storeDirectory();
+    await assert.rejects(startFrozen(t, secured, directory.path), /has been secured/);
+  });
+
   test(`the secured cluster of release ${version}`, async (t) => {
     using directory = storeDirectory();
     await using fleet = await startFrozen(t, secured, directory.path, { secure: true });

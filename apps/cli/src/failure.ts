@@ -103,6 +103,7 @@ function adviceOf(error: DomainError): string | undefined {
     return `a longer --timeout if the server is slow, ${connectionAdvice.unreachable}`;
   if (fault !== undefined) return connectionAdvice[fault];
   if (code === 'UNAUTHORIZED') return denialAdvice(message);
+  if (code === 'LAST_ADMINISTRATOR') return 'fleetmq acl grant for another administrator, or --confirm-lockout';
   if (code === 'USER_NOT_FOUND') return 'fleetmq user list';
   if (code === 'TIMEOUT') return 'check whether the request took effect, then retry with a longer --timeout';
   if (code === 'NOT_AVAILABLE')

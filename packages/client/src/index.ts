@@ -12,7 +12,7 @@ export {
   toOffset,
 } from '@fleetmq/shared';
 export type { HistoryCursor } from '@fleetmq/shared/internal';
-export type { Access, Acl, AclDecision, AclListing, Acls, ListAclsOptions } from './admin/acls.ts';
+export type { Access, Acl, AclDecision, AclListing, Acls, ListAclsOptions, LockoutOptions } from './admin/acls.ts';
 export { Admin, type AdminTopics } from './admin/admin.ts';
 export type { Backup } from './admin/backup.ts';
 export type {
@@ -104,7 +104,7 @@ export type {
   OffsetListing,
   TopicDescription,
 } from './admin/types.ts';
-export type { SetUserOptions, UserListing, Users } from './admin/users.ts';
+export type { Inheritance, SetUserOptions, UserListing, Users } from './admin/users.ts';
 export type {
   AccessToken,
   Identity,

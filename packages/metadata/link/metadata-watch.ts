@@ -7,6 +7,7 @@
  * - Listeners see each change once and in order. A snapshot reaches them as a diff against what they have.
  * - Events are applied only to the history that they belong to. Controllers check `stamp`, and refuse another's.
  * - A leader from an older term never replaces one from a newer term.
+ * - A node in open mode never gets the metadata of a secured cluster, so it cannot begin to serve that cluster's data.
  *
  * A message without events advances the version, because a controller sends it only after every event up to that
  * version. The watch retries forever: without controllers, a broker or gateway keeps serving its copy, whose age is
@@ -24,6 +25,7 @@ import {
   type MetadataSnapshotImage,
   supportedFeatures,
 } from '@fleetmq/metadata';
+import { securedDataError, securesData } from '@fleetmq/metadata/internal';
 import { eventFromProto, snapshotFromProto } from '@fleetmq/metadata/wire';
 import {
   assert,
@@ -83,6 +85,10 @@ export interface MetadataWatchOptions {
    * register there.
    */
   readonly onOtherCluster?: ((error: DomainError) => void) | undefined;
+  /** Whether the node runs in open mode. Default false. */
+  readonly isOpen?: boolean;
+  /** Called, perhaps repeatedly, when a node in open mode finds that the cluster is secured. The node must stop. */
+  readonly onSecuredData?: ((error: DomainError) => void) | undefined;
 }
 
 /**
@@ -459,6 +465,11 @@ export class MetadataWatch implements AsyncDisposable {
   }
 
   #apply(version: MetadataVersion, stamp: number, events: readonly MetadataEvent[], source: 'log' | 'snapshot'): void {
+    if (this.#options.isOpen === true && events.some(securesData)) {
+      const error = securedDataError();
+      this.#options.onSecuredData?.(error);
+      throw error;
+    }
     if (!this.isLoaded) unlockImage(this.#image);
     this.#image.apply(version, events);
     this.#stamp = stamp;

@@ -41,6 +41,7 @@ export {
   segmentMarker,
   segmentSettingAt,
 } from './retention-granularity.ts';
+export * from './secured-data.ts';
 export * from './servers.ts';
 export { amountInWords, fullDescription, rangeSentence, withoutLinks } from './setting-text.ts';
 export { isBackedUp, normalizeTopicConfigFor } from './settings.ts';

@@ -7,7 +7,13 @@
 import { partitionAclsLevel, requireLevel } from '@fleetmq/metadata';
 import { endUsersLevel } from '@fleetmq/metadata/internal';
 import type { Caller } from '@fleetmq/security';
-import { checkTokenScope, requireOperationLevel, type ScopeGrant, type TokenScope } from '@fleetmq/security/internal';
+import {
+  checkTokenScope,
+  requireMatchableGrant,
+  requireOperationLevel,
+  type ScopeGrant,
+  type TokenScope,
+} from '@fleetmq/security/internal';
 import { DomainError, randomId } from '@fleetmq/shared';
 import { endUserTokenPrefix } from '@fleetmq/shared/internal';
 import type { LoginDeps } from './deps.ts';
@@ -81,7 +87,9 @@ function checkScope({ scope: grants, subject }: TokenRequest): TokenScope {
     throw new DomainError('INVALID_REQUEST', text);
   }
   const checked = checkTokenScope(grants, subject);
-  const { scope } = checked;
+  const { scope, endUser } = checked;
+  const keyed = [...(endUser?.keyGrants ?? []), ...(endUser?.memberGrants ?? [])].map(({ grant }) => grant);
+  for (const grant of [...scope, ...keyed]) requireMatchableGrant(grant, () => false);
   const { length } = scope.flatMap(({ partitions = [] }) => partitions);
   if (length > partitionsMax) {
     throw new DomainError('INVALID_REQUEST', `a token's scope can name ${partitionsMax} partitions, not ${length}`);

@@ -84,6 +84,8 @@ export interface BrokerPorts {
   readonly canGrow?: boolean | undefined;
   /** Called once if the broker cannot continue because a newer incarnation has started. Dispose of the broker then. */
   readonly onFatal: (error: unknown) => void;
+  /** Called if the broker runs in open mode and the cluster is secured. It must then be stopped. */
+  readonly onSecuredData?: (error: Error) => void;
   /** Called if a controlled shutdown could not back up the last records. */
   readonly onLastUploadFailed?: () => void;
 }

@@ -34,6 +34,7 @@ export const brokerService: ServiceDefinition<typeof brokerSchema, Broker> = {
       listServerDirectory: context.listServerDirectory,
       canGrow: server !== undefined,
       onFatal: (error) => fail('the broker hit an unrecoverable error', error),
+      onSecuredData: (error) => fail(error.message, error, { needsOperator: true }),
       onLastUploadFailed: () => {
         process.exitCode = 1;
       },

@@ -61,6 +61,8 @@ export interface ControllerPorts {
   readonly onFatal: (error: unknown) => void;
   /** See `NodePorts`. */
   readonly onStaleDirectory?: (error: DomainError) => void;
+  /** See `NodePorts`. */
+  readonly onSecuredData?: (error: DomainError) => void;
   /** Replaces the files of the data directory, for in-memory clusters. By default, real files are used. */
   readonly disk?: Disk;
   /** See `ServiceContext`. */

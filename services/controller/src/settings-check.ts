@@ -16,6 +16,10 @@ export function checkConfig(config: ControllerConfig): void {
   if (security.bootstrap.reset && security.bootstrap['password-file'] === undefined) {
     throw new DomainError('INVALID_CONFIG', 'security.bootstrap.reset needs security.bootstrap.password-file');
   }
+  // If it were left in place, it would let a later slip open the data again.
+  if (security.mode === 'secured' && security['confirm-open']) {
+    throw new DomainError('INVALID_CONFIG', 'security.confirm-open contradicts security.mode = secured: remove it');
+  }
   if (raft['heartbeat-ms'] * 2 > raft['election-timeout-ms']) {
     throw new DomainError(
       'INVALID_CONFIG',

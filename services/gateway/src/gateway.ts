@@ -71,6 +71,8 @@ export interface GatewayPorts {
    * restart.
    */
   readonly onOtherCluster?: (error: DomainError) => void;
+  /** Called if the gateway runs in open mode and the cluster is secured. It must then be stopped. */
+  readonly onSecuredData?: (error: DomainError) => void;
   /** See `ServiceContext`. The listeners must be there before the gateway starts. */
   readonly localLanes?: ServiceContext['localLanes'];
   readonly localControllerId?: ServiceContext['localControllerId'];

@@ -22,6 +22,7 @@ export const gatewayService: ServiceDefinition<typeof gatewaySchema, Gateway> = 
     const gateway = await createGateway(config, {
       ...nodePorts(logger),
       onOtherCluster,
+      onSecuredData: (error) => fail(error.message, error, { needsOperator: true }),
       localLanes,
       localControllerId,
       assertWritable,

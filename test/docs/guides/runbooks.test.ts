@@ -275,7 +275,7 @@ describe('the runbooks', needsHosts, () => {
 
   test('reset the password and the ACLs of a cluster', async () => {
     const file = '/etc/fleetmq/controller.yaml';
-    await first.run('fleetmq acl revoke admin --operation all --cluster --yes');
+    await first.run('fleetmq acl revoke admin --operation all --cluster --yes --confirm-lockout');
     await assert.rejects(type('fleetmq user list'), { code: 4 });
     const [, reset] = settingsOf("The administrator's password is lost");
     for (const host of hosts) {

@@ -20,9 +20,9 @@ import { type Column, printRows } from '../output/print.ts';
 import { countOf, listOf } from '../output/words.ts';
 import { type CommonOptions, ifAvailable, sayIfDryRun, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
-import { warnIfLastAdministrator } from './administrators.ts';
+import { type LockoutOption, warnIfLastAdministrator } from './administrators.ts';
 
-interface RuleOptions extends DestructiveOptions, PermissionOptions {
+interface RuleOptions extends DestructiveOptions, PermissionOptions, LockoutOption {
   readonly host?: readonly string[];
   readonly deny?: boolean;
 }
@@ -81,7 +81,7 @@ export async function deny(terminal: Terminal, principal: string, options: RuleO
     await warnIfOwn(terminal, options, client, principal);
     await warnIfLastAdministrator(terminal, options, client.admin, ({ acls }) => ({ acls: [...acls, ...rules] }));
     if (!(await confirm(terminal, options, { action, plain: { acls: rules } }))) return;
-    await client.admin.acls.create(rules);
+    await client.admin.acls.create(rules, { confirmLockout: options.confirmLockout });
     await printRows(terminal, options.output, rules, columns);
   });
 }
@@ -116,7 +116,8 @@ export async function revoke(terminal: Terminal, principal: string, options: Rul
     if (!(await confirm(terminal, options, { action, plain }))) return;
     // In this order, the other partitions are never without their rule.
     for (const chunk of chunksOf(kept, perRequestMax)) await client.admin.acls.create(chunk);
-    for (const chunk of chunksOf(rules, perRequestMax)) await client.admin.acls.delete(chunk);
+    const { confirmLockout } = options;
+    for (const chunk of chunksOf(rules, perRequestMax)) await client.admin.acls.delete(chunk, { confirmLockout });
     await printRows(terminal, options.output, rules, columns);
     await say(terminal, options, `deleted ${countOf(rules.length, 'rule')}${keeping}`);
   });
@@ -192,7 +193,7 @@ function filterOf(options: RuleOptions): (rule: AclListing) => boolean {
 }
 
 /** `allow User:alice READ on topic orders from 10.0.0.7`. */
-function formatRule(rule: AclListing): string {
+export function formatRule(rule: AclListing): string {
   const host = rule.host === '*' ? '' : ` from ${rule.host}`;
   return `${rule.allow ? 'allow' : 'deny'} ${rule.principal} ${formatGrant(rule)}${host}`;
 }

@@ -1,6 +1,7 @@
-/** Warns before a change leaves a cluster without an administrator: a principal that may ALTER the cluster, and so its ACLs. */
+/** Warns before a change leaves a cluster without an administrator, so that a prompt or a dry run shows what the server would refuse. */
 import type { AclListing, Admin } from '@fleetmq/client';
-import { AclIndex, checkAcl } from '@fleetmq/security';
+import { checkAcl } from '@fleetmq/security';
+import { hasAdministrator } from '@fleetmq/security/internal';
 import { say } from '../output/notices.ts';
 import { type CommonOptions, ifAvailable } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
@@ -10,7 +11,9 @@ interface Access {
   readonly acls: readonly AclListing[];
 }
 
-const alterCluster = { operation: 'ALTER', resourceType: 'cluster', resourceName: '*' } as const;
+export interface LockoutOption {
+  readonly confirmLockout?: boolean;
+}
 
 /** `change` returns the users and ACLs that the command would leave. A caller who cannot list them gets no warning. */
 export async function warnIfLastAdministrator(
@@ -24,7 +27,7 @@ export async function warnIfLastAdministrator(
   );
   if (lists === undefined) return;
   const now = { users: lists[0].map(({ name }) => name), acls: lists[1] };
-  if (!hasAdministrator(now) || hasAdministrator({ ...now, ...change(now) })) return;
+  if (!keepsAdministrator(now) || keepsAdministrator({ ...now, ...change(now) })) return;
   const advice = 'first give another principal ALTER on the cluster with fleetmq acl grant';
   // Not subject to --quiet, because undoing the change takes access to the controllers' machines.
   await say(
@@ -34,13 +37,6 @@ export async function warnIfLastAdministrator(
   );
 }
 
-function hasAdministrator({ users, acls }: Access): boolean {
-  const rules = acls.filter(({ resourceType }) => resourceType === 'cluster').map(checkAcl);
-  const index = new AclIndex(rules);
-  // Only password users can be looked up. Certificates, OIDC users and groups are assumed to exist.
-  const exists = (principal: string): boolean =>
-    /^(Group:|User:(.*\bCN *=|oidc:|\*$))/.test(principal) || users.includes(principal.slice('User:'.length));
-  return rules.some(
-    ({ principal, host }) => exists(principal) && index.decide({ principal, host, groups: [] }, alterCluster).allowed,
-  );
+function keepsAdministrator({ users, acls }: Access): boolean {
+  return hasAdministrator(users, acls.filter(({ resourceType }) => resourceType === 'cluster').map(checkAcl));
 }

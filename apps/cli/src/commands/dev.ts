@@ -33,6 +33,7 @@ interface DevOptions extends QuietOption {
   readonly timeout: number;
   readonly logLevel?: string;
   readonly secure?: boolean;
+  readonly 'security.confirmOpen'?: boolean;
   readonly 'backup.url'?: string;
 }
 
@@ -48,6 +49,7 @@ export async function dev(terminal: Terminal, options: DevOptions): Promise<void
   const security = options.secure ? await prepareLocalSecurity(options.data, fleetSize(options)) : undefined;
   const flags = options.logLevel === undefined ? [] : [`--log.level=${options.logLevel}`];
   const backup = options['backup.url'] === undefined ? [] : [`--backup.url=${options['backup.url']}`];
+  const consent = options['security.confirmOpen'] ? ['--security.confirm-open=true'] : [];
   const running = new Set<ServiceProcess>();
   const killAll = (): void => {
     for (const member of running) member.signal('SIGKILL');
@@ -68,7 +70,7 @@ export async function dev(terminal: Terminal, options: DevOptions): Promise<void
       startTimeoutMs: options.timeout,
       security,
       entryPoint: mainOf,
-      flags: { controller: [...flags, ...slowHeartbeats], broker: [...flags, ...backup], gateway: flags },
+      flags: { controller: [...flags, ...slowHeartbeats, ...consent], broker: [...flags, ...backup], gateway: flags },
       signal: terminal.interrupted,
       onStarted: (member) => {
         running.add(member);

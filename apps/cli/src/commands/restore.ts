@@ -33,6 +33,7 @@ interface RestoreOptions extends DestructiveOptions {
   readonly replicationFactor?: number;
   readonly config?: readonly Pair[];
   readonly partial?: boolean;
+  readonly confirmOpen?: boolean;
 }
 
 export async function restore(terminal: Terminal, options: RestoreOptions): Promise<void> {
@@ -122,6 +123,7 @@ async function createPlan(
     clusterId,
     replicationFactor,
     config: Object.fromEntries(config),
+    confirmOpen: options.confirmOpen,
     ...bounds,
   });
 }

@@ -1,16 +1,17 @@
 /** `fleetmq user`. */
 import { randomBytes } from 'node:crypto';
-import type { Admin, UserListing } from '@fleetmq/client';
+import type { Admin, Inheritance, UserListing } from '@fleetmq/client';
 import { DomainError } from '@fleetmq/shared';
 import { confirm, type DestructiveOptions, requireConfirmable } from '../confirm.ts';
 import { promptHidden, readSecret } from '../connection/secrets.ts';
 import { CommandError, describeFailure, exitCode, UsageError } from '../failure.ts';
 import { say } from '../output/notices.ts';
 import { type Column, printOne, printRows } from '../output/print.ts';
-import { countOf } from '../output/words.ts';
+import { countOf, listOf } from '../output/words.ts';
 import { type CommonOptions, ifAvailable, sayDone, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
-import { warnIfLastAdministrator } from './administrators.ts';
+import { formatRule } from './acl.ts';
+import { type LockoutOption, warnIfLastAdministrator } from './administrators.ts';
 
 interface PasswordOptions extends CommonOptions {
   readonly newPasswordFile?: string;
@@ -50,12 +51,17 @@ export async function createUser(terminal: Terminal, name: string, options: Pass
       });
     }
     const password = await newPassword();
-    await admin.users.set(name, password, { iterations: options.iterations });
-    const count = await countAcls(admin, name, options);
-    const rights =
-      count > 0 ? `who inherits ${countOf(count, 'existing ACL')}` : 'who needs permissions from fleetmq acl grant';
-    await report(terminal, options, `created user ${name}, ${rights}`, name, password);
+    const inherited = await admin.users.set(name, password, { iterations: options.iterations });
+    const inherits = inherited.inheritedAcls.length + inherited.inheritedQuotas.length > 0;
+    const text = `created user ${name}, ${describeInheritance(inherited)}`;
+    await report(terminal, options, text, { name, ...(inherits && inherited) }, password);
   });
+}
+
+function describeInheritance({ inheritedAcls: acls, inheritedQuotas: quotas }: Inheritance): string {
+  const limits = quotas.length === 0 ? '' : `; ${countOf(quotas.length, 'existing quota')} will apply too`;
+  if (acls.length === 0) return `who needs permissions from fleetmq acl grant${limits}`;
+  return `who inherits ${countOf(acls.length, 'existing ACL')}: ${listOf(acls.map(formatRule))}${limits}`;
 }
 
 export async function setPassword(terminal: Terminal, name: string, options: PasswordOptions): Promise<void> {
@@ -68,7 +74,7 @@ export async function setPassword(terminal: Terminal, name: string, options: Pas
     const effect = keepPrevious
       ? 'and kept the previous one if it has changed: fleetmq user list shows until when'
       : 'who must log in again if it has changed';
-    await report(terminal, options, `set the password of ${name}, ${effect}`, name, password);
+    await report(terminal, options, `set the password of ${name}, ${effect}`, { name }, password);
   });
 }
 
@@ -79,7 +85,11 @@ export async function revokePreviousPassword(terminal: Terminal, name: string, o
   });
 }
 
-export async function deleteUser(terminal: Terminal, name: string, options: DestructiveOptions): Promise<void> {
+export async function deleteUser(
+  terminal: Terminal,
+  name: string,
+  options: DestructiveOptions & LockoutOption,
+): Promise<void> {
   const action = `delete user ${name} and end their sessions`;
   requireConfirmable(terminal, options, action);
   await withClient(terminal, options, async (client) => {
@@ -91,7 +101,7 @@ export async function deleteUser(terminal: Terminal, name: string, options: Dest
     const isSelf = (await client.whoAmI()).principal === `User:${name}`;
     const plan = { action: isSelf ? `${action}, including this one` : action, plain: { name, deleted: false, acls } };
     if (!(await confirm(terminal, options, plan))) return;
-    await client.admin.users.delete(name);
+    await client.admin.users.delete(name, { confirmLockout: options.confirmLockout });
     await sayDone(terminal, options, `deleted user ${name}`, { name, deleted: true, acls });
     if (acls === 0) return;
     await say(
@@ -127,11 +137,11 @@ async function report(
   terminal: Terminal,
   options: PasswordOptions,
   text: string,
-  name: string,
+  user: { readonly name: string },
   password: string,
 ): Promise<void> {
-  if (options.generatePassword !== true) return await sayDone(terminal, options, text, { name });
-  await printOne(terminal, options.output, { name, password }, () => [password]);
+  if (options.generatePassword !== true) return await sayDone(terminal, options, text, user);
+  await printOne(terminal, options.output, { ...user, password }, () => [password]);
   await say(terminal, options, text);
 }
 

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { collectNames } from '../arguments/parse.ts';
 import { parsePrincipal } from '../arguments/permissions.ts';
 import type { Terminal } from '../terminal.ts';
-import { checked, clusterCommand, destructive, examples, lazyActions, repeatable } from './options.ts';
+import { checked, clusterCommand, destructive, examples, lazyActions, lockoutOption, repeatable } from './options.ts';
 import { permissionOptions } from './permissions.ts';
 
 const aclHelp = `
@@ -48,11 +48,13 @@ export function addAcl(program: Command, terminal: Terminal): void {
     .action(action((m) => m.grant));
   destructive(command('deny', 'forbid operations, whatever other rules allow'))
     .option(...hostOption)
+    .option(...lockoutOption)
     .addHelpText('after', examples("fleetmq acl deny Group:interns --operation all --topic 'payroll*'"))
     .action(action((m) => m.deny));
   destructive(command('revoke', "delete a principal's allow rules that match every given option"))
     .option(...hostOption)
     .option('--deny', 'delete deny rules instead')
+    .option(...lockoutOption)
     .description(revokeHelp)
     .addHelpText(
       'after',

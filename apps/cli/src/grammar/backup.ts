@@ -87,6 +87,10 @@ export function addBackup(program: Command, terminal: Terminal): void {
       .option('--cluster <id>', clusterHelp)
       .option('-r, --replication-factor <count>', 'replicas per partition', checked(parsePositive))
       .option('-c, --config <name=value>', 'override a topic setting (repeatable)', repeatable(collectSetting))
+      .option(
+        '--confirm-open',
+        "restore a secured cluster's data into this open cluster, where every client can read it",
+      )
       .option('--partial', 'skip and list whatever is missing or corrupt, and exit with 0')
       .addOption(stallTimeoutOption()),
   )

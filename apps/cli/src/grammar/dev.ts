@@ -11,8 +11,8 @@ line of JSON, in which \`kafka\` is for [Kafka clients](docs/using/kafka.md). An
 same number of controllers and at least as many brokers as before.
 
 With --secure, the CA and the password of the user \`admin\` are kept in \`security\` in the data directory, and the
-line of JSON gains \`"security": { "caFile", "user", "passwordFile" }\`. You can restart the same directory with or
-without the option.`;
+line of JSON gains \`"security": { "caFile", "user", "passwordFile" }\`. A directory that has run with --secure does not
+start without it, until you have given --security.confirm-open once.`;
 
 export function addDev(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/dev.ts'));
@@ -20,6 +20,7 @@ export function addDev(program: Command, terminal: Terminal): void {
     .command('dev')
     .summary('run a multi-node cluster as local processes until Ctrl-C')
     .option('--secure', 'require TLS and logins, with a CA and an administrator that are kept in the data directory')
+    .option('--security.confirm-open', 'turn logins off for a data directory that has run with --secure')
     .option('--controllers <count>', 'the number of controllers', checked(parsePositive), 3)
     .option('--brokers <count>', 'the number of brokers', checked(parsePositive), 3)
     .option('--data <directory>', 'where to keep data and logs', '.fleetmq')

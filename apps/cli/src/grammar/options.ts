@@ -153,3 +153,5 @@ export function lazyActions<Module>(
     async (...args) =>
       pick(await load())(terminal, ...(args as never[]));
 }
+
+export const lockoutOption = ['--confirm-lockout', 'do it even if that removes the last administrator'] as const;

@@ -2,7 +2,7 @@
 import { type Command, Option } from 'commander';
 import { parseDelay, parsePositive } from '../arguments/parse.ts';
 import type { Terminal } from '../terminal.ts';
-import { checked, clusterCommand, destructive, examples, lazyActions } from './options.ts';
+import { checked, clusterCommand, destructive, examples, lazyActions, lockoutOption } from './options.ts';
 
 export function addUser(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/user.ts'));
@@ -36,7 +36,8 @@ export function addUser(program: Command, terminal: Terminal): void {
     .addHelpText('after', examples('fleetmq user list'))
     .action(action((m) => m.listUsers));
   destructive(clusterCommand(user, 'delete <user>', 'delete a user and end their sessions'))
-    .description("The user's ACLs and quotas remain.")
+    .option(...lockoutOption)
+    .description("The user's ACLs and quotas remain, and a new user with that name inherits them.")
     .addHelpText('after', examples('fleetmq user delete alice'))
     .action(action((m) => m.deleteUser));
 }

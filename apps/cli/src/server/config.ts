@@ -96,6 +96,7 @@ const ownSchema = z.strictObject({
       cert: ownCertificates,
       key: ownCertificates,
     }),
+    'confirm-open': controllerService.schema.shape.security.shape['confirm-open'],
     bootstrap: controllerService.schema.shape.security.shape.bootstrap,
   }),
   log: gatewayService.schema.shape.log,

@@ -113,6 +113,7 @@ export function modeOf(config: ServerConfig): 'open' | 'secured' {
   const exposed = listenersOf(config).find(({ host }) => !loopbackHosts.includes(host));
   if (exposed === undefined && !existsSync(localSecurityDirectory(data.folder))) return 'open';
   const reason = exposed ? `listen.${exposed.name} is ${exposed.host}` : `${data.folder} has run in secured mode`;
-  const advice = 'set it to secured, or to open to give every client full access';
+  const confirmation = exposed ? '' : ', the first time with security.confirm-open,';
+  const advice = `set it to secured, or to open${confirmation} to give every client full access`;
   throw new DomainError('INVALID_CONFIG', `security.mode is required because ${reason}: ${advice}`);
 }

@@ -189,8 +189,9 @@ async function startServices(config: ServerConfig, context: ServiceContext, memb
     await waitForLeader(controller, context);
     broker = await startBroker();
   }
-  const isOpenByDefault = config.security.mode === undefined;
-  const lease = restoresItself ? await broker.backup.restoreOnStart(isOpenByDefault, context.stopping) : undefined;
+  const lease = restoresItself
+    ? await broker.backup.restoreOnStart(restoreModeOf(config), context.stopping)
+    : undefined;
   if (config.security.mode === 'secured') await waitForLogins(controller, context.stopping);
   const { listeners, stop } = await start(gatewayService, `--listen.client.host=${listen.client.host}`);
   // The process stays, because a supervisor would restart it, and it would then take the history back.
@@ -211,6 +212,11 @@ async function startServices(config: ServerConfig, context: ServiceContext, memb
     handedBack: handedBack.promise,
     [Symbol.asyncDispose]: () => services.disposeAsync(),
   };
+}
+
+function restoreModeOf({ security }: ServerConfig): Parameters<Broker['backup']['restoreOnStart']>[0] {
+  const refusesSecured = security.mode !== 'secured' && !security['confirm-open'];
+  return { isOpenByDefault: security.mode === undefined, refusesSecured };
 }
 
 function describeServer(

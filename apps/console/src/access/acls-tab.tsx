@@ -5,9 +5,10 @@ import { type Closable, FormDialog, useDialog } from '../ui/dialog.tsx';
 import { Button, Field, type FormValues, SearchBox, Select, useSearch } from '../ui/form.tsx';
 import { IconButton } from '../ui/icon.tsx';
 import { Badge, Card } from '../ui/layout.tsx';
-import { Empty, Loaded, Notice } from '../ui/states.tsx';
+import { Empty, Loaded } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { aclText, GrantFields, grantsOf, resourceText } from './grants.tsx';
+import { useLockout } from './lockout.tsx';
 
 export function AclsTab() {
   const acls = useResource('acls', ({ admin }, signal) => admin.acls.list({ signal }), 10_000);
@@ -75,11 +76,13 @@ export function AclsTab() {
 
 function CreateAclDialog({ onClose }: Closable) {
   const { acls } = useClient().admin;
+  const [lockout, guarded] = useLockout();
   const create = async (values: FormValues) => {
     const allow = values.text('effect') === 'Allow';
     const rule = { principal: values.text('principal'), host: values.text('host') || '*', allow };
     const grants = grantsOf(values);
-    await acls.create(grants.map((grant) => ({ ...rule, ...grant })));
+    const rules = grants.map((grant) => ({ ...rule, ...grant }));
+    await guarded(values, (options) => acls.create(rules, options));
     return grants.length === 1 ? 'Added the ACL.' : `Added ${grants.length} ACLs.`;
   };
   return (
@@ -90,24 +93,25 @@ function CreateAclDialog({ onClose }: Closable) {
         <Select label="Effect" name="effect" options={['Allow', 'Deny']} hint="A deny rule wins, also against you." />
         <Field label="Host" name="host" placeholder="Any IP address" />
       </div>
+      {lockout}
     </FormDialog>
   );
 }
 
 function DeleteAclDialog({ acl, onClose }: Closable & { acl: AclListing }) {
   const { acls } = useClient().admin;
-  const remove = async () => {
-    await acls.delete(acl);
+  const [lockout, guarded] = useLockout();
+  const remove = async (values: FormValues) => {
+    await guarded(values, (options) => acls.delete(acl, options));
     return 'Deleted the ACL.';
   };
-  const isAdministrative = acl.allow && acl.resourceType === 'cluster' && ['ALTER', 'ALL'].includes(acl.operation);
   return (
     <FormDialog title="Delete this ACL?" action="Delete ACL" isDestructive onSubmit={remove} onClose={onClose}>
       <p>
         This deletes the rule to <strong>{aclText(acl)}</strong>.{' '}
         {acl.allow ? 'Clients that depend on it fail at once.' : 'Any allow rules that it overrides apply at once.'}
       </p>
-      {isAdministrative && <Notice tone="warning">Without any rule like this one, nobody can change the ACLs.</Notice>}
+      {lockout}
     </FormDialog>
   );
 }

@@ -1,14 +1,17 @@
-import type { UserListing } from '@fleetmq/client/web';
+import type { Inheritance, UserListing } from '@fleetmq/client/web';
+import { useState } from 'preact/hooks';
 import { formatTime, unknown } from '../format.ts';
 import { useClient } from '../state/client.ts';
-import { useResource } from '../state/resource.ts';
+import { reloadAll, useResource } from '../state/resource.ts';
 import { href } from '../state/route.ts';
-import { type Closable, FormDialog, useDialog } from '../ui/dialog.tsx';
+import { type Closable, Dialog, FormDialog, useDialog } from '../ui/dialog.tsx';
 import { Button, Field, type FormValues, SearchBox, useSearch } from '../ui/form.tsx';
 import { IconButton } from '../ui/icon.tsx';
 import { Card } from '../ui/layout.tsx';
 import { Empty, Loaded } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
+import { aclText } from './grants.tsx';
+import { useLockout } from './lockout.tsx';
 
 export function UsersTab() {
   const users = useResource('users', ({ admin }, signal) => admin.users.list({ signal }), 10_000);
@@ -74,6 +77,7 @@ export function UsersTab() {
 /** Changes the password of `user`, or else adds a user. */
 function PasswordDialog({ user, onClose }: Closable & { user?: string }) {
   const { users } = useClient().admin;
+  const [heir, setHeir] = useState<Heir | undefined>(undefined);
   const save = async (values: FormValues) => {
     const name = user ?? values.text('name');
     if (!isSecureContext) throw new Error('Setting a password from another machine needs HTTPS.');
@@ -82,11 +86,15 @@ function PasswordDialog({ user, onClose }: Closable & { user?: string }) {
     if (user === undefined && (await users.list()).some((existing) => existing.name === name)) {
       throw new Error(`The user ${name} already exists.`);
     }
-    await users.set(name, values.text('password'));
-    return user === undefined
-      ? `Added ${name}, who can do nothing until an ACL allows it.`
-      : `Changed the password of ${name}.`;
+    const inherited = await users.set(name, values.text('password'));
+    if (user !== undefined) return `Changed the password of ${name}.`;
+    if (inherited.inheritedAcls.length + inherited.inheritedQuotas.length === 0)
+      return `Added ${name}, whom no ACL names yet.`;
+    setHeir({ name, ...inherited });
+    reloadAll();
+    return undefined;
   };
+  if (heir !== undefined) return <InheritanceDialog heir={heir} onClose={onClose} />;
   return (
     <FormDialog
       title={user === undefined ? 'Add a user' : 'Change the password'}
@@ -107,18 +115,42 @@ function PasswordDialog({ user, onClose }: Closable & { user?: string }) {
   );
 }
 
+interface Heir extends Inheritance {
+  readonly name: string;
+}
+
+/** A toast would disappear before the rules have been read. */
+function InheritanceDialog({ heir: { name, inheritedAcls, inheritedQuotas }, onClose }: Closable & { heir: Heir }) {
+  return (
+    <Dialog title={`Added ${name}, who inherits existing rules`} onClose={onClose}>
+      <p>These already named the user, and apply now. Delete any that were meant for an earlier user with this name.</p>
+      <ul>
+        {inheritedAcls.map((acl) => (
+          <li key={JSON.stringify(acl)}>{aclText(acl)}</li>
+        ))}
+        {inheritedQuotas.map(({ clientId }) => (
+          <li key={clientId}>a quota for {clientId === undefined ? 'all clients' : `the client ${clientId}`}</li>
+        ))}
+      </ul>
+      <Button onClick={onClose}>Done</Button>
+    </Dialog>
+  );
+}
+
 function DeleteUserDialog({ user, onClose }: Closable & { user: string }) {
   const { users } = useClient().admin;
-  const remove = async () => {
-    await users.delete(user);
+  const [lockout, guarded] = useLockout();
+  const remove = async (values: FormValues) => {
+    await guarded(values, (options) => users.delete(user, options));
     return `Deleted user ${user}.`;
   };
   return (
     <FormDialog title="Delete this user?" action="Delete user" isDestructive onSubmit={remove} onClose={onClose}>
       <p>
         This deletes the password of <strong>{user}</strong>, revokes their tokens and disconnects their clients. ACLs
-        and quotas that name the user remain.
+        and quotas that name the user remain, and a new user with this name inherits them.
       </p>
+      {lockout}
     </FormDialog>
   );
 }

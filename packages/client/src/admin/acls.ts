@@ -51,12 +51,19 @@ export interface Access extends Omit<Grant, 'prefixed'> {
   readonly host?: string | undefined;
 }
 
+/** For a change that can remove the last administrator, which is the last principal that may ALTER the cluster. */
+export interface LockoutOptions extends CallBounds {
+  /** Makes the change even if it does. A secured cluster otherwise refuses it with LAST_ADMINISTRATOR. Default false. */
+  readonly confirmLockout?: boolean | undefined;
+}
+
 export interface AclDecision {
   readonly allowed: boolean;
   /** Undefined if no rule matches, which denies the access. */
   readonly decidedBy: AclListing | undefined;
 }
 
+export const lockoutRules: Rules<Omit<LockoutOptions, keyof CallBounds>> = { confirmLockout: is.boolean };
 const aclRules: Rules<Acl> = { principal: is.string, host: is.string, allow: is.boolean, ...grantRules };
 const accessRules: Rules<Access> = {
   principal: is.string,
@@ -86,7 +93,8 @@ export class Acls {
   /**
    * Adds one ACL, or up to 1,000 atomically. Adding one that exists changes nothing. Kafka: `createAcls`.
    *
-   * @throws INVALID_REQUEST for a rule that could never match, such as one for `alice` instead of `User:alice`.
+   * @throws INVALID_REQUEST for a rule that could never match, such as one for `alice` instead of `User:alice`, or for a name that ends in a space.
+   * @throws LAST_ADMINISTRATOR if it would deny the last administrator.
    * @throws UNSUPPORTED_VERSION if the cluster's `metadata.version` is below 6, below 16 for `partitions`, or below 20
    * for a certificate's whole subject, CREATE on the cluster, DESCRIBE_CONFIGS, ALTER_CONFIGS or IDEMPOTENT_WRITE.
    * @example
@@ -95,9 +103,9 @@ export class Acls {
    *   { principal: 'User:billing', operation: 'READ', resourceType: 'group', resourceName: 'billing-', prefixed: true },
    * ]);
    */
-  async create(acls: Acl | readonly Acl[], options: CallBounds = {}): Promise<void> {
-    const request = { clientId: this.#calls.clientId, acls: aclsToProto(acls) };
-    const bounds = checkBounds('acls.create()', options);
+  async create(acls: Acl | readonly Acl[], options: LockoutOptions = {}): Promise<void> {
+    const { confirmLockout = false, ...bounds } = checkCall('acls.create()', options, lockoutRules);
+    const request = { clientId: this.#calls.clientId, acls: aclsToProto(acls), confirmLockout };
     const { metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.createAcls, request, call), 'create ACLs'),
     );
@@ -108,10 +116,12 @@ export class Acls {
    * Deletes exactly the given ACLs, up to 1,000, and returns how many of them existed. The count is too low if the call
    * had to be retried after its response was lost. Unlike Kafka's `deleteAcls`, it takes no filter: pass the result of
    * `list`.
+   *
+   * @throws LAST_ADMINISTRATOR if it would leave no administrator.
    */
-  async delete(acls: Acl | readonly Acl[], options: CallBounds = {}): Promise<number> {
-    const request = { clientId: this.#calls.clientId, acls: aclsToProto(acls) };
-    const bounds = checkBounds('acls.delete()', options);
+  async delete(acls: Acl | readonly Acl[], options: LockoutOptions = {}): Promise<number> {
+    const { confirmLockout = false, ...bounds } = checkCall('acls.delete()', options, lockoutRules);
+    const request = { clientId: this.#calls.clientId, acls: aclsToProto(acls), confirmLockout };
     if (request.acls.length === 0) return 0;
     const { deletedCount, metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.deleteAcls, request, call), 'delete ACLs'),
@@ -171,7 +181,7 @@ function aclsToProto(acls: Acl | readonly Acl[]): Omit<WireAcl, '$typeName'>[] {
   return checkEach<Acl>('an ACL', acls, aclRules).map(completeAcl).map(grantToProto);
 }
 
-function completeAcl(acl: Acl | WireAcl): AclListing {
+export function completeAcl(acl: Acl | WireAcl): AclListing {
   const { principal, host = '*', allow = true } = acl;
   checkArgument('principal', principal, is.string);
   return { principal, host, allow, ...completeGrant(acl) };

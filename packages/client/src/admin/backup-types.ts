@@ -117,6 +117,8 @@ export interface PlanRestoreOptions extends CallBounds {
   readonly replicationFactor?: number | undefined;
   /** Topic settings that override those in the backup. */
   readonly config?: Readonly<Record<string, string>> | undefined;
+  /** Confirms that another cluster's secured data is to be restored into this open cluster, where every client can read it. Default false. */
+  readonly confirmOpen?: boolean | undefined;
 }
 
 /** A topic that a restore creates. */

@@ -182,6 +182,7 @@ export class Backup {
       at: time,
       replicationFactor: countRule,
       config: objectRule,
+      confirmOpen: is.boolean,
     };
     const {
       clusterId = '',
@@ -190,6 +191,7 @@ export class Backup {
       at,
       replicationFactor = 0,
       config,
+      confirmOpen = false,
       ...bounds
     } = checkCall('backup.plan()', options, rules);
     const request = {
@@ -199,6 +201,7 @@ export class Backup {
       newName,
       replicationFactor,
       config: toSettings(config),
+      confirmOpen,
       ...(at !== undefined && { time: timestampFromMs(Math.floor(Number(at))) }),
     };
     const { summary } = await this.#calls.idempotent({ timeoutMs: longCallMs, ...bounds }, async (channel, call) =>

@@ -81,7 +81,7 @@ export class Quotas {
     const { quotas } = await this.#calls.idempotent(checkBounds('quotas.list()', options), async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.listQuotas, request, call), 'list quotas'),
     );
-    return quotas.map(fromWire);
+    return quotas.map(quotaFromWire);
   }
 
   async #send(verb: 'set' | 'delete', quotas: readonly Quota[], options: CallBounds): Promise<void> {
@@ -105,7 +105,7 @@ function toWire(quota: Quota) {
   };
 }
 
-function fromWire(quota: WireQuota): Quota {
+export function quotaFromWire(quota: WireQuota): Quota {
   const { user, clientId, produceBytesPerSecond, consumeBytesPerSecond, requestTimePerSecond } = quota;
   return {
     ...(user !== '' && { user }),

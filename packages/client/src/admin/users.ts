@@ -7,8 +7,10 @@ import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { checkBody, toClientError } from '../rpc/errors.ts';
+import { type AclListing, completeAcl, type LockoutOptions, lockoutRules } from './acls.ts';
 import { countRule } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';
+import { type Quota, quotaFromWire } from './quotas.ts';
 
 export interface SetUserOptions extends CallBounds {
   /**
@@ -34,6 +36,14 @@ export interface UserListing {
   readonly previousPasswordExpiresAt?: Date;
 }
 
+/** What already named a user when it was created, such as the rules of a deleted user with that name. It applies to the new user. */
+export interface Inheritance {
+  /** The ACLs for `User:NAME`, up to 1,000. Those for `User:*` apply too, and are not listed. */
+  readonly inheritedAcls: readonly AclListing[];
+  /** The quotas that name the user, up to 1,000. */
+  readonly inheritedQuotas: readonly Quota[];
+}
+
 const keepMaxMs = 30 * 86_400_000;
 
 /** `admin.users`, which creates, lists and deletes the users who log in with a password. */
@@ -47,15 +57,15 @@ export class Users {
   /**
    * Creates a user, or changes a user's password and thereby revokes the user's tokens, unless `keepPreviousMs` delays that. Setting the same password with
    * the same `iterations` again keeps the tokens, and only lets an older password work with SCRAM-SHA-512 too.
-   * A new user can do nothing until an ACL allows it. Kafka:
+   * Returns the ACLs and quotas that a new user inherits, and does so again if the call is repeated. Kafka:
    * `alterUserScramCredentials`.
    *
-   * @throws INVALID_REQUEST for an empty password, or a name that begins with `User:`, `CN=` or `oidc:`.
+   * @throws INVALID_REQUEST for an empty password, a name that begins with `User:`, `CN=` or `oidc:`, or a new one with a space at either end.
    * @throws UNSUPPORTED_VERSION if the cluster's `metadata.version` is below 6.
    * @example
    * await client.admin.users.set('billing', process.env.BILLING_PASSWORD);
    */
-  async set(name: string, password: string, options: SetUserOptions = {}): Promise<void> {
+  async set(name: string, password: string, options: SetUserOptions = {}): Promise<Inheritance> {
     checkArgument('name', name, is.string);
     checkArgument('password', password, is.secret(is.string));
     const {
@@ -72,14 +82,19 @@ export class Users {
     const sha512 = await deriveCredential(password, { ...credential, hash: 'SHA-512' });
     const request = { clientId: this.#calls.clientId, name, ...credential, sha512 };
     const { rotatePassword, upsertScramUser } = AdminService.method;
-    const { metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) => {
+    const stored = await this.#calls.idempotent(bounds, async (channel, call) => {
       // An older cluster refuses this method, whereas it would ignore a new field and end the previous password.
       const response = isRotation
         ? await channel.unary(rotatePassword, { ...request, keepPrevious: durationFromMs(keepPreviousMs) }, call)
         : await channel.unary(upsertScramUser, { ...request, mechanism: scramMechanism }, call);
       return checkBody(response, `set user ${name}`);
     });
-    this.#calls.noteVersion(metadataVersion);
+    this.#calls.noteVersion(stored.metadataVersion);
+    if (!('inheritedAcls' in stored)) return { inheritedAcls: [], inheritedQuotas: [] };
+    return {
+      inheritedAcls: stored.inheritedAcls.map(completeAcl),
+      inheritedQuotas: stored.inheritedQuotas.map(quotaFromWire),
+    };
   }
 
   /**
@@ -101,12 +116,12 @@ export class Users {
    * Deletes a user, which revokes the user's tokens and ends the user's open streams. ACLs and quotas that name the
    * user remain, and would apply to a new user of the same name.
    *
-   * @throws USER_NOT_FOUND.
+   * @throws USER_NOT_FOUND, or LAST_ADMINISTRATOR if it would leave no administrator.
    */
-  async delete(name: string, options: CallBounds = {}): Promise<void> {
+  async delete(name: string, options: LockoutOptions = {}): Promise<void> {
     checkArgument('name', name, is.string);
-    const bounds = checkBounds('users.delete()', options);
-    const request = { clientId: this.#calls.clientId, name };
+    const { confirmLockout = false, ...bounds } = checkCall('users.delete()', options, lockoutRules);
+    const request = { clientId: this.#calls.clientId, name, confirmLockout };
     const response = await this.#calls.change('USER_NOT_FOUND', bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.deleteScramUser, request, call), `delete user ${name}`),
     );

@@ -16,8 +16,8 @@ const common = {
     .list(hostName)
     .optional()
     .describe(
-      'Host names besides localhost that the [DNS rebinding guard](docs/operating/browser-access.md#origins) ' +
-        'accepts. `*` allows any.',
+      'Further host names by which browsers may reach a listener without logins or TLS, despite the ' +
+        '[DNS rebinding guard](docs/operating/browser-access.md#host-names). `*` allows any.',
     ),
   tls: z
     .strictObject({
@@ -83,6 +83,13 @@ export const securitySettings = z.strictObject({
 
 export const controllerSecuritySettings = z.strictObject({
   ...common,
+  'confirm-open': z
+    .boolean()
+    .default(false)
+    .describe(
+      'Lets data that has been secured [start in open mode](docs/operating/security.md#returning-to-open-mode). ' +
+        'One start is enough, and secured mode refuses it.',
+    ),
   bootstrap: z
     .strictObject({
       user: text.default('admin').describe('The first administrator, who is created if the cluster has no users.'),

@@ -52,6 +52,7 @@ const advice: Readonly<Record<ErrorName, string>> = {
   GROUP_NOT_EMPTY: "stop the group's members first",
   TRANSACTION_ABORTED: 'call AbortTransaction to get the next epoch, then redo the transaction',
   TRANSACTION_COMMITTED: 'retry CommitTransaction to get the next epoch; the transaction can no longer be aborted',
+  LAST_ADMINISTRATOR: 'allow another principal to ALTER the cluster first, or confirm the lockout',
   USER_NOT_FOUND: 'check the name against the list of users',
   REBALANCE_IN_PROGRESS: 'join the group again; a new generation is being formed',
   MEMBER_FENCED: 'stop this member; a newer one has the same instance ID',

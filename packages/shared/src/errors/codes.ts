@@ -93,6 +93,7 @@ export const errorCodes = {
   INSTANCE_IN_USE: entry(60, 'failed_precondition'),
   INVALID_PATTERN: entry(61, 'invalid_argument'),
   PROCESSING_TIMEOUT: entry(62, 'failed_precondition'),
+  LAST_ADMINISTRATOR: entry(63, 'failed_precondition'),
 } as const satisfies Record<string, ErrorEntry>;
 
 export type ErrorName = keyof typeof errorCodes;

@@ -73,8 +73,14 @@ export function backupRoutes(context: RpcContext): ServiceRoutes {
       }
       if (!isIntact && chosen.isOwn) await coordinator.repair(signal);
     },
-    async planRestore({ time, config: settings, ...request }, { signal }) {
-      const wanted = { ...request, timeMs: time && timestampMs(time), config: new Map(Object.entries(settings)) };
+    async planRestore({ time, config: settings, confirmOpen, ...request }, { signal }) {
+      const refusesSecured = context.config.security.mode === 'open' && !confirmOpen;
+      const wanted = {
+        ...request,
+        refusesSecured,
+        timeMs: time && timestampMs(time),
+        config: new Map(Object.entries(settings)),
+      };
       const stores = coordinated();
       const localBytesMax = await backup.localHistoryBytesMax();
       const plan = await planRestore(wanted, {

@@ -90,6 +90,8 @@ export interface BrokerNodePorts
   readonly canGrow?: boolean | undefined;
   /** Called once if the node cannot continue because a newer incarnation has started. Dispose of the node then. */
   readonly onFatal: (error: unknown) => void;
+  /** See `BrokerPorts`. */
+  readonly onSecuredData?: ((error: Error) => void) | undefined;
 }
 
 /** Everything that a broker's RPC handlers need. Only they may change state through this interface. */
@@ -286,7 +288,10 @@ function linkControllers(config: BrokerConfig, ports: BrokerNodePorts, opened: A
   const controllers = parseControllers(config.controllers);
   const transportOf = (address: ControllerAddress) => transportAt(`http://${authorityOf(address)}`);
   const shared = { controllers, transportOf, clock, timers, random, logger, localControllerId };
-  const watch = opened.use(new MetadataWatch({ ...shared, watcher: `broker-${config.node.id}`, locksImage: true }));
+  const mode = { isOpen: config.security.mode === 'open', onSecuredData: ports.onSecuredData };
+  const watch = opened.use(
+    new MetadataWatch({ ...shared, ...mode, watcher: `broker-${config.node.id}`, locksImage: true }),
+  );
   const known = () => watch.controllers;
   const calls = new ControllerCalls({ ...shared, known, leaderId: () => watch.leaderId });
   watch.onNewLeader((leaderId) => calls.redirect(leaderId));

@@ -17,8 +17,16 @@ import {
 } from '@fleetmq/metadata';
 import { formerPasswordsLevel, withFormerPasswords, withoutKeptPassword } from '@fleetmq/metadata/internal';
 import { AclIndex, canonicalHost, checkAcl, toWireGrant } from '@fleetmq/security';
-import { certificateNamedBy, hasKafkaRules, requireEffective } from '@fleetmq/security/internal';
+import {
+  certificateNamedBy,
+  hasKafkaRules,
+  requireEffective,
+  requireMatchableAcl,
+  requireMatchableQuota,
+  requireUnpadded,
+} from '@fleetmq/security/internal';
 import { type Clock, DomainError } from '@fleetmq/shared';
+import { refuseLockout, type Withdrawal } from '../domain/lockout.ts';
 import { storableUser } from '../domain/storable-user.ts';
 import type { LeaderView } from '../shell/metadata/leader-view.ts';
 import type { Proposals } from '../shell/raft/propose.ts';
@@ -49,6 +57,9 @@ type SecurityCalls = Pick<
   'createAcls' | 'deleteAcls' | 'listAcls' | 'evaluateAcl' | 'setQuotas' | 'listQuotas'
 >;
 
+/** The most ACLs, and the most quotas, that the response to a new user lists. */
+const inheritedMax = 1_000;
+
 function securityAccess({ leader, proposals }: SecurityCallsOptions) {
   const alter = async (put: readonly SecurityEntry[], remove: readonly SecurityId[], signal: AbortSignal) => {
     const command = { kind: 'alter-security', put, remove: remove.map(securityKey), onlyIfNoUsers: false } as const;
@@ -56,12 +67,31 @@ function securityAccess({ leader, proposals }: SecurityCallsOptions) {
     return { deletedCount, metadataVersion: BigInt(leader.image.version) };
   };
   const confirmed = async (signal: AbortSignal) => (await leader.confirmed(signal)).security;
-  return { alter, confirmed };
+  /** `limits.proposals` limits its size. */
+  const inFlight = new Set<Withdrawal>();
+  /** Makes a change that can remove the last administrator. */
+  const withdraw = async (change: Withdrawal, confirmsLockout: boolean, signal: AbortSignal) => {
+    const { deletedUser, deletedRules = [], addedRules = [] } = change;
+    const remove: readonly SecurityId[] =
+      deletedUser === undefined ? deletedRules : [{ kind: 'user', name: deletedUser }];
+    try {
+      await leader.plan({ signal, validateOnly: false }, ({ security }) => {
+        if (!confirmsLockout) refuseLockout(security, change, [...inFlight]);
+        inFlight.add(change);
+      });
+      return await alter(addedRules, remove, signal);
+    } finally {
+      inFlight.delete(change);
+    }
+  };
+  return { alter, confirmed, withdraw };
 }
 
-function userCalls(options: SecurityCallsOptions): UserCalls {
+function userCalls(
+  options: SecurityCallsOptions,
+  { alter, confirmed, withdraw }: ReturnType<typeof securityAccess>,
+): UserCalls {
   const { leader, clock } = options;
-  const { alter, confirmed } = securityAccess(options);
   const unchanged = () => ({ metadataVersion: BigInt(leader.image.version) });
   /** Storing the same password as a new one would revoke the user's tokens, so it can only gain the keys that it lacks. */
   const setAgain = async ({ former: _, ...stored }: UserEntry, { sha512 }: UserEntry, signal: AbortSignal) =>
@@ -74,8 +104,14 @@ function userCalls(options: SecurityCallsOptions): UserCalls {
       const { security, cluster } = await leader.confirmed(signal);
       const user = storableUser(given, cluster.features);
       const stored = security.get(user);
-      if (stored === undefined || !hasSameSalt(stored, user)) return await alter([user], [], signal);
-      if (hasSamePassword(stored, user)) return await setAgain(stored, user, signal);
+      if (stored === undefined) {
+        requireUnpadded('user name', user.name);
+        return { ...(await alter([user], [], signal)), ...inheritedBy(security, user.name) };
+      }
+      if (!hasSameSalt(stored, user)) return await alter([user], [], signal);
+      // This may be the retry of a creation whose response was lost.
+      if (hasSamePassword(stored, user))
+        return { ...(await setAgain(stored, user, signal)), ...inheritedBy(security, user.name) };
       const remembers = hasLevel(cluster.features, formerPasswordsLevel);
       return await alter([remembers ? withFormerPasswords(user, stored, 0) : user], [], signal);
     },
@@ -96,8 +132,8 @@ function userCalls(options: SecurityCallsOptions): UserCalls {
       const stored = existingUser(await confirmed(signal), name);
       return stored.former?.[0]?.expiresAtMs ? await alter([withoutKeptPassword(stored)], [], signal) : unchanged();
     },
-    async deleteScramUser({ name }, { signal }) {
-      const result = await alter([], [{ kind: 'user', name }], signal);
+    async deleteScramUser({ name, confirmLockout }, { signal }) {
+      const result = await withdraw({ deletedUser: name }, confirmLockout, signal);
       if (result.deletedCount > 0) return result;
       throw userNotFound(name);
     },
@@ -110,21 +146,24 @@ function userCalls(options: SecurityCallsOptions): UserCalls {
 
 export function securityCalls(options: SecurityCallsOptions): UserCalls & SecurityCalls {
   const { leader } = options;
-  const { alter, confirmed } = securityAccess(options);
+  const access = securityAccess(options);
+  const { alter, confirmed, withdraw } = access;
   return {
-    ...userCalls(options),
-    async createAcls({ acls }, { signal }) {
+    ...userCalls(options, access),
+    async createAcls({ acls, confirmLockout }, { signal }) {
       const rules = aclsFromProto(acls);
       // The state machine cannot check this, because the logs of earlier releases contain such rules.
       await leader.plan({ signal, validateOnly: false }, ({ security, cluster }) => {
         for (const rule of rules) {
-          if (!security.has(securityKey(rule)))
-            requireEffective(cluster.features, rule, isUser(security, rule.principal));
+          if (security.has(securityKey(rule))) continue;
+          requireMatchableAcl(rule, (name) => hasUser(security, name));
+          requireEffective(cluster.features, rule, isUser(security, rule.principal));
         }
       });
-      return await alter(rules, [], signal);
+      return await withdraw({ addedRules: rules }, confirmLockout, signal);
     },
-    deleteAcls: ({ acls }, { signal }) => alter([], aclsFromProto(acls), signal),
+    deleteAcls: ({ acls, confirmLockout }, { signal }) =>
+      withdraw({ deletedRules: aclsFromProto(acls) }, confirmLockout, signal),
     async listAcls(filter, { signal }) {
       const fields = (['principal', 'resourceType', 'resourceName'] as const).filter((field) => filter[field] !== '');
       const acls = (await confirmed(signal)).list('acl');
@@ -146,10 +185,14 @@ export function securityCalls(options: SecurityCallsOptions): UserCalls & Securi
       const { allowed, decidedBy } = index.decide(subject, { ...access, partition: denied ?? partitions[0] });
       return { allowed, ...(decidedBy !== undefined && { decidedBy: toWireGrant(decidedBy) }) };
     },
-    setQuotas(request, { signal }) {
+    async setQuotas(request, { signal }) {
       // If a request names a quota twice, the last one counts.
       const quotas = [...new Map(quotasFromProto(request.quotas).map((quota) => [securityKey(quota), quota])).values()];
-      return alter(
+      await leader.plan({ signal, validateOnly: false }, ({ security }) => {
+        const added = quotas.filter((quota) => hasLimit(quota) && !security.has(securityKey(quota)));
+        for (const quota of added) requireMatchableQuota(quota, (name) => hasUser(security, name));
+      });
+      return await alter(
         quotas.filter(hasLimit),
         quotas.filter((quota) => !hasLimit(quota)),
         signal,
@@ -165,7 +208,21 @@ export function securityCalls(options: SecurityCallsOptions): UserCalls & Securi
 }
 
 function isUser(security: SecurityView, principal: string): boolean {
-  return security.get({ kind: 'user', name: principal.slice('User:'.length) }) !== undefined;
+  return hasUser(security, principal.slice('User:'.length));
+}
+
+function hasUser(security: SecurityView, name: string): boolean {
+  return security.get({ kind: 'user', name }) !== undefined;
+}
+
+/** ACLs and quotas outlive their user, and can also be created before it. */
+function inheritedBy(security: SecurityView, name: string) {
+  const acls = security.list('acl').filter(({ principal }) => principal === `User:${name}`);
+  const quotas = security.list('quota').filter(({ user }) => user === name);
+  return {
+    inheritedAcls: acls.slice(0, inheritedMax).map(toWireGrant),
+    inheritedQuotas: quotas.slice(0, inheritedMax).map(quotaToProto),
+  };
 }
 
 function existingUser(security: SecurityView, name: string): UserEntry {

@@ -24,6 +24,7 @@ export function controllerRoutes(
       ...node,
       image,
       stopping,
+      isOpen: config.security.mode === 'open',
       producerIds: new ProducerIdBlocks(node.proposals, node.clock),
       removedReplicas: node.stateMachine.removedReplicas,
       heartbeatIntervalMs: config.broker['heartbeat-ms'],

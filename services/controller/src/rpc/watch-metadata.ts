@@ -4,6 +4,7 @@
  */
 import type { WatchMetadataRequest } from '@fleetmq/gen/controller/cluster';
 import { type MetadataImage, unsupportedFeature } from '@fleetmq/metadata';
+import { isSecuredData } from '@fleetmq/metadata/internal';
 import { checkVersion } from '@fleetmq/metadata/wire';
 import { DomainError, toSafeInteger } from '@fleetmq/shared';
 import type { GatewayWatches } from '../shell/metadata/gateway-watches.ts';
@@ -17,12 +18,14 @@ export interface WatchMetadataOptions {
   readonly feed: MetadataFeed;
   readonly gateways: GatewayWatches;
   readonly clusterName: Pick<ClusterName, 'refuseOther'>;
+  /** Whether this controller runs in open mode. */
+  readonly isOpen: boolean;
   /** Aborts when the server closes, which ends the watches. */
   readonly stopping: AbortSignal;
 }
 
 export async function* watchMetadata(
-  { image, feed, gateways, clusterName, stopping }: WatchMetadataOptions,
+  { image, feed, gateways, clusterName, isOpen, stopping }: WatchMetadataOptions,
   request: WatchMetadataRequest,
   callSignal: AbortSignal,
 ): AsyncGenerator<Uint8Array[]> {
@@ -38,6 +41,9 @@ export async function* watchMetadata(
     // Check before every message, because a feature level can be raised during the watch. Version 0 has no metadata.
     const why = message.version === 0 ? undefined : unsupportedFeature(image().cluster.features, known);
     if (why !== undefined) throw new DomainError('UNSUPPORTED_VERSION', `the watcher is too old: ${why}`);
+    // The token keys must not leave an open controller, and the other nodes would stop if they saw them.
+    if (isOpen && message.version > 0 && isSecuredData(image().security))
+      throw new DomainError('NOT_AVAILABLE', 'the controllers have not opened the secured data yet');
     yield encodeWatchMessage(message);
   }
   stopping.throwIfAborted();

@@ -153,9 +153,9 @@ function maintainSecurity(
   stateMachine: StateMachine,
   raft: RaftParts,
 ): void {
-  const { mode, bootstrap } = config.security;
+  const { mode, bootstrap, 'confirm-open': confirmsOpen } = config.security;
   const file = bootstrap['password-file'];
-  if (mode === 'open' && file === undefined) return;
+  if (mode === 'open' && file === undefined && !confirmsOpen) return;
   const takeOver = (leaderId: number): Promise<unknown> =>
     createClient(ControllerRaftService, raft.transportTo(leaderId)).transferControllerLeadership(
       { version: apiVersion, targetId: config.node.id },
@@ -168,6 +168,7 @@ function maintainSecurity(
     leadership: raft.leadership,
     proposals: raft.proposals,
     isSecured: mode === 'secured',
+    confirmsOpen,
     resetsAdministrator: bootstrap.reset,
     takeOver: ports.server && takeOver,
     administrator: file === undefined ? undefined : { name: bootstrap.user, password: () => readPasswordFile(file) },

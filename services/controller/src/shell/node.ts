@@ -13,6 +13,7 @@ import type { DataFolder } from '@fleetmq/shared/node';
 import type { ControllerConfig } from '../config.ts';
 import type { PeerAddress } from '../domain/peers.ts';
 import { watchController } from './metadata/controller-conditions.ts';
+import { refuseSecuredLog, watchForSecuredData } from './metadata/open-mode.ts';
 import { StateMachine } from './metadata/state-machine.ts';
 import type { NodePorts, Start } from './node-ports.ts';
 import { createRaft, openStorage, type RaftParts } from './node-raft.ts';
@@ -53,7 +54,10 @@ export async function createNode(
   const storage = await openStorage(start);
   const stateMachine = new StateMachine(storage.currentSnapshot());
   requireKnown(storage, new AddressBook(endpoints, stateMachine.membership));
+  const refusesSecuredData = config.security.mode === 'open' && !config.security['confirm-open'];
+  if (refusesSecuredData) refuseSecuredLog(storage, stateMachine);
   const raft = await createRaft(start, storage, stateMachine);
+  if (refusesSecuredData) watchForSecuredData(stateMachine, raft.loaded, ports.onSecuredData ?? ports.onFatal);
   const services = createServices(start, stateMachine, raft);
   const { servers, planner, judge } = createServers(start, raft, services);
   const { leadership, clusterName } = raft;

@@ -64,6 +64,7 @@ export interface GatewayNodePorts extends Pick<ClientAccessDeps, 'deriveCredenti
   readonly onWrite?: OnWrite | undefined;
   /** See MetadataWatchOptions. */
   readonly onOtherCluster?: MetadataWatchOptions['onOtherCluster'];
+  readonly onSecuredData?: MetadataWatchOptions['onSecuredData'];
   /** By default, the node creates its own. */
   readonly conditions?: Conditions | undefined;
   /** See ServiceContext. */
@@ -200,11 +201,18 @@ function linkControllers(
   config: GatewayConfig,
   ports: GatewayNodePorts,
 ): Pick<GatewayNode, 'watch' | 'calls' | 'latest'> {
-  const { clock, timers, random, logger, transportAt, onOtherCluster, localControllerId } = ports;
+  const { clock, timers, random, logger, transportAt, onOtherCluster, onSecuredData, localControllerId } = ports;
   const controllers = parseControllers(config.controllers);
   const transportOf = (address: ControllerAddress) => transportAt(`http://${authorityOf(address)}`);
   const toControllers = { controllers, transportOf, clock, timers, random, logger, localControllerId };
-  const watch = new MetadataWatch({ ...toControllers, watcher: 'gateway', locksImage: true, onOtherCluster });
+  const watch = new MetadataWatch({
+    ...toControllers,
+    watcher: 'gateway',
+    locksImage: true,
+    onOtherCluster,
+    isOpen: config.security.mode === 'open',
+    onSecuredData,
+  });
   const calls = new ControllerCalls({
     ...toControllers,
     known: () => watch.controllers,

@@ -146,7 +146,7 @@ export class Site implements Disposable {
   /** What `fleetmq server` does before it opens its port. */
   async restoreOnStart(): Promise<void> {
     const { node, ending } = this.brokers.seat(1).life as BrokerLife;
-    await node?.backup.restoreOnStart(false, ending.signal);
+    await node?.backup.restoreOnStart({ isOpenByDefault: false, refusesSecured: false }, ending.signal);
   }
 
   /** Reads the main topic. */

@@ -46,7 +46,7 @@ import { ExpirySchedule } from './expiry/expiry-schedule.ts';
 import { RestorePlans } from './restoring/restore-plans.ts';
 import { Restorer, type RestoreTiering } from './restoring/restorer.ts';
 import { Restores } from './restoring/restores.ts';
-import { restoreOnStart } from './restoring/self-restore.ts';
+import { restoreOnStart, type SelfRestoreOptions } from './restoring/self-restore.ts';
 import { Rewriter, type RewriterOptions } from './rewriting/rewriter.ts';
 import { lastUpload } from './rounds/last-upload.ts';
 import { otherStoreText, StoreProof } from './rounds/store-proof.ts';
@@ -313,7 +313,7 @@ export class Backup implements AsyncDisposable {
 
   /** Runs `backup.restore-on-start`, and resolves when the server may open its port. */
   async restoreOnStart(
-    isOpenByDefault: boolean,
+    mode: Pick<SelfRestoreOptions, 'isOpenByDefault' | 'refusesSecured'>,
     stopping: AbortSignal,
   ): Promise<Pick<Lease, 'replaced' | 'isHandedBack'>> {
     const {
@@ -331,7 +331,7 @@ export class Backup implements AsyncDisposable {
       backup: this,
       lease,
       mayStartEmpty: backup['start-empty'] ?? false,
-      isOpenByDefault,
+      ...mode,
       signal,
     }).catch(async (error: unknown) => {
       await this.#mark('released');

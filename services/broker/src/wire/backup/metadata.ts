@@ -33,10 +33,16 @@ export function archiveMetadata(metadata: MetadataSnapshotImage, deletions: Arch
       .filter(({ kind }) => archivedKinds.has(kind))
       .map(withoutFormerPasswords)
       .map(securityEntryToProto),
+    secured: (metadata.security ?? []).some(({ kind }) => kind === 'token-key'),
     brokerCount: metadata.brokers.length,
     deletions,
     segmentRetention: !hasLevel(metadata.cluster.features, recordExpiryLevel),
   });
+}
+
+/** A backup of 0.9.0 or earlier does not say so, but an open cluster rarely has users. */
+export function wasSecured({ secured, security }: ArchiveMetadata): boolean {
+  return secured ?? security.some(({ entry }) => entry.case === 'user');
 }
 
 /** They refer to this cluster's metadata versions, and a restore must not bring back a password that has been revoked. */

@@ -1,7 +1,7 @@
 /**
  * The leader's background task for authentication: it creates the first administrator while no user exists, resets the
  * administrator if the operator has configured that, creates and rotates the token keys, and removes expired revocations of subjects
- * and previous passwords. The administrator comes first,
+ * and previous passwords. With `security.confirm-open`, it removes the token keys instead. The administrator comes first,
  * because nodes ask clients to retry their login until a key exists. A failure is logged once and retried every
  * second.
  */
@@ -32,6 +32,8 @@ export interface SecurityMaintenanceOptions {
   readonly leadership: Pick<LeadershipState, 'isReady' | 'isLeader' | 'leaderId' | 'addListener'>;
   readonly proposals: Pick<Proposals, 'propose'>;
   readonly isSecured: boolean;
+  /** Whether to remove the token keys, which mark the data as secured. */
+  readonly confirmsOpen?: boolean;
   readonly administrator: Administrator | undefined;
   /** Whether to restore the administrator's password and ACLs once, even if users exist. */
   readonly resetsAdministrator?: boolean;
@@ -79,19 +81,21 @@ export class SecurityMaintenance implements Disposable {
     const { cluster, security } = stateMachine.image;
     if (this.#isResetDue && !leadership.isLeader) await this.#takeOver();
     if (!leadership.isReady || cluster.clusterId === '') return;
+    if (this.#options.confirmsOpen === true) await this.#try('open the secured data', this.#open());
     const level = levelOf(cluster.features, 'metadata.version');
     if (level < 6) {
       const needs = `users and tokens need metadata.version 6, and the cluster is at ${level}`;
       const upgrade = 'run "fleetmq cluster upgrade"';
       if (isSecured) this.#report('error', `nobody can log in: ${needs}; restart in open mode and ${upgrade}`);
-      else this.#report('warn', `cannot create the first administrator yet: ${needs}; ${upgrade}`);
+      else if (administrator !== undefined)
+        this.#report('warn', `cannot create the first administrator yet: ${needs}; ${upgrade}`);
       return;
     }
     if (this.#isResetDue && administrator !== undefined) {
       await this.#try('reset the administrator', this.#reset(administrator));
     } else if (security.list('user').length === 0) {
       if (administrator !== undefined) await this.#try('create the first administrator', this.#create(administrator));
-      else if (security.list('acl').length === 0) {
+      else if (isSecured && security.list('acl').length === 0) {
         this.#report('error', 'the cluster has no users and no ACLs: set security.bootstrap.password-file');
       }
     }
@@ -143,6 +147,15 @@ export class SecurityMaintenance implements Disposable {
       put.push({ kind: 'acl', ...checkAcl({ ...everything, resourceType }), sequence: 0 });
     }
     await proposals.propose({ kind: 'alter-security', put, remove: [], onlyIfNoUsers });
+  }
+
+  /** Anyone can read the metadata of an open cluster, so its keys could never be trusted again anyway. */
+  async #open(): Promise<void> {
+    const { proposals, stateMachine, logger } = this.#options;
+    const remove = stateMachine.image.security.list('token-key').map(securityKey);
+    if (remove.length === 0) return;
+    await proposals.propose({ kind: 'alter-security', put: [], remove, onlyIfNoUsers: false });
+    logger.warn({ audit: true }, 'secured data opened: every client has full access; remove security.confirm-open');
   }
 
   async #rotateKeys(): Promise<void> {

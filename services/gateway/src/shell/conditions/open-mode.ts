@@ -1,6 +1,6 @@
 /**
- * Notices a cluster that has users but checks no logins, which usually means that a setting was lost. It is only a warning,
- * because the switch to secured mode creates the users while the cluster is still open.
+ * Notices a cluster that has users but checks no logins. It is only a warning, because the switch to secured mode creates the
+ * users while the cluster is still open, and data that has been secured starts open only if an operator confirms it.
  */
 import type { MetadataImage } from '@fleetmq/metadata';
 import type { Logger } from '@fleetmq/shared';

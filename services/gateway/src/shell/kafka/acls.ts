@@ -45,7 +45,11 @@ const applicableOperations: Readonly<Partial<Record<ResourceType, readonly AclOp
   cluster: ['CREATE', 'ALTER', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS', 'IDEMPOTENT_WRITE'],
 };
 
-const aclErrors: ErrorTable = { UNAUTHORIZED: 'CLUSTER_AUTHORIZATION_FAILED', LIMIT_EXCEEDED: 'POLICY_VIOLATION' };
+const aclErrors: ErrorTable = {
+  UNAUTHORIZED: 'CLUSTER_AUTHORIZATION_FAILED',
+  LIMIT_EXCEEDED: 'POLICY_VIOLATION',
+  LAST_ADMINISTRATOR: 'POLICY_VIOLATION',
+};
 
 /** Returns the operations that the caller may perform on a resource, with one bit for each of Kafka's codes (KIP-430). */
 export function authorizedOperations(rights: Rights, type: ResourceType, name: string): number {

@@ -1,8 +1,10 @@
 /** Defines the inputs of the planner, and refuses a request that is invalid or that would overwrite a topic. */
+import type { ArchiveMetadata } from '@fleetmq/gen/broker/archive';
 import { isInternalTopic, type MetadataImage, normalizeTopicConfig, type TopicImage } from '@fleetmq/metadata';
 import { DomainError, isTopicName, type Random } from '@fleetmq/shared';
 import type { Range } from '../../../domain/backup/position.ts';
-import type { Stores } from '../catalog.ts';
+import { wasSecured } from '../../../wire/backup/metadata.ts';
+import type { ClusterBackup, Stores } from '../catalog.ts';
 
 export interface RestoreRequest {
   /** The ID or name of the cluster whose backup to restore, or an empty string to let the planner choose. */
@@ -14,6 +16,8 @@ export interface RestoreRequest {
   /** The replication factor of the restored topics, or 0 to let the planner choose. */
   readonly replicationFactor: number;
   readonly config: ReadonlyMap<string, string>;
+  /** Set if this cluster is open, and the operator has not confirmed that secured data may be restored into it. */
+  readonly refusesSecured?: boolean;
 }
 
 export interface PlannerOptions extends Stores {
@@ -64,6 +68,20 @@ export function checkRequest(
       ? `restoring a whole cluster needs one without topics, but this one has ${listed(existing.map(({ name }) => name))}: restore into an empty cluster, or restore single topics`
       : `topic ${newName || topic} already exists, and a restore never overwrites it: restore under another name, or delete it first`;
   throw new DomainError('TOPIC_ALREADY_EXISTS', text);
+}
+
+/**
+ * Refuses the backup of another cluster that is secured. Its newest metadata decides, because securing or opening a cluster
+ * also covers its earlier records. `restored` stands in if that cannot be read.
+ */
+export function refuseSecured({ isOwn, metadata }: ClusterBackup, restored: ArchiveMetadata): void {
+  if (isOwn || !wasSecured(metadata instanceof DomainError ? restored : metadata)) return;
+  const problem = "the backup is a secured cluster's, but this cluster is open, so every client could read its data";
+  const confirmation = '--confirm-open (confirmOpen in the client, security.confirm-open with backup.restore-on-start)';
+  throw new DomainError(
+    'INVALID_REQUEST',
+    `${problem}: set security.mode to secured, or confirm it with ${confirmation}`,
+  );
 }
 
 export function activeBrokers(image: MetadataImage): number {

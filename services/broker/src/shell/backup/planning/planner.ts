@@ -24,7 +24,13 @@ import {
 } from './plan-notes.ts';
 import { offsetsOf } from './plan-offsets.ts';
 import { addLagging, addMissing, chooseBorrowed, sourcesOf, withCopies, withinRetention } from './plan-ranges.ts';
-import { checkRequest, type PlannerOptions, type RestoreRequest, type TopicDraft } from './plan-request.ts';
+import {
+  checkRequest,
+  type PlannerOptions,
+  type RestoreRequest,
+  refuseSecured,
+  type TopicDraft,
+} from './plan-request.ts';
 import { clusterEntriesOf, imageOf, settingsOf } from './plan-settings.ts';
 import { QueueStates } from './queue-states.ts';
 import { choosePoints } from './restore-points.ts';
@@ -36,6 +42,7 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
   const notes: string[] = [];
   const backup = await chooseBackup(options, { ...request, isOwnWanted: !isWhole }, notes, signal);
   const points = await choosePoints(backup, { ...request, nowMs }, notes, signal);
+  if (request.refusesSecured === true) refuseSecured(backup, points.metadata);
   warnOfChanges(points, notes);
   const archived = [...points.metadata.topics, ...points.newTopics].filter(
     ({ state }) => isWhole || state?.internal || state?.name === request.topic,

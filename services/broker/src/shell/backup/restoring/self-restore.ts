@@ -40,6 +40,8 @@ export interface SelfRestoreOptions {
   readonly mayStartEmpty: boolean;
   /** Whether the server is in open mode only because `security.mode` is not set. */
   readonly isOpenByDefault: boolean;
+  /** See `RestoreRequest`. */
+  readonly refusesSecured: boolean;
   readonly watch: MetadataWatch;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -140,11 +142,19 @@ async function findUnclaimed({
 /** Plans a restore to the last complete point, because a later, incomplete point could have only part of a transaction. */
 async function plan(
   source: ClusterBackup,
-  { backup, isOpenByDefault, watch, random, clock, signal }: SelfRestoreOptions,
+  { backup, isOpenByDefault, refusesSecured, watch, random, clock, signal }: SelfRestoreOptions,
 ): Promise<RestorePlan> {
   const { clusterId, newest, lastMs } = source;
   const timeMs = newest.isComplete ? undefined : lastMs;
-  const request = { clusterId, topic: '', newName: '', timeMs, replicationFactor: 0, config: new Map() };
+  const request = {
+    clusterId,
+    topic: '',
+    newName: '',
+    timeMs,
+    replicationFactor: 0,
+    config: new Map(),
+    refusesSecured,
+  };
   const planned = await planRestore(request, {
     own: backup.archive(),
     image: watch.image,
