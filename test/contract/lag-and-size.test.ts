@@ -84,7 +84,7 @@ test('a stopped group lags in the partitions that it will read from the beginnin
     producer.send(Array.from({ length }, () => ({ topic, partition, value: 'x' })));
   await Promise.all([create('grown'), create('recreated')]);
   await Promise.all([send('grown', 0, 100), send('recreated', 0, 100)]);
-  await using member = fleet.client.consumer({ group: 'stopped', topics });
+  await using member = fleet.client.consumer({ group: 'stopped', topics, from: 'latest' });
   await member.start();
   await member.close();
   assert.deepEqual(await lags({ prefix: 'stopped', lag: true }), { stopped: 0n });

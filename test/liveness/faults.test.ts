@@ -63,7 +63,9 @@ test('a proxy that cuts all connections at once, which does not hide a later dea
   proxy.cut();
   await passGracePeriod(canary);
   await assertUnharmed(pair);
-  await passGracePeriod(pair);
+  await pair.killAndAwaitTakeover();
+  // Behind a proxy, only the member is removed early. The job has waited for its lease.
+  assert.equal(earlyRemovals(pair).length, 1);
 });
 
 test('a proxy that is down for the whole group', async () => {

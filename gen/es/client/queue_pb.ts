@@ -368,8 +368,7 @@ export type PollJobsRequest = Message<"rustmq.client.PollJobsRequest"> & {
   stopWaiting: boolean;
 
   /**
-   * Promises a request at least every heartbeat_interval while the worker holds jobs. Its leases then expire early if
-   * its gRPC connection closes abruptly and it stays silent for groups.disconnect-grace-ms.
+   * Ignored since release 0.10.0. See heartbeat_interval in the response.
    *
    * @generated from field: bool sends_heartbeats = 10;
    */
@@ -453,7 +452,9 @@ export type PollJobsResponse = Message<"rustmq.client.PollJobsResponse"> & {
   refusedReports: number[];
 
   /**
-   * See sends_heartbeats. Absent if this queue's leases never expire early.
+   * How often a worker that holds jobs must call if it sends the header "fleetmq-local-address: IP:PORT" with its own end
+   * of the gRPC connection. If the server sees that address too, and the connection closes abruptly, the worker's leases
+   * expire once it has been silent for groups.disconnect-grace-ms. Absent if this queue's leases never expire early.
    *
    * @generated from field: google.protobuf.Duration heartbeat_interval = 6;
    */

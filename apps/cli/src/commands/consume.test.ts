@@ -66,7 +66,23 @@ test('a group resumes from its offsets, and says that --from does not apply', as
   assert.deepEqual([first.out, first.err, rest.out], ['one\n', '1 record\n', 'two\nthree\n']);
   assert.match(rest.err, /^group readers resumes from its committed offsets, not --from/);
   assert.equal(await succeed(['consume', 'shared', '-g', 'readers', '--until', 'end']), '');
-  assert.match((await execute(['consume', 'shared', '--until', 'end'])).err, /^0 records; add --from earliest/);
+});
+
+test('a new group and a bounded read start at the earliest record, in every spelling', async () => {
+  await succeed(['produce', 'stored'], 'one\ntwo\n');
+  for (const line of [
+    'consume stored --until end',
+    'consume stored --until 2',
+    'consume stored -n 2',
+    'consume stored -e',
+    'consume stored -p 0 --max-messages 2',
+    'consume stored -g first --until end',
+    'consume stored -G second -c 2',
+    'topic consume stored -g third --until end',
+  ]) {
+    assert.equal(await succeed(line.split(' ')), 'one\ntwo\n', line);
+  }
+  assert.equal(await succeed(['consume', 'stored', '--from', 'latest', '--until', 'end']), '');
 });
 
 test('records are escaped on a terminal, and nowhere else', async () => {

@@ -96,7 +96,6 @@ export class PollCalls {
   readonly #coordinator: CoordinatorCalls;
   /** The coordinator, while it is known and serves PollQueues. */
   #jointRoute: Route | undefined;
-  #sendsHeartbeats = false;
   #isIdle = false;
   #waitsLongFromMs = Number.NEGATIVE_INFINITY;
 
@@ -128,7 +127,6 @@ export class PollCalls {
   #accept(polled: Decoded, sentAtMs: number, isRetry: boolean): Polled<LeasedJob> {
     // Servers do not watch the connections of a browser, which is the platform without such streams.
     const heartbeatMs = this.#options.metadata.anyChannel().rawBidi === undefined ? undefined : polled.heartbeatMs;
-    this.#sendsHeartbeats = heartbeatMs !== undefined;
     return { ...polled, heartbeatMs, sentAtMs, isRetry };
   }
 
@@ -237,7 +235,6 @@ export class PollCalls {
       stopWaiting: stopsWaiting,
       watch: watches === true,
       skipSuspects: skipsSuspects === true,
-      sendsHeartbeats: this.#sendsHeartbeats,
     });
     return toBinary(PollJobsRequestSchema, request);
   }

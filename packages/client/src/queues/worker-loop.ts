@@ -4,7 +4,7 @@
  *
  * Every slot is free, reserved by a request in flight, or held by a job until its last report is sent. The worker
  * therefore never holds more jobs than it can run and prefetch. A lease is counted from when its request was sent, so it expires
- * here before it does at the coordinator, unless that presumes the worker dead. After that no handler starts, and a
+ * here before it does at the coordinator, which ends it sooner only once the worker's kernel has closed its connection. After that no handler starts, and a
  * running one is signalled. If it does not notice that, the worker still tries to keep the job, because a coordinator that was
  * paused or has restarted grants fresh leases, and any other accepts a completion until it leases the job again. So that the worker does
  * not cause that itself, it requests no jobs while such a completion may be about to arrive.

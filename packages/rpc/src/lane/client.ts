@@ -109,6 +109,8 @@ export interface LaneTransport extends Transport, AsyncDisposable {
   readonly hasRoomForStream?: boolean;
   /** Changes with each new connection, which may lead to another process. Undefined while none is open. */
   readonly connectionId?: object | undefined;
+  /** This end of that connection, as `address:port`. */
+  readonly localAddress?: string | undefined;
   /** Makes a unary call. The response is a view of the receive buffers, so copy anything that you keep for long. */
   rawUnary(method: DescMethod, message: RawMessage, options?: RawCallOptions): Promise<Uint8Array>;
   /** Makes a server-streaming call, which starts immediately, not on iteration. Leaving the loop cancels it. */
@@ -194,6 +196,10 @@ class LaneClient implements LaneTransport {
 
   get connectionId(): object | undefined {
     return this.#session.connectionId;
+  }
+
+  get localAddress(): string | undefined {
+    return this.#session.localAddress;
   }
 
   get hasRoomForStream(): boolean {

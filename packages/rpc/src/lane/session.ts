@@ -102,6 +102,12 @@ export class LaneSession {
     return connection?.isOpen ? connection.opened : undefined;
   }
 
+  /** This end of the connection that the next call would use, as `address:port`. Undefined unless that is open. */
+  get localAddress(): string | undefined {
+    const connection = this.#available();
+    return connection?.isOpen ? `${connection.socket.localAddress}:${connection.socket.localPort}` : undefined;
+  }
+
   /** Opens a stream immediately. Returns undefined if no session is usable, and the caller must then await `ready`. */
   request(headers: readonly string[]): http2.ClientHttp2Stream | undefined {
     const connection = this.#available();

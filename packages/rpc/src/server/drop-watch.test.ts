@@ -38,13 +38,13 @@ for (const [name, expected, end] of endings) {
 }
 
 /** In a script, a letter is a call on that connection, `drop` drops connection a, and a number passes milliseconds. */
-function isReported(script, { headers = {}, isRegular = undefined } = {}) {
+function isReported(script, { headers = {}, isWorker = false } = {}) {
   let [nowMs, reports] = [0, 0];
   const [due, listeners] = [new Set(), new Set()];
   const register = (set, callback) => set.add(callback) && (() => set.delete(callback));
   const connections = {
-    a: { onDropped: (listener) => register(listeners, listener) },
-    b: { onDropped: () => () => undefined },
+    a: { address: '[::ffff:10.0.0.1]:5000', onDropped: (listener) => register(listeners, listener) },
+    b: { address: '10.0.0.1:5001', onDropped: () => () => undefined },
   };
   const watch = new DropWatch({
     clock: { monotonicMs: () => nowMs },
@@ -54,19 +54,23 @@ function isReported(script, { headers = {}, isRegular = undefined } = {}) {
   const header = (name) => ({ 'content-type': 'application/grpc+proto', ...headers })[name];
   for (const step of script.split(' ')) {
     if (step === 'drop') for (const listener of listeners) listener();
-    else if (step in connections) watch.note({ connection: connections[step], header }, 'g', 'm', isRegular);
+    else if (step in connections) watch[isWorker ? 'noteWorker' : 'note']({ connection: connections[step], header }, 'g', 'm');
     else nowMs += Number(step);
   }
   for (const callback of due) callback();
   return reports > 0;
 }
 
+const workerAt = (address) => ({ isWorker: true, headers: { 'fleetmq-local-address': address } });
+
 for (const [name, expected, script, options] of [
   ['a member with regular heartbeats', true, 'a 1000 a 1000 drop'],
-  ['a worker after a long poll', true, 'a 10000 a drop', { isRegular: true }],
-  ['a worker without heartbeats', false, 'a a drop', { isRegular: false }],
+  ['a worker after a long poll', true, 'a 10000 a drop', workerAt('10.0.0.1:5000')],
+  ['a worker that names no address', false, 'a a drop', workerAt(undefined)],
+  ['a worker behind a proxy on its own machine', false, 'a a drop', workerAt('10.0.0.1:4999')],
+  ['a worker behind a proxy on another machine', false, 'a a drop', workerAt('10.0.0.2:5000')],
   ['a member with slow heartbeats', false, 'a 5000 a drop'],
-  ['a connection for each call', false, 'b a drop', { isRegular: true }],
+  ['a connection for each call', false, 'b a drop', workerAt('10.0.0.1:5000')],
   ['an idle connection', false, 'a a 3000 drop'],
   ['a connection that was replaced', false, 'a a b drop'],
   ['a caller that returns at once', false, 'a a drop b'],

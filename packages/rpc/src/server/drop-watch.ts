@@ -3,6 +3,7 @@
  * connect, in gateways and on brokers' client listeners, and must never report a close that is routine for its caller.
  */
 import { type Clock, isDomainError, type Timers } from '@fleetmq/shared';
+import { isSameAddress, localAddressHeader } from '../call/local-address.ts';
 import type { RawContext } from '../call/routes.ts';
 import type { PeerConnection } from './connection.ts';
 
@@ -18,7 +19,7 @@ type Call = Pick<RawContext, 'connection' | 'header'>;
 interface Caller {
   readonly connection: PeerConnection;
   calledAtMs: number;
-  isRegular: boolean;
+  isReportable: boolean;
   /** Stops watching the connection, or cancels the pending report. */
   stop: () => void;
 }
@@ -42,11 +43,21 @@ export class DropWatch {
     this.#options = options;
   }
 
+  /** Notes a member's authorized call. It is expected to call again within seconds if its previous call was recent. */
+  note(call: Call, groupId: string, memberId: string): void {
+    this.#note(call, groupId, memberId, undefined);
+  }
+
   /**
-   * Notes an authorized call. `isRegular` is whether the caller will call again within seconds. By default that is
-   * assumed if its previous call was recent.
+   * Notes a worker's authorized call. Only a worker that is connected directly is ever reported. If a proxy closed its
+   * connection, the worker could be alive, and its jobs would run twice at once while it still counts on their leases.
    */
-  note(call: Call, scope: string, id: string, isRegular?: boolean): void {
+  noteWorker(call: Call, queue: string, workerId: string): void {
+    const isDirect = isSameAddress(call.header(localAddressHeader) ?? '', call.connection.address);
+    this.#note(call, queue, workerId, isDirect);
+  }
+
+  #note(call: Call, scope: string, id: string, isReportable: boolean | undefined): void {
     const { connection } = call;
     const key = `${scope.length} ${scope}${id}`;
     if (connection.onDropped === undefined || id === '' || key.length > keyLengthMax) return;
@@ -54,7 +65,7 @@ export class DropWatch {
     if (nowMs >= this.#sweepAtMs) this.#sweep(nowMs);
     const known = this.#callers.get(key);
     if (known?.connection === connection) {
-      known.isRegular = isRegular ?? nowMs - known.calledAtMs <= silenceMaxMs;
+      known.isReportable = isReportable ?? nowMs - known.calledAtMs <= silenceMaxMs;
       known.calledAtMs = nowMs;
       return;
     }
@@ -62,13 +73,13 @@ export class DropWatch {
     if (this.#callers.size >= callersMax || !ownsConnection(call)) return;
     const stop = connection.onDropped(() => this.#onDropped(key, scope, id));
     // One call proves nothing, because some clients and proxies open a connection for each.
-    this.#callers.set(key, { connection, calledAtMs: nowMs, isRegular: false, stop });
+    this.#callers.set(key, { connection, calledAtMs: nowMs, isReportable: false, stop });
   }
 
   #onDropped(key: string, scope: string, id: string): void {
     const { clock, timers, report } = this.#options;
     const caller = this.#callers.get(key) as Caller;
-    if (!caller.isRegular || clock.monotonicMs() - caller.calledAtMs > silenceMaxMs) {
+    if (!caller.isReportable || clock.monotonicMs() - caller.calledAtMs > silenceMaxMs) {
       this.#forget(key);
       return;
     }

@@ -186,7 +186,7 @@ async function eraseJobs(
 function pollCall(context: RpcContext, drops: DropWatch | undefined): RawCall {
   return async (bytes, call) => {
     const request = decode(PollJobsRequestSchema, bytes);
-    drops?.note(call, request.queue, request.workerId, request.sendsHeartbeats);
+    drops?.noteWorker(call, request.queue, request.workerId);
     return (await pollOne(context, request, waitingOf(request, call))).response;
   };
 }
@@ -195,9 +195,9 @@ function pollQueuesCall(context: RpcContext, drops: DropWatch | undefined): RawC
   return async (bytes, call) => {
     const request = decode(PollQueuesRequestSchema, bytes);
     const rights = rightsOf(call);
-    for (const { queue, workerId, sendsHeartbeats } of request.polls.slice(0, pollsPerCallMax)) {
+    for (const { queue, workerId } of request.polls.slice(0, pollsPerCallMax)) {
       if (drops !== undefined && rights.allows('READ', 'topic', queue))
-        drops.note(call, queue, workerId, sendsHeartbeats);
+        drops.noteWorker(call, queue, workerId);
     }
     return await pollMany(context, request, rights);
   };

@@ -39,8 +39,8 @@ export function queueRoutes({
     (request: Uint8Array, context: RawContext) => {
       // Brokers of an earlier release do not have this service.
       requireLevel(upstreams.image.cluster.features, level);
-      const { queue, workerId, sendsHeartbeats, mayWait } = readQueueRequest(call.input, request);
-      if (call === method.pollJobs) drops.note(context, queue, workerId, sendsHeartbeats);
+      const { queue, workerId, mayWait } = readQueueRequest(call.input, request);
+      if (call === method.pollJobs) drops.noteWorker(context, queue, workerId);
       const endUser = byKey.includes(call) && endUserOf(context);
       if (endUser)
         return heldAnswer(answers, context, bounds, () => endUserJobs.serve(endUser, call, request, context));
@@ -53,8 +53,8 @@ export function queueRoutes({
       pollJobs: forward(method.pollJobs),
       pollQueues(request, context) {
         const rights = rightsOf(context);
-        for (const { queue, workerId, sendsHeartbeats } of readPolls(request)) {
-          if (rights.allows('READ', 'topic', queue)) drops.note(context, queue, workerId, sendsHeartbeats);
+        for (const { queue, workerId } of readPolls(request)) {
+          if (rights.allows('READ', 'topic', queue)) drops.noteWorker(context, queue, workerId);
         }
         return heldAnswer(answers, context, bounds, () =>
           callNamedBroker(upstreams, method.pollQueues, request, context),

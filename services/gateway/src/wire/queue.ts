@@ -2,7 +2,7 @@
 import type { DescMessage } from '@bufbuild/protobuf';
 import { PollJobsRequestSchema } from '@fleetmq/gen/client/queue';
 import { PollQueuesRequestField } from '@fleetmq/gen/internal';
-import { readBool, readBytes, readText, visitFields, WireReader } from '@fleetmq/shared';
+import { readBytes, readText, visitFields, WireReader } from '@fleetmq/shared';
 import { pollsPerCallMax } from '@fleetmq/shared/internal';
 
 /** The gateway rejects only IDs longer than this. It leaves the actual limit to the coordinator, which has its own error message. */
@@ -12,18 +12,16 @@ export const idBytesMax = 65_536;
 export interface QueueRequest {
   readonly queue: string;
   readonly workerId: string;
-  readonly sendsHeartbeats: boolean;
   readonly mayWait: boolean;
 }
 
 /** Throws INVALID_REQUEST. */
 export function readQueueRequest(schema: DescMessage, request: Uint8Array): QueueRequest {
-  const { queue, workerId, sendsHeartbeats, maxWait } = schema.field;
-  const found = { queue: '', workerId: '', sendsHeartbeats: false, mayWait: false };
+  const { queue, workerId, maxWait } = schema.field;
+  const found = { queue: '', workerId: '', mayWait: false };
   visitFields(new WireReader(request), (field, reader) => {
     if (field === queue?.number) found.queue = readText(reader, 'an ID', idBytesMax);
     else if (field === workerId?.number) found.workerId = readText(reader, 'an ID', idBytesMax);
-    else if (field === sendsHeartbeats?.number) found.sendsHeartbeats = readBool(reader, 'sends_heartbeats');
     else if (field === maxWait?.number) found.mayWait = true;
   });
   return found;
