@@ -7,7 +7,6 @@ import { startFleet } from '@fleetmq/testkit';
 
 const topics = {
   messages: {},
-  presence: {},
   ledger: { partitions: 1 },
   rows: { config: { 'cleanup.policy': 'compact' } },
 };
@@ -16,7 +15,7 @@ after(() => fleet[Symbol.asyncDispose]());
 const { client: backend } = fleet;
 await backend.admin.queues.create('jobs');
 const names = ['messages', 'ledger', 'rows', 'jobs'];
-const scope = [...names, 'presence'].map((resourceName) => ({
+const scope = names.map((resourceName) => ({
   operation: 'ALL',
   resourceType: 'key',
   resourceName,
@@ -29,7 +28,7 @@ function openTab(cookie, auth = {}) {
   return connect({ url: fleet.url, tls: { ca: fleet.security.ca }, auth: { token, ...auth } });
 }
 
-test("every kind of pending write fails, and later ones are the new user's", async () => {
+test('every kind of pending write fails, and so do later writes and reads', async () => {
   const login = Promise.withResolvers();
   let renewals = 0;
   await using page = await openTab(() => (renewals++ === 0 ? 'ann' : login.promise));
@@ -48,17 +47,15 @@ test("every kind of pending write fails, and later ones are the new user's", asy
   failures.push(...writeAll('queued by ann').map((write) => assert.rejects(write, otherUser)));
   login.resolve('bob');
   await Promise.all(failures);
-  await Promise.all(writeAll('by bob'));
+  await Promise.all(writeAll('later').map((write) => assert.rejects(write, otherUser)));
+  await assert.rejects(page.history({ topic: 'messages', onlyKeys: ['room'] }), otherUser);
   const records = backend.consumer({ topics: names, from: 'earliest', until: 'end', value: codec.string });
-  assert.deepEqual(
-    await Array.fromAsync(records, ({ subject, value }) => `${subject} ${value}`),
-    Array(4).fill('bob by bob'),
-  );
+  assert.deepEqual(await Array.fromAsync(records, ({ subject, value }) => `${subject} ${value}`), []);
 });
 
-test("onlySubject refuses another user's tokens altogether", async () => {
+test("a renewal reports the change, and onlySubject refuses another user's first token", async () => {
   let cookie = 'ann';
-  await using page = await openTab(() => cookie, { onlySubject: 'ann' });
+  await using page = await openTab(() => cookie);
   cookie = 'bob';
   await assert.rejects(page.renewToken(), otherUser);
   assert.equal((await page.whoAmI()).subject, 'ann');
@@ -68,7 +65,7 @@ test("onlySubject refuses another user's tokens altogether", async () => {
   );
 });
 
-test('a strict client refuses onlySubject with credentials that it cannot check', async () => {
+test('onlySubject is refused with credentials that cannot change', async () => {
   for (const auth of [{ token: 'fixed' }, { username: 'ann', password: 'secret' }])
     await assert.rejects(
       connect({ url: fleet.url, auth: { ...auth, onlySubject: 'ann' } }),
@@ -76,18 +73,15 @@ test('a strict client refuses onlySubject with credentials that it cannot check'
     );
 });
 
-test("a presence does not repeat one user's state as the next user's", async () => {
-  let cookie = 'ann';
-  await using page = await openTab(() => cookie);
-  const presence = page.presence('presence', 'room');
-  const listed = () => presence.snapshot().members.map(({ subject, state }) => `${subject} ${state}`);
-  presence.set('away');
-  await waitFor('ann', () => listed().includes('ann away'));
-  cookie = 'bob';
+test('a token without a subject ties the client to its principal', async () => {
+  const tls = { ca: fleet.security.ca };
+  await backend.admin.users.set('carol', 'a long password');
+  await using carol = await connect({ url: fleet.url, tls, ping: false });
+  const { token: ofCarol } = await carol.login({ username: 'carol', password: 'a long password' });
+  const { token: ofBob } = await backend.createToken({ subject: 'bob', scope });
+  const { token: ofBackend } = await backend.createToken({ scope });
+  let cookie = ofBackend;
+  await using page = await connect({ url: fleet.url, tls, auth: { token: () => cookie } });
   await page.renewToken();
-  presence.reload();
-  await waitFor('the refusal', () => otherUser.message.test(presence.snapshot().error?.message));
-  assert.ok(!listed().includes('bob away'));
-  presence.set('away');
-  await waitFor('bob', () => listed().includes('bob away'));
+  for (cookie of [ofCarol, ofBob]) await assert.rejects(page.renewToken(), /another user than User:/);
 });

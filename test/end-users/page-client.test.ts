@@ -211,7 +211,7 @@ test('the token is renewed when it expires, is revoked or lacks a new grant', as
   await waitFor('the end', () => view.snapshot().error?.message === 'please log in');
 });
 
-test("one user's message is never sent with another's token", async () => {
+test("a page neither writes nor reads with another user's token", async () => {
   let subject = 'cy';
   const scope = ownKeys('shared');
   const token = () => tokenOf(subject, { scope });
@@ -227,8 +227,11 @@ test("one user's message is never sent with another's token", async () => {
         () => true,
       ),
   );
-  for (const page of pages)
-    await assert.rejects(page.producer(json).send('chat', 'mine', { key: 'shared/x' }), /another user than cy/);
+  for (const page of pages) {
+    for (const text of ['pending', 'later'])
+      await assert.rejects(page.producer(json).send('chat', text, { key: 'shared/x' }), /another user than cy/);
+    await assert.rejects(page.view({ topic: 'chat', onlyKeys: ['shared/x'] }).load(), /another user than cy/);
+  }
   assert.deepEqual(await stored('shared/x'), []);
 });
 

@@ -174,7 +174,6 @@ export class Client implements AsyncDisposable {
       timeoutMs,
       createAdvice: isInteractiveClient(options) ? '' : createAdvice,
       isEndUser: () => this.#session.isEndUser,
-      subject: () => this.#session.subject,
     });
     this.#parts = new Parts(this.#ports, timeoutMs, deps.parts, (bounds) =>
       this.admin.clusterMetadata(bounds).catch((error: DomainError) => {
@@ -660,7 +659,7 @@ export class Client implements AsyncDisposable {
       const { runnersOf } = await this.#parts.loadWhenOnline(livePart, signal, Number.POSITIVE_INFINITY, onMissing);
       return runnersOf(this, this.#metadata, this.#session.recoveries);
     };
-    return { ports: this.#ports, subject: () => this.#session.subject, load, own };
+    return { ports: this.#ports, load, own };
   }
 
   /** Creates something that is closed with the client, unless it is closed earlier. */

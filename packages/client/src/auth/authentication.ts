@@ -7,7 +7,6 @@ import type { ServerStreamCall } from '../rpc/channel.ts';
 import type { Handlers, Interceptor, UnaryRequest } from '../rpc/interceptor.ts';
 import { assertEncrypted } from './encryption.ts';
 import type { Session, Token } from './session.ts';
-import { assertSubject } from './token-sources.ts';
 
 export function authentication(address: string, session: Session, allowsPlaintext: boolean): Interceptor {
   // Brokers are reached at the addresses that they advertise, so each channel is checked before its first use.
@@ -23,7 +22,6 @@ export function authentication(address: string, session: Session, allowsPlaintex
     if (call.token !== undefined) return await next(request);
     const startedAtMs = session.nowMs;
     const token = session.current() ?? (await session.renewed(call));
-    assertSubject(token, call.author);
     const timeoutMs = Math.max(1, call.timeoutMs - (session.nowMs - startedAtMs));
     try {
       return await next({ ...request, call: { ...call, timeoutMs, token: token.value } });

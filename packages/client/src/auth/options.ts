@@ -21,6 +21,9 @@ export type PasswordProvider = TokenProvider;
  * refuses the current one or denies a call. Calls never overlap, unless one is abandoned after the client's
  * `timeoutMs`, which aborts its `signal`.
  *
+ * The client stays the user of its first token, which is the token's subject or else its principal. It never uses another user's
+ * token, and the calls and feeds that need a new one fail with UNAUTHENTICATED. To change users, connect again.
+ *
  * If it throws before it has ever returned a token, the client's call fails at once. Later failures are retried, so
  * that a client outlasts an outage of your backend. To stop the retries, throw `new DomainError('UNAUTHENTICATED',
  * reason)`.
@@ -39,7 +42,10 @@ export type TokenProvider = (context: { readonly signal: AbortSignal }) => strin
 export interface TokenAuth {
   /** A string works until it expires. Give a function to have the client renew the token. */
   readonly token: string | TokenProvider;
-  /** The end user that the page shows. It needs a token function. If that returns another's token, calls and feeds fail with UNAUTHENTICATED. */
+  /**
+   * The end user that the page was rendered for, in case someone else logs in before the client gets its first token. It needs a
+   * token function. Default: the user of the first token.
+   */
   readonly onlySubject?: string | undefined;
 }
 

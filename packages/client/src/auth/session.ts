@@ -51,8 +51,6 @@ export class Session {
   readonly denials: Denials | undefined;
   /** Whether the latest token has a subject or key grants. */
   isEndUser = false;
-  /** The subject of the latest token, if it is known. */
-  subject: string | undefined;
   /** Each ends an open stream, which may have an older token, so that its caller reopens it with the current credentials. */
   readonly streams = new Set<(isLogout: boolean) => void>();
   /** Each is called when a new token replaces one that the cluster has refused. */
@@ -233,7 +231,6 @@ export class Session {
     };
     if (this.#wasRefused) for (const listener of this.recoveries) listener();
     this.#wasRefused = false;
-    this.subject = issued.subject;
     this.isEndUser = issued.value.startsWith(endUserTokenPrefix);
     return this.#token;
   }

@@ -5,8 +5,9 @@ import { AuthService, type WhoAmIResponse } from '@fleetmq/gen/client/auth';
 import type { ScramClient } from '@fleetmq/security/scram';
 import { type Clock, DomainError, isDomainError } from '@fleetmq/shared';
 import type { Channel, UnaryCall } from '../rpc/channel.ts';
-import { checkBody, durationMs, otherUser, toClientError } from '../rpc/errors.ts';
+import { checkBody, durationMs, toClientError } from '../rpc/errors.ts';
 import type { Parts } from '../rpc/parts.ts';
+import { FirstUser } from './first-user.ts';
 import { authPart } from './on-demand.ts';
 import type { PasswordAuth, TokenProvider } from './options.ts';
 import { type SecretContext, SecretFunction } from './secret-function.ts';
@@ -15,8 +16,10 @@ export interface IssuedToken {
   readonly value: string;
   /** On the monotonic clock. Infinity if it is not known. */
   readonly expiresAtMs: number;
-  /** Known only for a token function's tokens. It is empty for a token without a subject. */
-  readonly subject?: string;
+}
+
+interface IdentifiedToken extends IssuedToken {
+  readonly owner: WhoAmIResponse;
 }
 
 export interface SourceContext extends SecretContext {
@@ -79,16 +82,16 @@ export class PasswordSource implements TokenSource {
 export class ProviderSource implements TokenSource {
   readonly refusalPauseMs = 1000;
   readonly #provider: SecretFunction;
-  readonly #subject: string | undefined;
+  readonly #user: FirstUser;
 
   constructor(provider: TokenProvider, subject?: string) {
-    this.#subject = subject;
+    this.#user = new FirstUser(subject);
     this.#provider = new SecretFunction('token', provider);
   }
 
   async obtain(context: SourceContext): Promise<IssuedToken> {
     let isRefused = false;
-    const check = async (value: string): Promise<IssuedToken> => {
+    const check = async (value: string): Promise<IdentifiedToken> => {
       try {
         return await identify(value, context);
       } catch (cause) {
@@ -97,29 +100,24 @@ export class ProviderSource implements TokenSource {
         throw new DomainError('UNAUTHENTICATED', `the cluster refused the token: ${cause.message}`, { cause });
       }
     };
-    const token = await this.#provider.use(context, check).catch((error: unknown) => {
+    const { owner, ...token } = await this.#provider.use(context, check).catch((error: unknown) => {
       // A provider that caches can return a token in its last moment, so it gets a second chance.
       if (isRefused) return this.#provider.use(context, check);
       throw error;
     });
-    assertSubject(token, this.#subject);
+    this.#user.admit(owner);
     return token;
   }
 }
 
-/** Tabs share their cookies, so a token function returns another user's tokens once that user has logged in from any tab. */
-export function assertSubject({ subject }: IssuedToken, expected: string | undefined): void {
-  if (expected && subject !== expected) throw otherUser(expected);
-}
-
 /** Tokens are opaque to the client, so it asks the cluster. */
-async function identify(token: string, { ports: { clock }, call: callAny }: SourceContext): Promise<IssuedToken> {
+async function identify(token: string, { ports: { clock }, call: callAny }: SourceContext): Promise<IdentifiedToken> {
   let sentAtMs = 0;
   const identity = await callAny(async (channel, call) => {
     sentAtMs = clock.monotonicMs();
     return checkBody(await channel.unary(AuthService.method.whoAmI, {}, { ...call, token }), 'token');
   });
-  return { value: token, subject: identity.subject, expiresAtMs: expiryOf(identity, sentAtMs, clock) };
+  return { value: token, owner: identity, expiresAtMs: expiryOf(identity, sentAtMs, clock) };
 }
 
 /** Before 0.5.0, servers report only a timestamp. */

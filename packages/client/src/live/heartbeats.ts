@@ -63,5 +63,5 @@ export class Heartbeats {
 }
 
 function isSameState(left: OwnState, right: OwnState): boolean {
-  return left.json === right.json && left.options.forMs === right.options.forMs && left.author === right.author;
+  return left.json === right.json && left.options.forMs === right.options.forMs;
 }

@@ -196,7 +196,7 @@ export class PresenceRun<State> {
       await metadata.topic(this.#target.topic, { signal });
       if (!metadata.isEndUser && !this.#target.options.subject)
         throw new DomainError('INVALID_REQUEST', "presence needs an end user's token, or the option subject");
-      await this.#send(heartbeat, own.author, { timeoutMs: writeMs, signal });
+      await this.#send(heartbeat, { timeoutMs: writeMs, signal });
       this.#writeError = undefined;
     } catch (thrown) {
       if (isPermanent(thrown)) this.#writeError = toClientError(thrown);
@@ -220,20 +220,20 @@ export class PresenceRun<State> {
   async #leave(): Promise<void> {
     if (!this.#heartbeats.hasEntered) return;
     const heartbeat = this.#heartbeats.leave(this.#ports.clock.monotonicMs());
-    await this.#send(heartbeat, this.#own()?.author, { timeoutMs: leaveMs }).catch(() => undefined);
+    await this.#send(heartbeat, { timeoutMs: leaveMs }).catch(() => undefined);
   }
 
   /**
    * A producer would hold a leave back until the write before it has finished, which a closing tab cannot wait for. Heartbeats need
    * neither its order nor its protection from duplicates, because they are numbered.
    */
-  async #send(heartbeat: Heartbeat, author: string | undefined, bounds: CallBounds): Promise<void> {
+  async #send(heartbeat: Heartbeat, bounds: CallBounds): Promise<void> {
     const { topic, room, options } = this.#target;
     const { metadata } = this.#run;
     const headers = options.subject && !metadata.isEndUser ? { [subjectHeader]: options.subject } : {};
     const messages = [{ key: room, text: JSON.stringify(heartbeat), headers }];
     await metadata.call(bounds, (channel, call) =>
-      channel.unary(MessageService.method.publish, { topic, messages, presenceHeartbeat: true }, { ...call, author }),
+      channel.unary(MessageService.method.publish, { topic, messages, presenceHeartbeat: true }, call),
     );
   }
 }

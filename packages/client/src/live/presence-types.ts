@@ -21,10 +21,9 @@ export interface PresenceOptions {
   readonly subject?: string | undefined;
 }
 
-/** What `set` was given, by which end user, and when by the monotonic clock. */
+/** What `set` was given, and when by the monotonic clock. */
 export interface OwnState {
   readonly json: string | undefined;
-  readonly author: string | undefined;
   readonly options: { readonly forMs?: number | undefined };
   readonly atMs: number;
 }

@@ -35,11 +35,10 @@ export class Presence<State> extends LiveStore<PresenceSnapshot<State>> {
    * stopped, only a subscriber starts it again.
    */
   set(state?: State, options: OwnState['options'] = {}): void {
-    const { subject, ports } = this.#deps;
+    const { ports } = this.#deps;
     this.#own = {
       json: JSON.stringify(state),
       options: options ?? {},
-      author: subject(),
       atMs: ports.clock.monotonicMs(),
     };
     // A call that comes after its component has unmounted must not enter the room again, with nobody left to leave it.

@@ -24,8 +24,6 @@ export interface Runners {
 
 export interface LiveDeps {
   readonly ports: ClientPorts;
-  /** The end user of the client's latest token, if it is known. */
-  readonly subject: () => string | undefined;
   /** Keeps trying to download the code, and calls `onMissing` if that seems to be gone. */
   readonly load: (signal: AbortSignal, onMissing: (error: unknown) => void) => Promise<Runners>;
   /** Makes the client close this before it disconnects. Returns the function that undoes that. */

@@ -51,10 +51,10 @@ export class Calls {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** `build` runs for each attempt, with the subject of its token. */
+  /** `build` runs for each attempt. */
   call<Name extends keyof Methods>(
     name: Name,
-    build: (subject: string | undefined) => Json<Methods[Name][0]>,
+    build: () => Json<Methods[Name][0]>,
     options: CallOptions,
   ): Promise<Json<Methods[Name][1]>> {
     return this.#request(`${messageService}/${name}`, build, options);
@@ -65,11 +65,7 @@ export class Calls {
     return this.#request(whoAmI, () => ({}), {});
   }
 
-  #request<Response>(
-    method: string,
-    build: (subject: string | undefined) => object,
-    options: CallOptions,
-  ): Promise<Response> {
+  #request<Response>(method: string, build: () => object, options: CallOptions): Promise<Response> {
     const { timeoutMs = this.#timeoutMs, onFailure, after } = options;
     const { transport, tokens } = this;
     const { clock } = ambientPorts;
@@ -86,7 +82,7 @@ export class Calls {
           const isRedundant = method === whoAmI && tokens.isMissing;
           const token = await tokens.get();
           if (isRedundant) return undefined as Response;
-          const body = build(token.subject);
+          const body = build();
           sent = token;
           return await transport.unary({ method, body, token: token.value, signal: inner });
         };

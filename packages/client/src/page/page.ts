@@ -79,7 +79,7 @@ export class Page implements AsyncDisposable {
     this.#calls = calls;
     this.#watch = watch;
     this.#sender = new Sender(calls);
-    this.#live = { ports: ambientPorts, subject: () => tokens.subject, load: async () => runners, own };
+    this.#live = { ports: ambientPorts, load: async () => runners, own };
     // A page without feeds makes no other call that would end `reconnecting`.
     onEvent('online', () => calls.ping().catch(() => undefined), transport.closing.signal);
   }

@@ -9,7 +9,7 @@ import type { OwnState, PresenceMember, PresenceSnapshot, PresenceTarget } from 
 import type { Run } from '../live/run.ts';
 import { isPermanent, repeatSessions } from '../live/sessions.ts';
 import { timerMsMax } from '../options/check-options.ts';
-import { otherUser, toDomainError } from '../rpc/errors.ts';
+import { toDomainError } from '../rpc/errors.ts';
 import { withSignal } from '../rpc/signals.ts';
 import type { Calls } from './calls.ts';
 import { type Json, toDurationText } from './json.ts';
@@ -90,10 +90,7 @@ export class PresenceRun<State> {
 
   async #list(signal: AbortSignal): Promise<void> {
     const { topic, room: name } = this.#target;
-    for await (const update of this.#watch.follow(
-      (subject) => ({ topic, room: { name, enter: this.#entry(subject) } }),
-      signal,
-    )) {
+    for await (const update of this.#watch.follow(() => ({ topic, room: { name, enter: this.#entry() } }), signal)) {
       if (this.#role === 'entering') this.#role = 'entered';
       this.#apply(update);
       this.#wakeWriter?.();
@@ -101,12 +98,12 @@ export class PresenceRun<State> {
   }
 
   /** Returns the tab for a feed that is being sent, if it is to enter the room. */
-  #entry(subject: string | undefined): Json<Tab> | undefined {
+  #entry(): Json<Tab> | undefined {
     const own = this.#own();
     this.#role = 'watching';
     if (own === undefined || !this.#wantsToEnter) return undefined;
     try {
-      const tab = this.#tabOf(own, subject);
+      const tab = this.#tabOf(own);
       // The gateway ignores this state if the tab is in the room already.
       if (own !== this.#written) this.#written = this.#hasSentState ? undefined : own;
       this.#hasSentState = true;
@@ -171,7 +168,7 @@ export class PresenceRun<State> {
     const { topic, room } = this.#target;
     this.#written = own;
     try {
-      await this.#calls.call('SetPresence', (subject) => ({ topic, room, tab: this.#tabOf(own, subject) }), { signal });
+      await this.#calls.call('SetPresence', () => ({ topic, room, tab: this.#tabOf(own) }), { signal });
       this.#ownError = undefined;
     } catch (thrown) {
       if (isPermanent(thrown) && !signal.aborted) this.#ownError = toDomainError(thrown);
@@ -180,12 +177,11 @@ export class PresenceRun<State> {
     if (!signal.aborted) this.#publish();
   }
 
-  /** Throws if the state is invalid, or belongs to another user than the token. */
-  #tabOf(own: OwnState, subject: string | undefined): Json<Tab> {
+  /** Throws if the state is invalid. */
+  #tabOf(own: OwnState): Json<Tab> {
     checkOwnState(own);
-    const { json, author, atMs } = own;
+    const { json, atMs } = own;
     const { forMs } = own.options;
-    if (author !== undefined && author !== subject) throw otherUser(author);
     const stateLifetime = forMs && toDurationText(Math.max(0, atMs + forMs - this.#run.ports.clock.monotonicMs()));
     return {
       id: this.#tab,

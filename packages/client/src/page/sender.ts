@@ -5,7 +5,7 @@
 import type { Message, Receipt } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { DomainError, randomId } from '@fleetmq/shared';
 import { type Deferred, deferred } from '@fleetmq/shared/internal';
-import { isOutcomeUnknown, otherUser, toDomainError, withOutcome } from '../rpc/errors.ts';
+import { isOutcomeUnknown, toDomainError, withOutcome } from '../rpc/errors.ts';
 import { jobNameOf, PendingCalls } from '../rpc/pending-calls.ts';
 import { ambientPorts } from '../rpc/ports.ts';
 import type { Calls } from './calls.ts';
@@ -23,8 +23,6 @@ export interface PageReceipt {
 interface Entry extends Deferred<PageReceipt> {
   readonly message: Json<Message>;
   readonly size: number;
-  /** The end user that has sent it, if that was known then. */
-  readonly author: string | undefined;
   /** On the wall clock, which keeps running while the device sleeps. */
   readonly untilMs: number;
   /** The cancellations that it must not overtake. */
@@ -65,7 +63,6 @@ export class Sender {
       ...deferred<PageReceipt>(),
       message,
       size,
-      author: this.#calls.tokens.subject,
       untilMs: ambientPorts.clock.wallMs() + deliveryMs,
       after: jobId ? this.cancels.settled(topic) : undefined,
     };
@@ -102,16 +99,14 @@ export class Sender {
   }
 
   async #publish(topic: string, entries: readonly Entry[]): Promise<readonly Json<Receipt>[] | DomainError> {
-    let { author, untilMs, after } = entries[0] as Entry;
+    const { untilMs, after } = entries[0] as Entry;
     const request = {
       topic,
       messages: entries.map(({ message }) => message),
       idempotencyKey: randomId(ambientPorts.random),
     };
     let mayBeWritten = false;
-    const build = (subject: string | undefined): typeof request => {
-      author ??= subject;
-      if (author !== subject) throw otherUser(author as string);
+    const build = (): typeof request => {
       if (ambientPorts.clock.wallMs() < untilMs) return request;
       throw new DomainError('TIMEOUT', `the message was not confirmed within ${deliveryMs} ms`, { retriable: false });
     };
@@ -132,8 +127,7 @@ function nextRequestOf(queue: readonly Entry[]): Entry[] {
   let size = 0;
   const end = queue.findIndex((entry) => {
     size += entry.size;
-    const isAlike =
-      entry.message.key === first.message.key && entry.author === first.author && entry.after === first.after;
+    const isAlike = entry.message.key === first.message.key && entry.after === first.after;
     return entry !== first && (first.isAlone || !isAlike || size > sharedSizeMax);
   });
   return queue.slice(0, end < 0 ? queue.length : end);

@@ -4,8 +4,9 @@
  */
 import type { WhoAmIResponse } from '@fleetmq/gen/client/auth';
 import { type DomainError, isDomainError, pause } from '@fleetmq/shared';
+import { FirstUser } from '../auth/first-user.ts';
 import type { TokenAuth, TokenProvider } from '../auth/options.ts';
-import { asRetriable, otherUser, SecretFunctionError, toDomainError } from '../rpc/errors.ts';
+import { asRetriable, SecretFunctionError, toDomainError } from '../rpc/errors.ts';
 import { ambientPorts } from '../rpc/ports.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import { withSignal } from '../rpc/signals.ts';
@@ -15,8 +16,6 @@ import type { Transport } from './transport.ts';
 export interface Token {
   /** Undefined without `auth`. */
   readonly value: string | undefined;
-  /** Known only for a token function's tokens. */
-  readonly subject?: string;
   /** On the wall clock, which keeps running while the device sleeps. */
   readonly freshUntilMs: number;
 }
@@ -26,22 +25,22 @@ export const whoAmI = 'rustmq.client.AuthService/WhoAmI';
 const gapMs = 500;
 
 export class Tokens {
-  subject: string | undefined;
   /** Whether the token may take keys from a table of members. Only WhoAmI can rule that out. */
   mayHaveMemberships: boolean;
   /** How many renewals have started. */
   count = 0;
   readonly #provider: TokenProvider | undefined;
-  readonly #onlySubject: string | undefined;
+  readonly #user: FirstUser;
   readonly #transport: Transport;
   readonly #timeoutMs: number;
   #token: Token | undefined;
+  #hadToken = false;
   #renewal: Promise<Token> | undefined;
   #renewedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(auth: TokenAuth | undefined, transport: Transport, timeoutMs: number) {
     this.mayHaveMemberships = auth !== undefined;
-    this.#onlySubject = auth?.onlySubject;
+    this.#user = new FirstUser(auth?.onlySubject);
     this.#transport = transport;
     this.#timeoutMs = timeoutMs;
     if (typeof auth?.token === 'function') this.#provider = auth.token;
@@ -100,21 +99,19 @@ export class Tokens {
     signal.throwIfAborted();
     this.#renewedAtMs = clock.monotonicMs();
     this.count++;
-    const hadToken = this.subject !== undefined;
+    const hadToken = this.#hadToken;
     const value = await this.#provide(signal, hadToken);
     const identity = await this.#transport
       .unary<Json<WhoAmIResponse>>({ method: whoAmI, body: {}, token: value, signal })
       .catch((error: DomainError) => Promise.reject(hadToken ? asRetriable(error) : error));
-    const { subject = '', scope = [], expiresIn = 'Infinity' } = identity;
-    if (this.#onlySubject !== undefined && subject !== this.#onlySubject) {
-      this.#token = undefined;
-      throw otherUser(this.#onlySubject);
-    }
-    this.subject = subject;
+    const { scope = [], expiresIn = 'Infinity' } = identity;
+    // If the user has changed, the next call reports it instead of using the old token.
+    this.#token = undefined;
+    this.#user.admit(identity);
+    this.#hadToken = true;
     this.mayHaveMemberships = scope.some(({ keysFrom }) => keysFrom);
     this.#token = {
       value,
-      subject,
       freshUntilMs: ambientPorts.clock.wallMs() + (Number.parseFloat(expiresIn) * 1000 * 2) / 3,
     };
     return this.#token;

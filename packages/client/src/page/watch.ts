@@ -18,8 +18,8 @@ import type { Token } from './tokens.ts';
 import { onEvent } from './transport.ts';
 
 export type Update = Json<FeedUpdate>;
-/** Runs whenever the feed is sent, with the subject of the token. */
-export type FeedBuilder = (subject: string | undefined) => Json<Feed>;
+/** Runs whenever the feed is sent. */
+export type FeedBuilder = () => Json<Feed>;
 
 /** One feed, from joining the stream until it has to join again. */
 interface Member {
@@ -76,7 +76,7 @@ export class Watch {
       const ended = [signal, transport.closing.signal].find(({ aborted }) => aborted);
       if (ended !== undefined) throw cancelled(ended.reason);
       const { count } = tokens;
-      const member = this.#join((subject) => ({ ...build(subject), cursor }), failures > 0);
+      const member = this.#join(() => ({ ...build(), cursor }), failures > 0);
       for await (const update of this.#updatesOf(member, signal)) {
         failures = 0;
         mayRenew = tokens.canRenew;
@@ -168,10 +168,10 @@ export class Watch {
     let hasCompact = false;
     try {
       token = await tokens.get();
-      const { subject, value } = token;
+      const { value } = token;
       const wait = pollMs[form];
       const body = {
-        feeds: feeds.map(({ build }) => build(subject)),
+        feeds: feeds.map(({ build }) => build()),
         asText: true,
         continueOnError: true,
         wait: wait && toDurationText(wait),

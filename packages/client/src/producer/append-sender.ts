@@ -34,8 +34,6 @@ type Request = Omit<MessageInitShape<typeof AppendRequestSchema>, '$typeName' | 
 /** What the attempts of one append share. */
 export interface Attempts {
   readonly append: Append;
-  /** See `Metadata.subject`. */
-  readonly author: string | undefined;
   readonly deadlineMs: number;
   topicId: string | undefined;
   request?: Request;
@@ -146,7 +144,6 @@ export class AppendSender {
       const response = await channel.unary(ProducerService.method.append, request, {
         ...call,
         timeoutMs,
-        author: attempts.author,
       });
       const error = errorOfResult(response, formatTopicPartition(topic, partition));
       const [offset, nextOffset] = [toOffset(response.offset), toOffset(response.nextOffset)];

@@ -64,7 +64,6 @@ export class Appender {
     const deadlineMs = ports.clock.monotonicMs() + timeoutMs;
     const attempts: Attempts = {
       append,
-      author: this.#deps.metadata.subject,
       deadlineMs,
       topicId: append.topicId,
       mayBeWritten: false,

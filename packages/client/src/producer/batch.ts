@@ -54,8 +54,6 @@ export interface OutgoingRecord {
   readonly hasOwnTime?: boolean;
   /** Whether to leave the timestamp out, so that the record gets its append time. */
   readonly isUndated?: boolean;
-  /** See `Metadata.subject`. */
-  author?: string | undefined;
   /** Present if the caller chose the partition. */
   readonly partition?: number | undefined;
   /** The bytes that the record reserves in the budget. */

@@ -271,7 +271,6 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
       throw new DomainError('INVALID_REQUEST', `topic is ${show(topic)}, which is not a valid topic name`);
     }
     const record = acceptRecord(topic, value, options, this.#serdes, nowMs, this.#options.recordBytes);
-    record.author = this.#deps.metadata.subject;
     return trace === undefined ? record : trace.attach(record);
   }
 

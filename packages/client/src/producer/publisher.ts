@@ -71,8 +71,7 @@ export class Publisher {
     assertServerTime(record);
     const [name, bytes] = [`${view.name} ${partition}`, record.cost + stampBytes];
     let request = this.#newest.get(name);
-    if (request === undefined || request.spareBytes < bytes || request.entries[0]?.record.author !== record.author)
-      request = this.#open(name, view, request?.done);
+    if (request === undefined || request.spareBytes < bytes) request = this.#open(name, view, request?.done);
     const deadlineMs = deps.ports.clock.monotonicMs() + options.deliveryTimeoutMs;
     request.entries.push({ record: { ...keepRecord(record), partition }, onPlaced, deadlineMs });
     request.spareBytes -= bytes;
@@ -124,9 +123,7 @@ export class Publisher {
       const messages = entries.map(({ record }) => messageOf(record));
       const request = { topic, clientId, messages, idempotencyKey: key.use(mayBeWritten) };
       try {
-        return (
-          await metadata.anyChannel().unary(MessageService.method.publish, request, { ...call, author: last.author })
-        ).receipts;
+        return (await metadata.anyChannel().unary(MessageService.method.publish, request, call)).receipts;
       } catch (thrown) {
         const error = toClientError(thrown);
         mayBeWritten ||= isOutcomeUnknown(error);

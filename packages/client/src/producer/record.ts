@@ -130,7 +130,6 @@ export function acceptRecord<Key, Value>(
     context,
     cost,
     trace: undefined,
-    author: undefined,
     isJob,
     checkJob: isJob ? (serdes as { check?: JobCheck }).check : undefined,
   };

@@ -314,8 +314,7 @@ export class TopicQueues {
 
   #place(state: TopicState, record: Accepted, onPlaced: TellPlaced | undefined): void {
     const { metadata, publisher } = this.#deps;
-    if ((metadata.isEndUser || record.author) && publisher !== undefined)
-      this.#publish(publisher, state.view, record, onPlaced);
+    if (metadata.isEndUser && publisher !== undefined) this.#publish(publisher, state.view, record, onPlaced);
     else if (state.relocation === undefined) this.#append(state, record, onPlaced);
     else state.relocation.held.push({ record: keepRecord(record), onPlaced });
   }

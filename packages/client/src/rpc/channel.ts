@@ -22,8 +22,6 @@ export type RawMessage = Uint8Array | readonly Uint8Array[];
 export interface CallCredentials {
   /** Sent as `authorization: Bearer TOKEN`. If it is empty, the call carries no token even if the client has one. */
   readonly token?: string | undefined;
-  /** The end user that made this write. The call fails if the client's token has since become another's. */
-  readonly author?: string | undefined;
 }
 
 export function headersOf({ token, trace }: Pick<UnaryCall, 'token' | 'trace'>): Record<string, string> | undefined {

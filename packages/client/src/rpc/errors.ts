@@ -125,9 +125,5 @@ export function withOutcome(error: DomainError, outcomeUnknown: boolean): Domain
   return new DomainError(error.code, text, { retriable: error.retriable, outcomeUnknown, cause: error });
 }
 
-export function otherUser(expected: string): DomainError {
-  return new DomainError('UNAUTHENTICATED', `the token now belongs to another user than ${expected}`);
-}
-
 /** The application's token or password function has thrown, so the cluster has refused nothing. */
 export class SecretFunctionError extends DomainError {}

@@ -41,7 +41,6 @@ export interface MetadataOptions {
   /** Continues the message of TOPIC_NOT_FOUND. */
   readonly createAdvice?: string;
   readonly isEndUser?: () => boolean;
-  readonly subject?: () => string | undefined;
 }
 
 export interface PartitionView {
@@ -112,11 +111,6 @@ export class Metadata {
   /** Whether the client's token has a subject or key grants. It is known once any call has been made. */
   get isEndUser(): boolean {
     return this.#options.isEndUser?.() ?? false;
-  }
-
-  /** The end user to whom a write belongs that is made now. Undefined if the token cannot change, or has not arrived. */
-  get subject(): string | undefined {
-    return this.#options.subject?.();
   }
 
   get viaGateway(): boolean {

@@ -12,7 +12,7 @@ import type { CallBounds } from '../options/call-bounds.ts';
 import { Appender } from '../producer/appender.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
 import { fixedPartition } from '../producer/partitioner.ts';
-import { otherUser, toClientError, withOutcome } from '../rpc/errors.ts';
+import { toClientError, withOutcome } from '../rpc/errors.ts';
 import type { TopicView } from '../rpc/metadata.ts';
 import { sleep, withDeadline } from '../rpc/retry.ts';
 import type { Follower } from './follower.ts';
@@ -26,8 +26,6 @@ interface Pending<Value> extends Write<Value> {
   /** After this time a repeated conflict is final, so that the caller gets a definite error instead of a timeout. */
   readonly retriesUntilMs: number;
   queue?: Queue<Value>;
-  /** See `Metadata.subject`. */
-  readonly author: string | undefined;
   /** Whether its record is in flight, or was written. */
   isSent: boolean;
   /** Whether the table has caught up since the call. */
@@ -87,7 +85,6 @@ export class TableWriter<Key, Value> {
     const write: Pending<Value> = {
       ...given,
       ...state,
-      author: this.#deps.metadata.subject,
       deadlineMs,
       result: deferred(),
     };
@@ -165,22 +162,12 @@ export class TableWriter<Key, Value> {
     }
   }
 
-  #refuseOtherAuthors({ writes }: Queue<Value>): void {
-    const { subject } = this.#deps.metadata;
-    // An earlier user's writes are always the first in the queue.
-    for (const write of writes) {
-      if (!write.author || write.author === subject) return;
-      this.#abandon(write, otherUser(write.author));
-    }
-  }
-
   #partitionOf({ keyBytes, partition }: Pending<Value>, view: TopicView): number {
     return fixedPartition(view, { key: keyBytes, partition }, this.#settings.partitioner) as number;
   }
 
   async #writeBatch(queue: Queue<Value>, scan: Scan<Key, Value>): Promise<void> {
     const { clock } = this.#deps.ports;
-    this.#refuseOtherAuthors(queue);
     const { partition } = queue;
     const { name: topic, topicId } = scan.view;
     const bytesMax = Math.min(batchBytesMax, scan.view.batchBytesMax);
