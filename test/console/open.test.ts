@@ -60,6 +60,8 @@ describe('the console of an open cluster', needsChromium, () => {
     }
     await tab.sees(/retention\.ms/);
     await tab.audit();
+    await tab.fill({ Retention: '7' });
+    await tab.submit('Create', 'needs a unit');
     await tab.fill({ Retention: '2d' });
     await tab.submit('Create', 'No records yet');
     assert.deepEqual((await client.admin.describeTopic('orders')).topic.config, { 'retention.ms': '172800000' });

@@ -40,7 +40,9 @@ describe("the console's queues", needsChromium, () => {
   test('creates a queue, pages through its jobs, and shows their text as text', async () => {
     await tab.sees('No queues yet');
     await tab.click('Create queue');
-    await tab.fill({ Name: 'emails', Attempts: '5', Backoff: '10s' });
+    await tab.fill({ Name: 'emails', Attempts: '5', Backoff: '10' });
+    await tab.submit('Create', 'needs a unit');
+    await tab.fill({ Backoff: '10s' });
     await tab.submit('Create', 'No unfinished jobs');
     const { attempts, backoffMs } = (await describeQueue()).settings;
     assert.deepEqual([attempts, backoffMs], [5, 10_000]);

@@ -288,7 +288,7 @@ test('quota set keeps the limits that it is not given', async () => {
   const { ok, fails, json } = admin;
   await ok('quota set frank --produce 1MiB/s --request-time 200ms');
   await ok('quota set frank --consume 2MB --request-time none');
-  await ok('quota set frank --consume 1 --dry-run');
+  await ok('quota set frank --consume 1B --dry-run');
   await ok('quota set --default --client-id importer --produce 1KiB');
   assert.deepEqual(await json('quota list'), [
     { clientId: 'importer', produceBytesPerSecond: 1_024 },

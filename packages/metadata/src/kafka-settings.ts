@@ -5,7 +5,7 @@
  *
  * Invariant: a value that promises behavior which FleetMQ lacks is refused, never ignored.
  */
-import { isDomainError, parseByteSize, parseCount, parseDuration } from '@fleetmq/shared';
+import { isDomainError, parseBytes, parseCount, parseMilliseconds } from '@fleetmq/shared';
 
 export interface KafkaSetting {
   readonly type: 'boolean' | 'string' | 'int' | 'long' | 'double' | 'list';
@@ -78,9 +78,9 @@ export const kafkaSettings: ReadonlyMap<string, KafkaSetting> = new Map([
     'compression.zstd.level': integer(parseCount, '3', -131_072, 22),
   }),
   ...withoutEffect("it tunes Kafka's storage", {
-    'file.delete.delay.ms': integer(parseDuration, '60000', 0),
-    'index.interval.bytes': integer(parseByteSize, '4096', 0, intMax),
-    'internal.segment.bytes': integer(parseByteSize, undefined, 0, intMax),
+    'file.delete.delay.ms': integer(parseMilliseconds, '60000', 0),
+    'index.interval.bytes': integer(parseBytes, '4096', 0, intMax),
+    'internal.segment.bytes': integer(parseBytes, undefined, 0, intMax),
     'message.downconversion.enable': { ...flag, defaultValue: undefined },
     'message.format.version': matching(
       'string',
@@ -89,8 +89,8 @@ export const kafkaSettings: ReadonlyMap<string, KafkaSetting> = new Map([
       'a version such as 3.0-IV1',
     ),
     preallocate: flag,
-    'segment.index.bytes': integer(parseByteSize, '10485760', 4, intMax),
-    'segment.jitter.ms': integer(parseDuration, '0', 0),
+    'segment.index.bytes': integer(parseBytes, '10485760', 4, intMax),
+    'segment.jitter.ms': integer(parseMilliseconds, '0', 0),
   }),
   ...withoutEffect('max.compaction.lag.ms makes compaction run sooner', { 'min.cleanable.dirty.ratio': ratio }),
   ...Object.entries({
@@ -99,11 +99,11 @@ export const kafkaSettings: ReadonlyMap<string, KafkaSetting> = new Map([
       description: 'If true, records past the local retention move to the store at backup.url.',
     },
     'local.retention.bytes': {
-      ...integer(parseByteSize, '-2', -2),
+      ...integer(parseBytes, '-2', -2),
       description: 'How many bytes of a tiered partition stay on the disks. -2 means retention.bytes.',
     },
     'local.retention.ms': {
-      ...integer(parseDuration, '-2', -2),
+      ...integer(parseMilliseconds, '-2', -2),
       description: 'How long the records of a tiered topic stay on the disks, in milliseconds. -2 means retention.ms.',
     },
     'remote.log.copy.disable': {
@@ -116,12 +116,12 @@ export const kafkaSettings: ReadonlyMap<string, KafkaSetting> = new Map([
     },
   }),
   ...withoutEffect('records move to the store when their local retention ends', {
-    'remote.copy.lag.bytes': integer(parseByteSize, '-1', -1),
-    'remote.copy.lag.ms': integer(parseDuration, '0', -1),
+    'remote.copy.lag.bytes': integer(parseBytes, '-1', -1),
+    'remote.copy.lag.ms': integer(parseMilliseconds, '0', -1),
   }),
   ...withoutEffect('every write is synced before it is acknowledged', {
     'flush.messages': integer(parseCount, longMax, 1),
-    'flush.ms': integer(parseDuration, longMax, 0),
+    'flush.ms': integer(parseMilliseconds, longMax, 0),
   }),
   ...withoutEffect('each reassignment has its own throttle', {
     'follower.replication.throttled.replicas': replicas,
@@ -130,7 +130,7 @@ export const kafkaSettings: ReadonlyMap<string, KafkaSetting> = new Map([
   ...withoutEffect(
     `a batch may decompress to ${decompressedBytesMax} bytes, or to 15 MiB if max.message.bytes is above 3 MiB`,
     {
-      'max.decompressed.message.bytes': integer(parseByteSize, String(intMax - 8), decompressedBytesMax, intMax - 8),
+      'max.decompressed.message.bytes': integer(parseBytes, String(intMax - 8), decompressedBytesMax, intMax - 8),
     },
   ),
   ...withoutEffect('it is always false', {
@@ -140,7 +140,7 @@ export const kafkaSettings: ReadonlyMap<string, KafkaSetting> = new Map([
   [
     'message.timestamp.difference.max.ms',
     {
-      ...integer(parseDuration, undefined, 0),
+      ...integer(parseMilliseconds, undefined, 0),
       note: 'the default of message.timestamp.before.max.ms and message.timestamp.after.max.ms',
     },
   ],

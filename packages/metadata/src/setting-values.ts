@@ -3,9 +3,9 @@ import {
   DomainError,
   isDomainError,
   isTopicName,
-  parseByteSize,
+  parseBytes,
   parseCount,
-  parseDuration,
+  parseMilliseconds,
   suggestion,
 } from '@fleetmq/shared';
 import { isInternalTopic } from './internal-topics.ts';
@@ -14,8 +14,8 @@ import { type ChoiceSetting, type IntegerSetting, safeMax } from './setting-decl
 import { settingNamed, topicSettingNames } from './setting-table.ts';
 
 const quantities = {
-  duration: { parse: parseDuration, unit: ' ms' },
-  size: { parse: parseByteSize, unit: ' bytes' },
+  duration: { parse: parseMilliseconds, unit: ' ms' },
+  size: { parse: parseBytes, unit: ' bytes' },
   count: { parse: parseCount, unit: '' },
 };
 

@@ -44,4 +44,12 @@ export { releaseVersion } from './release.ts';
 export { replaceJsonNumbers } from './text/json-numbers.ts';
 export { formatPartitionRanges, parsePartitionRange } from './text/partition-ranges.ts';
 export { suggestion } from './text/suggestion.ts';
-export { parseByteRate, parseByteSize, parseCount, parseDuration } from './text/units.ts';
+export {
+  parseByteRate,
+  parseByteSize,
+  parseBytes,
+  parseBytesPerSecond,
+  parseCount,
+  parseDuration,
+  parseMilliseconds,
+} from './text/units.ts';

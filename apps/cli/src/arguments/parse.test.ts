@@ -29,9 +29,10 @@ test('positions', () => {
 });
 
 test('durations and rates', () => {
-  assert.deepEqual(['250', '1.5s', '1h30m', '7d'].map(parseDelay), [250, 1500, 5_400_000, 604_800_000]);
+  assert.deepEqual(['250ms', '1.5s', '1h30m', '7d'].map(parseDelay), [250, 1500, 5_400_000, 604_800_000]);
   refuses(parseDelay, ['0', 's', '1y', '-1s', '25d'], /invalid duration/);
-  const rates = ['none', '7', '64k', '1.5KiB', '64 MiB', '64MiB/s', '10M', '2gb', '100 B/s'].map(parseThrottle);
+  for (const parse of [parseDelay, parseThrottle]) refuses(parse, ['7', '30000'], /needs a unit/);
+  const rates = ['none', '7B', '64k', '1.5KiB', '64 MiB', '64MiB/s', '10M', '2gb', '100 B/s'].map(parseThrottle);
   assert.deepEqual(rates, [0, 7, 65_536, 1536, 2 ** 26, 2 ** 26, 10 * 2 ** 20, 2 ** 31, 100]);
   refuses(parseThrottle, ['0', 'M', '1x', '-1k', '1.5.1', '10Mbit'], /invalid/);
 });

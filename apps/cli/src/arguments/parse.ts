@@ -166,9 +166,9 @@ export function parseRateLimit(text: string): { readonly max: number; readonly p
   return { max: parsePositive(count), perMs: atLeastOne(per, units.parseDuration(per.replace(/^(?=[a-z])/i, '1'))) };
 }
 
-/** Milliseconds, for a flag that also takes `unlimited`. A bare number would remove something after that many milliseconds. */
+/** Milliseconds, for a flag that also takes `unlimited`. */
 export function parseLimitDuration(text: string): number {
-  if (/^\d.*[a-z]$/i.test(text)) return units.parseDuration(text);
+  if (/^[\d.]/.test(text)) return units.parseDuration(text);
   throw new UsageError(`invalid duration "${text}": expected one with a unit, such as 7d, or unlimited`);
 }
 
@@ -180,8 +180,8 @@ export function parseLimitCount(text: string): number {
 
 export function parseScheduleInterval(text: string): number {
   const ms = units.parseDuration(text);
-  if (/[a-z]$/i.test(text) && ms >= 100 && ms <= units.parseDuration('366d')) return ms;
-  throw new UsageError(`invalid interval "${text}": expected a duration with a unit, from 100ms to 366d`);
+  if (ms >= 100 && ms <= units.parseDuration('366d')) return ms;
+  throw new UsageError(`invalid interval "${text}": it must be from 100ms to 366d`);
 }
 
 /** An ordered list of broker ids, such as `4,5,6`. */

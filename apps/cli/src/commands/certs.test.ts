@@ -85,7 +85,7 @@ test('bad input is refused and replaces nothing, while --force renews', async ()
     [['ca'], /ca\.crt already exists/],
     [['client', 'alice'], /already exists: add --force/],
     [['client', 'a\nb'], /invalid name/],
-    [['client', 'bob', '--valid-for', '3650'], /with a unit/],
+    [['client', 'bob', '--valid-for', '3650'], /needs a unit/],
     [['client', 'bob', '--dir', join(dir, 'none')], /does not exist; create a CA/],
     [['node', 'broker', '2'], /--host/],
     [['node', 'broker', '2', '--host', 'a:7610'], /invalid host "a:7610"/],

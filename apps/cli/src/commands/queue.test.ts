@@ -208,7 +208,7 @@ test('jobs get priorities and their own options, and their progress and completi
   await assertFails(['add', 'videos', 'x', '--priority', '4'], 2, /only 3 priority levels\n.*--priority-levels 4/);
   await assertFails(['add', 'videos', 'x', '--priority', '9'], 2, /from 1 to 8/);
   await assertFails(['add', 'videos', 'x', '--if-pending', 'keep'], 2, /needs --id/);
-  await assertFails(['config', 'videos', '--keep-dead', '7'], 2, /with a unit/);
+  await assertFails(['config', 'videos', '--keep-dead', '7'], 2, /needs a unit/);
   assert.match(
     await queue('config', 'videos', '--keep-dead', 'unlimited', '--running-limit', 'none'),
     /keep-dead +unlimited\n.*\nrunning-limit +none/,
@@ -280,7 +280,7 @@ test('schedules are set, listed with their problems, and removed', async () => {
   await queue('unschedule', 'reports', 'daily');
   await assertFails(['unschedule', 'reports', 'daily'], 1, /has no schedule daily/);
   await assertFails(daily, 2, /either --cron or --every/);
-  await assertFails([...daily, '--every', '300'], 2, /with a unit/);
+  await assertFails([...daily, '--every', '300'], 2, /needs a unit/);
   await assertFails([...daily, '--every', '1d', '--time-zone', 'UTC'], 2, /cannot be used with/);
 });
 

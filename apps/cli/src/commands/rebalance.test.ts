@@ -30,7 +30,7 @@ async function startStuck(...flags) {
   await createOnFirst('small', 2);
   await using producer = fleet.client.producer({ compression: 'none' });
   for (const partition of [0, 1, 0, 1, 0, 1]) await producer.send('big', Buffer.alloc(100_000), { partition });
-  const command = start('--throttle', '10', '--batch-size', '1', ...flags);
+  const command = start('--throttle', '10B', '--batch-size', '1', ...flags);
   const id = await waitFor('the first batch', () => /reassignment (\w+):/.exec(command.err())?.[1]);
   return { ...command, id };
 }

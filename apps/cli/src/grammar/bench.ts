@@ -1,5 +1,5 @@
 /** The options and help of `fleetmq bench`. */
-import { parseByteSize, parseDuration } from '@fleetmq/shared';
+import { parseBytes, parseDuration } from '@fleetmq/shared';
 import { type Command, Option } from 'commander';
 import { collectNames, collectSetting, parseAcks, parsePositive } from '../arguments/parse.ts';
 import { UsageError } from '../failure.ts';
@@ -48,7 +48,7 @@ export function addBench(program: Command, terminal: Terminal): void {
     .option(
       '-s, --size <bytes>',
       'the size of each random value (default: 1KiB)',
-      checked(atMost(3 << 20, '3MiB', parseByteSize)),
+      checked(atMost(3 << 20, '3MiB', parseBytes)),
     )
     .addOption(new Option('-f, --file <path>', 'use the lines of this file as values, in rotation').conflicts('size'))
     .option('--keys <count>', 'rotate through this many keys (default: no keys)', checked(parsePositive))

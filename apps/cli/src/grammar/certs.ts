@@ -70,8 +70,7 @@ function issuing(command: Command): Command {
 function validForOption(standard: string): Option {
   const parse = (text: string): number => {
     const ms = parseDuration(text);
-    // A plain number means milliseconds here, but days to OpenSSL's users.
-    if (ms < 1_000 || !/[a-z]/i.test(text)) throw new UsageError('expected at least 1s, with a unit, such as 90d');
+    if (ms < 1_000) throw new UsageError('expected at least 1s, such as 90d');
     return ms;
   };
   return new Option('--valid-for <duration>', 'the lifetime')

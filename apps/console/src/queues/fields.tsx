@@ -1,5 +1,4 @@
 /** What the forms of queues, jobs and schedules share. */
-import { parseDuration } from '@fleetmq/client/formats';
 import { useState } from 'preact/hooks';
 import { isJson } from '../records/content.ts';
 import { Field, type FormValues, TextArea } from '../ui/form.tsx';
@@ -24,11 +23,4 @@ export function ContentFields() {
 
 export function contentsIn(values: FormValues) {
   return { value: values.text('value'), key: values.text('key') || undefined, headers: values.pairs('headers') };
-}
-
-/** A bare number would be milliseconds, which nobody means in a form. */
-export function durationIn(values: FormValues, name: string): number | undefined {
-  const text = values.text(name).trim();
-  if (Number(text) > 0) throw new Error(`The duration ${text} needs a unit, such as ${text}s or ${text}m.`);
-  return text === '' ? undefined : parseDuration(text);
 }

@@ -4,14 +4,14 @@ import type { Client, JobPosition } from '@fleetmq/client/web';
 import { useClient } from '../state/client.ts';
 import { type Closable, FormDialog } from '../ui/dialog.tsx';
 import { Field, type FormValues, Select } from '../ui/form.tsx';
-import { ContentFields, contentsIn, durationIn } from './fields.tsx';
+import { ContentFields, contentsIn } from './fields.tsx';
 
 export function AddJobDialog({ name, onClose }: Closable & { name: string }) {
   const client = useClient();
   const add = async (values: FormValues) => {
     const { value, ...options } = contentsIn(values);
     const jobId = values.text('jobId') || undefined;
-    const added = await client.queue(name).add(value, { ...options, jobId, delayMs: durationIn(values, 'delay') });
+    const added = await client.queue(name).add(value, { ...options, jobId, delayMs: values.duration('delay') });
     return `Added job ${formatJob(added)}${jobId === undefined ? '' : ', unless its ID is a duplicate'}.`;
   };
   return (

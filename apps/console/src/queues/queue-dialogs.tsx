@@ -6,27 +6,25 @@ import { useClient } from '../state/client.ts';
 import { navigate } from '../state/route.ts';
 import { type Closable, FormDialog } from '../ui/dialog.tsx';
 import { Checkbox, Field, type FormValues } from '../ui/form.tsx';
-import { durationIn } from './fields.tsx';
 
 export function CreateQueueDialog({ onClose }: Closable) {
   const { admin } = useClient();
   const create = async (values: FormValues) => {
     const name = values.text('name');
-    const settings = ['queue.attempts', 'queue.backoff.ms', 'queue.lease.ms']
-      .map((setting) => [setting, values.text(setting).trim()])
-      .filter(([, value]) => value !== '');
     const replicationFactor = values.number('replicas');
     const max = values.number('rateMax');
     await admin.queues.create(name, {
       partitions: values.number('partitions') ?? 1,
       ...(replicationFactor !== undefined && { replicationFactor }),
-      rateLimit: max === undefined ? undefined : { max, perMs: durationIn(values, 'ratePer') ?? 1_000 },
-      keepResultsMs: durationIn(values, 'keepResults'),
-      keepDeadMs: durationIn(values, 'keepDead'),
+      attempts: values.number('attempts'),
+      backoffMs: values.duration('backoff'),
+      leaseMs: values.duration('lease'),
+      rateLimit: max === undefined ? undefined : { max, perMs: values.duration('ratePer') ?? 1_000 },
+      keepResultsMs: values.duration('keepResults'),
+      keepDeadMs: values.duration('keepDead'),
       keepDeadCount: values.number('keepDeadCount'),
       priorityLevels: values.number('priorityLevels'),
       runningLimit: values.number('runningLimit'),
-      config: Object.fromEntries(settings),
     });
     navigate(['queues', name]);
     return `Created queue ${name}.`;
@@ -35,18 +33,11 @@ export function CreateQueueDialog({ onClose }: Closable) {
     <FormDialog title="Create a queue" action="Create" onSubmit={create} onClose={onClose}>
       <Field label="Name" name="name" required />
       <div class="fields">
-        <Field
-          label="Attempts"
-          name="queue.attempts"
-          type="number"
-          min={1}
-          placeholder="3"
-          hint="Before a job is dead"
-        />
-        <Field label="Backoff" name="queue.backoff.ms" placeholder="1s" hint="Doubles with each failure" />
+        <Field label="Attempts" name="attempts" type="number" min={1} placeholder="3" hint="Before a job is dead" />
+        <Field label="Backoff" name="backoff" placeholder="1s" hint="Doubles with each failure" />
       </div>
       <div class="fields">
-        <Field label="Lease" name="queue.lease.ms" placeholder="20s" hint="How long a worker may be silent" />
+        <Field label="Lease" name="lease" placeholder="20s" hint="How long a worker may be silent" />
         <Field label="Keep results" name="keepResults" placeholder="None" hint="Such as 1h, up to 30d" />
       </div>
       <div class="fields">

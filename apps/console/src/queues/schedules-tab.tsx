@@ -12,7 +12,7 @@ import { Button, Checkbox, Field, type FormValues, Select } from '../ui/form.tsx
 import { Card, Facts } from '../ui/layout.tsx';
 import { Empty, Loaded, Notice } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { ContentFields, contentsIn, durationIn } from './fields.tsx';
+import { ContentFields, contentsIn } from './fields.tsx';
 import { StateBadge } from './state-badge.tsx';
 
 type Schedule = ScheduleDescription<Uint8Array>;
@@ -121,7 +121,7 @@ function SetDialog({ name, onClose }: Closable & { name: string }) {
     const timing =
       kind === 'Cron'
         ? { cron: values.text('cron').trim(), timeZone: values.text('timeZone').trim() || undefined }
-        : { everyMs: durationIn(values, 'every') };
+        : { everyMs: values.duration('every') };
     const schedule = await client.queue(name).schedule(values.text('schedule'), timing, value, options);
     return `Set schedule ${escapeText(schedule.id)}. Its next job is at ${nextTimeOf(schedule)}.`;
   };

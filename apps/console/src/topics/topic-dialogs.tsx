@@ -11,13 +11,19 @@ import { Field, type FormValues, Select, TextArea } from '../ui/form.tsx';
 import { Notice } from '../ui/states.tsx';
 import type { TopicShape } from './topic-stats.ts';
 
+/** The cluster would take a plain number as milliseconds, which the field's label does not say. It knows the words for no limit. */
+function retentionIn(values: FormValues): string {
+  const text = values.text('retention').trim();
+  return /^(-1|[a-z]*)$/i.test(text) ? text : String(values.duration('retention'));
+}
+
 export function CreateTopicDialog({ onClose }: Closable) {
   const { admin } = useClient();
   const create = async (values: FormValues) => {
     const name = values.text('name');
     const settings = [
       ['cleanup.policy', values.text('cleanup')],
-      ['retention.ms', values.text('retention')],
+      ['retention.ms', retentionIn(values)],
     ].filter(([, value]) => value !== '');
     for (const [setting, value] of values.pairs('settings')) settings.push([setting.trim(), value.trim()]);
     const repeated = settings.find(([setting], index) => settings.findIndex(([other]) => other === setting) < index);

@@ -1,4 +1,5 @@
 /** Buttons, fields and forms. Most fields are uncontrolled, and their form reads them when it is submitted. */
+import { parseDuration } from '@fleetmq/client/formats';
 import type { ComponentChildren, ComponentProps } from 'preact';
 import { useId, useLayoutEffect, useState } from 'preact/hooks';
 import { messageOf } from '../state/errors.ts';
@@ -165,6 +166,12 @@ export class FormValues {
   /** Undefined if the field is empty. */
   number(name: string): number | undefined {
     return this.text(name) === '' ? undefined : Number(this.text(name));
+  }
+
+  /** In milliseconds, or undefined if the field is empty. Throws unless the text has a unit. */
+  duration(name: string): number | undefined {
+    const text = this.text(name).trim();
+    return text === '' ? undefined : parseDuration(text);
   }
 
   has(name: string): boolean {

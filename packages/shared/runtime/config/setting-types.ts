@@ -2,7 +2,7 @@
  * The types that services build their configuration from. Each accepts its value as people write it (`10s`, `64 MiB`,
  * `10,000`, a list or comma-separated text) and yields the plain number or list that the code uses.
  */
-import { isDomainError, parseByteRate, parseByteSize, parseCount, parseDuration } from '@fleetmq/shared';
+import { isDomainError, parseBytes, parseBytesPerSecond, parseCount, parseMilliseconds } from '@fleetmq/shared';
 import { z } from 'zod';
 
 /** Inclusive limits, in the notation of the setting. Without `max`, any safe integer is allowed. */
@@ -65,7 +65,7 @@ function withDefault(parse: (text: string) => number) {
     const full = parse(String(options.default));
     const type = quantity(parse)(options).default(full);
     if (shrinksTo === undefined) return type;
-    const fullFromBytes = fullFrom === undefined ? Number.POSITIVE_INFINITY : parseByteSize(fullFrom);
+    const fullFromBytes = fullFrom === undefined ? Number.POSITIVE_INFINITY : parseBytes(fullFrom);
     shrinkingDefaults.set(type.unwrap(), { full, floor: parse(String(shrinksTo)), fullFromBytes, holds });
     return type;
   };
@@ -91,12 +91,12 @@ function joinAddresses(value: unknown): unknown {
 const addressAdvice = 'expected a list of addresses, such as host:port,host:port';
 
 export const setting = {
-  /** Yields milliseconds. */
-  duration: withDefault(parseDuration),
-  /** Yields bytes. */
-  size: withDefault(parseByteSize),
+  /** Yields milliseconds. The key must end in `ms`, because a plain number is accepted. */
+  duration: withDefault(parseMilliseconds),
+  /** Yields bytes. The key must have the word `bytes`, for the same reason. */
+  size: withDefault(parseBytes),
   /** Yields bytes per second. */
-  rate: withDefault(parseByteRate),
+  rate: withDefault(parseBytesPerSecond),
   count: withDefault(parseCount),
   nodeId: quantity(parseCount)({ min: 1, max: 2 ** 31 - 1 }),
   host: z.string().trim().min(1),
@@ -108,7 +108,7 @@ export const setting = {
 
 /** A size without a default. Yields bytes. */
 export function optionalSize(range: Range) {
-  return quantity(parseByteSize)(range).optional();
+  return quantity(parseBytes)(range).optional();
 }
 
 const listeners = {

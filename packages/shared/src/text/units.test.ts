@@ -1,6 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseByteRate, parseByteSize, parseCount, parseDuration } from './units.ts';
+import {
+  parseByteRate,
+  parseByteSize,
+  parseBytes,
+  parseBytesPerSecond,
+  parseCount,
+  parseDuration,
+  parseMilliseconds,
+} from './units.ts';
 
 function accepts(parse, cases) {
   for (const [text, value] of Object.entries(cases)) assert.equal(parse(text), value, text);
@@ -14,8 +22,6 @@ function refuses(parse, cases) {
 test('durations are exact milliseconds', () => {
   accepts(parseDuration, {
     '0': 0,
-    '250': 250,
-    '3,600,000': 3_600_000,
     '1,500 ms': 1_500,
     '100ms': 100,
     ' 10 s ': 10_000,
@@ -28,6 +34,17 @@ test('durations are exact milliseconds', () => {
     '7d': 604_800_000,
     '2 Weeks': 1_209_600_000,
   });
+});
+
+test("a number other than 0 needs a unit, unless its field's name has one", () => {
+  for (const parse of [parseDuration, parseByteSize, parseByteRate]) {
+    for (const text of ['7', ' +7 ', '7.', '1.5', '1e3', '3,600,000', '1_000'])
+      assert.throws(() => parse(text), /needs a unit/);
+    assert.equal(parse('0'), 0);
+  }
+  assert.throws(() => parseByteRate('7/s'), /needs a unit/);
+  for (const parse of [parseMilliseconds, parseBytes, parseBytesPerSecond])
+    accepts(parse, { '7': 7, '3,600,000': 3_600_000 });
 });
 
 test('an ambiguous or inexact duration is refused with the reason', () => {
@@ -52,7 +69,6 @@ test('an ambiguous or inexact duration is refused with the reason', () => {
 
 test('sizes have binary and decimal units', () => {
   accepts(parseByteSize, {
-    '4096': 4_096,
     '512 B': 512,
     '64 MiB': 67_108_864,
     '64Mi': 67_108_864,

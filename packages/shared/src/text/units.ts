@@ -2,6 +2,9 @@
  * Parses durations, sizes and counts as people write them: `1h30m`, `64 MiB`, `10,000`. Results are exact whole numbers.
  * Nothing is rounded or guessed: text with two plausible meanings (`1M`, `64k`, `1,5 s`) fails with INVALID_CONFIG,
  * whose message quotes the text and says what to write instead.
+ *
+ * A duration or size other than 0 needs a unit, unless the name of its field has one, as `retention.ms` does. Only such a field
+ * uses `parseMilliseconds`, `parseBytes` or `parseBytesPerSecond`.
  */
 import { DomainError } from '../errors/errors.ts';
 
@@ -36,7 +39,7 @@ const duration: Quantity = {
 const size: Quantity = {
   name: 'size',
   baseUnit: 'bytes',
-  examples: '4096, 64 MiB or 1GB',
+  examples: '512B, 64 MiB or 1GB',
   units: unitTable({
     'b byte bytes': 1,
     'kb kilobyte kilobytes': 1e3,
@@ -59,19 +62,34 @@ const size: Quantity = {
 
 const count: Quantity = { name: 'number', baseUnit: '', examples: '16 or 10,000', units: new Map(), ambiguous: [] };
 
-/** Returns milliseconds for `7d`, `1h30m`, `10 s` or `1.5h`. A number without a unit is in milliseconds. */
+/** Returns milliseconds for `7d`, `1h30m`, `10 s` or `1.5h`. */
 export function parseDuration(text: string): number {
+  return parseWithUnit(text, duration);
+}
+
+/** Like `parseDuration`, but a number without a unit is in milliseconds. */
+export function parseMilliseconds(text: string): number {
   return parse(text, duration);
 }
 
-/** Returns bytes for `64 MiB` (powers of 1,024) or `64MB` (powers of 1,000). A number without a unit is in bytes. */
+/** Returns bytes for `64 MiB` (powers of 1,024) or `64MB` (powers of 1,000). */
 export function parseByteSize(text: string): number {
+  return parseWithUnit(text, size);
+}
+
+/** Like `parseByteSize`, but a number without a unit is in bytes. */
+export function parseBytes(text: string): number {
   return parse(text, size);
 }
 
 /** Returns bytes per second for a size with an optional `/s`, such as `4 MiB/s`. */
 export function parseByteRate(text: string): number {
-  return parseByteSize(text.replace(/\/\s*(s|sec|second)\s*$/i, ''));
+  return parseByteSize(text.replace(perSecond, ''));
+}
+
+/** Like `parseByteRate`, but a number without a unit is in bytes per second. */
+export function parseBytesPerSecond(text: string): number {
+  return parseBytes(text.replace(perSecond, ''));
 }
 
 /** Returns the whole number in `10000`, `10,000`, `10_000` or `1e4`. */
@@ -84,11 +102,21 @@ const textLengthMax = 100;
 const termPattern = /\s*(\.?\d[\d.,_]*(?:e[+-]?\d{1,2})?)\s*([a-z]*)/giy;
 const numberPattern = /^(\d*|\d+(?:_\d+)+|[1-9]\d{0,2}(?:,\d{3})+)(?:\.(\d*))?(?:e(.+))?$/i;
 
+const perSecond = /\/\s*(s|sec|second)\s*$/i;
+
+function refuse(text: string, quantity: Quantity, reason: string): never {
+  const shown = JSON.stringify(text.length > textLengthMax ? `${text.slice(0, textLengthMax)}...` : text);
+  throw new DomainError('INVALID_CONFIG', `invalid ${quantity.name} ${shown}: ${reason}`);
+}
+
+function parseWithUnit(text: string, quantity: Quantity): number {
+  const isBare = /^\+?[\d.,_]+(e[+-]?\d+)?$/i.test(text.trim());
+  if (isBare && Number(text) !== 0) refuse(text, quantity, `it needs a unit, as in ${quantity.examples}`);
+  return parse(text, quantity);
+}
+
 function parse(text: string, quantity: Quantity): number {
-  const fail = (reason: string): never => {
-    const shown = JSON.stringify(text.length > textLengthMax ? `${text.slice(0, textLengthMax)}...` : text);
-    throw new DomainError('INVALID_CONFIG', `invalid ${quantity.name} ${shown}: ${reason}`);
-  };
+  const fail = (reason: string): never => refuse(text, quantity, reason);
   const expected = `expected a value such as ${quantity.examples}`;
   const body = text.length > textLengthMax ? '' : text.trim().replace(/^\+/, '');
   if (/^-[\d.]/.test(body)) fail('it must not be negative');
