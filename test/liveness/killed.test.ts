@@ -1,5 +1,6 @@
 /** With default settings, a killed member and worker are replaced before their timeouts, and a worker that is cut off is not. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { test } from 'node:test';
 import { connect } from '@fleetmq/client/node';
 import { silentLogger } from '@fleetmq/shared';
@@ -31,43 +32,32 @@ test("a killed process's partition and job are taken over early, through a gatew
   assert.deepEqual(early.sort(), ['direct', 'direct-jobs', 'gateway', 'gateway-jobs']);
 });
 
-test('a worker that a proxy cuts off keeps its jobs and their keys, while a killed one is replaced', async () => {
+test("while a worker is cut off by a proxy, no other runs its job or the key's next one before its signal aborts", async () => {
   await using stack = new AsyncDisposableStack();
   const { client, url } = stack.use(await startFleet({ controllers: 1, brokers: 1 }));
-  const { admin } = client;
-  // No lease runs out during the test. A queue that set its own would never expire early.
-  await admin.clusterConfig.alter({ set: { 'queue.lease.ms': '10min' } });
-  const [first, second] = await Promise.all(
-    ['first', 'second'].map((name) => startPair(stack, { name, admin, peer: client, subject: { url } })),
-  );
   const proxy = stack.use(await startProxy(url));
   const far = stack.use(await connect({ url: proxy.url }));
   const names = ['plain', 'prefixed.a'];
   for (const name of names) {
-    await admin.queues.create(name);
+    await client.admin.queues.create(name);
     await client.queue(name).addMany(['one', 'two'].map((value) => ({ value, key: 'ann' })));
   }
-  const finishing = Promise.withResolvers<void>();
-  stack.defer(() => finishing.resolve());
-  const signals = [];
-  async function hold(job) {
+  const signals = new Map<string, AbortSignal>();
+  const holdIn = (name: string) => async (job) => {
     // Each report is a poll, and a connection is watched from its second one.
     for (const progress of [1, 2, 3]) await job.updateProgress(progress);
-    signals.push(job.signal);
-    await finishing.promise;
-  }
-  far.queue('plain').work(hold, { onError() {} });
-  far.work({ queuePrefix: 'prefixed.' }, hold, { onError() {} });
-  await waitFor('both jobs to run', () => signals.length === 2);
-  const overlaps = [];
-  const others = names.map((name) => client.queue(name).work(() => void overlaps.push(name)));
+    signals.set(name, job.signal);
+    await once(job.signal, 'abort');
+  };
+  far.queue('plain').work(holdIn('plain'), { onError() {} });
+  far.work({ queuePrefix: 'prefixed.' }, holdIn('prefixed.a'), { onError() {} });
+  await waitFor('both jobs to run', () => signals.size === 2);
+  const wasAborted: boolean[] = [];
+  for (const name of names) client.queue(name).work(() => void wasAborted.push(signals.get(name).aborted));
 
   proxy.isDown = true;
   proxy.cut();
-  // Two takeovers in a row show that more than a grace period has passed.
-  await first.killAndAwaitTakeover();
-  await second.killAndAwaitTakeover();
-  await Promise.all(others.map((worker) => worker.close()));
+  await waitFor('the other workers to run all jobs', () => wasAborted.length === 4);
   proxy.isDown = false;
-  assert.deepEqual([overlaps, signals.map(({ aborted }) => aborted)], [[], [false, false]]);
+  assert.deepEqual(wasAborted, [true, true, true, true]);
 });
