@@ -100,7 +100,7 @@ async function reach(terminal: Terminal, options: ConnectionOptions, connection:
 /** Returns a client whose cluster has responded within `withinMs`. */
 async function openClient(
   terminal: Terminal,
-  { timeout, discoversGateways }: ConnectionOptions,
+  { timeout, discoversGateways = false }: ConnectionOptions,
   { target, credentials, logsInLater = false }: Connection,
   withinMs: number,
 ): Promise<Client> {

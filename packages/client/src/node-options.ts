@@ -22,7 +22,8 @@ export interface NodeConnectOptions extends ClientOptions {
   readonly tls?: TlsOptions | undefined;
   /**
    * With `url`, also fails over to the other servers of a cluster that has grown by invitation, including those that join later. The
-   * client must be able to reach each at its `cluster.address`. Default false.
+   * client must be able to reach each at its `cluster.address`. By default this is on once a ping shows that `url` has one of those
+   * addresses, and so stays off behind a proxy or a load balancer.
    */
   readonly discoverGateways?: boolean | undefined;
   /** Whether `connect` waits until the cluster responds. Default true. */

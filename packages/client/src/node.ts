@@ -63,14 +63,15 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
     ping: is.boolean,
     connectTimeoutMs: is.number(1),
   });
-  const { url, brokers, ping = true, timeoutMs, connectTimeoutMs = 5000, signal } = checked;
+  const { url, brokers, discoverGateways, ping = true, timeoutMs, connectTimeoutMs = 5000, signal } = checked;
   if ((url === undefined) === (brokers === undefined)) {
     throw new DomainError('INVALID_CONFIG', 'connect() needs exactly one of url (a gateway) and brokers');
   }
   const tls = checked.tls && checkTls(checked.tls);
   const entrance = parseAddresses(url === undefined ? 'brokers' : 'url', url ?? brokers, tls !== undefined);
-  const discovered = checked.discoverGateways && url !== undefined ? new DiscoveredGateways(entrance.urls) : undefined;
-  const hasOthers = discovered !== undefined || (url !== undefined && entrance.urls.length > 1);
+  const discovered =
+    discoverGateways !== false && url !== undefined ? new DiscoveredGateways(entrance.urls) : undefined;
+  const hasOthers = url !== undefined && (discoverGateways === true || entrance.urls.length > 1);
   const down = hasOthers ? new DownGateways(discovered ?? entrance) : undefined;
   const connecting = { connectTimeoutMs, keepalive: keepaliveOf(connectTimeoutMs, down), tls };
   const calls = createRpcPool({ ...connecting, limits: { receiveBufferBytes } });
@@ -86,9 +87,10 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
       () => subscriptions.get(baseUrl),
     );
   const connectionTo = (baseUrl: string): object | undefined => calls.get(baseUrl).connectionId;
-  const guard = hasOthers
-    ? new ClusterGuard({ gateways: discovered ?? entrance, channelTo, connectionTo, connectTimeoutMs })
-    : undefined;
+  const guard =
+    hasOthers || discovered !== undefined
+      ? new ClusterGuard({ gateways: discovered ?? entrance, channelTo, connectionTo, connectTimeoutMs })
+      : undefined;
   let isClosed = false;
   const pool = createChannelPool(
     (baseUrl) =>
@@ -98,6 +100,7 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
         unreachable?.watch(baseUrl),
         tlsFailures.watch(baseUrl),
         guard?.watch(baseUrl),
+        discoverGateways === undefined ? discovered?.watch(() => client.admin) : undefined,
       ),
     async () => {
       isClosed = true;
@@ -105,7 +108,7 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
       await Promise.all([calls.close(), subscriptions.close()]);
     },
   );
-  const client = new Client(checked, {
+  const client: Client = new Client(checked, {
     entrance: discovered ?? entrance,
     pool,
     onPool: (channels) => down?.use(channels),
@@ -115,7 +118,7 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
     parts: allParts,
   });
   if (ping) await whenReached(client, { timeoutMs, signal });
-  const learned = discovered?.follow(client.admin);
+  const learned = discoverGateways ? discovered?.follow(client.admin) : undefined;
   if (ping) await learned;
   return client;
 }

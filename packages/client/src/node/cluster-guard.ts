@@ -44,7 +44,10 @@ export class ClusterGuard {
     const { timers, clock } = ambientPorts;
     let admitted: object | undefined;
     let checking: Promise<void> | undefined;
-    const isAdmitted = (): boolean => admitted !== undefined && admitted === this.#options.connectionTo(url);
+    // With a single address, nothing could contradict its server.
+    const isAdmitted = (): boolean =>
+      this.#options.gateways.urls.length === 1 ||
+      (admitted !== undefined && admitted === this.#options.connectionTo(url));
     const check = async (): Promise<void> => {
       try {
         admitted = await this.#admit(url);

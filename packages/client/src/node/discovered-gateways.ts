@@ -1,6 +1,13 @@
-/** The gateways of a client with `discoverGateways`: those that it was given, and then those of the cluster's current servers. */
+/**
+ * The gateways of a Node client: those that it was given, and then those of the cluster's current servers.
+ *
+ * By default the client follows the servers only if it was given the address of one of them. With any other address it goes
+ * through a proxy or a tunnel, so the servers' own addresses may be unreachable, or lead to other machines.
+ */
 import { clearTimeout, setTimeout } from 'node:timers';
+import { type GetClusterMetadataResponse, MetadataService } from '@fleetmq/gen/client/metadata';
 import { isDomainError } from '@fleetmq/shared';
+import type { Interceptor } from '../rpc/interceptor.ts';
 
 interface Source {
   clusterMetadata(): Promise<{ readonly gateways: readonly string[] }>;
@@ -15,10 +22,29 @@ export class DiscoveredGateways {
   readonly #given: readonly string[];
   #timer: NodeJS.Timeout | undefined;
   #isStopped = false;
+  #isFollowing = false;
 
   constructor(given: readonly string[]) {
     this.#given = given;
     this.urls = given;
+  }
+
+  /** Starts to follow once the response to a call that the client makes anyway, such as a ping, lists a given address. */
+  watch(source: () => Source): Interceptor {
+    const note = ({ gateways }: GetClusterMetadataResponse): void => {
+      if (this.#isFollowing || !this.#urlsOf(gateways).some((url) => this.#given.includes(url))) return;
+      this.#learn(gateways);
+      this.#followLater(source());
+    };
+    return {
+      unary: (next) => (request) => {
+        if (request.method !== MetadataService.method.getClusterMetadata) return next(request);
+        return next(request).then((response) => {
+          note(response as GetClusterMetadataResponse);
+          return response;
+        });
+      },
+    };
   }
 
   /** Asks now, and then regularly until `stop`. After a failure, the known gateways stay. */
@@ -28,7 +54,7 @@ export class DiscoveredGateways {
     } catch (error) {
       if (!isDomainError(error)) throw error;
     }
-    if (!this.#isStopped) this.#timer = setTimeout(() => void this.follow(source), refreshMs).unref();
+    this.#followLater(source);
   }
 
   stop(): void {
@@ -36,10 +62,19 @@ export class DiscoveredGateways {
     clearTimeout(this.#timer);
   }
 
-  /** The scheme never comes from the cluster, so no response can turn TLS off. */
+  #followLater(source: Source): void {
+    this.#isFollowing = true;
+    if (!this.#isStopped) this.#timer = setTimeout(() => void this.follow(source), refreshMs).unref();
+  }
+
   #learn(addresses: readonly string[]): void {
-    const scheme = this.#given.some((url) => url.startsWith('https:')) ? 'https' : 'http';
-    const urls = [...new Set([...this.#given, ...addresses.map((address) => `${scheme}://${address}`)])];
+    const urls = [...new Set([...this.#given, ...this.#urlsOf(addresses)])];
     if (urls.join() !== this.urls.join()) this.urls = urls;
+  }
+
+  /** The scheme never comes from the cluster, so no response can turn TLS off. */
+  #urlsOf(addresses: readonly string[]): string[] {
+    const scheme = this.#given.some((url) => url.startsWith('https:')) ? 'https' : 'http';
+    return addresses.map((address) => `${scheme}://${address}`);
   }
 }
