@@ -1,7 +1,7 @@
 /** Every call refuses the keys that it does not know, also in nested options. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { connect, previewLoad } from '@fleetmq/client/node';
+import { connect, PostponeError, previewLoad, RetryLaterError } from '@fleetmq/client/node';
 import { openTelemetry } from '@fleetmq/client/tracing';
 import { connect as connectWeb } from '@fleetmq/client/web';
 import { startFleet } from '@fleetmq/testkit';
@@ -62,6 +62,8 @@ for (const [platform, open] of Object.entries({ node: connect, web: connectWeb }
       () => previewLoad('a\n1\n', { format: 'csv', ...own }),
       () => previewLoad('a\n1\n', { format: 'csv', csv: own }),
       () => openTelemetry(own),
+      () => new RetryLaterError('later', { delayMs: 1, ...own }),
+      () => new PostponeError('later', { delayMs: 1, holdQueue: true, ...own }),
       () => admin.createTopic('n', own),
       () => admin.groups.list(own),
       () => admin.groups.describe('g', own),

@@ -19,7 +19,7 @@ const delayMs = 300_000;
 
 async function create(name, options = {}) {
   await queues.create(name, options);
-  return client.queue(name, { ...json, compression: 'none' });
+  return client.queue(name, json);
 }
 
 async function run(queue, count) {

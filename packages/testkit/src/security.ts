@@ -2,6 +2,7 @@
 import { type Certificate, issueCertificate, type LocalSecurity, loopbackHosts } from '@fleetmq/certificates';
 import { type Client, connect, type NodeConnectOptions } from '@fleetmq/client/node';
 import type { NodeIdentity } from '@fleetmq/shared/node';
+import { checkKeys } from './options.ts';
 
 /** A certificate for a client, by common name, or for a node. A node's `hosts` default to the loopback names. */
 export type TestCertificateRequest = (
@@ -37,8 +38,10 @@ export interface Secured {
 }
 
 export function fleetSecurityOf({ authority, ca, caFile, user, password, passwordFile }: LocalSecurity): FleetSecurity {
-  const issue: FleetSecurity['issue'] = (request) =>
-    issueCertificate(authority, 'node' in request ? { hosts: loopbackHosts, ...request } : request);
+  const issue: FleetSecurity['issue'] = async (request) => {
+    checkKeys<Record<string, unknown>>('issue()', request, ['client', 'node', 'hosts', 'validForMs']);
+    return await issueCertificate(authority, 'node' in request ? { hosts: loopbackHosts, ...request } : request);
+  };
   return { ca, caFile, user, password, passwordFile, issue };
 }
 

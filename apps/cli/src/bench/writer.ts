@@ -66,7 +66,7 @@ export class Writer implements AsyncDisposable {
   }
 
   async send(record: BenchRecord): Promise<void> {
-    await this.#producer.send(record.topic, record.value, record);
+    await this.#producer.send(record);
   }
 
   sendBatch(records: Iterable<BenchRecord>): Promise<void> {

@@ -14,7 +14,7 @@ import { commandsFor, execute as executeWith, testTerminal } from '../testing/te
 const fleet = await startFleet({
   controllers: 1,
   brokers: 1,
-  topics: { big: {}, shared: { partitions: 2 }, odd: {}, idle: {}, corrupt: {} },
+  topics: { big: {}, shared: { partitions: 2 }, stored: {}, odd: {}, idle: {}, corrupt: {} },
 });
 const directory = mkdtempSync(join(tmpdir(), 'fleetmq-consume-'));
 after(async () => {
@@ -168,7 +168,7 @@ test('topic values prints the newest committed value of each key, however little
     throw new Error('on purpose');
   });
   await assert.rejects(aborted, /on purpose/);
-  for (const memory of ['1', '1MiB']) {
+  for (const memory of ['1B', '1MiB']) {
     const { out, err } = await execute(['topic', 'values', 'kv', '--memory', memory]);
     assert.deepEqual([out, err], ['a\t\x1b[2J\nb\t4\nba\t5\n', 'skipped 1 record without a key\n3 values\n']);
   }

@@ -38,7 +38,7 @@ interface KeyFeed {
 const keysRule = is.rule('a list of keys (at most 256 KiB), or a non-empty { prefix }', (keys) =>
   Array.isArray(keys)
     ? is.listOf(nameRule).accepts(keys) && keys.join('').length <= keysBytesMax
-    : nameRule.accepts(Object(keys).prefix),
+    : nameRule.accepts(Object(keys).prefix) && Object.keys(Object(keys)).length === 1,
 );
 
 /** A proxy that buffers, or a lack of connections, delays a stream but not History. */

@@ -3,8 +3,8 @@
 import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, type Occurrence, type Offset } from '@fleetmq/shared';
 import { longJobDelayMaxMs, recognizeAcrossCopies } from '@fleetmq/shared/internal';
-import { checkArgument } from '../options/call-bounds.ts';
-import { is, type Rules } from '../options/check-options.ts';
+import { checkArgument, invalid } from '../options/call-bounds.ts';
+import { checkOptions, is, type Rules } from '../options/check-options.ts';
 
 /** A job that a worker has leased. */
 export interface Job<Key = string, Value = Uint8Array> {
@@ -143,6 +143,9 @@ export interface JobDelay {
   readonly at?: Date | undefined;
 }
 
+/** An invalid delay is accepted, because it usually comes from another service's response. */
+const retryRules = { delayMs: is.anything, at: is.anything, cause: is.anything };
+
 /**
  * Throw it from a job's handler to replace the queue's backoff. The attempt counts as a failure, so the job is dead if
  * it was the last one. The backoff also replaces an invalid delay.
@@ -157,9 +160,10 @@ export class RetryLaterError extends Error {
   /** When the job's next attempt is due. */
   readonly at: Date | undefined;
 
-  /** Give either `delayMs` or `at`. */
+  /** Give either `delayMs` or `at`. It throws INVALID_REQUEST for an unknown option. */
   constructor(message: string, options: JobDelay & { readonly cause?: unknown }) {
     super(message, options);
+    checkOptions(`new ${new.target.name}()`, options ?? {}, retryRules, invalid);
     this.delayMs = options?.delayMs;
     this.at = options?.at;
   }
@@ -185,8 +189,9 @@ export class PostponeError extends RetryLaterError {
     message: string,
     options: JobDelay & { readonly cause?: unknown; readonly holdQueue?: boolean | undefined },
   ) {
-    super(message, options);
-    this.holdQueue = options?.holdQueue === true;
+    const { holdQueue, ...retry } = options ?? {};
+    super(message, retry);
+    this.holdQueue = holdQueue === true;
   }
 }
 recognizeAcrossCopies(PostponeError, 'PostponeError');
