@@ -63,6 +63,22 @@ describe('the console of a secured cluster', needsChromium, () => {
     await tab.audit();
   });
 
+  test('the last administrator is not deleted by accident, and a new user shows what it inherits', async () => {
+    const { admin } = fleet.client;
+    await tab.click(`Delete ${fleet.security.user}`);
+    await tab.submit('Delete user', /removes the last administrator/);
+    await tab.sees('Leave the cluster without an administrator');
+    await tab.click('Cancel');
+
+    const rule = { principal: 'User:heir', operation: 'READ', resourceType: 'topic', resourceName: 'salaries' };
+    await admin.acls.create(rule);
+    await tab.click('Add user');
+    await tab.fill({ Name: 'heir', Password: 'a secret', 'Repeat the password': 'a secret' });
+    await tab.submit('Save', 'allow User:heir to READ topic salaries');
+    await tab.click('Done');
+    await Promise.all([admin.users.delete('heir'), admin.acls.delete(rule)]);
+  });
+
   test('adds and deletes ACLs, and explains a decision', async () => {
     await tab.click('alice', 'link');
     for (const name of ['ord*', 'salaries']) {

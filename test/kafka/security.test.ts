@@ -218,6 +218,9 @@ test("ACLs are created, matched and deleted in Kafka's terms", async () => {
   });
   assert.deepEqual(results.map(errorOf), ['NONE', 'NONE', 'INVALID_REQUEST', 'INVALID_REQUEST']);
   assert.match(results[2].errorMessage, /ClusterAction is not needed/);
+  const lockout = { ...cluster_, principal: 'User:*', operation: 7, permissionType: 2 };
+  const slips = await root.call(CreateAcls, { creations: [{ ...acl, resourceName: 'payroll ' }, lockout] });
+  assert.deepEqual(slips.results.map(errorOf), ['INVALID_REQUEST', 'POLICY_VIOLATION']);
   const all = {
     resourceTypeFilter: 1,
     resourceNameFilter: null,

@@ -263,7 +263,12 @@ test('removing the last administrator in any way prints a warning', async () => 
   // A rule for a user who does not exist makes no administrator.
   await ok('acl grant deputy --operation alter --cluster');
   assert.deepEqual(await warnings(), [true, true, true]);
-  await ok('user create deputy --generate-password');
+  for (const command of commands)
+    assert.match((await run(`${command} --yes`)).err, /LAST_ADMINISTRATOR.*--confirm-lockout/s);
+  assert.match(
+    (await run('user create deputy --generate-password')).err,
+    /inherits 1 existing ACL: allow User:deputy ALTER/,
+  );
   assert.deepEqual(await warnings(), [false, false, false]);
 });
 

@@ -16,7 +16,8 @@ import {
   type SecurityKind,
 } from '@fleetmq/metadata';
 import { recordExpiryLevel } from '@fleetmq/metadata/internal';
-import { securityEntryToProto, topicStateMessage } from '@fleetmq/metadata/wire';
+import { securityEntryFromProto, securityEntryToProto, topicStateMessage } from '@fleetmq/metadata/wire';
+import { hasAdministrator } from '@fleetmq/security/internal';
 
 /** A token key would let a reader of the store forge tokens, and revocations mean nothing without the keys. */
 const archivedKinds: ReadonlySet<SecurityKind> = new Set(['user', 'acl', 'quota']);
@@ -40,9 +41,15 @@ export function archiveMetadata(metadata: MetadataSnapshotImage, deletions: Arch
   });
 }
 
-/** A backup of 0.9.0 or earlier does not say so, but an open cluster rarely has users. */
+/** A backup of 0.9.0 or earlier does not say so, but an open cluster rarely has an administrator. */
 export function wasSecured({ secured, security }: ArchiveMetadata): boolean {
-  return secured ?? security.some(({ entry }) => entry.case === 'user');
+  if (secured !== undefined) return secured;
+  const entries = security.map(securityEntryFromProto);
+  const users = entries.flatMap((entry) => (entry.kind === 'user' ? entry.name : []));
+  return hasAdministrator(
+    users,
+    entries.filter((entry) => entry.kind === 'acl'),
+  );
 }
 
 /** They refer to this cluster's metadata versions, and a restore must not bring back a password that has been revoked. */
