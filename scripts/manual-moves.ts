@@ -131,6 +131,7 @@ export const movedSections: MovedSections = {
   },
   'docs/reference/protocol.md': {
     'retries-in-a-transaction': 'rpcs/producer.md#producerequest',
+    'strict-calls': 'protocol.md#refused-writes',
   },
   'docs/reference/queues.md': {
     'set-up-a-queue-and-its-workers': 'client/queue-admin.md#createqueueoptions',

@@ -425,6 +425,7 @@ export const AppendRequestField = {
   producerId: 10 as Field<10, 'varint'>,
   producerEpoch: 11 as Field<11, 'varint'>,
   baseSequence: 12 as Field<12, 'varint'>,
+  inlineErrors: 21 as Field<21, 'varint'>,
   expectedOffset: 30 as Field<30, 'varint'>,
   anyOffset: 31 as Field<31, 'varint'>,
   unchangedKeys: 35 as Field<35, 'bytes'>,
@@ -674,6 +675,7 @@ export const ProduceBatchRequestField = {
   customAckCount: 6 as Field<6, 'varint'>,
   transactionalId: 7 as Field<7, 'bytes'>,
   trustsSequences: 8 as Field<8, 'varint'>,
+  inlineErrors: 9 as Field<9, 'varint'>,
 } as const;
 
 /** rustmq.client.ProduceBatchResponse */
@@ -728,6 +730,7 @@ export const ProduceRequestField = {
   resumesSequence: 18 as Field<18, 'varint'>,
   isRetry: 19 as Field<19, 'varint'>,
   defaultTimestamps: 20 as Field<20, 'varint'>,
+  inlineErrors: 21 as Field<21, 'varint'>,
 } as const;
 
 /** rustmq.client.ProduceResponse */
@@ -1071,6 +1074,7 @@ export const ProduceRequestTag = {
   resumesSequence: 144,
   isRetry: 152,
   defaultTimestamps: 160,
+  inlineErrors: 168,
 } as const;
 
 /** rustmq.common.Header */

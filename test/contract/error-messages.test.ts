@@ -25,7 +25,9 @@ function requestWith(schema, values) {
 async function firstResponse(transport, method, values) {
   const stream = transport.rawBidi(method, { timeoutMs: 120_000 });
   try {
-    stream.send(toBinary(method.input, create(method.input, requestWith(method.input, values))));
+    stream.send(
+      toBinary(method.input, create(method.input, requestWith(method.input, { ...values, inlineErrors: true }))),
+    );
     stream.end();
     for await (const bytes of stream.responses) return fromBinary(method.output, bytes);
   } catch (error) {

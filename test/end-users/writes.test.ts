@@ -34,6 +34,7 @@ const append = ({ rpc }, topic, key, { partition = 0, record = {}, ...fields } =
     topicPartition: { topic, partition },
     records: [{ key: key && Buffer.from(key), value: Buffer.from('1'), ...record }],
     condition: { case: 'anyOffset', value: true },
+    inlineErrors: true,
     ...fields,
   });
 const unchanged = (key, offset) => ({

@@ -50,9 +50,11 @@ export async function exerciseGrpcJs(
     try {
       const place = { topic, partition: 0 };
       const records = [0, 1, 2].map((i) => ({ key: Buffer.from('js'), value: Buffer.from(`${name}-${i}`) }));
-      const produced = await call('producer', 'Produce', { topic_partition: place, records, acks: 'ACK_ALL' });
-      if (produced['error_code'] === 'NOT_LEADER') continue;
-      if (produced['error_code'] !== 'OK') throw new Error(`produce: ${JSON.stringify(produced)}`);
+      const produced = await call('producer', 'Produce', { topic_partition: place, records }).catch((error) => {
+        // A broker that does not lead the partition returns UNAVAILABLE.
+        if (error.code !== 14) throw error;
+      });
+      if (produced === undefined) continue;
       const offset = produced['offset'] as number;
       const partitions = [{ topic_partition: place, fetch_offset: offset }];
       const answer = await call('consumer', 'Fetch', { min_bytes: 1, max_bytes: 1 << 20, partitions });

@@ -41,10 +41,12 @@ def exercise(name, addresses, topic):
     for address in addresses:
         channel = grpc.insecure_channel(address)
         values = [f"{name}-{i}".encode() for i in range(3)]
-        produced = produce(channel, topic, values)
-        if produced.error_code == errors_pb2.NOT_LEADER:
-            continue
-        assert produced.error_code == errors_pb2.OK, produced
+        try:
+            produced = produce(channel, topic, values)
+        except grpc.RpcError as failure:
+            if failure.code() == grpc.StatusCode.UNAVAILABLE:  # This broker is not the leader.
+                continue
+            raise
         error, fetched = fetch(channel, topic, produced.offset)
         assert error == errors_pb2.OK, error
         metadata = metadata_pb2_grpc.MetadataServiceStub(channel)

@@ -1,4 +1,5 @@
 /** Subscribe as a member of a group: the stream keeps the membership and follows the assignment; the reader commits. */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
@@ -10,6 +11,7 @@ import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
 import { isDomainError } from '@fleetmq/shared';
+import { withInlineErrors } from '@fleetmq/shared/testing/inline-errors';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 
@@ -95,7 +97,7 @@ describe('Subscribe as a member of a group', () => {
     const settings = { broker: { 'groups.partitions': 1 } };
     fleet = await startFleet({ settings, topics: { [topic]: { partitions: 4 } } });
     transport = createLaneTransport({ baseUrl: fleet.url });
-    consumer = createClient(ConsumerService, transport);
+    consumer = createClient(ConsumerService, withInlineErrors(transport));
     webConsumer = createClient(ConsumerService, createGrpcWebTransport({ baseUrl: fleet.url }));
   });
 

@@ -1,4 +1,5 @@
 /** Consumer groups on a whole fleet: members share partitions, and what they committed outlives their coordinator. */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { MessageInitShape } from '@bufbuild/protobuf';
@@ -16,6 +17,7 @@ import { AcknowledgmentLevel, type TopicPartition } from '@fleetmq/gen/common/ty
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
 import { isDomainError } from '@fleetmq/shared';
+import { withInlineErrors } from '@fleetmq/shared/testing/inline-errors';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 
@@ -80,8 +82,8 @@ describe('consumer groups', () => {
     const settings = { broker: { 'groups.partitions': 1 } };
     fleet = await startFleet({ settings, topics: { [topic]: { partitions: 4 } } });
     transport = createLaneTransport({ baseUrl: fleet.url });
-    consumer = createClient(ConsumerService, transport);
-    producer = createClient(ProducerService, transport);
+    consumer = createClient(ConsumerService, withInlineErrors(transport));
+    producer = createClient(ProducerService, withInlineErrors(transport));
   });
 
   after(async () => {
@@ -237,7 +239,7 @@ describe('consumer groups', () => {
     assert.equal(topics[0]?.topic?.config['flush.policy'], 'fsync', 'whatever the default of the cluster is');
     const topicPartition = { topic: groupsTopic, partition: 0 };
     const records = [{ value: new Uint8Array(1) }];
-    const answer = await createClient(ProducerService, transport).produce({
+    const answer = await createClient(ProducerService, withInlineErrors(transport)).produce({
       topicPartition,
       records,
       acks: AcknowledgmentLevel.ACK_ALL,

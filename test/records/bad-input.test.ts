@@ -2,6 +2,7 @@
  * Sends bad input to a running cluster. Each case must get its own clear error and leave the log unchanged, both
  * through the gateway and directly at the partition's leader.
  */
+
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import net from 'node:net';
@@ -15,6 +16,7 @@ import { AcknowledgmentLevel, CompressionType, type RecordBatchSchema } from '@f
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
 import { isDomainError } from '@fleetmq/shared';
+import { withInlineErrors } from '@fleetmq/shared/testing/inline-errors';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 
 type BatchInit = MessageInitShape<typeof RecordBatchSchema>;
@@ -104,7 +106,7 @@ describe('bad input', () => {
     }
     const admin = createClient(AdminService, doorOf('gateway').transport);
     await admin.createTopic({ name: topic, partitionCount: 1, replicationFactor: 1 });
-    const producer = createClient(ProducerService, doorOf('gateway').transport);
+    const producer = createClient(ProducerService, withInlineErrors(doorOf('gateway').transport));
     const first = await producer.produce({
       topicPartition: place,
       records: [record],
@@ -154,7 +156,7 @@ describe('bad input', () => {
         batch: BatchInit,
         acks = AcknowledgmentLevel.ACK_ALL,
       ): Promise<ProducePartitionResponse> => {
-        const producer = createClient(ProducerService, doorOf(door).transport);
+        const producer = createClient(ProducerService, withInlineErrors(doorOf(door).transport));
         const answer = await producer.produceBatch({ partitions: [{ topicPartition: place, batch }], acks });
         assert.equal(answer.partitions.length, 1);
         return answer.partitions[0] as ProducePartitionResponse;
@@ -173,7 +175,7 @@ describe('bad input', () => {
 
       test('an unknown topic, an unknown partition and an invalid name', () =>
         untouched(async () => {
-          const producer = createClient(ProducerService, doorOf(door).transport);
+          const producer = createClient(ProducerService, withInlineErrors(doorOf(door).transport));
           for (const [topicPartition, code] of [
             [{ topic: 'nobody-made-this', partition: 0 }, ErrorCode.TOPIC_NOT_FOUND],
             [{ topic, partition: 99 }, ErrorCode.PARTITION_NOT_FOUND],
@@ -190,7 +192,7 @@ describe('bad input', () => {
 
       test('acks out of range', () =>
         untouched(async () => {
-          const producer = createClient(ProducerService, doorOf(door).transport);
+          const producer = createClient(ProducerService, withInlineErrors(doorOf(door).transport));
           for (const [acks, customAckCount] of [
             [AcknowledgmentLevel.ACK_CUSTOM, 0],
             [AcknowledgmentLevel.ACK_CUSTOM, 2],
@@ -237,14 +239,14 @@ describe('bad input', () => {
       });
 
       test('an unsupported newer version', async () => {
-        const producer = createClient(ProducerService, doorOf(door).transport);
+        const producer = createClient(ProducerService, withInlineErrors(doorOf(door).transport));
         const call = producer.produce({ version: { major: 9 }, topicPartition: place, records: [record] });
         await assertStatus(call, 'UNSUPPORTED_VERSION', /1\.0\.0/);
       });
 
       test('a request over the size limit', () =>
         untouched(async () => {
-          const producer = createClient(ProducerService, doorOf(door).transport);
+          const producer = createClient(ProducerService, withInlineErrors(doorOf(door).transport));
           const call = producer.produce({ topicPartition: place, records: records(5, 1_000_000) });
           await assertStatus(call, 'REQUEST_TOO_LARGE', /4194304|4 MiB|4\.0 MiB/);
         }));
@@ -302,7 +304,7 @@ describe('bad input', () => {
   }
 
   test('earlier records are intact, and the log still accepts writes', async () => {
-    const producer = createClient(ProducerService, doorOf('gateway').transport);
+    const producer = createClient(ProducerService, withInlineErrors(doorOf('gateway').transport));
     const answer = await producer.produce({
       topicPartition: place,
       records: [record],

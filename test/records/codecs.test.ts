@@ -2,6 +2,7 @@
  * Compression through a gateway and a broker. A batch is stored as its producer compressed it, served unchanged to a reader
  * that accepts the codec, and decompressed for one that does not.
  */
+
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,6 +16,7 @@ import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel, type CompressionType, RecordBatchSchema } from '@fleetmq/gen/common/types';
 import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
 import { seededRandom } from '@fleetmq/shared';
+import { withInlineErrors } from '@fleetmq/shared/testing/inline-errors';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 
 const codecs = { lz4: 1, zstd: 2, snappy: 3 } as const;
@@ -85,7 +87,8 @@ describe('codecs', () => {
       const records = toBinary(RecordBatchSchema, create(RecordBatchSchema, { records: [{ value }] }));
       const batch = { compressionType: codecs.zstd, compressedRecords: zstdCompressSync(records), recordCount: 1 };
       const request = { partitions: [{ topicPartition, batch }], acks: AcknowledgmentLevel.ACK_ALL };
-      return (await createClient(ProducerService, transport).produceBatch(request)).partitions[0].errorCode;
+      return (await createClient(ProducerService, withInlineErrors(transport)).produceBatch(request)).partitions[0]
+        .errorCode;
     };
     assert.equal(await produce(4_128_769), ErrorCode.RECORD_TOO_LARGE);
     assert.equal(await produce(4_128_768), ErrorCode.OK);

@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { silentLogger } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
-import { recordsOf, recordsWith, stubsOf } from './testing/stubs.ts';
+import { recordsOf, recordsWith, stubsOf, withInlineErrors } from './testing/stubs.ts';
 
 let fleet: Fleet;
 let rpc: ReturnType<typeof stubsOf>;
@@ -16,7 +16,7 @@ before(async () => {
   const warn = ({ groupId, reason }) => /since it joined/.test(reason) && removedEarly.push(groupId);
   const logger = { ...silentLogger, warn, child: () => logger };
   fleet = await startFleet({ controllers: 1, brokers: 1, settings: { broker }, logger });
-  rpc = stubsOf(fleet.url);
+  rpc = withInlineErrors(stubsOf(fleet.url));
 });
 
 after(async () => {

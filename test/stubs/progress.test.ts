@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { type ClientReadableStream, status } from '@grpc/grpc-js';
-import { recordsOf, recordsWith, stubsOf } from './testing/stubs.ts';
+import { recordsOf, recordsWith, stubsOf, withInlineErrors } from './testing/stubs.ts';
 
 let fleet: Fleet;
 let rpc: ReturnType<typeof stubsOf>;
@@ -12,7 +12,7 @@ let rpc: ReturnType<typeof stubsOf>;
 before(async () => {
   const broker = { 'groups.partitions': 1, 'groups.heartbeat-ms': 100, 'transactions.partitions': 1 };
   fleet = await startFleet({ controllers: 1, brokers: 1, settings: { broker } });
-  rpc = stubsOf(fleet.url);
+  rpc = withInlineErrors(stubsOf(fleet.url));
 });
 
 after(async () => {
@@ -198,7 +198,7 @@ test('responses without a correlation_id come in the order of the requests, from
   });
   for (const server of [rpc, broker]) {
     const stream = server.ProduceStream();
-    for (const request of requests) stream.write(request);
+    for (const request of requests) stream.write({ ...request, inlineErrors: true });
     stream.end();
     const codes = (await stream.toArray()).map(({ errorCode }) => errorCode);
     assert.deepEqual(codes, Array(20).fill(['OK', 'OK', 'RECORD_TOO_LARGE']).flat());

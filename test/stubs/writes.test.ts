@@ -6,8 +6,7 @@ import { create, toBinary } from '@bufbuild/protobuf';
 import { RecordBatchSchema } from '@fleetmq/gen/common/types';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
-import { Metadata, status } from '@grpc/grpc-js';
-import { committedValues, recordsWith, stubsOf } from './testing/stubs.ts';
+import { committedValues, recordsWith, stubsOf, withInlineErrors } from './testing/stubs.ts';
 
 let fleet: Fleet;
 let rpc: ReturnType<typeof stubsOf>;
@@ -15,7 +14,7 @@ let names = 0;
 
 before(async () => {
   fleet = await startFleet({ controllers: 1, brokers: 1, settings: { broker: { 'transactions.partitions': 2 } } });
-  rpc = stubsOf(fleet.url);
+  rpc = withInlineErrors(stubsOf(fleet.url));
 });
 
 after(async () => {
@@ -315,7 +314,7 @@ describe('Record.transactional_id', () => {
       { records: naming({ transactionalId: [0xff] }, 'f'), clientId: 'copier' },
     ];
     const stream = rpc.ProduceStream();
-    for (const request of requests) stream.write({ topicPartition, acks: 'ACK_ALL', ...request });
+    for (const request of requests) stream.write({ topicPartition, inlineErrors: true, ...request });
     stream.end();
     await Array.fromAsync(stream);
     await write(topicPartition, naming(ids, 'g'), { clientId: 'owner', producerId });
@@ -366,71 +365,4 @@ test('labels are stored in a cluster that has had no transaction, and then no lo
   });
   assert.deepEqual(await committedValues(stubs, topicPartition), ['a']);
   await waitFor("the coordinators' topic", () => fresh.client.admin.describeTopic('__transactions').catch(() => false));
-});
-
-test('a write without acks waits for the replicas in a transaction, and everywhere with produce.unset-acks=all', async () => {
-  const settings = { broker: { 'transactions.partitions': 1 } };
-  for (const [unsetAcks, expected] of [
-    ['none', 'OK'],
-    ['all', 'NOT_ENOUGH_REPLICAS'],
-  ]) {
-    await using pair = await startFleet({
-      controllers: 1,
-      brokers: 2,
-      settings: { broker: { ...settings.broker, 'produce.unset-acks': unsetAcks } },
-    });
-    using stubs = stubsOf(pair.url);
-    await stubs.CreateTopic({ name: 'orders', replicationFactor: 2, config: { 'min.insync.replicas': '2' } });
-    const { producerId, producerEpoch } = await stubs.InitTransaction({ transactionalId: 'id' });
-    const request = { topicPartition: { topic: 'orders' }, records: recordsWith(['a']), timeout: { seconds: 1 } };
-    await pair.broker(2).stop();
-    await waitFor(
-      'the follower to leave the ISR',
-      async () => (await stubs.Produce({ ...request, acks: 'ACK_ALL' })).errorCode === 'NOT_ENOUGH_REPLICAS',
-    );
-    assert.equal((await stubs.Produce(request)).errorCode, expected);
-    const refused = await stubs.Produce({
-      ...request,
-      transactional: true,
-      transactionalId: 'id',
-      producerId,
-      producerEpoch,
-    });
-    assert.equal(refused.errorCode, 'NOT_ENOUGH_REPLICAS');
-  }
-});
-
-describe('the header fleetmq-strict', () => {
-  const headerOf = (value) => Metadata.fromHttp2Headers({ 'fleetmq-strict': value });
-  const strict = headerOf('true');
-
-  test('makes a refused write fail its call, and leaves the transaction usable', async () => {
-    const topicPartition = await createPartition({ 'max.message.bytes': '1024' });
-    const transaction = await initialize();
-    const write = (value, ...headers) =>
-      rpc.Produce({ ...transaction, transactional: true, topicPartition, records: recordsWith([value]) }, ...headers);
-    const large = 'x'.repeat(2_000);
-    assert.equal(outcomeOf(await write(large)), 'RECORD_TOO_LARGE');
-    assert.equal(outcomeOf(await write(large, headerOf('false'))), 'RECORD_TOO_LARGE');
-    await assert.rejects(write(large, strict), { details: /max\.message\.bytes/ });
-    await assert.rejects(write('unwritten', headerOf('yes')), { code: status.INVALID_ARGUMENT });
-    assert.equal(outcomeOf(await write('small', strict)), 'stored at 0');
-    await rpc.CommitTransaction(transaction);
-    assert.deepEqual(await committedValues(rpc, topicPartition), ['small']);
-  });
-
-  test('makes a commit fail if an offset is refused, or if it would be outside its transaction', async () => {
-    const topicPartition = await createPartition();
-    const groupId = topicPartition.topic;
-    const transaction = await initialize();
-    const offsets = [{ topicPartition, offset: 1 }];
-    const missing = { topicPartition: { ...topicPartition, partition: 9 }, offset: 1 };
-    const partlyRefused = { ...transaction, groupId, offsets: [...offsets, missing] };
-    await assert.rejects(rpc.CommitOffsets(partlyRefused, strict), { code: status.NOT_FOUND });
-    const unnamed = { ...transaction, transactionalId: '', groupId, offsets };
-    await assert.rejects(rpc.CommitOffsets(unnamed, strict), { details: /no transactional_id/ });
-    await rpc.AbortTransaction(transaction);
-    assert.deepEqual((await rpc.FetchOffsets({ groupId })).offsets, []);
-    assert.equal((await rpc.CommitOffsets({ groupId, offsets }, strict)).offsets[0].offset, 1);
-  });
 });

@@ -1,4 +1,5 @@
 /** Transactions on a whole fleet: what readers see of them, who may end them, and what outlives their coordinator. */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { type Client, createClient } from '@connectrpc/connect';
@@ -8,6 +9,7 @@ import { ProducerService } from '@fleetmq/gen/client/producer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel, type RecordBatch } from '@fleetmq/gen/common/types';
 import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
+import { withInlineErrors } from '@fleetmq/shared/testing/inline-errors';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { TransactionalProducer } from './testing/transactional-producer.ts';
@@ -30,8 +32,8 @@ describe('transactions', () => {
     const settings = { broker: { 'groups.partitions': 1, 'transactions.partitions': 1 } };
     fleet = await startFleet({ settings });
     transport = createLaneTransport({ baseUrl: fleet.url });
-    consumer = createClient(ConsumerService, transport);
-    producer = createClient(ProducerService, transport);
+    consumer = createClient(ConsumerService, withInlineErrors(transport));
+    producer = createClient(ProducerService, withInlineErrors(transport));
   });
 
   after(async () => {

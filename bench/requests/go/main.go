@@ -77,7 +77,7 @@ func publishAndPull(conn *grpc.ClientConn, topic string, records []*common.Recor
 func produceAndFetch(conn *grpc.ClientConn, topic string, records []*common.Record) (produce, fetch *meter) {
 	producer, consumer, ctx := client.NewProducerServiceClient(conn), client.NewConsumerServiceClient(conn), context.Background()
 	partition := &common.TopicPartition{Topic: topic}
-	write := &client.ProduceRequest{TopicPartition: partition, Records: records, Acks: common.AcknowledgmentLevel_ACK_ALL}
+	write := &client.ProduceRequest{TopicPartition: partition, Records: records}
 	produce = &meter{name: "Produce", call: func() int {
 		write.IdempotencyKey = rand.Text()
 		succeeded(must(producer.Produce(ctx, write)))
@@ -85,7 +85,7 @@ func produceAndFetch(conn *grpc.ClientConn, topic string, records []*common.Reco
 	}}
 	// The limit admits one batch, but not two.
 	position := &client.FetchPartition{TopicPartition: partition, PartitionMaxBytes: recordsPerCall * recordBytes * 11 / 10}
-	read := &client.FetchRequest{Partitions: []*client.FetchPartition{position}, IsolationLevel: client.IsolationLevel_READ_COMMITTED}
+	read := &client.FetchRequest{Partitions: []*client.FetchPartition{position}}
 	return produce, &meter{name: "Fetch", writer: produce, call: func() (count int) {
 		for _, batch := range succeeded(succeeded(must(consumer.Fetch(ctx, read))).Partitions[0]).Batches {
 			count += len(batch.Records)

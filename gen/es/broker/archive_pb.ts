@@ -458,7 +458,7 @@ export type ArchiveMetadata = Message<"rustmq.broker.ArchiveMetadata"> & {
 
   /**
    * Whether the cluster's data was secured. Releases before 0.10.0 do not set it, and their backups count as secured if they
-   * have users.
+   * have an administrator.
    *
    * @generated from field: optional bool secured = 8;
    */

@@ -3,7 +3,8 @@
 /* eslint-disable */
 
 // Error codes. If a whole call fails, it ends with a gRPC or Connect status that has an ErrorResponse in its details.
-// If the call runs but one partition or record fails, the status is OK and the response carries an error_code and an
+// So does a write that is refused, as its call describes.
+// If the call runs but one partition of a read fails, the status is OK and the response carries an error_code and an
 // error_message. See docs/reference/errors.md.
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";

@@ -3,6 +3,7 @@
 export { DeadlinePassed } from './call/call.ts';
 export { methodTable } from './call/method-table.ts';
 export { type OnLeft, type Push, pushKey, readAtKey } from './call/push.ts';
+export * from './call/refusals.ts';
 export { retryPolicy } from './call/retry-policy.ts';
 export { headerReader } from './call/routes.ts';
 export { piecesOf, sizeOf } from './lane/frames.ts';

@@ -76,17 +76,6 @@ export const brokerSchema = z.strictObject({
       'How often high watermarks are saved.',
     ),
   }),
-  produce: z
-    .strictObject({
-      'unset-acks': z
-        .enum(['none', 'all'])
-        .default('none')
-        .describe(
-          'With `all`, a write whose `acks` is unset is acknowledged as `ACK_ALL`. So is one that asks for ' +
-            '`ACK_NONE`, because the two are the same on the wire.',
-        ),
-    })
-    .prefault({}),
   journal: z
     .strictObject({
       'write-bytes': size({ default: '64 KiB', min: 0, max: '256 KiB' }).describe(

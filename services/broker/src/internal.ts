@@ -2,6 +2,7 @@
 export { OffsetRuns } from './domain/backup/offset-runs.ts';
 export { RewritePass } from './domain/backup/rewrite.ts';
 export { QueueStates } from './shell/backup/planning/queue-states.ts';
+export { Reading } from './shell/fetch/reading.ts';
 export { TrimmedRecords } from './shell/maintenance/trimmed-records.ts';
 export { JournalRemains } from './shell/partitions/journal-remains.ts';
 export { Acknowledgments } from './shell/produce/acknowledgments.ts';

@@ -163,7 +163,7 @@ export const gatewaySchema = z.strictObject({
       .list(headerName)
       .default([])
       .describe(
-        "Extra request headers that browsers may send. The protocols' own, `authorization`, `fleetmq-strict`, " +
+        "Extra request headers that browsers may send. The protocols' own, `authorization`, " +
           '`traceparent`, `tracestate` and `baggage` are always allowed.',
       ),
   }),

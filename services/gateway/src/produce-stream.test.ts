@@ -7,7 +7,8 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { benchWithTopic, collect, first, type ProduceInit, record, second } from './testing/gateway-bench.ts';
 
 describe('a produce stream through the gateway', () => {
-  const encode = (init: ProduceInit): Uint8Array => toBinary(ProduceRequestSchema, create(ProduceRequestSchema, init));
+  const encode = (init: ProduceInit): Uint8Array =>
+    toBinary(ProduceRequestSchema, create(ProduceRequestSchema, { ...init, inlineErrors: true }));
 
   test('responds to every request with its correlation ID, in order per partition', async () => {
     await using bench = await benchWithTopic();

@@ -16,7 +16,9 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"example.com/foreign/stubs/client"
@@ -51,13 +53,10 @@ func exercise(name string, addresses []string, topic string) result {
 		produced, err := client.NewProducerServiceClient(conn).Produce(ctx, &client.ProduceRequest{
 			ClientId: "go", TopicPartition: place, Records: records, Acks: common.AcknowledgmentLevel_ACK_ALL,
 		})
-		check(err)
-		if produced.ErrorCode == common.ErrorCode_NOT_LEADER {
+		if status.Code(err) == codes.Unavailable { // This broker is not the leader.
 			continue
 		}
-		if produced.ErrorCode != common.ErrorCode_OK {
-			check(fmt.Errorf("produce: %v", produced))
-		}
+		check(err)
 		fetched, err := client.NewConsumerServiceClient(conn).Fetch(ctx, &client.FetchRequest{
 			ClientId: "go", MinBytes: 1, MaxBytes: 1 << 20, MaxWait: durationpb.New(2 * time.Second),
 			Partitions: []*client.FetchPartition{{TopicPartition: place, FetchOffset: produced.Offset}},

@@ -1,4 +1,5 @@
 /** A secured cluster in this process, with its log, and bare RPC clients for every kind of caller and listener. */
+
 import { create, type DescMethod, toJson } from '@bufbuild/protobuf';
 import { createClient, type Transport } from '@connectrpc/connect';
 import { AuthService } from '@fleetmq/gen/client/auth';
@@ -10,6 +11,7 @@ import { AdminService } from '@fleetmq/gen/controller/admin';
 import { createLaneTransport, fromConnectError } from '@fleetmq/rpc';
 import { deriveCredential } from '@fleetmq/security/scram';
 import { createLogger } from '@fleetmq/shared/node';
+import { withInlineErrors } from '@fleetmq/shared/testing/inline-errors';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 
@@ -34,8 +36,8 @@ export function clientsOf(transport: Transport) {
     auth: createClient(AuthService, transport),
     admin: createClient(AdminService, transport),
     metadata: createClient(MetadataService, transport),
-    producer: createClient(ProducerService, transport),
-    consumer: createClient(ConsumerService, transport),
+    producer: createClient(ProducerService, withInlineErrors(transport)),
+    consumer: createClient(ConsumerService, withInlineErrors(transport)),
   };
 }
 

@@ -41,7 +41,7 @@ func openChannel() *grpc.ClientConn {
 func write(channel *grpc.ClientConn, value []byte, timeout time.Duration) string {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	request := &client.ProduceRequest{TopicPartition: partition, Records: []*common.Record{{Value: value}}, Acks: common.AcknowledgmentLevel_ACK_ALL}
+	request := &client.ProduceRequest{TopicPartition: partition, Records: []*common.Record{{Value: value}}}
 	response, err := client.NewProducerServiceClient(channel).Produce(ctx, request)
 	if err != nil {
 		return status.Code(err).String()

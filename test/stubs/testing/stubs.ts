@@ -53,6 +53,14 @@ export function stubsOf(url, channelOptions = {}, channelCredentials = credentia
   return calls;
 }
 
+/** Returns stubs whose unary writes set `inline_errors`, for tests that examine the result of a refused one. */
+export function withInlineErrors(rpc) {
+  const calls = { ...rpc };
+  for (const name of ['Produce', 'ProduceBatch', 'Append', 'CommitOffsets', 'ResetOffsets', 'DeleteRecords'])
+    calls[name] = (request, ...options) => rpc[name]({ ...request, inlineErrors: true }, ...options);
+  return calls;
+}
+
 export function recordsWith(values, fields = {}) {
   return values.map((value) => ({ value: Buffer.from(value), ...fields }));
 }
@@ -71,7 +79,7 @@ export function recordsOf({ batches }) {
 export async function committedValues(rpc, topicPartition) {
   const values = [];
   for (let fetchOffset = 0; ;) {
-    const request = { partitions: [{ topicPartition, fetchOffset }], isolationLevel: 'READ_COMMITTED' };
+    const request = { partitions: [{ topicPartition, fetchOffset }] };
     // The first read of a compressed batch starts a thread, which on a busy machine can take longer than a fetch may.
     const partition = await waitFor('a final result', async () => {
       const [result] = (await rpc.Fetch(request)).partitions;

@@ -1,4 +1,5 @@
 /** A transactional producer as a small client of the contract writes it: it names its next epoch, counts its sequences, and repeats what may be repeated. */
+
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Client, createClient, type Transport } from '@connectrpc/connect';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
@@ -6,6 +7,7 @@ import { type ProduceResponse, ProducerService } from '@fleetmq/gen/client/produ
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { DomainError, errorName, isDomainError } from '@fleetmq/shared';
+import { withInlineErrors } from '@fleetmq/shared/testing/inline-errors';
 
 const encoder = new TextEncoder();
 
@@ -21,8 +23,8 @@ export class TransactionalProducer {
   producerEpoch = 0;
 
   constructor(transport: Transport, transactionalId: string) {
-    this.#producer = createClient(ProducerService, transport);
-    this.#consumer = createClient(ConsumerService, transport);
+    this.#producer = createClient(ProducerService, withInlineErrors(transport));
+    this.#consumer = createClient(ConsumerService, withInlineErrors(transport));
     this.transactionalId = transactionalId;
   }
 

@@ -115,7 +115,9 @@ async function findWithoutOffset(
   const found = members
     .flatMap(({ assignment }) => assignment.map(({ topic, partition }) => ({ topic, partition })))
     .filter((each) => !known.has(keyOf(each)));
-  const ends = await ifAvailable(options, (bounds) => admin.listOffsets(found, 'latest', bounds));
+  const ends = await ifAvailable(options, (bounds) =>
+    admin.listOffsets(found, 'latest', { ...bounds, isolation: 'uncommitted' }),
+  );
   return found.map((ref, index) => ({ ...ref, highWatermark: ends?.[index] && BigInt(ends[index].offset) }));
 }
 

@@ -58,7 +58,10 @@ async function lossOf({ topic, ...settings }: Change, options: AlterOptions, adm
   const expiredEnds =
     after.ms < before.ms
       ? await ifAvailable(options, (bounds) =>
-          admin.listOffsets(topic.name, new Date(Math.max(0, Date.now() - after.ms)), bounds),
+          admin.listOffsets(topic.name, new Date(Math.max(0, Date.now() - after.ms)), {
+            ...bounds,
+            isolation: 'uncommitted',
+          }),
         )
       : [];
   if (expiredEnds === undefined || logs.length < topic.partitions.length)

@@ -34,7 +34,7 @@ export async function deleteRecords(terminal: Terminal, topic: string, options: 
     const ends =
       typeof before === 'number'
         ? refs.map((ref) => ({ ...ref, offset: before }))
-        : await admin.listOffsets(refs, before);
+        : await admin.listOffsets(refs, before, { isolation: 'uncommitted' });
     const cuts = ends.map(({ partition, offset }, index) => ({
       partition,
       beforeOffset: offset,
@@ -74,7 +74,9 @@ export async function eraseRecords(terminal: Terminal, topic: string, options: E
 
 /** An offset past the end of a partition is probably a mistake and must fail before any other partition loses records. */
 async function assertReached(admin: Admin, refs: readonly PartitionRef[], offset: number): Promise<void> {
-  const short = (await admin.listOffsets(refs, 'latest')).filter((end) => end.offset < offset);
+  const short = (await admin.listOffsets(refs, 'latest', { isolation: 'uncommitted' })).filter(
+    (end) => end.offset < offset,
+  );
   if (short.length === 0) return;
   const ends = listOf(short.map((end) => `partition ${end.partition} ends at ${end.offset}`));
   throw new DomainError(

@@ -45,7 +45,7 @@ export async function readExtents(
 ): Promise<LogExtent[]> {
   // The start is read first, so that it is never past the end.
   const starts = await admin.listOffsets(refs, 'earliest', { ...bounds, sizes: true });
-  const ends = await admin.listOffsets(refs, 'latest', { ...bounds, sizes: true });
+  const ends = await admin.listOffsets(refs, 'latest', { ...bounds, sizes: true, isolation: 'uncommitted' });
   return ends.map(({ topic: _, partition, offset: endOffset, sizeBytes, markerCount: _count, ...tiering }, index) => {
     const { offset: startOffset = 0, markerCount = 0 } = starts[index] ?? {};
     return { partition, startOffset, endOffset, records: endOffset - startOffset - markerCount, sizeBytes, ...tiering };

@@ -36,7 +36,7 @@ async function readHeldBack(
 ): Promise<HeldBack | undefined> {
   const target = chosen === '' ? topic : [{ topic, partition: Number(chosen) }];
   // The ends are read first, so that records written between the two calls do not look held back.
-  const ends = await admin.listOffsets(target, 'latest', { signal });
+  const ends = await admin.listOffsets(target, 'latest', { signal, isolation: 'uncommitted' });
   const stable = await admin.listOffsets(target, 'latest', { signal, isolation: 'committed' });
   const partitions = ends
     .map(({ partition, offset }, index) => ({ topic, partition, offsets: offset - (stable[index]?.offset ?? offset) }))

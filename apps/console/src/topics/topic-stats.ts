@@ -50,7 +50,7 @@ export async function readTopicLogs(
   // The starts are read first, so that none can be past its end.
   const starts = await admin.listOffsets(target, 'earliest', options);
   const refs = starts.map(({ topic, partition }) => ({ topic, partition }));
-  const ends = await admin.listOffsets(refs, 'latest', options);
+  const ends = await admin.listOffsets(refs, 'latest', { ...options, isolation: 'uncommitted' });
   const partitions = ends.map(({ offset, sizeBytes, remoteBytes }, index) => ({
     start: starts[index]?.offset ?? 0,
     end: offset,

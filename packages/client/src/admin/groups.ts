@@ -174,6 +174,7 @@ export class Groups {
       position: toStartPosition(position),
       partitions: (options.partitions ?? []).map(({ topic, partition }) => ({ topic, partition })),
       dryRun: options.dryRun ?? false,
+      inlineErrors: true,
     };
     const answer = await this.#coordinator.call(this.#calls.bounds(options), async (channel, call) =>
       checkBody(await channel.unary(ConsumerService.method.resetOffsets, request, call), `group ${groupId}`),

@@ -43,7 +43,7 @@ import {
   wholeRule,
   wireStates,
 } from './queue-wire.ts';
-import type { ConfigChanges, CreateTopicOptions, TopicDescription } from './types.ts';
+import type { ConfigChanges, CreateTopicOptions, ListOffsetsOptions, TopicDescription } from './types.ts';
 
 /** The calls of `Admin` on which queues are built. */
 interface TopicCalls {
@@ -51,7 +51,7 @@ interface TopicCalls {
   describeTopic(name: string, bounds: CallBounds): Promise<TopicDescription>;
   alterTopicConfig(name: string, changes: ConfigChanges, bounds: CallBounds): Promise<unknown>;
   deleteTopic(name: string, bounds: CallBounds): Promise<void>;
-  listOffsets(name: string, position: 'latest', bounds: CallBounds): Promise<readonly PartitionListing[]>;
+  listOffsets(name: string, position: 'latest', options: ListOffsetsOptions): Promise<readonly PartitionListing[]>;
   deleteRecords(requests: readonly (PartitionRef & { beforeOffset: number })[], bounds: CallBounds): Promise<unknown>;
 }
 
@@ -181,7 +181,7 @@ export class Queues {
   async purge(name: string, options: CallBounds = {}): Promise<void> {
     const bounds = checkBounds('queues.purge()', options);
     await this.#topicOf(name, bounds);
-    const ends = await this.#topics.listOffsets(name, 'latest', bounds);
+    const ends = await this.#topics.listOffsets(name, 'latest', { ...bounds, isolation: 'uncommitted' });
     await this.#topics.deleteRecords(
       ends.map(({ topic, partition, offset }) => ({ topic, partition, beforeOffset: offset })),
       bounds,

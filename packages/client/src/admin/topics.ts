@@ -147,7 +147,7 @@ export class Topics {
     given: ListOffsetsOptions = {},
   ): Promise<readonly PartitionListing[]> {
     const rules = { sizes: is.boolean, isolation: is.oneOf('committed', 'uncommitted') };
-    const { sizes = false, isolation = 'uncommitted', ...options } = checkCall('listOffsets()', given, rules);
+    const { sizes = false, isolation = 'committed', ...options } = checkCall('listOffsets()', given, rules);
     const bounds = this.#calls.bounds(options);
     const partitions: readonly PartitionRef[] =
       typeof target === 'string'

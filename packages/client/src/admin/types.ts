@@ -85,7 +85,7 @@ export interface ListOffsetsOptions extends CallBounds {
   /** Adds each partition's `sizeBytes`, `remoteBytes`, `tieringProblem` and `markerCount` to the results. Default false. */
   readonly sizes?: boolean;
   /**
-   * With `'committed'`, `'latest'` is the last stable offset instead of the high watermark. Default `'uncommitted'`.
+   * With `'uncommitted'`, `'latest'` is the high watermark instead of the last stable offset. Default `'committed'`.
    */
   readonly isolation?: 'committed' | 'uncommitted';
 }

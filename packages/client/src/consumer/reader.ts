@@ -225,7 +225,7 @@ export class RecordReader<Key, Value> {
     const { metadata, clientId } = this.#deps;
     const unheard = [...this.#partitions.values()].filter(({ isPaused }) => isPaused || this.#buffer.isFull);
     const places = unheard.map(({ topic, partition }) => ({ topic, partition, position: 'latest' as const }));
-    const ends = await findOffsets(metadata, clientId, places, this.bounds());
+    const ends = await findOffsets(metadata, clientId, places, { ...this.bounds(), isolation: 'uncommitted' });
     unheard.forEach((progress, index) => {
       progress.highWatermark = Math.max(progress.highWatermark, ends[index] as Offset);
     });

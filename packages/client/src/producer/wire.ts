@@ -92,7 +92,8 @@ export function encodeProduce(
   const writer = WireWriter.transient(256);
   writeText(writer, ProduceRequestField.clientId, clientId);
   writer.bytesField(ProduceRequestField.topicPartition, place);
-  writer.varintField(ProduceRequestField.acks, ackLevel(acks));
+  writer.presentVarintField(ProduceRequestField.acks, ackLevel(acks));
+  writer.varintField(ProduceRequestField.inlineErrors, 1);
   writer.varintField(ProduceRequestField.customAckCount, customAckCount(acks));
   writer.bytesField(ProduceRequestField.timeout, encodeMs(timeoutMs));
   writer.varintField(ProduceRequestField.correlationId, correlationId);
@@ -125,7 +126,8 @@ function encodeHead({ clientId, transactionalId = '', acks, timeoutMs }: Produce
   const writer = WireWriter.transient(64);
   writeText(writer, ProduceBatchRequestField.clientId, clientId);
   writeText(writer, ProduceBatchRequestField.transactionalId, transactionalId);
-  writer.varintField(ProduceBatchRequestField.acks, ackLevel(acks));
+  writer.presentVarintField(ProduceBatchRequestField.acks, ackLevel(acks));
+  writer.varintField(ProduceBatchRequestField.inlineErrors, 1);
   writer.bytesField(ProduceBatchRequestField.timeout, encodeMs(timeoutMs));
   writer.varintField(ProduceBatchRequestField.customAckCount, customAckCount(acks));
   return writer.finish();

@@ -83,14 +83,14 @@ export async function findOffsets(...args: Parameters<typeof listOffsets>): Prom
   return (await listOffsets(...args)).map(({ offset }) => toOffset(offset));
 }
 
-/** Resolves each position, in order. `latest` is the end of what `isolation` (default `uncommitted`) can read. */
+/** Resolves each position, in order. `latest` is the end of what `isolation` (default `committed`) can read. */
 export async function listOffsets(
   metadata: Metadata,
   clientId: string,
   questions: readonly (PartitionRef & { readonly position: Position })[],
   bounds: Bounds & { readonly isolation?: Isolation; readonly countMarkers?: boolean },
 ): Promise<ListOffsetsPartitionResponse[]> {
-  const isolationLevel = isolationLevelOf(bounds.isolation ?? 'uncommitted');
+  const isolationLevel = isolationLevelOf(bounds.isolation ?? 'committed');
   const { countMarkers = false } = bounds;
   return await askLeaders(
     metadata,
@@ -126,7 +126,7 @@ export async function deleteRecordsBefore(
       }));
       const method = ConsumerService.method.deleteRecords;
       const timeout = toDuration(call.timeoutMs);
-      const response = await channel.unary(method, { clientId, partitions, timeout }, call);
+      const response = await channel.unary(method, { clientId, partitions, timeout, inlineErrors: true }, call);
       return checkBody(response, 'delete records').partitions;
     },
   );

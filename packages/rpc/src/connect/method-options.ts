@@ -22,7 +22,7 @@ export function isForPlainHttp(method: DescMethod): boolean {
 }
 
 export function defaultOptions({ readMaxBytes, writeMaxBytes }: LaneLimits): MethodOptions {
-  // People write JSON by hand, and a misspelled "acks" must not silently mean ACK_NONE.
+  // People write JSON by hand, and a misspelled field must not silently get its default.
   const jsonOptions = { ignoreUnknownFields: false };
   return { readMaxBytes, writeMaxBytes, requireConnectProtocolHeader: true, jsonOptions };
 }

@@ -305,6 +305,11 @@ export class WireWriter {
     return value === 0 ? this : this.#tagged(number * 8 + wireVarint, value);
   }
 
+  /** Writes an `optional` varint field, whose zero differs from its absence. */
+  presentVarintField(number: VarintField, value: number): this {
+    return this.#tagged(number * 8 + wireVarint, value);
+  }
+
   varint64Field(number: VarintField, value: bigint): this {
     return value === 0n ? this : this.varint(fieldTag(number, wireVarint)).varint64(value);
   }

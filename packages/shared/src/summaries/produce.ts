@@ -33,6 +33,7 @@ export interface ProduceSummary {
   readonly records: Span;
   /** A prebuilt RecordBatch, which replaces `records` and the producer's fields. */
   readonly batch: Span | undefined;
+  /** An AcknowledgmentLevel, which is ACK_ALL if the request has none. */
   readonly acks: number;
   readonly customAckCount: number;
   /** Undefined if the request specifies none. */
@@ -45,6 +46,7 @@ export interface ProduceSummary {
   readonly resumesSequence: boolean;
   readonly isRetry: boolean;
   readonly hasDefaultTimes: boolean;
+  readonly inlineErrors: boolean;
   readonly transactional: boolean;
   /** Empty unless the producer is transactional. */
   readonly transactionalId: string;
@@ -52,6 +54,8 @@ export interface ProduceSummary {
 
 /** This exceeds any valid ID, so that the coordinator can give a specific error. */
 export const transactionalIdBytesMax = 1_024;
+/** ACK_ALL, the level of a write that names none. */
+export const defaultAcks = 3;
 const recordsTag = ProduceRequestTag.records;
 
 const requestFields: FieldTable<ProduceSummary> = {
@@ -72,6 +76,7 @@ const requestFields: FieldTable<ProduceSummary> = {
   [ProduceRequestField.resumesSequence]: property('resumesSequence', 'resumes_sequence', readBool),
   [ProduceRequestField.isRetry]: property('isRetry', 'is_retry', readBool),
   [ProduceRequestField.defaultTimestamps]: property('hasDefaultTimes', 'default_timestamps', readBool),
+  [ProduceRequestField.inlineErrors]: property('inlineErrors', 'inline_errors', readBool),
 };
 
 /** Reading throws INVALID_REQUEST or UNSUPPORTED_VERSION. */
@@ -84,7 +89,7 @@ function parseRequest(request: Uint8Array): ProduceSummary {
     target: noTopicPartition,
     records,
     batch: undefined,
-    acks: 0,
+    acks: defaultAcks,
     customAckCount: 0,
     timeoutMs: undefined,
     idempotencyKey: undefined,
@@ -95,6 +100,7 @@ function parseRequest(request: Uint8Array): ProduceSummary {
     resumesSequence: false,
     isRetry: false,
     hasDefaultTimes: false,
+    inlineErrors: false,
     transactional: false,
     transactionalId: '',
   };

@@ -2,18 +2,22 @@
  * Mutants of the rules that keep a caller with generated stubs safe. Each runs on a small cluster that does not fail, with only the
  * one fault of the workload's own that exposes it, so nearly every seed catches it.
  */
-import { Acknowledgments, NamedTransactions, Sequencer } from '@fleetmq/broker/internal';
+import { fromBinary } from '@bufbuild/protobuf';
+import { Acknowledgments, NamedTransactions, Reading, Sequencer } from '@fleetmq/broker/internal';
 import { Producer, Replica } from '@fleetmq/broker/sim';
 import { GroupCoordinator, TransactionCoordinator } from '@fleetmq/coordinator';
 import { DeliveryWindow, HeldResult, MemberPartitions, MemberProgress } from '@fleetmq/gateway/internal';
+import { IsolationLevel } from '@fleetmq/gen/client/consumer';
+import { ProduceRequestSchema } from '@fleetmq/gen/client/producer';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { IdempotencyWindow } from '@fleetmq/log/internal';
+import { StreamRefusals } from '@fleetmq/rpc/internal';
 import { ResponseOrder } from '@fleetmq/shared/internal';
 import type { WriteStyle } from '@fleetmq/testkit/internal';
 import { smallFleet } from '../fleet/seed.ts';
 import { historyRule, orderlyRule, outputTopic } from '../fleet/stubs/ledger.ts';
 import { roundsRule } from '../fleet/stubs/one-epoch-writer.ts';
-import { type CallFaults, type StubSeed, type StubsSeedPart, stubs } from '../fleet/stubs/seed.ts';
+import { bareCaller, type CallFaults, type StubSeed, type StubsSeedPart, stubs } from '../fleet/stubs/seed.ts';
 import type { FleetMutant } from './fleet-mutant.ts';
 import { method, patch, together } from './mutant.ts';
 
@@ -26,14 +30,21 @@ function calm(overrides: Partial<StubSeed>, faultsMs = 8_000): StubsSeedPart {
 
 /** Transformers with one style and one kind of fault. Each of their writes has one record. */
 function writing(style: Omit<WriteStyle, 'isStreamed'>, faults: Partial<CallFaults>, faultsMs?: number): StubsSeedPart {
-  const callFaults = { discard: 0, abort: 0, stall: 0, reset: 0, ...faults };
+  const callFaults = { discard: 0, abort: 0, stall: 0, reset: 0, refuse: 0, ...faults };
   const styles = [{ ...style, isStreamed: false }];
   return calm({ backlog: 0, writesMax: 1_000, styles, callFaults, isOrderly: false }, faultsMs);
 }
 
+/** Callers that set no optional field, with one kind of fault. Their transactions write on streams. */
+function bare(faults: Partial<CallFaults>): StubsSeedPart {
+  const callFaults = { discard: 0, abort: 0, stall: 0, reset: 0, refuse: 0, ...faults };
+  const styles = bareCaller.styles.filter(({ isStreamed }) => isStreamed);
+  return calm({ ...bareCaller, backlog: 0, styles, callFaults, isOrderly: false });
+}
+
 /** Members whose streams end every second or two, while responses wait in their queues. */
 function queueing(): StubsSeedPart {
-  const callFaults = { discard: 0, abort: 0, stall: 0, reset: 0 };
+  const callFaults = { discard: 0, abort: 0, stall: 0, reset: 0, refuse: 0 };
   const habits = { queuesResponses: true, subscribeDeadlineMs: 1_500 };
   return calm({ backlog: 0, callFaults, habits, isOrderly: false }, 30_000);
 }
@@ -68,6 +79,35 @@ function withoutTransaction(key: string): string {
 }
 
 export const stubMutants: readonly FleetMutant[] = [
+  {
+    name: 'unset-acks-is-none',
+    about: 'a write without acks is acknowledged before it is on any disk (P1)',
+    caughtBy: 'what is acknowledged is committed',
+    fixed: bare({}),
+    apply: () =>
+      method(Producer.prototype, 'appendRecords').withArguments(([ask, ...rest]) => [
+        { ...ask, acks: fromBinary(ProduceRequestSchema, ask.request).acks ?? AcknowledgmentLevel.ACK_NONE },
+        ...rest,
+      ]),
+  },
+  {
+    name: 'refused-write-succeeds',
+    about: "a stream ends with OK although a transaction's write was refused, and the rest is committed",
+    caughtBy: historyRule,
+    fixed: bare({ refuse: 0.2 }),
+    apply: () => patch(StreamRefusals.prototype, 'noteRefusal', () => () => undefined),
+  },
+  {
+    name: 'unset-isolation-is-uncommitted',
+    about: 'a read without an isolation level returns the records of aborted transactions',
+    caughtBy: historyRule,
+    fixed: bare({ abort: 0.5 }),
+    apply: () =>
+      method(Reading.prototype, 'subscribe').withArguments(([request, call]) => [
+        { ...request, isolationLevel: request.isolationLevel ?? IsolationLevel.READ_UNCOMMITTED },
+        call,
+      ]),
+  },
   {
     name: 'sequence-alone-is-retry',
     about: 'a write with a used sequence number is a retry, whatever its records (P15)',
@@ -112,15 +152,7 @@ export const stubMutants: readonly FleetMutant[] = [
     about: 'Record.transactional_id is only a label, so aborted records stay visible',
     caughtBy: historyRule,
     fixed: writing({ identity: 'nothing', joinsBy: 'client-id' }, { abort: 0.5 }),
-    apply: () =>
-      together(
-        patch(NamedTransactions.prototype, 'concerns', () => () => false),
-        // The writes leave `acks` unset, and the check of acknowledgments would otherwise fail first.
-        method(Producer.prototype, 'appendRecords').withArguments(([ask, ...rest]) => [
-          { ...ask, acks: AcknowledgmentLevel.ACK_ALL },
-          ...rest,
-        ]),
-      ),
+    apply: () => patch(NamedTransactions.prototype, 'concerns', () => () => false),
   },
   {
     name: 'interruption-unnoticed',

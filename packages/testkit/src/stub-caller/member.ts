@@ -1,5 +1,5 @@
 /** A group member whose heartbeats the gateway sends. It handles one response at a time, and never skips or filters a record. */
-import { type FetchResponse, IsolationLevel } from '@fleetmq/gen/client/consumer';
+import type { FetchResponse } from '@fleetmq/gen/client/consumer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import type { StubRecord } from './history.ts';
 import { asStubError, checked, type Stubs } from './stubs.ts';
@@ -66,8 +66,7 @@ export async function commit(
     offset: BigInt(offset + 1),
   }));
   const request = { ...member, ...transaction, offsets };
-  const response = await stubs.call((options) => stubs.consumer.commitOffsets(request, options));
-  for (const result of response.offsets) checked(result);
+  await stubs.call((options) => stubs.consumer.commitOffsets(request, options));
 }
 
 /** Resolves when the member has left. */
@@ -102,7 +101,6 @@ async function readStream(
   const { subscribeDeadlineMs, maxBytes = 0, abandonsStreams } = stubs.habits;
   const request = {
     ...member,
-    isolationLevel: IsolationLevel.READ_COMMITTED,
     ...(maxAgeSeconds !== undefined && { maxAge: { seconds: BigInt(maxAgeSeconds) } }),
     ...(abandonsStreams && { processingTimeout: { seconds: BigInt(abandonsStreams.processingTimeoutSeconds) } }),
     maxBytes,

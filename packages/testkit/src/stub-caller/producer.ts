@@ -1,5 +1,4 @@
 /** Produces records outside a transaction, and retries each write until it is acknowledged. */
-import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import type { Write } from './history.ts';
 import type { Stubs } from './stubs.ts';
 import { Requests, sendAll } from './writes.ts';
@@ -28,8 +27,7 @@ export class StubProducer {
       const { producerId } = await stubs.call((options) => stubs.producer.initTransaction({}, options));
       this.#producerId = producerId;
     }
-    const fields = { acks: AcknowledgmentLevel.ACK_ALL, producerId: this.#producerId };
-    const requests = writes.map((write) => ({ ...this.#requests.next(write), ...fields }));
+    const requests = writes.map((write) => ({ ...this.#requests.next(write), producerId: this.#producerId }));
     const acknowledged = stubs.history.sends(this, writes);
     acknowledged(await sendAll(stubs, requests, this.#style));
   }

@@ -1,6 +1,7 @@
 /**
  * The generated clients of a caller that has nothing else, and how it reads their errors. The files of this directory follow
- * docs/reference/protocol.md, and leave unset whatever that page allows. They must not use our own client, or a rule that only it knows.
+ * docs/reference/protocol.md, leave unset whatever that page allows, and trust a write's status.
+ * They must not use our own client, or a rule that only it knows.
  */
 import { type CallOptions, type Client, ConnectError, createClient, type Transport } from '@connectrpc/connect';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';

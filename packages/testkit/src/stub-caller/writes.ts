@@ -1,8 +1,8 @@
 /** Sends Produce requests in each of the ways that the protocol allows, and retries them only where that is safe. */
 import { create } from '@bufbuild/protobuf';
-import { type ProduceRequest, ProduceRequestSchema } from '@fleetmq/gen/client/producer';
+import { type ProduceRequest, ProduceRequestSchema, type ProduceResponse } from '@fleetmq/gen/client/producer';
 import type { Write } from './history.ts';
-import { asStubError, checked, StubError, type Stubs } from './stubs.ts';
+import { asStubError, StubError, type Stubs } from './stubs.ts';
 
 export interface WriteStyle {
   /** What identifies a retry. With `nothing`, the caller must abort its transaction instead. */
@@ -87,7 +87,7 @@ async function sendInTurn(
   offsets: Map<ProduceRequest, number>,
 ): Promise<void> {
   for (const request of requests) {
-    const { offset } = checked(await stubs.producer.produce(request, stubs.callOptions));
+    const { offset } = await stubs.producer.produce(request, stubs.callOptions);
     offsets.set(request, Number(offset));
   }
 }
@@ -97,18 +97,17 @@ async function sendOnStream(
   requests: readonly ProduceRequest[],
   offsets: Map<ProduceRequest, number>,
 ): Promise<void> {
-  const responses = [];
+  const responses: [ProduceRequest, ProduceResponse][] = [];
   const isNumbered = stubs.habits.omitsCorrelationIds !== true;
   for await (const response of stubs.producer.produceStream(streamOf(requests, isNumbered), stubs.callOptions)) {
     const index: number = isNumbered ? Number(response.correlationId) : responses.length;
     const request = requests[index] as ProduceRequest;
     if (response.errorMessage === '') offsets.set(request, Number(response.offset));
-    responses.push(response);
+    responses.push([request, response]);
   }
   if (responses.length < requests.length) throw new StubError(undefined, 'the stream ended early', true);
-  // A transient failure goes first, because it may be the cause of the others, and its outcome may be unknown.
-  for (const response of responses.filter(({ retriable }) => retriable)) checked(response);
-  for (const response of responses) checked(response);
+  // The stream has succeeded, so the caller takes every write for stored.
+  for (const [request, { offset }] of responses) offsets.set(request, Number(offset));
 }
 
 async function* streamOf(requests: readonly ProduceRequest[], isNumbered: boolean): AsyncGenerator<ProduceRequest> {

@@ -85,7 +85,9 @@ export class Audit {
     const place = partitionName(topic.name, partition);
     const known = this.#knownOf(place);
     const promisedEnd = acknowledgments.endOf(place);
-    const [listing] = await client.admin.listOffsets([{ topic: topic.name, partition }], 'latest');
+    const [listing] = await client.admin.listOffsets([{ topic: topic.name, partition }], 'latest', {
+      isolation: 'uncommitted',
+    });
     const end = listing?.offset ?? 0;
     const mustReach = Math.max(promisedEnd, known.values.length);
     if (end < mustReach) {

@@ -7,8 +7,9 @@ import { AbortedRanges, type EndedTransaction } from '@fleetmq/log';
 import { attribute, FrameCursor, type Gap, gapFrame, readBatchHeader } from '@fleetmq/record';
 import { type Checksum, concatBytes, DomainError } from '@fleetmq/shared';
 
-/** Returns whether `isolation_level` is READ_COMMITTED. Throws INVALID_REQUEST for an unknown level. */
-export function readsCommitted(isolationLevel: number): boolean {
+/** Returns whether `isolation_level` is READ_COMMITTED, as it is if unset. Throws INVALID_REQUEST for an unknown level. */
+export function readsCommitted(isolationLevel: number | undefined): boolean {
+  if (isolationLevel === undefined) return true;
   if (isolationLevel <= 1) return isolationLevel === 1;
   throw new DomainError('INVALID_REQUEST', `invalid isolation_level ${isolationLevel}: expected 0 or 1`);
 }

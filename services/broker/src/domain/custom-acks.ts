@@ -26,14 +26,12 @@ const committedRules: readonly AckRule[] = Array.from({ length: 17 }, (_, replic
   replicas,
 }));
 
-/** Returns the level that applies to a write. `unset` is the broker's `produce.unset-acks`. */
-export function ackLevelOf(
-  { acks, transactionalId }: { readonly acks: number; readonly transactionalId?: string | undefined },
-  unset: 'none' | 'all',
-): number {
+/** Returns the level that applies to a write. */
+export function ackLevelOf(write: { readonly acks: number; readonly transactionalId?: string | undefined }): number {
+  const { acks, transactionalId } = write;
   // A commit would succeed without a write that a failover has lost (P17).
   if (transactionalId && (acks === ackLevel.none || acks === ackLevel.leader)) return ackLevel.all;
-  return acks === ackLevel.none ? ackLevel[unset] : acks;
+  return acks;
 }
 
 /** Throws INVALID_ACKS for an unknown level, or for a custom count that is not between 1 and the replication factor. */

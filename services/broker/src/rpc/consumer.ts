@@ -7,6 +7,7 @@ import type { ServiceImpl } from '@connectrpc/connect';
 import { ConsumerService, DeleteRecordsResponseSchema, ListOffsetsResponseSchema } from '@fleetmq/gen/client/consumer';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import { holdUntilLeft, type RawContext, type RawMessage, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
+import { assertAccepted } from '@fleetmq/rpc/internal';
 import { rightsOf } from '@fleetmq/security/gate';
 import { isScoped, withReserve } from '@fleetmq/security/internal';
 import { DomainError, isDomainError } from '@fleetmq/shared';
@@ -153,7 +154,9 @@ function offsetCalls(context: RpcContext, assertCount: (count: number) => void):
           );
         }),
       );
-      return create(DeleteRecordsResponseSchema, { partitions });
+      const response = create(DeleteRecordsResponseSchema, { partitions });
+      if (listener === 'client') assertAccepted(request, response.partitions);
+      return response;
     },
     async repairPartition(request) {
       const { topic, partition } = targetOf(request.topicPartition);

@@ -19,6 +19,7 @@ import {
 import { hasLevel, requireLevel } from '@fleetmq/metadata';
 import { idleMembersLevel, sessionTimeoutLevel } from '@fleetmq/metadata/internal';
 import { durationToProto } from '@fleetmq/metadata/wire';
+import { assertAccepted, assertCommitted } from '@fleetmq/rpc/internal';
 import { peerHost } from '@fleetmq/security';
 import { gateCallOf, rightsOf } from '@fleetmq/security/gate';
 import {
@@ -34,6 +35,7 @@ import { peerTimeoutMs } from '../shell/coordinators/peer-questions.ts';
 import { resetOffsets } from '../shell/coordinators/reset-offsets.ts';
 import { patternFor } from '../shell/coordinators/topic-matcher.ts';
 import {
+  assertWholeTransaction,
   commitFromProto,
   descriptionToProto,
   heartbeatFromProto,
@@ -117,6 +119,7 @@ export function groupCalls(context: RpcContext): GroupCalls {
       return create(LeaveGroupResponseSchema);
     },
     async commitOffsets(request, call) {
+      assertWholeTransaction(request);
       const commit = commitFromProto(request);
       const host = await groups.hostOf(request.groupId, listener);
       const { transaction } = commit;
@@ -125,7 +128,9 @@ export function groupCalls(context: RpcContext): GroupCalls {
         return transaction === undefined ? store() : groupTransactions.enlisted(request, store);
       });
       for (const each of answers) if ('error' in each) context.conditions.noteRefusal(each.error);
-      return create(CommitOffsetsResponseSchema, { offsets: answers.map(offsetToProto) });
+      const response = create(CommitOffsetsResponseSchema, { offsets: answers.map(offsetToProto) });
+      if (listener === 'client') assertCommitted(request, response.offsets);
+      return response;
     },
     async fetchOffsets(request, call) {
       const rights = rightsOf(call);
@@ -217,7 +222,9 @@ function overviewCalls({
       const reset = resetFromProto(request, clock.wallMs());
       const host = await groups.hostOf(request.groupId, listener);
       const answers = await resetOffsets(reset, host, peers, rightsOf(call), call.signal);
-      return create(ResetOffsetsResponseSchema, { offsets: answers.map(offsetToProto) });
+      const response = create(ResetOffsetsResponseSchema, { offsets: answers.map(offsetToProto) });
+      if (listener === 'client') assertAccepted(request, response.offsets);
+      return response;
     },
   };
 }

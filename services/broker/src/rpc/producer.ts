@@ -2,6 +2,7 @@
 
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
+import { assertAppended, assertProduced, BatchRefusals } from '@fleetmq/rpc/internal';
 import { rightsOf } from '@fleetmq/security/gate';
 import { endUserOf } from '@fleetmq/security/gate/internal';
 import { multiplexedHeader, transcodedHeader } from '@fleetmq/shared';
@@ -25,18 +26,26 @@ export function producerRoutes(context: RpcContext): ServiceRoutes {
   return serviceRoutes(
     ProducerService,
     {
-      produce(request: Uint8Array, call: RawContext) {
+      async produce(request: Uint8Array, call: RawContext) {
         const ask = decodeProduce(request);
-        return produceOne(context, ask, call, (outcome) => encodeProduceAnswer(outcome, ask.correlationId));
+        const response = await produceOne(context, ask, call, (outcome) =>
+          encodeProduceAnswer(outcome, ask.correlationId),
+        );
+        if (listener === 'client') assertProduced(ask, response);
+        return response;
       },
-      append(request: Uint8Array, call: RawContext) {
+      async append(request: Uint8Array, call: RawContext) {
         const ask = decodeAppend(request);
         // A conflict reveals that a key exists. An end user's gateway has checked its keys.
         if (ask.condition?.unchanged !== undefined && endUserOf(call) === undefined)
           rightsOf(call).require('READ', 'topic', ask.target.topic, ask.target.partition);
-        return produceOne(context, ask, call, (outcome) => encodeAppendResponse(outcome, ask.records.entries));
+        const response = await produceOne(context, ask, call, (outcome) =>
+          encodeAppendResponse(outcome, ask.records.entries),
+        );
+        if (listener === 'client') assertAppended(ask, response);
+        return response;
       },
-      produceBatch(request: Uint8Array, call: RawContext) {
+      async produceBatch(request: Uint8Array, call: RawContext) {
         const params = decodeProduceBatch(request, assertEntryCount);
         const { entries, acks, customAckCount, timeoutMs, transactionalId, clientId, trustsSequence } = params;
         const ask = {
@@ -51,8 +60,9 @@ export function producerRoutes(context: RpcContext): ServiceRoutes {
           rights: rightsOf(call),
           span: spanOf(call),
         };
+        const refusals = listener === 'client' ? new BatchRefusals(request) : undefined;
         const lease = buffers.leaseOf(request);
-        return new Promise<Uint8Array>((resolve) => {
+        const response = await new Promise<Uint8Array>((resolve) => {
           producer.appendBatches(
             ask,
             entries,
@@ -62,6 +72,8 @@ export function producerRoutes(context: RpcContext): ServiceRoutes {
           // From here on, only the logs use the batches.
           lease?.release();
         });
+        refusals?.assertStored([response]);
+        return response;
       },
       produceStream(requests: AsyncIterable<Uint8Array>, call: RawContext) {
         const { signal, draining } = call;

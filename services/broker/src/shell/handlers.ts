@@ -95,7 +95,6 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
     pendingShare: budgets.pendingShare,
     headroom: budgets.disk,
     bounds: defaultProduceBounds,
-    unsetAcks: config.produce['unset-acks'],
     batchLimits: defaultBatchLimits,
     assertServing: serving.assertWritable,
     ...writeObservers(options, budgets, limitLog),

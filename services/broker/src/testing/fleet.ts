@@ -1,4 +1,5 @@
 /** Runs brokers in this process, on temporary directories, with the test controller. */
+
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,6 +14,7 @@ import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
 import type { Logger } from '@fleetmq/shared';
+import { withInlineErrors } from '@fleetmq/shared/testing/inline-errors';
 import { type Broker, type BrokerPorts, createBroker } from '../broker.ts';
 import { brokerSchema } from '../config.ts';
 import { TestController } from './controller.ts';
@@ -108,8 +110,8 @@ export class TestFleet implements AsyncDisposable {
     this.#transports.push(transport);
     return {
       transport,
-      producer: createClient(ProducerService, transport),
-      consumer: createClient(ConsumerService, transport),
+      producer: createClient(ProducerService, withInlineErrors(transport)),
+      consumer: createClient(ConsumerService, withInlineErrors(transport)),
       metadata: createClient(MetadataService, transport),
       replication: createClient(BrokerReplicationService, transport),
       transactions: createClient(TransactionService, transport),

@@ -73,7 +73,7 @@ export interface FetchRequest {
   readonly minBytes: number;
   readonly maxBytes: number;
   readonly partitions: readonly FetchPartitionParams[];
-  readonly isolationLevel: number;
+  readonly isolationLevel: number | undefined;
   readonly acceptedCodecs: Set<number>;
 }
 
@@ -109,7 +109,7 @@ export function decodeFetch(bytes: Uint8Array, assertCount: AssertCount): FetchR
     minBytes: 0,
     maxBytes: 0,
     partitions,
-    isolationLevel: 0,
+    isolationLevel: undefined,
     acceptedCodecs: new Set(),
   };
   const reader = new WireReader(bytes);
@@ -159,7 +159,7 @@ export interface FetchBatchRequest {
   readonly maxWaitMs: number;
   readonly minBytes: number;
   readonly maxBytes: number;
-  readonly isolationLevel: number;
+  readonly isolationLevel: number | undefined;
   readonly acceptedCodecs: Set<number>;
 }
 
@@ -185,7 +185,7 @@ export function decodeFetchBatch(bytes: Uint8Array, assertCount: AssertCount): F
     maxWaitMs: 0,
     minBytes: 0,
     maxBytes: 0,
-    isolationLevel: 0,
+    isolationLevel: undefined,
     acceptedCodecs: new Set(),
   };
   const reader = new WireReader(bytes);
@@ -210,7 +210,7 @@ export interface SubscribePartitionParams {
 export interface SubscribeRequest {
   readonly partitions: readonly SubscribePartitionParams[];
   readonly cursor: Uint8Array;
-  readonly isolationLevel: number;
+  readonly isolationLevel: number | undefined;
   readonly acceptedCodecs: Set<number>;
   readonly maxBytes: number;
   readonly heartbeatMs: number | undefined;
@@ -237,7 +237,7 @@ export function decodeSubscribe(bytes: Uint8Array, assertCount: AssertCount): Su
   const ask: SubscribeRequest = {
     partitions,
     cursor: noBytes,
-    isolationLevel: 0,
+    isolationLevel: undefined,
     acceptedCodecs: new Set(),
     maxBytes: 0,
     heartbeatMs: undefined,

@@ -82,7 +82,7 @@ export function kafkaOffsetToProto(result: OffsetAnswer) {
 
 /** By default, throws OFFSET_OUT_OF_RANGE for an offset that no log can have. */
 export function commitFromProto(
-  request: Omit<CommitOffsetsRequest, '$typeName'>,
+  request: Omit<CommitOffsetsRequest, '$typeName' | 'inlineErrors'>,
   positionOf = (offset: bigint): Position => ({ offset: toOffset(offset) }),
 ): CommitRequest {
   const { groupId, memberId, memberEpoch } = request;
@@ -93,6 +93,13 @@ export function commitFromProto(
   const { transactionalId, producerId, producerEpoch } = request;
   const commit = { groupId, memberId, memberEpoch, offsets };
   return transactionalId === '' ? commit : { ...commit, transaction: { producerId, producerEpoch } };
+}
+
+/** Throws INVALID_REQUEST if the request names only a part of its transaction, because its offsets would survive an abort. */
+export function assertWholeTransaction({ transactionalId, producerId }: CommitOffsetsRequest): void {
+  if (transactionalId !== '' || producerId === 0n) return;
+  const advice = 'set transactional_id too, or clear producer_id to commit outside the transaction';
+  throw new DomainError('INVALID_REQUEST', `the commit has a producer_id but no transactional_id: ${advice}`);
 }
 
 export function partitionsFromProto(partitions: readonly TopicPartition[]) {

@@ -37,6 +37,7 @@ import {
 import {
   brokerErrorFieldsOf,
   clientIdBytesMax,
+  defaultAcks,
   headFields,
   type ProduceSummary,
   produceRequests,
@@ -126,7 +127,7 @@ export function decodeProduceBatch(request: Uint8Array, assertCount: (count: num
     clientId: '',
     trustsSequence: false,
     entries,
-    acks: 0,
+    acks: defaultAcks,
     customAckCount: 0,
     timeoutMs: undefined,
     transactionalId: '',

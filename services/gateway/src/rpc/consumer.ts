@@ -1,9 +1,10 @@
 /** ConsumerService: routes reads to the partitions' leaders, and group calls to the group's coordinator. */
-import type { DescMethod } from '@bufbuild/protobuf';
+import { type DescMethod, fromBinary } from '@bufbuild/protobuf';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
+import { assertAccepted, assertCommitted } from '@fleetmq/rpc/internal';
 import type { Logins } from '@fleetmq/security/login';
-import type { Checksum, Random, TopicPartitionName } from '@fleetmq/shared';
+import { type Checksum, concatBytes, type Random, type TopicPartitionName } from '@fleetmq/shared';
 import { type Answers, heldAnswer, heldAnswers } from '../shell/answers.ts';
 import { fetchBatch } from '../shell/fetch/fetch-batch.ts';
 import { fetchRaw } from '../shell/fetch/fetch-calls.ts';
@@ -17,7 +18,6 @@ import { subscribe } from '../shell/subscribe/subscribe.ts';
 import type { SubscribeOptions } from '../shell/subscribe/subscription.ts';
 import { decodeRequest } from '../wire/decode-request.ts';
 import type { FetchBounds } from '../wire/fetch.ts';
-import { assertWholeTransaction, isStrict, requireCommitted } from '../wire/strict.ts';
 
 export interface ConsumerDeps {
   readonly upstreams: Upstreams;
@@ -73,8 +73,12 @@ export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
         ),
       listOffsets: (request: Uint8Array, context: RawContext) =>
         callOffsets(upstreams, 'listOffsets', request, context, partitionsMax),
-      deleteRecords: (request: Uint8Array, context: RawContext) =>
-        callOffsets(upstreams, 'deleteRecords', request, context, partitionsMax),
+      async deleteRecords(request: Uint8Array, context: RawContext) {
+        const { input, output } = method.deleteRecords;
+        const response = concatBytes(await callOffsets(upstreams, 'deleteRecords', request, context, partitionsMax));
+        assertAccepted(decodeRequest(input, request), fromBinary(output, response).partitions);
+        return response;
+      },
       eraseRecords(request: Uint8Array, context: RawContext) {
         const { topicPartition } = decodeRequest(method.eraseRecords.input, request);
         return toLeader(method.eraseRecords, topicPartition, request, context);
@@ -87,10 +91,12 @@ export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
         fromMember(method.joinGroup)(withClientHost(request, deps.logins.hostOf(context)), context),
       leaveGroup: toCoordinator(method.leaveGroup),
       async commitOffsets(request: Uint8Array, context: RawContext) {
-        const mustSucceed = isStrict(context);
-        if (mustSucceed) assertWholeTransaction(request);
+        const { input, output } = method.commitOffsets;
         const response = await callCoordinator(upstreams, method.commitOffsets, request, context, random);
-        return mustSucceed ? requireCommitted(response) : response;
+        const { offsets } = fromBinary(output, response);
+        // Commits are frequent, so only one with a refusal has its request decoded.
+        if (offsets.some(({ errorCode }) => errorCode !== 0)) assertCommitted(decodeRequest(input, request), offsets);
+        return response;
       },
       groupHeartbeat: fromMember(method.groupHeartbeat),
       fetchOffsets: toCoordinator(method.fetchOffsets),
@@ -98,7 +104,12 @@ export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
       removeMember: toCoordinator(method.removeMember),
       deleteOffsets: toCoordinator(method.deleteOffsets),
       describeGroup: toCoordinator(method.describeGroup),
-      resetOffsets: toCoordinator(method.resetOffsets),
+      async resetOffsets(request: Uint8Array, context: RawContext) {
+        const { input, output } = method.resetOffsets;
+        const response = await callCoordinator(upstreams, method.resetOffsets, request, context, random);
+        assertAccepted(decodeRequest(input, request), fromBinary(output, response).offsets);
+        return response;
+      },
       listGroups: toCoordinator(method.listGroups),
     },
     {},

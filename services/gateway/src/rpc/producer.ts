@@ -6,6 +6,7 @@
 import type { DescMethod } from '@bufbuild/protobuf';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
+import { assertAppended, assertProduced, BatchRefusals } from '@fleetmq/rpc/internal';
 import { endUserOf } from '@fleetmq/security/gate/internal';
 import type { Random } from '@fleetmq/shared';
 import type { CallShare } from '../shell/end-users/call-share.ts';
@@ -18,7 +19,6 @@ import { callCoordinator } from '../shell/routing/coordinator-calls.ts';
 import { listTransactions } from '../shell/routing/transaction-list.ts';
 import type { Upstreams } from '../shell/routing/upstreams.ts';
 import { readAppend, readProduce } from '../wire/produce.ts';
-import { isStrict, requireProduced } from '../wire/strict.ts';
 
 export interface ProducerDeps {
   readonly upstreams: Upstreams;
@@ -39,17 +39,24 @@ export function producerRoutes(deps: ProducerDeps): ServiceRoutes {
     ProducerService,
     {
       async produce(request: Uint8Array, context: RawContext) {
-        const mustSucceed = isStrict(context);
-        const response = await produceOne(upstreams, multiplexer, readProduce(request), context);
-        return mustSucceed ? requireProduced(response) : response;
+        const head = readProduce(request);
+        const response = await produceOne(upstreams, multiplexer, head, context);
+        assertProduced(head.summary, response);
+        return response;
       },
-      produceBatch: (request: Uint8Array, context: RawContext) =>
-        produceBatch(upstreams, request, context, partitionsMax),
+      async produceBatch(request: Uint8Array, context: RawContext) {
+        const refusals = new BatchRefusals(request);
+        const response = await produceBatch(upstreams, request, context, partitionsMax);
+        refusals.assertStored(response);
+        return response;
+      },
       produceStream: (requests: AsyncIterable<Uint8Array>, context: RawContext) =>
         produceStream(upstreams, requests, context, window, random),
       async append(request: Uint8Array, context: RawContext) {
         const [head, endUser] = [readAppend(request), endUserOf(context)];
-        return await (endUser ? appendAs(deps, endUser, head, context) : append(upstreams, head, context));
+        const response = await (endUser ? appendAs(deps, endUser, head, context) : append(upstreams, head, context));
+        assertAppended(head.summary, response);
+        return response;
       },
       initTransaction: toCoordinator(method.initTransaction),
       commitTransaction: toCoordinator(method.commitTransaction),

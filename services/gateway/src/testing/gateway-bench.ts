@@ -1,4 +1,5 @@
 /** A gateway in front of a fake cluster, with clients connected to it. */
+
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { type Client, createClient } from '@connectrpc/connect';
 import { ConsumerService, type FetchResponse } from '@fleetmq/gen/client/consumer';
@@ -8,6 +9,7 @@ import { type Record as LogRecord, RecordSchema } from '@fleetmq/gen/common/type
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
 import { silentLogger } from '@fleetmq/shared';
+import { withInlineErrors } from '@fleetmq/shared/testing/inline-errors';
 import { gatewaySchema } from '../config.ts';
 import { createGateway, type Gateway, nodePorts } from '../gateway.ts';
 import { FakeCluster } from './fake-cluster.ts';
@@ -63,8 +65,8 @@ export async function startBench(limits: Limits = {}, tls?: BenchTls, sections: 
     gateway,
     url,
     transport,
-    producer: createClient(ProducerService, transport),
-    consumer: createClient(ConsumerService, transport),
+    producer: createClient(ProducerService, withInlineErrors(transport)),
+    consumer: createClient(ConsumerService, withInlineErrors(transport)),
     metadata,
     admin: createClient(AdminService, transport),
     async settled() {

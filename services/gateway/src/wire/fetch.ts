@@ -84,7 +84,7 @@ export function readFetch(request: Uint8Array, bounds: FetchBounds): FetchParams
 export interface WantedFetch extends Partial<FetchBudget> {
   readonly clientId?: string;
   readonly partitions: readonly (TopicPartitionName & { readonly offset: number; readonly maxBytes?: number })[];
-  readonly isolationLevel: number;
+  readonly isolationLevel: number | undefined;
   readonly acceptedCodecs: readonly number[];
 }
 
@@ -96,7 +96,8 @@ export function fetchParamsOf(
   const { clientId = '', maxWaitMs = 0, minBytes = 0, maxBytes = 0 } = wanted;
   const common = new WireWriter(32);
   common.textField(FetchRequestField.clientId, clientId);
-  common.varintField(FetchRequestField.isolationLevel, wanted.isolationLevel);
+  if (wanted.isolationLevel !== undefined)
+    common.presentVarintField(FetchRequestField.isolationLevel, wanted.isolationLevel);
   const codecs = common.beginMessage(FetchRequestField.acceptedCodecs);
   for (const codec of wanted.acceptedCodecs) common.varint(codec);
   common.endMessage(codecs);

@@ -29,6 +29,7 @@ import {
 } from '@fleetmq/shared';
 import {
   errorFieldsOf,
+  type ProduceSummary,
   produceRequests,
   produceResponses,
   readUnchangedKeys,
@@ -42,11 +43,16 @@ const timeoutDefaultMs = 30_000;
 /** The maximum timeout of a produce call. */
 const timeoutMaxMs = 600_000;
 
+/** A request as its caller sent it. */
+export interface ProduceCall extends ProduceHead {
+  readonly summary: ProduceSummary;
+}
+
 /**
  * Throws INVALID_REQUEST if the bytes are not a valid ProduceRequest, and UNSUPPORTED_VERSION for another major
  * version.
  */
-export function readProduce(request: Uint8Array): ProduceHead {
+export function readProduce(request: Uint8Array): ProduceCall {
   const summary = produceRequests.read(request);
   const { target, correlationId, producerId, idempotencyKey: key } = summary;
   const { topic, partition } = target;
@@ -61,7 +67,7 @@ export function asRetry(head: ProduceHead): ProduceHead {
   return { ...head, request: concatBytes([head.request, field]), summary: { ...head.summary, isRetry: true } };
 }
 
-export interface AppendHead extends ProduceHead {
+export interface AppendHead extends ProduceCall {
   /** Empty unless the caller means one particular topic with that name. */
   readonly topicId: string;
   readonly unchanged: UnchangedKeys | undefined;

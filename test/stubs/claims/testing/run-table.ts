@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { startFleet } from '@fleetmq/testkit';
 import { credentials } from '@grpc/grpc-js';
 import { temporaryFolder } from '../../../../packages/testkit/src/temporary-folder.ts';
-import { stubsOf } from '../../testing/stubs.ts';
+import { stubsOf, withInlineErrors } from '../../testing/stubs.ts';
 import { comments } from './comments.ts';
 
 /** Every cluster has the empty topic `quiet`. `options` are those of `startFleet`, and `hasBackup`. `prepare` gets the gateway's stubs and the cluster. */
@@ -22,8 +22,8 @@ export async function runTable({ rows, options: { hasBackup, ...options }, prepa
   });
   const channelCredentials = fleet.security && (await administratorOf(fleet));
   const stubs = {
-    gateway: stubsOf(fleet.url, {}, channelCredentials),
-    broker: stubsOf(`http://${fleet.brokers[0]}`, {}, channelCredentials),
+    gateway: withInlineErrors(stubsOf(fleet.url, {}, channelCredentials)),
+    broker: withInlineErrors(stubsOf(`http://${fleet.brokers[0]}`, {}, channelCredentials)),
   };
   after(async () => {
     for (const rpc of Object.values(stubs)) rpc[Symbol.dispose]();

@@ -1,5 +1,16 @@
 /** The defaults and limits that a test outside the tables checks. Each entry names that test's `file` and `title`. */
 export const withoutRows = [
+  ...Object.entries({
+    FetchRequest: 'Default: READ_COMMITTED.',
+    FetchBatchRequest: 'See FetchRequest.isolation_level.',
+    SubscribeRequest: 'See FetchRequest.isolation_level.',
+    ListOffsetsRequest: 'Default: READ_COMMITTED.',
+  }).map(([message, quote]) => ({
+    field: `${message}.isolation_level`,
+    quote,
+    file: 'test/stubs/defaults.test.ts',
+    title: 'has only committed ones unless it asks for all',
+  })),
   // That test sets smaller limits.
   {
     field: 'WaitCall.waits',

@@ -165,7 +165,7 @@ export class GroupCalls {
         const { topicId = '' } = entry;
         return { topicPartition: refOf(entry), topicId, offset: BigInt(toOffset(entry.offset)) };
       });
-      const request = { ...this.#head, ...member, ...transaction, offsets: entries };
+      const request = { ...this.#head, ...member, ...transaction, offsets: entries, inlineErrors: true };
       const answer = await this.#coordinator.call(bounds, async (channel, call) =>
         checkBody(await channel.unary(ConsumerService.method.commitOffsets, request, call), this.#name),
       );

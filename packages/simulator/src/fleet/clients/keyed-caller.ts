@@ -4,10 +4,9 @@
  * which no record may appear twice.
  */
 import { ProducerService } from '@fleetmq/gen/client/producer';
-import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { apiVersion } from '@fleetmq/metadata';
 import type { LaneTransport } from '@fleetmq/rpc';
-import { DomainError, errorName, isDomainError, type Random } from '@fleetmq/shared';
+import { DomainError, isDomainError, type Random } from '@fleetmq/shared';
 import { exponential } from '@fleetmq/testkit/harness';
 import { SimProcess } from '../../process.ts';
 import type { FleetHistory } from '../checks/history.ts';
@@ -87,13 +86,11 @@ export class KeyedCaller {
   async #attempt(partition: number, idempotencyKey: string, record: object): Promise<number | 'nowhere' | undefined> {
     const { counts } = this.#world;
     const topicPartition = { topic: topicName, partition };
-    const acks = AcknowledgmentLevel.ACK_ALL;
-    const request = { version: apiVersion, topicPartition, records: [record], acks, idempotencyKey };
+    const request = { version: apiVersion, topicPartition, records: [record], idempotencyKey };
     try {
       const { produce } = ProducerService.method;
       const { message } = await this.#gateway.unary(produce, undefined, attemptMs, undefined, request);
-      if (message.errorCode === 0) return Number(message.offset);
-      counts.add(`keyed records: ${errorName(message.errorCode)}`);
+      return Number(message.offset);
     } catch (error) {
       if (!isDomainError(error)) throw error;
       counts.add(`keyed records: ${error.code}`);

@@ -49,7 +49,7 @@ export class HealthWorkload {
       const producer = client.producer({ deliveryTimeoutMs: bounds.timeoutMs });
       this.#repeat(`writing partition ${partition}`, () => producer.send(topic, 'a', { partition }));
       this.#repeat(`finding the end of partition ${partition}`, () =>
-        client.admin.listOffsets([{ topic, partition }], 'latest', bounds),
+        client.admin.listOffsets([{ topic, partition }], 'latest', { ...bounds, isolation: 'uncommitted' }),
       );
     }
     this.#repeat('changing a setting', () =>

@@ -7,7 +7,7 @@
  */
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import type { Random } from '@fleetmq/shared';
-import { asStubError, checked, type Stubs } from '@fleetmq/testkit/internal';
+import { asStubError, type Stubs } from '@fleetmq/testkit/internal';
 import type { FleetWorld } from '../world.ts';
 import { transactionSeconds } from './transport.ts';
 
@@ -95,6 +95,6 @@ export class OneEpochWriter {
     const { stubs, random, partitions } = this.#options;
     const topicPartition = { topic: roundsTopic, partition: Math.floor(random.next() * partitions) };
     const records = [{ value: utf8.encode(value), transactionalId: utf8.encode(transactionalId) }];
-    checked(await stubs.producer.produce({ topicPartition, records, clientId: this.#clientId }, stubs.callOptions));
+    await stubs.producer.produce({ topicPartition, records, clientId: this.#clientId }, stubs.callOptions);
   }
 }

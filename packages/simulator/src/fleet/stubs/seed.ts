@@ -14,6 +14,8 @@ export interface CallFaults {
   readonly stall: number;
   /** The gateway loses its connections to the brokers during a write. */
   readonly reset: number;
+  /** A transformer's write is invalid, so its leader refuses it. */
+  readonly refuse: number;
 }
 
 export interface StubSeed {
@@ -42,6 +44,13 @@ export interface StubsSeedPart extends FleetSeedPart {
   readonly stubs: StubSeed;
 }
 
+/** Members and transformers that leave every optional field unset. No caller ever sets `acks` or `isolation_level`. */
+export const bareCaller = {
+  styles: writeStyles.filter(({ identity }) => identity === 'nothing'),
+  maxAgeSeconds: undefined,
+  habits: { omitsCorrelationIds: true },
+} as const satisfies Partial<StubSeed>;
+
 export function stubs(seed: number): StubsSeedPart {
   const random = seededRandom(seed ^ 0x57ab5);
   const isOrderly = seed % 2 === 0;
@@ -55,7 +64,13 @@ export function stubs(seed: number): StubsSeedPart {
       writesMax: oneOf(random, [3, 8]),
       commitEvery: oneOf(random, [37, 90]),
       maxAgeSeconds: isOrderly ? oneOf(random, [undefined, 15]) : 15,
-      callFaults: { discard: 0.02, abort: 0.05, stall: sometimes(0.01), reset: sometimes(0.03) },
+      callFaults: {
+        discard: 0.02,
+        abort: 0.05,
+        stall: sometimes(0.01),
+        reset: sometimes(0.03),
+        refuse: isOrderly ? 0 : 0.01,
+      },
       habits: {
         queuesResponses: !isOrderly && oneOf(random, [false, true]),
         omitsCorrelationIds: oneOf(random, [false, true]),
@@ -66,6 +81,7 @@ export function stubs(seed: number): StubsSeedPart {
       hasOneEpochWriter: true,
       hasCrashes: !isOrderly,
       isOrderly,
+      ...(seed % 4 === 0 && bareCaller),
     },
     faultsMs: isOrderly ? 20_000 : 30_000,
     sendEveryMs: 2_000,

@@ -4,20 +4,16 @@
  */
 import { type DescMethod, isMessage, type Message } from '@bufbuild/protobuf';
 import { Code, ConnectError, type Transport } from '@connectrpc/connect';
-import {
-  CommitOffsetsResponseSchema,
-  ConsumerService,
-  type FetchResponse,
-  FetchResponseSchema,
-} from '@fleetmq/gen/client/consumer';
+import { ConsumerService, type FetchResponse, FetchResponseSchema } from '@fleetmq/gen/client/consumer';
 import {
   type InitTransactionRequest,
   type ProduceRequest,
+  ProduceRequestSchema,
   ProduceResponseSchema,
   ProducerService,
 } from '@fleetmq/gen/client/producer';
 import { toConnectError } from '@fleetmq/rpc';
-import { DomainError, errorName, isDomainError, type Random } from '@fleetmq/shared';
+import { DomainError, isDomainError, type Random } from '@fleetmq/shared';
 import { AsyncQueue } from '../../network/queue.ts';
 import type { SimProcess } from '../../process.ts';
 import { oneOf } from '../operations.ts';
@@ -47,6 +43,7 @@ export const transactionSeconds = 6;
 /** The coordinator checks its timeouts about once a second. */
 const stallMs = 1_000 * (transactionSeconds + 3);
 const resetWithinMs = 30;
+const invalidAcks = 99;
 const gateways = [gatewayAddress, secondGatewayAddress];
 
 export class StubTransport implements Transport {
@@ -70,9 +67,8 @@ export class StubTransport implements Transport {
     const commitsInTransaction = method.name === ConsumerService.method.commitOffsets.name && 'producerId' in input;
     if (commitsInTransaction && this.#happens('abort'))
       throw toConnectError(new DomainError('INVALID_REQUEST', 'the transformer has failed'));
-    const call = this.#transportAt(urlOf(gateway)).unary(method, signal, timeoutMs, header, input);
+    const call = this.#transportAt(urlOf(gateway)).unary(method, signal, timeoutMs, header, this.#maybeSpoil(input));
     const response = await call.catch((error: unknown) => Promise.reject(this.#convert(method, error)));
-    this.#observe(method, response.message);
     if (write !== undefined) this.#observeWrite(write, response.message);
     if (this.#happens('discard')) throw new ConnectError('the response was lost', Code.Unavailable);
     return response;
@@ -81,7 +77,8 @@ export class StubTransport implements Transport {
   readonly stream: Transport['stream'] = async (method, signal, timeoutMs, header, input) => {
     const gateway = oneOf(this.#options.random, gateways);
     if (method.name === ProducerService.method.produceStream.name) this.#maybeReset(gateway);
-    const response = await this.#transportAt(urlOf(gateway)).stream(method, signal, timeoutMs, header, input);
+    const requests = this.#maybeSpoilEach(input);
+    const response = await this.#transportAt(urlOf(gateway)).stream(method, signal, timeoutMs, header, requests);
     return { ...response, message: this.#buffered(method, response.message) };
   };
 
@@ -96,7 +93,6 @@ export class StubTransport implements Transport {
     });
     const fill = async (): Promise<void> => {
       for await (const response of responses) {
-        this.#observe(method, response);
         count += recordCountOf(response);
         if (isSlow) ledger.buffered(count);
         buffer.push(response);
@@ -109,18 +105,9 @@ export class StubTransport implements Transport {
     return buffer;
   }
 
-  #observe({ name }: DescMethod, response: Message): void {
-    const { ledger } = this.#options;
-    if (isMessage(response, ProduceResponseSchema) && response.errorMessage !== '' && !response.retriable)
-      ledger.refused(name, errorName(response.errorCode), response.errorMessage);
-    if (!isMessage(response, CommitOffsetsResponseSchema)) return;
-    const refusal = response.offsets.find(({ errorMessage }) => errorMessage !== '');
-    if (refusal !== undefined) ledger.refused(name, errorName(refusal.errorCode), refusal.errorMessage);
-  }
-
   #observeWrite({ topicPartition }: ProduceRequest, response: Message): void {
     if (topicPartition === undefined || !isMessage(response, ProduceResponseSchema)) return;
-    if (response.errorMessage === '') this.#options.ledger.acknowledged(topicPartition, Number(response.offset));
+    this.#options.ledger.acknowledged(topicPartition, Number(response.offset));
     if (response.duplicate) this.#world.counts.add('stubs: writes taken for a retry');
   }
 
@@ -130,6 +117,16 @@ export class StubTransport implements Transport {
     const isRefusal = error.code === 'STALE_EPOCH' || (!error.retriable && error.code !== 'CANCELLED');
     if (isRefusal) this.#options.ledger.refused(name, error.code, error.message);
     return toConnectError(error);
+  }
+
+  /** Gives some writes to the output an acknowledgment level that does not exist. */
+  #maybeSpoil<Request extends object>(request: Request): Request {
+    const isOutput = isMessage(request, ProduceRequestSchema) && request.topicPartition?.topic === outputTopic;
+    return isOutput && this.#happens('refuse') ? { ...request, acks: invalidAcks } : request;
+  }
+
+  async *#maybeSpoilEach<Request extends object>(requests: AsyncIterable<Request>): AsyncGenerator<Request> {
+    for await (const request of requests) yield this.#maybeSpoil(request);
   }
 
   #stall(): Promise<void> {

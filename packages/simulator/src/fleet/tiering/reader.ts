@@ -50,7 +50,9 @@ export class OldReader {
 
   async #locate(log: LedgerLog, position: 'earliest' | Date): Promise<number> {
     const { topic, partition } = log;
-    const [found] = await this.#client.admin.listOffsets([{ topic, partition }], position);
+    const [found] = await this.#client.admin.listOffsets([{ topic, partition }], position, {
+      isolation: 'uncommitted',
+    });
     const offset = found?.offset ?? 0;
     const timeMs = position === 'earliest' ? 0 : position.getTime();
     const start = this.#parts.deletions.allowedStart(log);

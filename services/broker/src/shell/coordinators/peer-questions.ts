@@ -8,6 +8,7 @@ import type { GroupPage, OffsetAnswer } from '@fleetmq/coordinator';
 import {
   ConsumerService,
   type GroupSummary,
+  IsolationLevel,
   type ListGroupsRequest,
   type ListOffsetsPartitionResponse,
   OffsetBoundary,
@@ -220,7 +221,14 @@ async function askOffsets(
   partitions: readonly OffsetEntry[],
   { includeAge, signal, timeoutMs }: OffsetOptions,
 ): Promise<OffsetResult[]> {
-  const request = { version: apiVersion, partitions: [...partitions], includeAge, countMarkers: includeAge };
+  const isolationLevel = IsolationLevel.READ_UNCOMMITTED;
+  const request = {
+    version: apiVersion,
+    partitions: [...partitions],
+    isolationLevel,
+    includeAge,
+    countMarkers: includeAge,
+  };
   try {
     const { listOffsets } = ConsumerService.method;
     const { message } = await transport.unary(listOffsets, signal, timeoutMs, undefined, request);

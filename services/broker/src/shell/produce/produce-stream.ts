@@ -4,11 +4,12 @@
  * blocks the caller.
  *
  * A response that is ready early waits in its partition's queue. A request that cannot be decoded ends the stream with
- * an error, whereas a refused request gets an ordinary response. Neither applies to a gateway's multiplexed stream,
+ * an error, and `StreamRefusals` decides whether a refused one does. Neither applies to a gateway's multiplexed stream,
  * whose requests come from different clients and must not affect each other.
  */
 
 import type { RawMessage } from '@fleetmq/rpc';
+import { StreamRefusals } from '@fleetmq/rpc/internal';
 import type { Rights } from '@fleetmq/security';
 import { type BufferPool, DomainError, isDomainError, Ring, whenAborted } from '@fleetmq/shared';
 import { BusyMap, endOfStream, type PolledSource, PolledStream, ResponseOrder } from '@fleetmq/shared/internal';
@@ -69,6 +70,7 @@ class ProduceWindow implements PolledSource<RawMessage> {
   readonly #lanes = new BusyMap<string, Ring<Slot>>();
   readonly #order = new ResponseOrder<Slot>(({ answer, bytes }) => this.#respond(answer as RawMessage, bytes));
   readonly #ready: Ring<RawMessage>;
+  readonly #refusals = new StreamRefusals();
   readonly #stops: readonly (() => void)[];
   #requests = 0;
   #bytes = 0;
@@ -90,7 +92,7 @@ class ProduceWindow implements PolledSource<RawMessage> {
   async readAll(requests: AsyncIterable<Uint8Array>): Promise<void> {
     try {
       for await (const request of requests) {
-        if (this.#isClosed) break;
+        if (this.#isClosed || this.#refusals.endsStream) break;
         this.#submit(request);
         while (this.#isFull && !this.#isClosed) await this.#room.wait();
       }
@@ -102,16 +104,20 @@ class ProduceWindow implements PolledSource<RawMessage> {
 
   /** Returns the next response that may be sent, and removes its request from the window. */
   take(): RawMessage | typeof endOfStream | undefined {
-    const answer = this.#ready.shift();
-    if (answer !== undefined) {
+    for (let answer = this.#ready.shift(); answer !== undefined; answer = this.#ready.shift()) {
       this.#requests--;
       this.#room.set();
-      return answer;
+      // The response to a write that has succeeded comes with its summary.
+      if (answer instanceof Uint8Array) this.#refusals.noteRefusal(answer);
+      if (!this.#refusals.endsStream) return answer;
     }
-    if (!this.#isFinished || this.#requests > 0) return undefined;
+    if (this.#requests > 0) return undefined;
+    if (this.#refusals.endsStream) throw this.#refusals.error;
+    if (!this.#isFinished) return undefined;
     if (this.#options.draining.aborted)
       throw new DomainError('SHUTTING_DOWN', 'the broker is shutting down; continue on another broker');
-    if (this.#failure !== undefined) throw this.#failure;
+    const failure = this.#failure ?? this.#refusals.error;
+    if (failure !== undefined) throw failure;
     return endOfStream;
   }
 
@@ -128,6 +134,7 @@ class ProduceWindow implements PolledSource<RawMessage> {
   #submit(request: Uint8Array): void {
     const ask = this.#decode(request);
     if (ask === undefined) return;
+    if (this.#options.listener === 'client') this.#refusals.noteRequest(request, ask);
     const { topic, partition } = ask.target;
     const key = `${topic}\n${partition}`;
     const lane = this.#options.isMultiplexed ? undefined : this.#laneOf(key);

@@ -64,7 +64,6 @@ export interface ProducerOptions {
   readonly checksum: Checksum;
   readonly clock: Clock;
   readonly bounds: ProduceBounds;
-  readonly unsetAcks: 'none' | 'all';
   readonly enlister: Pick<Enlister, 'enlistPartition'>;
   readonly namedTransactions: Pick<NamedTransactions, 'admit' | 'concerns' | 'isEnabled'>;
   readonly sequencer: Pick<Sequencer, 'number' | 'confirmRetry'>;
@@ -419,7 +418,7 @@ export class Producer {
       throw new DomainError('DISK_FULL', text, { cause });
     }
     // A reassignment's new replicas do not count toward a majority, because they may need hours to catch up.
-    const rule = ackRule(ackLevelOf(ask, this.#options.unsetAcks), ask.customAckCount, replica.replicationFactor);
+    const rule = ackRule(ackLevelOf(ask), ask.customAckCount, replica.replicationFactor);
     leader.assertCanAck(rule);
     if (replica.acks.hasRoom(rule)) return rule;
     throw new LimitExceeded(`too many requests are waiting for acknowledgments on ${replica.name}`, {

@@ -11,7 +11,6 @@ import fastifyCors from '@fastify/cors';
 import { type ConnectParts, connectHandler, type NodeHandler, type ServiceRoutes } from '@fleetmq/rpc';
 import { assert, type Logger } from '@fleetmq/shared';
 import { type FastifyInstance, fastify } from 'fastify';
-import { strictHeader } from '../../wire/strict.ts';
 import { addConsole, type ConsoleOptions } from './console.ts';
 import { addEventStream } from './event-stream.ts';
 import { addRegistryHint } from './registry-hint.ts';
@@ -30,7 +29,7 @@ export interface WebOptions {
 
 /** How long a browser may cache a preflight response. */
 const preflightMaxAgeS = 7_200;
-const ownHeaders = ['authorization', strictHeader, 'last-event-id', 'traceparent', 'tracestate', 'baggage'];
+const ownHeaders = ['authorization', 'last-event-id', 'traceparent', 'tracestate', 'baggage'];
 
 export interface Web extends AsyncDisposable {
   readonly handler: NodeHandler;

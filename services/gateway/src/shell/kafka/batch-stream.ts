@@ -137,7 +137,8 @@ function interrupted(): DomainError {
 function encodeRequest(write: BatchWrite, id: number): Uint8Array {
   const writer = WireWriter.transient(160);
   writeTopicPartition(writer, ProduceRequestField.topicPartition, write);
-  writer.varintField(ProduceRequestField.acks, write.acks);
+  writer.presentVarintField(ProduceRequestField.acks, write.acks);
+  writer.varintField(ProduceRequestField.inlineErrors, 1);
   writer.bytesField(ProduceRequestField.timeout, encodeMs(write.timeoutMs));
   writer.varintField(ProduceRequestField.correlationId, id);
   writer.varint64Field(ProduceRequestField.producerId, write.producerId);

@@ -5,10 +5,11 @@
  *
  * The stream ends when the caller has finished and every request has a response. A malformed request ends it with that
  * request's error, and a gateway shutdown ends it with SHUTTING_DOWN. In both cases, the responses to all accepted
- * requests are sent first.
+ * requests are sent first. `StreamRefusals` decides whether a refused request ends it.
  */
 
 import type { RawContext } from '@fleetmq/rpc';
+import { StreamRefusals } from '@fleetmq/rpc/internal';
 import { rightsOf } from '@fleetmq/security/gate';
 import {
   type BackoffOptions,
@@ -23,10 +24,9 @@ import {
 import { BusyMap, endOfStream, type PolledSource, PolledStream, ResponseOrder } from '@fleetmq/shared/internal';
 import { type StreamTrace, streamTraceOf } from '@fleetmq/telemetry';
 import { deniedLocation, isKnown, type Leader } from '../../domain/locate.ts';
-import type { ProduceHead } from '../../domain/produce-pipeline.ts';
 import { type PipelinedRequest, ProducePipeline } from '../../domain/produce-pipeline.ts';
 import { type Failure, failureInBody, stepAfter } from '../../domain/retry.ts';
-import { asRetry, produceError, readProduce, readProduceCode } from '../../wire/produce.ts';
+import { asRetry, type ProduceCall, produceError, readProduce, readProduceCode } from '../../wire/produce.ts';
 import { forwardedHeaders, type RoutingPolicy, type Upstreams } from '../routing/upstreams.ts';
 import { ProduceUpstream } from './produce-upstream.ts';
 
@@ -72,6 +72,7 @@ class ProduceStream implements PolledSource<Uint8Array> {
   readonly #pipelines = new BusyMap<string, ProducePipeline>();
   readonly #leaders = new Map<string, ProduceUpstream<Attempt>>();
   readonly #answers: Ring<PipelinedRequest>;
+  readonly #refusals = new StreamRefusals();
   readonly #order = new ResponseOrder<PipelinedRequest>((request) => this.#answers.push(request));
   /** Each removes one. */
   readonly #listeners: readonly (() => void)[];
@@ -143,18 +144,20 @@ class ProduceStream implements PolledSource<Uint8Array> {
 
   /** If an error has ended the stream, it is thrown after all responses have been returned. */
   take(): Uint8Array | typeof endOfStream | undefined {
-    const request = this.#answers.shift();
-    if (request !== undefined) {
+    for (let request = this.#answers.shift(); request !== undefined; request = this.#answers.shift()) {
       this.#taken--;
       this.#takenBytes -= request.head.request.length;
       this.#wakeReader?.();
       this.#trace?.end(request.head.request, request.answer);
       this.#upstreams.countWrite(request.isWritten ? { code: 'OK' } : readProduceCode(request.answer as Uint8Array));
-      return request.answer;
+      if (!request.isWritten) this.#refusals.noteRefusal(request.answer as Uint8Array);
+      if (!this.#refusals.endsStream) return request.answer;
     }
-    const isOver = this.#isStopped || (this.#hasEnded && this.#taken === 0);
+    const { endsStream } = this.#refusals;
+    const isOver = this.#isStopped || ((this.#hasEnded || endsStream) && this.#taken === 0);
     if (!isOver) return undefined;
-    if (this.#failure !== undefined) throw this.#failure;
+    const failure = endsStream ? this.#refusals.error : (this.#failure ?? this.#refusals.error);
+    if (failure !== undefined) throw failure;
     return endOfStream;
   }
 
@@ -171,10 +174,11 @@ class ProduceStream implements PolledSource<Uint8Array> {
 
   /** Whether the stream has stopped accepting requests. */
   #isEnding(): boolean {
-    return this.#isStopped || this.#failure !== undefined;
+    return this.#isStopped || this.#failure !== undefined || this.#refusals.endsStream;
   }
 
-  #accept(head: ProduceHead): void {
+  #accept(head: ProduceCall): void {
+    this.#refusals.noteRequest(head.request, head.summary);
     const key = keyOf(head);
     let pipeline = this.#pipelines.get(key);
     if (pipeline === undefined) {

@@ -31,7 +31,7 @@ interface Commit extends TopicPartitionName {
 
 interface Starts {
   readonly start?: StartPosition | ((partition: number) => StartPosition | undefined) | undefined;
-  readonly isolationLevel: IsolationLevel;
+  readonly isolationLevel: IsolationLevel | undefined;
   /** Default true, because resolving `start` again later could skip records. */
   readonly commitsStart?: boolean;
 }

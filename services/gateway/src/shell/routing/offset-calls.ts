@@ -99,7 +99,7 @@ export function atOffset(offset: number): StartPosition {
 export async function findOffsets(
   upstreams: Upstreams,
   questions: readonly Question[],
-  isolationLevel: IsolationLevel,
+  isolationLevel: IsolationLevel | undefined,
   context: OffsetsContext,
 ): Promise<readonly (number | DomainError)[]> {
   if (questions.length === 0) return [];

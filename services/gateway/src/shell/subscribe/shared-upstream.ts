@@ -110,7 +110,12 @@ class SharedUpstream {
   #key: string | undefined;
 
   constructor(all: SharedUpstreams, stream: Stream, request: SubscribeRequest) {
-    const { isolationLevel, acceptedCodecs, maxBytes, heartbeatInterval: heartbeat } = request;
+    const {
+      isolationLevel = IsolationLevel.READ_COMMITTED,
+      acceptedCodecs,
+      maxBytes,
+      heartbeatInterval: heartbeat,
+    } = request;
     const { url } = stream.opener.leader;
     this.pacer = new Pacer(all.upstreams.clock, all.later);
     this.#all = all;
