@@ -211,7 +211,12 @@ describe("a group consumer's run()", () => {
   test('a pattern covers all matching topics, and one that is created later is read from the beginning', async () => {
     await make('matched-a');
     await fill('matched-a', 0, 8);
-    const consumer = fleet.client.consumer({ group: 'matching', topics: /^MATCHED-/i, from: 'latest', value: codec.string });
+    const consumer = fleet.client.consumer({
+      group: 'matching',
+      topics: /^MATCHED-/i,
+      from: 'latest',
+      value: codec.string,
+    });
     await consumer.start();
     await make('matched-b');
     await make('not-matched-c');

@@ -54,7 +54,8 @@ function isReported(script, { headers = {}, isWorker = false } = {}) {
   const header = (name) => ({ 'content-type': 'application/grpc+proto', ...headers })[name];
   for (const step of script.split(' ')) {
     if (step === 'drop') for (const listener of listeners) listener();
-    else if (step in connections) watch[isWorker ? 'noteWorker' : 'note']({ connection: connections[step], header }, 'g', 'm');
+    else if (step in connections)
+      watch[isWorker ? 'noteWorker' : 'note']({ connection: connections[step], header }, 'g', 'm');
     else nowMs += Number(step);
   }
   for (const callback of due) callback();

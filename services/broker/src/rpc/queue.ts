@@ -196,8 +196,7 @@ function pollQueuesCall(context: RpcContext, drops: DropWatch | undefined): RawC
     const request = decode(PollQueuesRequestSchema, bytes);
     const rights = rightsOf(call);
     for (const { queue, workerId } of request.polls.slice(0, pollsPerCallMax)) {
-      if (drops !== undefined && rights.allows('READ', 'topic', queue))
-        drops.noteWorker(call, queue, workerId);
+      if (drops !== undefined && rights.allows('READ', 'topic', queue)) drops.noteWorker(call, queue, workerId);
     }
     return await pollMany(context, request, rights);
   };
