@@ -79,7 +79,7 @@ test('a forwarded record keeps its key, its headers and the changes to it', asyn
   record.value = 5;
   await producer.sendBatch([
     { ...record, topic: 'outbox' },
-    { ...record.toJSON(), topic: 'outbox', partition: 0 },
+    { ...record, topic: 'outbox', partition: 0 },
   ]);
   await producer.flush();
   const copies = await readAll('outbox');
