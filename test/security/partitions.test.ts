@@ -139,7 +139,8 @@ for (const limit of ['an allow rule', 'a deny rule', 'a scope']) {
       await using client = await open();
       await assert.rejects(client.table(topic), deniedPartition);
       const extents = [{}, { partitions: [1, 0] }, { partitions: [1] }, { anyPartition: true }];
-      const checks = extents.map((extent) => ({ ...grantOf(`READ topic ${topic}`), ...extent }));
+      const read = { operation: 'READ', resourceType: 'topic', resourceName: topic };
+      const checks = extents.map((extent) => ({ ...read, ...extent }));
       assert.deepEqual(await client.checkPermissions(checks), [false, false, true, true]);
     });
 
