@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { commandsFor } from '../../apps/cli/src/testing/terminal.ts';
 import { readAll, restore, storeDirectory, valuesOf } from '../backup/cluster.ts';
-import { stubsOf } from '../stubs/testing/stubs.ts';
+import { stubsOf, withInlineErrors } from '../stubs/testing/stubs.ts';
 import { age } from './testing/age.ts';
 import { beats, prunedStart, prunedValues } from './testing/contents.ts';
 import { releases } from './testing/release.ts';
@@ -19,7 +19,7 @@ for (const { version, pruned } of releases().filter((release) => 'pruned' in rel
   test(`the pruned cluster of release ${version}`, async (t) => {
     using directory = storeDirectory();
     await using fleet = await startFrozen(t, pruned, directory.path);
-    using rpc = stubsOf(fleet.url);
+    using rpc = withInlineErrors(stubsOf(fleet.url));
     const { client } = fleet;
     const { admin } = client;
     const { named, keyed, interrupted } = pruned.producers;

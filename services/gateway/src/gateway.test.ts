@@ -283,6 +283,7 @@ describe('gateway configuration', () => {
     const answer = await createClient(ProducerService, transport).produce({
       topicPartition: first,
       records: [record('a')],
+      inlineErrors: true,
     });
     assert.deepEqual([answer.errorCode, answer.retriable], [ErrorCode.NOT_AVAILABLE, true]);
     for (const service of ['', ProducerService.typeName])

@@ -83,7 +83,7 @@ export const stubMutants: readonly FleetMutant[] = [
     name: 'unset-acks-is-none',
     about: 'a write without acks is acknowledged before it is on any disk (P1)',
     caughtBy: 'what is acknowledged is committed',
-    fixed: bare({}),
+    fixed: bare({ abort: 0.5 }),
     apply: () =>
       method(Producer.prototype, 'appendRecords').withArguments(([ask, ...rest]) => [
         { ...ask, acks: fromBinary(ProduceRequestSchema, ask.request).acks ?? AcknowledgmentLevel.ACK_NONE },

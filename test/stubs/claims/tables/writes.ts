@@ -173,6 +173,168 @@ export const rows = [
     ),
   ),
   claim('ProduceRequest.acks', 'Default: ACK_ALL.', waitsWithoutAcks(produce)),
+  ...Object.entries({ ProduceRequest: produce, ProduceBatchRequest: batches }).map(([name, send]) =>
+    claim(
+      `${name}.custom_ack_count`,
+      'from 1 to the replication factor',
+      limits({ min: 1, max: 1, refusal: 'INVALID_ACKS' }, (rpc, n) =>
+        send(rpc, { acks: 'ACK_CUSTOM', customAckCount: n }),
+      ),
+    ),
+  ),
+  atGateway('ProduceRequest.default_timestamps', 'by more than 3 min', replacesOldTimes(produce)),
+  atGateway('AppendRequest.default_timestamps', 'See ProduceRequest.default_timestamps.', replacesOldTimes(append)),
+  atGateway(
+    'ProducePartitionData.default_timestamps',
+    'See ProduceRequest.default_timestamps.',
+    replacesOldTimes((rpc, { records, ...entry }) =>
+      batches(rpc, { partitions: [{ ...entry, batch: { records, maxTimestamp: records[0].timestamp } }] }),
+    ),
+  ),
+  claim(
+    'ProduceBatchRequest.partitions',
+    'At most 1,000 entries. More fail with INVALID_REQUEST.',
+    limits({ max: 1_000 }, (rpc, n) => batches(rpc, { partitions: times(n, () => nowhere) })),
+  ),
+  claim(
+    'ProduceResponse.record_errors',
+    'at most 100',
+    gives(100, (rpc) => refusedRecords((records) => produce(rpc, { topicPartition: checked, records }))),
+  ),
+  claim(
+    'ProducePartitionResponse.record_errors',
+    'at most 100',
+    gives(100, (rpc) =>
+      refusedRecords((records) => batches(rpc, { partitions: [{ topicPartition: checked, batch: { records } }] })),
+    ),
+  ),
+  claim(
+    'Record.headers',
+    'at most 100,000',
+    limits({ max: 100_000, refusal: 'CORRUPT_BATCH' }, (rpc, n) => produce(rpc, { records: [{ headers: empty(n) }] })),
+  ),
+  claim(
+    'RecordBatch.magic',
+    '0 also means 1, and any other value is UNSUPPORTED_VERSION',
+    limits({ max: 1, refusal: 'UNSUPPORTED_VERSION' }, (rpc, magic) => batch(rpc, { magic })),
+  ),
+  atGateway(
+    'RecordBatch.records',
+    '1 to 100,000 records',
+    recordLimits((rpc, n) => batch(rpc, { records: empty(n) })),
+  ),
+  claim(
+    'RecordBatch.record_count',
+    'at most 100,000',
+    limits({ max: 100_000, refusal: 'RECORD_TOO_LARGE' }, (rpc, n) =>
+      batch(rpc, {
+        records: [],
+        compressionType: 2,
+        compressedRecords: zstdCompressSync(Buffer.alloc(2 * n, '3a00', 'hex')),
+        recordCount: n,
+      }),
+    ),
+  ),
+  atGateway(
+    'RecordBatch.compressed_records',
+    'more than 4,128,768 bytes (4 MiB less 64 KiB), or to more than both 3 MiB and 256 times their compressed size. Up to 3 MiB is always within these limits.',
+    async (rpc) => {
+      // The record's two tags and lengths take 10 bytes. Random bytes lower the ratio.
+      const send = (randomLength) => (_, n) => {
+        const value = Buffer.concat([createHash('shake128', { outputLength: randomLength }).digest()], n - 10);
+        const compressedRecords = zstdCompressSync(
+          toBinary(RecordBatchSchema, create(RecordBatchSchema, { records: [{ value }] })),
+        );
+        return batch(rpc, { records: [], compressionType: 2, compressedRecords, recordCount: 1 });
+      };
+      await limits({ max: 3 * mib, refusal: 'RECORD_TOO_LARGE' }, send(1))();
+      await limits({ max: 4_128_768, refusal: 'RECORD_TOO_LARGE' }, send(20_000))();
+    },
+  ),
+  claim(
+    'RecordBatch.compressed_records',
+    'zstd windows above 8 MiB are not supported',
+    limits({ max: 23, refusal: 'CORRUPT_BATCH' }, (rpc, windowLog) => {
+      // The frame has one uncompressed block, with one empty record (RFC 8878, section 3.1.1).
+      const compressedRecords = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0, (windowLog - 10) << 3, 0x11, 0, 0, 0x3a, 0]);
+      return batch(rpc, { records: [], compressionType: 2, compressedRecords, recordCount: 1 });
+    }),
+  ),
+  claim(
+    'RecordBatch.idempotency_key',
+    'At most 256 bytes.',
+    limits({ max: 256 }, (rpc, n) => batch(rpc, { idempotencyKey: text(n) })),
+  ),
+  claim('RecordBatch.max_timestamp', 'The default is the append time.', async (rpc, { fleet }) => {
+    fleet.clock.advance(10);
+    const [{ offset, logAppendTimeMs }] = (await batch(rpc, {})).partitions;
+    const position = { timestamp: duration(logAppendTimeMs) };
+    const [found] = (await rpc.ListOffsets({ partitions: [{ topicPartition, position }] })).partitions;
+    assert.deepEqual([found.offset, msOf(found.timestamp)], [offset, logAppendTimeMs]);
+  }),
+  claim('AppendRequest.retained_offset', 'Default: no such record.', async (rpc) => {
+    const trimmed = { topicPartition: { topic: 'trimmed' } };
+    const { nextOffset } = await append(rpc, trimmed);
+    await rpc.DeleteRecords({ partitions: [{ ...trimmed, beforeOffset: nextOffset }] });
+    assert.equal(await codeOf(append(rpc, { ...trimmed, retainedOffset: 0 })), 'OFFSET_OUT_OF_RANGE');
+    assert.equal(await codeOf(append(rpc, trimmed)), 'OK');
+  }),
+  claim(
+    'UnchangedKeys.keys',
+    '1 to 1,000 keys',
+    limits({ min: 1, max: 1_000 }, async (rpc, n) => {
+      const { nextOffset: offset } = await append(rpc, {});
+      return rpc.Append({ ...write, unchangedKeys: { offset, keys: times(n, (index) => Buffer.from(`${index}`)) } });
+    }),
+  ),
+  claim(
+    'InitTransactionRequest.transactional_id',
+    '1 to 1,024 bytes',
+    limits({ max: 1_024 }, (rpc, n) => rpc.InitTransaction({ transactionalId: text(n) })),
+  ),
+  claim(
+    'InitTransactionRequest.incarnation_id',
+    'up to 249 random characters',
+    limits({ max: 249 }, (rpc, n) => rpc.InitTransaction({ transactionalId: unique(), incarnationId: text(n) })),
+  ),
+  claim('InitTransactionRequest.timeout', 'Default: 60 s.', async (rpc) => {
+    for (const timeout of [undefined, {}]) {
+      const transactionalId = unique();
+      await rpc.InitTransaction({ transactionalId, timeout });
+      assert.equal(msOf((await rpc.DescribeTransaction({ transactionalId })).transaction.timeout), 60_000);
+    }
+  }),
+  claim(
+    'InitTransactionRequest.timeout',
+    'More than 15 min fails with INVALID_REQUEST.',
+    limits({ max: 900_000 }, (rpc, ms) => rpc.InitTransaction({ transactionalId: unique(), timeout: duration(ms) })),
+  ),
+  claim(
+    'ListTransactionsRequest.page_size',
+    'Default: 100.',
+    gives(100, async (rpc) => (await rpc.ListTransactions({})).transactions.length),
+  ),
+  claim(
+    'ListTransactionsRequest.page_size',
+    'Maximum: 10,000, or 1,000 before release 0.4.0. More fails with INVALID_REQUEST.',
+    limits({ max: 10_000 }, (rpc, pageSize) => rpc.ListTransactions({ pageSize })),
+  ),
+  claim(
+    'StreamCallsRequest.timeout_ms',
+    "0 means the server's default.",
+    timesOut([[120_000, 30_000]], (rpc, fields) => {
+      const stream = rpc.StreamCalls();
+      const { path, requestSerialize } = definitions.Append;
+      stream.write({ id: 1, method: path, message: requestSerialize({ ...write, anyOffset: true, ...fields }) });
+      return first(stream, ({ id }) => id === 1);
+    }),
+  ),
+  ...Object.entries({ ProduceBatchRequest: batches, AppendRequest: append }).map(([name, send]) =>
+    claim(`${name}.timeout`, 'It is limited like ProduceRequest.timeout.', async (rpc, cluster) => {
+      await timesOut([[3_600_000, 600_000]], send)(rpc, cluster);
+      await timesOut([[120_000, 30_000]], send, () => ({}))(rpc, cluster);
+    }),
+  ),
   ...Object.entries({ ProduceRequest: produce, AppendRequest: append }).map(([name, send]) =>
     claim(
       `${name}.idempotency_key`,

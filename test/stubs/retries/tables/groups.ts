@@ -45,7 +45,8 @@ export const rows: Row[] = [
       return {
         request: { groupId: name, topics: [name], memberId: 'chosen' },
         state: stateOf(rpc, name),
-        resume: ({ memberId, memberEpoch }) => rpc.CommitOffsets({ ...commitOf(name, 1), memberId, memberEpoch }),
+        resume: ({ memberId, memberEpoch }) =>
+          rpc.CommitOffsets({ ...commitOf(name, 1), memberId, memberEpoch, inlineErrors: true }),
       };
     },
   },
