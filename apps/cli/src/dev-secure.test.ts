@@ -8,9 +8,9 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { run } from './program.ts';
 import { testTerminal } from './testing/terminal.ts';
 
-async function startDev(folder) {
+async function startDev(folder, flag = '--secure') {
   const terminal = testTerminal();
-  const args = ['dev', '--secure', '--controllers', '1', '--brokers', '1', '--data', folder, '--free-ports'];
+  const args = ['dev', flag, '--controllers', '1', '--brokers', '1', '--data', folder, '--free-ports'];
   const ended = run(terminal, args);
   const printed = waitFor('the ready line', () => terminal.out() || terminal.err().includes('error'));
   assert.match(String(await printed), /^\{/, terminal.err());
@@ -50,4 +50,14 @@ test('dev --secure restarts with its CA and data, even after the password has ch
   });
   const records = client.consumer({ topic: 'kept', from: 'earliest', until: 'end', value: codec.string });
   assert.deepEqual(await Array.fromAsync(records, ({ value }) => value), ['one']);
+});
+
+test('a directory that has run with --secure starts without it only after a confirmation', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'fleetmq-dev-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  await (await startDev(folder))[Symbol.asyncDispose]();
+  await assert.rejects(startDev(folder, '--quiet'), /has been secured/);
+  await using dev = await startDev(folder, '--security.confirm-open');
+  await using client = await connect({ url: dev.gateway.url });
+  assert.equal((await client.admin.users.list()).length, 1);
 });

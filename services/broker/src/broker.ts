@@ -48,13 +48,14 @@ import {
 } from '@fleetmq/shared/node';
 import { addBudgetMetric, allocateServerBuffer, observeProcess, RunRecord } from '@fleetmq/shared/runtime/internal';
 import { openTelemetry } from '@fleetmq/telemetry';
-import { type BrokerConfig, brokerSchema } from './config.ts';
+import type { BrokerConfig } from './config.ts';
 import { brokerRoutes } from './rpc/routes.ts';
 import { advertisedHost, checkConfig, checkSelfRestore } from './settings-check.ts';
 import type { Backup } from './shell/backup/backup.ts';
 import { condition, ServiceState } from './shell/cluster/service-state.ts';
 import { watchUnknownFiles } from './shell/erasure-status/unknown-file-watch.ts';
 import { Inflater } from './shell/fetch/inflater.ts';
+import { watchGroups } from './shell/monitoring/group-watch.ts';
 import { type BrokerNode, createBrokerNode } from './shell/node.ts';
 import type { Partitions } from './shell/partitions/partitions.ts';
 import { openStores } from './stores/open-store.ts';
@@ -121,8 +122,7 @@ export interface Broker extends AsyncDisposable {
 const keepalive = { intervalMs: 2_000, timeoutMs: 2_000 };
 
 /** Resolves when the broker is in service. Rejects with INVALID_CONFIG, WRONG_CLUSTER, DUPLICATE_REQUEST ... */
-export async function createBroker(given: BrokerConfig, overrides: Partial<BrokerPorts> = {}): Promise<Broker> {
-  const config = withNewSections(given);
+export async function createBroker(config: BrokerConfig, overrides: Partial<BrokerPorts> = {}): Promise<Broker> {
   checkConfig(config);
   const dataLoss = overrides.dataLoss ?? new AbortController();
   const ports: BrokerPorts = { ...nodePorts(), ...overrides, dataLoss };
@@ -175,6 +175,7 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
 
   await node.start(endpoints, ports.stopping);
   opened.use(watchUnknownFiles(node, { disk: folder.disk, listServerDirectory: ports.listServerDirectory }, logger));
+  opened.use(watchGroups(node, logger));
   watching.service.awaitReplicas(node.watch, config.node.id as BrokerId);
   logger.info({ broker: config.node.id, ...listeners }, 'the broker is in service');
 
@@ -300,16 +301,6 @@ async function openListeners(
 
 function placeOf({ address: { host, port } }: RpcServer): ListenerAddress {
   return { host, port };
-}
-
-/** A configuration object that was written for an earlier release lacks these sections. */
-function withNewSections(config: BrokerConfig): BrokerConfig {
-  const { journal, backup } = brokerSchema.shape;
-  return {
-    ...config,
-    journal: config.journal ?? journal.parse(undefined),
-    backup: { ...backup.parse(undefined), ...config.backup },
-  };
 }
 
 function nodePorts(): BrokerPorts {

@@ -54,6 +54,10 @@ export const brokerSchema = z.strictObject({
       'How long shutdown waits for leadership transfers.',
     ),
     'retention-check-ms': duration({ default: '30s', min: '100ms', max: '1h' }).describe('Retention check interval.'),
+    'stall-warning-ms': duration({ default: '5min', min: '1s', max: '7d' }).describe(
+      'How long a job may run without new progress, or a group member leave records uncommitted, before a ' +
+        '[condition](docs/reference/conditions.md) names it. Neither is interrupted.',
+    ),
     'scrub-bytes-per-second': rate({ default: '4 MiB', min: 0, max: '1 GiB' }).describe(
       'Rate of the background scan for corruption. 0 disables it.',
     ),

@@ -136,5 +136,18 @@ test('the queue guide works as written', needsBash, async () => {
   await guide.js('jobPage');
   assert.equal(guide.value('page').jobs.length, 50);
   assert.ok(guide.value('page').next);
+
+  // Replaying records as jobs.
+  await client.admin.topics.create('signups');
+  await client.producer({ value: codec.json() }).send('signups', { to: 'new@example.com' });
+  await emails.add({ to: 'new@example.com' }, { jobId: '0:0' });
+  await has({ waiting: 61 });
+  const { droppedDuplicates } = await queues.describe('emails');
+  const replay = guide.take('mailers-replay-1');
+  await guide.runJs(replay, { client, codec, emails });
+  await has({ waiting: 62, droppedDuplicates });
+  await guide.runJs(replay);
+  await has({ waiting: 62, droppedDuplicates: droppedDuplicates + 1 });
+  assert.match(await guide.run('fleetmq queue describe emails'), /^\d+ dropped as duplicates/m);
   guide.end();
 });

@@ -124,18 +124,18 @@ test('describe shows the host of a member, and remove-member removes it', async 
   assert.match((await execute([...removal, '--yes'])).err, /^error UNKNOWN_MEMBER/);
 });
 
-test('lag leaves out deleted records and topics that the group has left, whose offsets can be deleted', async () => {
+test('lag counts deleted records, but not topics that the group has left, whose offsets can be deleted', async () => {
   for (const topic of ['current', 'former']) await createMonths(topic);
   await succeed(['group', 'seek', 'mover', '--to', 'earliest', '-t', 'current', '-t', 'former']);
   await succeed(['topic', 'delete-records', 'current', '--before', '3', '--yes']);
   const listedLag = async () => (await json('group', 'list', '--prefix', 'mover'))[0].lag;
   // The second measurement finds the record's age in the broker's cache.
-  assert.deepEqual([await listedLag(), await listedLag()], ['5', '5']);
+  assert.deepEqual([await listedLag(), await listedLag()], ['8', '8']);
   await join('mover', 'current');
-  assert.equal(await listedLag(), '1');
+  assert.equal(await listedLag(), '4');
   assert.match(
     await succeed(['group', 'describe', 'mover']),
-    /^group mover {2}stable {2}lag 1\n\n.*\ncurrent +0 +0 +4 +1\nformer +0 +0 +4 +unsubscribed\n/,
+    /^group mover {2}stable {2}lag 4\n\n.*\ncurrent +0 +0 +4 +4\nformer +0 +0 +4 +unsubscribed\n/,
   );
   const deletion = ['group', 'delete-offsets', 'mover'];
   assert.match(

@@ -12,6 +12,7 @@ import { errorName, formatTopicPartition } from '@fleetmq/shared';
 import { say } from '../output/notices.ts';
 import { type Block, type Column, plainOf, printOne, printRows, table } from '../output/print.ts';
 import { type CommonOptions, ifAvailable, pause, withClient } from '../session.ts';
+import { countOf } from '../output/words.ts';
 import type { Terminal } from '../terminal.ts';
 
 const groupColumns: Column<GroupSummary>[] = [
@@ -126,6 +127,7 @@ function formatGroup({ group, members, lags }: GroupDescription, withoutOffset: 
     ...lags.map(progressOf),
     ...withoutOffset.map(({ highWatermark, ...ref }) => ({ ...ref, committed: undefined, end: highWatermark ?? '?' })),
   ].sort((one, other) => one.topic.localeCompare(other.topic, 'en') || one.partition - other.partition);
+  const deletedCount = lags.reduce((sum, { deletedUnread }) => sum + deletedUnread, 0n);
   const known = all.map(({ lag }) => lag).filter((lag) => lag !== undefined);
   const total = known.reduce((sum, lag) => sum + lag, 0n);
   const sum = known.length === all.length ? `${total}` : `at least ${total}`;
@@ -134,6 +136,9 @@ function formatGroup({ group, members, lags }: GroupDescription, withoutOffset: 
     [`group ${group.groupId}`, group.state, `lag ${lag}`, kafkaClientsOf(group)].filter(Boolean).join('  '),
     '',
     table(all, progressColumns),
+    ...(deletedCount === 0n
+      ? []
+      : [`LAG includes ${countOf(deletedCount, 'record')}, deleted before the group committed them`]),
     ...(members.length === 0 ? [] : ['', table(members, memberColumns)]),
     '',
   ];

@@ -1,6 +1,7 @@
 /** The `fleetmq queue` commands that concern a whole queue. `queue-jobs.ts` has those about its jobs. */
 import type { Client, ConfigureQueueOptions, QueueDescription, QueueListing, RateLimit } from '@fleetmq/client';
 import {
+  describeDuplicates,
   describeShortenedTimes,
   formatBytes,
   formatDuration,
@@ -159,6 +160,7 @@ export async function describeQueue(terminal: Terminal, name: string, options: C
   await withQueue(terminal, options, name, async ({ admin }) => {
     const queue = await admin.queues.describe(name);
     const { partitions, coordinatorId, problem, heldUntilMs, unread, schedules, throughput } = queue;
+    const duplicates = describeDuplicates(queue);
     await printOne(terminal, options.output, queue, () => [
       `queue ${name}  ${queueStateOf(queue)}  ${countOf(partitions, 'partition')}  coordinator ${coordinatorId}`,
       ...(problem === undefined ? [] : [`problem: ${problem}`]),
@@ -169,6 +171,7 @@ export async function describeQueue(terminal: Terminal, name: string, options: C
       table([queue], [...countColumns, countColumn('LONGEST WAIT', ({ longestWaitMs }) => age(longestWaitMs))]),
       ...(unread === 0 ? [] : [`WAITING includes ${countOf(unread, 'record')} that the coordinator has not read yet`]),
       ...(throughput === undefined ? [] : [throughputLine(throughput)]),
+      ...(duplicates === undefined ? [] : [duplicates]),
       '',
       settingsTable(queue),
     ]);

@@ -2,7 +2,7 @@ import type { Inheritance, UserListing } from '@fleetmq/client/web';
 import { useState } from 'preact/hooks';
 import { formatTime, unknown } from '../format.ts';
 import { useClient } from '../state/client.ts';
-import { reloadAll, useResource } from '../state/resource.ts';
+import { useResource } from '../state/resource.ts';
 import { href } from '../state/route.ts';
 import { type Closable, Dialog, FormDialog, useDialog } from '../ui/dialog.tsx';
 import { Button, Field, type FormValues, SearchBox, useSearch } from '../ui/form.tsx';
@@ -17,6 +17,7 @@ export function UsersTab() {
   const users = useResource('users', ({ admin }, signal) => admin.users.list({ signal }), 10_000);
   const matches = useSearch();
   const [dialog, open] = useDialog();
+  const [heir, setHeir] = useState<Heir | undefined>(undefined);
   const actions = ({ name }: UserListing) => (
     <>
       <IconButton
@@ -51,7 +52,7 @@ export function UsersTab() {
           kind="primary"
           icon="plus"
           needs={['ALTER', 'user']}
-          onClick={() => open((onClose) => <PasswordDialog onClose={onClose} />)}
+          onClick={() => open((onClose) => <PasswordDialog onHeir={setHeir} onClose={onClose} />)}
         >
           Add user
         </Button>
@@ -70,14 +71,14 @@ export function UsersTab() {
         </Loaded>
       </Card>
       {dialog}
+      {heir && <InheritanceDialog heir={heir} onClose={() => setHeir(undefined)} />}
     </>
   );
 }
 
 /** Changes the password of `user`, or else adds a user. */
-function PasswordDialog({ user, onClose }: Closable & { user?: string }) {
+function PasswordDialog({ user, onHeir, onClose }: Closable & { user?: string; onHeir?: (heir: Heir) => void }) {
   const { users } = useClient().admin;
-  const [heir, setHeir] = useState<Heir | undefined>(undefined);
   const save = async (values: FormValues) => {
     const name = user ?? values.text('name');
     if (!isSecureContext) throw new Error('Setting a password from another machine needs HTTPS.');
@@ -90,11 +91,9 @@ function PasswordDialog({ user, onClose }: Closable & { user?: string }) {
     if (user !== undefined) return `Changed the password of ${name}.`;
     if (inherited.inheritedAcls.length + inherited.inheritedQuotas.length === 0)
       return `Added ${name}, whom no ACL names yet.`;
-    setHeir({ name, ...inherited });
-    reloadAll();
-    return undefined;
+    onHeir?.({ name, ...inherited });
+    return `Added ${name}.`;
   };
-  if (heir !== undefined) return <InheritanceDialog heir={heir} onClose={onClose} />;
   return (
     <FormDialog
       title={user === undefined ? 'Add a user' : 'Change the password'}

@@ -154,6 +154,7 @@ function GroupDetails({ partitions, members, lag, samples }: Group) {
     { title: 'Consumer', isMinor: true, cell: ({ id }) => owners.get(id)?.clientId ?? unknown },
   ];
   const failure = partitions.find(({ errorMessage }) => errorMessage !== '');
+  const deletedCount = partitions.reduce((sum, { deletedUnread }) => sum + deletedUnread, 0n);
   const longestMs = partitions.reduce((longest, { lagMs = Number.NaN }) => Math.max(longest, lagMs), 0);
   const facts = {
     'Lag in records': formatCount(lag),
@@ -166,6 +167,11 @@ function GroupDetails({ partitions, members, lag, samples }: Group) {
       {failure && (
         <Notice tone="warning">
           The lag of {failure.id} is unknown: {failure.errorMessage}
+        </Notice>
+      )}
+      {deletedCount > 0n && (
+        <Notice tone="danger">
+          Records were deleted before this group committed them. Its lag includes {formatCount(deletedCount)} of those.
         </Notice>
       )}
       <Facts kind="tiles" facts={facts} />

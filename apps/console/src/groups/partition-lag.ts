@@ -9,13 +9,25 @@ export interface PartitionLag {
   readonly committed: bigint;
   readonly end: bigint | undefined;
   readonly lag: bigint | undefined;
+  /** The part of `lag` that has been deleted. */
+  readonly deletedUnread: bigint;
   readonly lagMs: number | undefined;
   readonly errorMessage: string;
 }
 
 export function toPartitionLag(wire: GroupLag): PartitionLag {
-  const { topicPartition, committedOffset: committed, highWatermark, lag, lagTime, errorMessage } = wire;
+  const { topicPartition, committedOffset: committed, highWatermark, lag, lagTime, deletedUnread, errorMessage } = wire;
   const { topic = '', partition = 0 } = topicPartition ?? {};
   const end = errorMessage === '' ? highWatermark : undefined;
-  return { id: `${topic}/${partition}`, topic, partition, committed, end, lag, lagMs: toMs(lagTime), errorMessage };
+  return {
+    id: `${topic}/${partition}`,
+    topic,
+    partition,
+    committed,
+    end,
+    lag,
+    deletedUnread,
+    lagMs: toMs(lagTime),
+    errorMessage,
+  };
 }

@@ -1,5 +1,11 @@
 /** One queue: its counts and actions, above the jobs, schedules or settings that the URL selects. */
-import { describeShortenedTimes, escapeText, formatRateLimit, queueStateOf } from '@fleetmq/client/formats';
+import {
+  describeDuplicates,
+  describeShortenedTimes,
+  escapeText,
+  formatRateLimit,
+  queueStateOf,
+} from '@fleetmq/client/formats';
 import type { QueueDescription } from '@fleetmq/client/web';
 import { formatCount, formatDuration, formatRate, formatTime, plural } from '../format.ts';
 import { isTransient } from '../state/errors.ts';
@@ -126,6 +132,7 @@ function QueueDetails({ queue }: { queue: QueueDescription }) {
           This queue forgets early: {text}.
         </Notice>
       ))}
+      {queue.droppedDuplicates !== undefined && <Notice>{describeDuplicates(queue)}.</Notice>}
       {queue.heldUntilMs !== undefined && (
         <Notice tone="warning">
           A postponed job holds this queue, so no job starts until {formatTime(queue.heldUntilMs)}. To end the hold,

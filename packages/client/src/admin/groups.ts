@@ -33,7 +33,7 @@ export interface ListGroupsOptions extends CallBounds {
   readonly topic?: string;
   /**
    * Sets each group's `lag`: the number of records past its committed offsets, whether or not it has members. Deleted
-   * records and topics that its members have left do not count. Also sets `lagTime`, the age of the oldest record. Both
+   * records count, and topics that its members have left do not. Also sets `lagTime`, the age of the oldest record. Both
    * stay undefined if the group has no committed offsets or the leader of one of those partitions is unreachable.
    * Default: false.
    */

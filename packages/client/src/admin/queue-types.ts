@@ -47,6 +47,8 @@ export interface QueueDescription {
   readonly keptIdsMs?: number;
   /** Likewise, while it is shorter than `keepResultsMs`: how long it has kept results. */
   readonly keptResultsMs?: number;
+  /** How many jobs were dropped because an earlier job had their ID. Absent if none were. A restart or a failover resets it. */
+  readonly droppedDuplicates?: number;
   readonly partitions: number;
   /** The ID of the broker that coordinates the queue. */
   readonly coordinatorId: number;

@@ -54,6 +54,7 @@ export function queueOf(name: string, response: DescribeQueueResponse): QueueDes
     paused: response.paused,
     ...(response.keptIds && { keptIdsMs: wholeMs(response.keptIds) ?? 0 }),
     ...(response.keptResults && { keptResultsMs: wholeMs(response.keptResults) ?? 0 }),
+    ...(response.droppedDuplicates > 0n && { droppedDuplicates: Number(response.droppedDuplicates) }),
     ...(response.heldUntil && { heldUntilMs: wholeMs(response.heldUntil) ?? 0 }),
     partitions: response.partitionCount,
     coordinatorId: response.coordinatorId,

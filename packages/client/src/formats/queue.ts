@@ -49,6 +49,13 @@ export function describeShortenedTimes({ keptIdsMs, keptResultsMs }: QueueDescri
   return [...shortened('job IDs', keptIdsMs), ...shortened('results', keptResultsMs)];
 }
 
+/** Says how many jobs were dropped and why, if any were. */
+export function describeDuplicates({ droppedDuplicates, settings }: QueueDescription): string | undefined {
+  if (droppedDuplicates === undefined) return undefined;
+  const reason = `a job does not run if its ID is that of an unfinished or dead job, or of one that completed within ${formatDuration(settings.deduplicationMs)}`;
+  return `${droppedDuplicates} dropped as duplicates: ${reason}`;
+}
+
 /** `10 per 1 s`. */
 export function formatRateLimit({ max, perMs }: RateLimit): string {
   return `${max} per ${formatDuration(perMs)}`;

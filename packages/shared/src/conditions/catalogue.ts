@@ -406,12 +406,40 @@ const entries = {
     remedy: 'wait for its producer, or run "fleetmq txn abort ID"',
     runbook: 'a-transaction-is-stuck',
   },
+  RECORDS_DELETED_UNREAD: {
+    severity: 'warning',
+    concerns: 'applications',
+    impairs: 'nothing',
+    meaning:
+      'Records were deleted before a group committed them. If the running group skips them, this lasts another hour.',
+    remedy:
+      'stop the group and run "fleetmq group seek GROUP --to earliest", or delete it if it is unused; a backup may still have the records',
+    runbook: 'a-group-is-lagging',
+  },
+  GROUP_NEAR_RETENTION: {
+    severity: 'warning',
+    concerns: 'applications',
+    impairs: 'nothing',
+    meaning: "A group is behind by over half of a topic's `retention.ms` or `retention.bytes`, so it may lose records.",
+    remedy: "raise the topic's retention, and start or add consumers; or delete the group if it is unused",
+    runbook: 'a-group-is-lagging',
+  },
+  JOB_STALLED: {
+    severity: 'warning',
+    concerns: 'applications',
+    impairs: 'nothing',
+    meaning:
+      'A job has run for `broker.stall-warning-ms` without reporting new progress. Later jobs with its key wait for it.',
+    remedy:
+      'if its handler hangs, restart the worker and give it a timeoutMs; a job that is only slow can report its progress',
+    runbook: 'jobs-are-dead-or-late',
+  },
   MEMBER_STALLED: {
     severity: 'warning',
     concerns: 'applications',
     impairs: 'nothing',
     meaning:
-      "A member of a group's `Subscribe` has committed none of its records for its timeout, or was just removed for that reason.",
+      "A group's member has committed none of its waiting records for `broker.stall-warning-ms` or for the timeout of its `Subscribe`, or was just removed for that reason.",
     remedy: 'restart the member, or free its partitions with "fleetmq group remove-member GROUP MEMBER"',
     runbook: 'a-group-is-lagging',
   },

@@ -155,7 +155,7 @@ function lagToProto(lag: Lag | undefined) {
 /** `lags` has the lag of each offset, and its partition's high watermark or the reason why that is unknown. */
 export function descriptionToProto(
   group: GroupDescription,
-  lags: readonly (Lag & { readonly end: number | DomainError })[],
+  lags: readonly (Lag & { readonly end: number | DomainError; readonly deletedCount?: number })[],
   total?: Lag,
 ) {
   return {
@@ -165,7 +165,14 @@ export function descriptionToProto(
     }),
     lags: group.offsets.map(({ target, offset = 0, isUnsubscribed: unsubscribed = false }, index) => {
       const end = lags[index]?.end ?? 0;
-      const lag = { topicPartition: target, committedOffset: BigInt(offset), unsubscribed, ...lagToProto(lags[index]) };
+      const deletedUnread = BigInt(lags[index]?.deletedCount ?? 0);
+      const lag = {
+        topicPartition: target,
+        committedOffset: BigInt(offset),
+        unsubscribed,
+        deletedUnread,
+        ...lagToProto(lags[index]),
+      };
       return typeof end === 'number' ? { ...lag, highWatermark: BigInt(end) } : { ...lag, ...errorToProto(end) };
     }),
   };

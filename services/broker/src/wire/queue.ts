@@ -79,6 +79,8 @@ export interface Polled {
 export interface QueueDescription extends QueueOverview, Throughput {
   /** The offsets past the look-ahead, which are also counted as waiting jobs. */
   readonly unreadCount: number;
+  /** The jobs that this coordinator has dropped as duplicates. */
+  readonly duplicateCount: number;
   readonly workerCount: number;
   readonly problem: string | undefined;
   readonly partitionCount: number;
@@ -239,6 +241,7 @@ export function descriptionToProto(description: QueueDescription): DescribeQueue
     ...(description.keptIdsMs !== undefined && { keptIds: durationToProto(description.keptIdsMs) }),
     ...(description.keptResultsMs !== undefined && { keptResults: durationToProto(description.keptResultsMs) }),
     completedJobs: BigInt(description.completedCount),
+    droppedDuplicates: BigInt(description.duplicateCount),
     completedPerSecond: description.completedPerSecond,
     failedPerSecond: description.failedPerSecond,
   });

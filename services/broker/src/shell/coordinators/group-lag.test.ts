@@ -87,10 +87,10 @@ test('a group without committed offsets has no lag, rather than a lag of 0', asy
   assert.deepEqual((await measure({})).lags, [{ total: undefined }]);
 });
 
-test('deleted records do not count', async () => {
+test('deleted records count', async () => {
   const { lags } = await measure({ 'c-0': 1, 'd-0': 2 }, { 'c-0': 7 });
   assert.deepEqual(lags, [
-    { total: 4, c: 4, d: 0 },
+    { total: 15, c: 9, d: 6 },
     { total: 3, c: 3 },
   ]);
 });

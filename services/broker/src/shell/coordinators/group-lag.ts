@@ -1,9 +1,10 @@
 /**
  * The one definition of consumer lag, which listings, descriptions and metrics all report. It covers the partitions in
  * which a group has committed, and new ones that it will read from the beginning, which count from offset 0. In records
- * it is the distance from that offset, or from the log start if that is later, to the high watermark, less the erasure
- * markers. In time it is the age of the oldest of those records. A topic that the group's members have left has no lag. A figure that would be
- * missing a partition is undefined instead, so it is never too low.
+ * it is the distance from that offset to the high watermark, less the erasure markers. Records that were deleted after a
+ * committed offset count, so that a group never seems to catch up by losing them. In time it is the age of the oldest record that
+ * is still stored. A topic that the group's members have left has no lag. A figure that would be missing a partition is undefined
+ * instead, so it is never too low.
  */
 import type { OffsetAnswer } from '@fleetmq/coordinator';
 import { type DomainError, formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
@@ -16,6 +17,8 @@ export interface Lag {
 export interface PartitionLag extends Lag {
   /** The high watermark, or the reason why it is unknown. */
   readonly end: number | DomainError;
+  /** How many of `records` have been deleted. Absent if there are none. */
+  readonly deletedCount?: number;
 }
 
 export interface GroupLag {
@@ -81,8 +84,11 @@ async function measurePartitions(offsets: readonly OffsetAnswer[], lookups: LagL
     if (typeof end !== 'number') return { end, ...(committed.isUnsubscribed ? noLag : unknownLag) };
     if (!isLagging(committed, index)) return { end, ...noLag };
     const point = points.next().value;
-    const offsetCount = end - Math.max(committed.offset ?? 0, point?.offset ?? 0);
-    return { end, records: Math.max(0, offsetCount - (point?.markerCount ?? 0)), ms: point?.ageMs };
+    const resumeAt = Math.max(committed.offset ?? 0, point?.offset ?? 0);
+    const storedCount = Math.max(0, end - resumeAt - (point?.markerCount ?? 0));
+    // A Kafka client that has committed an impossible offset has no position that records could be deleted from.
+    const deletedCount = committed.kafkaOffset === undefined ? resumeAt - (committed.offset ?? resumeAt) : 0;
+    return { end, records: storedCount + deletedCount, ms: point?.ageMs, ...(deletedCount > 0 && { deletedCount }) };
   });
 }
 

@@ -30,6 +30,7 @@ import type { DeletionGuard } from '../cluster/deletion-guard.ts';
 import type { Core } from '../core-types.ts';
 import type { Replica } from '../partitions/replica.ts';
 import type { QueueRunner } from '../queues/queue-runner.ts';
+import { StalledJobs } from './stalled-jobs.ts';
 import { tieredTopics, tieringFailureOf } from './tiered-topics.ts';
 import { unfinishedTransactions } from './transaction-metrics.ts';
 
@@ -62,6 +63,8 @@ export function watchBroker(conditions: Conditions, parts: BrokerParts): void {
   for (const source of sources) conditions.watch(() => (parts.watch.isLoaded ? source(parts) : []));
   conditions.watch(() => parts.watch.findings(conditions.node));
   conditions.watch(() => parts.queues.runners().flatMap((runner) => [...queueFindings(runner, parts.config)]));
+  const stalledJobs = new StalledJobs(parts.clock, parts.config.broker['stall-warning-ms']);
+  conditions.watch(() => parts.queues.runners().flatMap((runner) => stalledJobs.findings(runner)));
 }
 
 function* storageFindings({

@@ -41,7 +41,7 @@ export function observeGroups(registry: MetricsRegistry, parts: GroupMetricsPart
     });
   add(
     'lag_records',
-    'Offsets that the group has yet to commit, without deleted ones.',
+    'Offsets that the group has yet to commit, including deleted ones.',
     ['group', 'topic'],
     ({ lags }) =>
       lags.flatMap(({ groupId, topic, records: value }) =>
@@ -88,7 +88,7 @@ function lastActiveMs({ members, head, offsets }: Group): number {
 }
 
 /** Loads the partitions that nobody has used since a failover. One that fails to load does not hide the others. */
-async function loadHosts({ groups, watch }: GroupMetricsParts): Promise<GroupHost[]> {
+export async function loadHosts({ groups, watch }: GroupMetricsParts): Promise<GroupHost[]> {
   if (!watch.isLoaded) return [];
   const length = watch.image.topicByName(groupsTopic)?.partitionCount ?? 0;
   const hosts = Array.from({ length }, (_, partition) =>

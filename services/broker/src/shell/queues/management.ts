@@ -31,6 +31,7 @@ export function measureQueue(runner: QueueRunner): QueueDescription {
     ...queue.tally.throughput(moment.nowMs),
     counts: { ...overview.counts, waiting: overview.counts.waiting + unreadCount },
     unreadCount,
+    duplicateCount: runner.events.duplicate,
     workerCount: runner.workerCount,
     problem:
       queue.limitReached ??
