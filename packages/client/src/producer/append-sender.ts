@@ -139,7 +139,13 @@ export class AppendSender {
     if (channel === undefined) throw unroutable(metadata, topic, partition);
     const timeoutMs = Math.max(1, Math.min(call.timeoutMs, attempts.deadlineMs - ports.clock.monotonicMs()));
     const idempotencyKey = attempts.key?.use(attempts.mayBeWritten) ?? '';
-    const request = { ...attempts.request, topicId, idempotencyKey, timeout: toDuration(timeoutMs), inlineErrors: true };
+    const request = {
+      ...attempts.request,
+      topicId,
+      idempotencyKey,
+      timeout: toDuration(timeoutMs),
+      inlineErrors: true,
+    };
     try {
       const response = await channel.unary(ProducerService.method.append, request, {
         ...call,
