@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { baselines, checkCompatibility } from './contract.ts';
-import { root } from './tools.ts';
+import { root, runTool } from './tools.ts';
 
 /** Changes the proto/ directory at the given path. */
 type Edit = (proto: string) => void;
@@ -43,7 +43,7 @@ const moveRawHeader: Edit = (proto) => {
 
 async function check(baseline: string, edits: readonly Edit[]) {
   using copy = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-contract-'));
-  for (const name of ['proto', 'buf.yaml']) cpSync(join(root, name), join(copy.path, name), { recursive: true });
+  cpSync(join(root, 'proto'), join(copy.path, 'proto'), { recursive: true });
   for (const edit of edits) edit(join(copy.path, 'proto'));
   return await checkCompatibility(baseline, copy.path);
 }
@@ -55,6 +55,10 @@ const breakingEdits: Record<string, [Edit, RegExp]> = {
   'a field gains presence': [
     replace(types, 'uint32 major = 1;', 'optional uint32 major = 1;'),
     /FIELD_SAME_CARDINALITY.*"major"/,
+  ],
+  'a field gains presence in a file that buf.yaml exempts': [
+    replace('client/producer.proto', 'bool is_retry = 19;', 'optional bool is_retry = 19;'),
+    /FIELD_SAME_CARDINALITY.*"is_retry"/,
   ],
   'a field becomes repeated': [
     replace(types, 'string rack_id = 2;', 'repeated string rack_id = 2;'),
@@ -162,6 +166,11 @@ test('an exception covers only its own change of its own field, and fails once i
   assert.match(output, /FIELD_SAME_CARDINALITY.*"compression_type" on message "Record"/);
   assert.match(output, /FIELD_SAME_CARDINALITY.*"key" on message "Record".*"repeated"/);
   assert.match(output, /exception that buf no longer reports.*"value"/);
+});
+
+test('plain buf breaking passes against the last release', async () => {
+  const { code, output } = await runTool('buf', ['breaking', '--against', `proto/baseline/${lastRelease}.binpb`]);
+  assert.deepEqual({ code, output }, { code: 0, output: '' });
 });
 
 test('the check fails if buf cannot compare', async () => {

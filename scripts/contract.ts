@@ -1,7 +1,7 @@
 /**
- * Decides whether proto/ is compatible with an image in proto/baseline. The rules are those of buf.yaml, which can make an
- * exception only for all baselines and a whole file. An exception here covers one change of one field against one baseline.
- * Users run plain `buf breaking` against a released baseline, so an exception there needs an upgrade step in the changelog.
+ * Decides whether proto/ is compatible with an image in proto/baseline. buf.yaml can make an exception only for all baselines
+ * and a whole file, so this applies buf's strictest rules without it. An exception here covers one change of one field against
+ * one baseline. One for a released baseline also needs an entry in buf.yaml, and an upgrade step in the changelog.
  */
 import { globSync } from 'node:fs';
 import { basename } from 'node:path';
@@ -48,9 +48,11 @@ const exceptions: Readonly<Record<string, readonly Finding[]>> = {
 /** The exit code with which buf reports findings. Any other failure means that it has not compared anything. */
 const findingsCode = 100;
 
-/** `folder` holds buf.yaml and proto/. */
+const strictConfig = JSON.stringify({ version: 'v2', modules: [{ path: 'proto' }], breaking: { use: ['FILE'] } });
+
+/** `folder` holds proto/. */
 export async function checkCompatibility(baseline: string, folder: string = root): Promise<ToolResult> {
-  const flags = ['--against', `proto/baseline/${baseline}.binpb`, '--error-format', 'json'];
+  const flags = ['--config', strictConfig, '--against', `proto/baseline/${baseline}.binpb`, '--error-format', 'json'];
   const result = await runTool('buf', ['breaking', ...flags], { folder });
   if (result.code !== 0 && result.code !== findingsCode) return result;
   const lines = result.output.split('\n').filter((line) => line.startsWith('{'));

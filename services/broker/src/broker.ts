@@ -81,8 +81,6 @@ export interface BrokerPorts {
   readonly dataLoss?: ServiceContext['dataLoss'];
   /** See `ServiceContext`. */
   readonly memoryBudget?: ServiceContext['memoryBudget'];
-  /** The broker belongs to a server with `cluster.address`, whose cluster adds replicas as it grows. */
-  readonly canGrow?: boolean | undefined;
   /** Called once if the broker cannot continue because a newer incarnation has started. Dispose of the broker then. */
   readonly onFatal: (error: unknown) => void;
   /** Called if the broker runs in open mode and the cluster is secured. It must then be stopped. */

@@ -21,7 +21,7 @@ export const brokerService: ServiceDefinition<typeof brokerSchema, Broker> = {
   stopDeadlineMs: (config) =>
     config.broker['drain-ms'] + Math.max(closeMs, (config.backup?.['shutdown-ms'] ?? 0) + closeMs / 2),
   async start(config, context) {
-    const { logger, stopping, fail, localLanes, localControllerId, dataLoss, memoryBudget, server } = context;
+    const { logger, stopping, fail, localLanes, localControllerId, dataLoss, memoryBudget } = context;
     const { partitions, 'open-segments': openSegments } = config.limits;
     await checkOpenFiles(openSegments + partitions + defaultListenerLimits.connectionsMax, logger);
     return await createBroker(config, {
@@ -32,7 +32,6 @@ export const brokerService: ServiceDefinition<typeof brokerSchema, Broker> = {
       dataLoss,
       memoryBudget,
       listServerDirectory: context.listServerDirectory,
-      canGrow: server !== undefined,
       onFatal: (error) => fail('the broker hit an unrecoverable error', error),
       onSecuredData: (error) => fail(error.message, error, { needsOperator: true }),
       onLastUploadFailed: () => {

@@ -203,7 +203,8 @@ describe('the runbooks', needsHosts, () => {
     await type('for id in 1 2 3; do fleetmq controller add');
     assert.equal((await first.run('fleetmq controller status')).match(/^ *\d .*\b(leader|follower)\b/gm).length, 3);
     assert.equal((await type('fleetmq broker list')).match(/active/g).length, 3);
-    await type('for topic in');
+    const isReplicated = async () => !(await first.run('fleetmq cluster health -o json')).includes('NOT_REPLICATED');
+    await waitFor('the new replicas', isReplicated, { retryErrors: true });
     const peers = 'quorum: { peers: [1@10.0.0.1:7621, 2@10.0.0.2:7621, 3@10.0.0.3:7621]';
     for (const host of hosts)
       await host.edit('/etc/fleetmq/controller.yaml', (config) => config.replace(/^quorum: .*\]/m, peers));
@@ -335,7 +336,8 @@ describe('the runbooks', needsHosts, () => {
 
   test('decommission a broker', async () => {
     // With three replicas, the other two brokers could not take this one's.
-    await first.run(commands.take('for topic in').replace('-r 3', '-r 2'));
+    await first.run(`for topic in $(fleetmq topic list --internal | awk 'NR > 1 { print $1 }'); do
+      fleetmq partition move "$topic" -r 2; done`);
     await confirm('fleetmq broker drain ID', { ID: 3 });
     await confirm('--move-replicas', { ID: 3 });
     await hosts[2].run('sudo systemctl stop fleetmq@broker');

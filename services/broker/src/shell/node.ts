@@ -86,8 +86,6 @@ export interface BrokerNodePorts
   readonly dataLoss?: AbortController | undefined;
   /** See `ServiceContext`. */
   readonly memoryBudget?: MemoryBudget | undefined;
-  /** The broker belongs to a server with `cluster.address`, whose cluster adds replicas as it grows. */
-  readonly canGrow?: boolean | undefined;
   /** Called once if the node cannot continue because a newer incarnation has started. Dispose of the node then. */
   readonly onFatal: (error: unknown) => void;
   /** See `BrokerPorts`. */
