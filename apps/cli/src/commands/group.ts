@@ -11,8 +11,8 @@ import {
 import { errorName, formatTopicPartition } from '@fleetmq/shared';
 import { say } from '../output/notices.ts';
 import { type Block, type Column, plainOf, printOne, printRows, table } from '../output/print.ts';
-import { type CommonOptions, ifAvailable, pause, withClient } from '../session.ts';
 import { countOf } from '../output/words.ts';
+import { type CommonOptions, ifAvailable, pause, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
 
 const groupColumns: Column<GroupSummary>[] = [
