@@ -153,8 +153,11 @@ export const rows: Row[] = [
     method: 'AdminService.UnregisterBroker',
     doneCode: 'BROKER_NOT_FOUND',
     async prepare({ rpc, fleet }) {
+      // With three brokers in service, the cluster would give the spare one replicas.
+      await fleet.client.admin.drainBroker(2);
       await fleet.broker(3).start();
       await fenceSpareBroker(fleet);
+      await fleet.client.admin.drainBroker(2, { cancel: true });
       return { request: { brokerId: 3 }, state: () => brokerState(rpc, 3) };
     },
   },
