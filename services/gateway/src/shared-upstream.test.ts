@@ -74,7 +74,7 @@ test('subscribers at the tail share one upstream, which sends each record once',
 
 test('subscribers with different settings do not share', async () => {
   await using partition = await newPartition();
-  const settings = [{}, { isolationLevel: IsolationLevel.READ_COMMITTED }, { acceptedCodecs: [1] }, { maxBytes: 99 }];
+  const settings = [{}, { isolationLevel: IsolationLevel.READ_UNCOMMITTED }, { acceptedCodecs: [1] }, { maxBytes: 99 }];
   const subscribers = await Promise.all([...settings, ...settings].map((init) => partition.subscribe(init)));
   await partition.untilUpstreams(settings.length);
   partition.append('1');

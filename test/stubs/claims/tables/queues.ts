@@ -83,7 +83,7 @@ export async function prepare(rpc, { fleet }) {
   const { queues } = fleet.client.admin;
   for (const name of ['empty', 'delayed', 'scheduled', 'drained', 'results'])
     await queues.create(name, { partitions: 1, keepResultsMs: dayMs });
-  await queues.create('jobs', { partitions: 1, backoffMs, backoffMaxMs: backoffMs, leaseMs: 3_600_000 });
+  await queues.create('jobs', { partitions: 1, backoffMs, maxBackoffMs: backoffMs, leaseMs: 3_600_000 });
   await rpc.Publish({ topic: 'jobs', messages: times(150, () => ({})) });
   await rpc.Publish({ topic: 'log', messages: times(101, () => ({})) });
   await publish(rpc, { delay: duration(100 * dayMs) }, { topic: 'delayed' });
