@@ -65,6 +65,13 @@ for (const [listener, rpc] of Object.entries(listeners)) {
       await assert.rejects(rpc.ResetOffsets({ groupId: 'g', partitions: [missing], position: { offset: 0 } }));
     });
 
+    test('a group is not reset to an offset past the end, such as a time', async () => {
+      const partitions = [await createPartition()];
+      const reset = (offset) => rpc.ResetOffsets({ groupId: 'late', partitions, position: { offset } });
+      await assert.rejects(reset(Date.now()), { code: status.OUT_OF_RANGE });
+      await reset(0);
+    });
+
     test('outside a transaction, the other writes of a call keep their results', async () => {
       const topicPartition = await createPartition();
       const requests = [large, 'small'].map((value) => ({ topicPartition, records: recordsWith([value]) }));

@@ -34,6 +34,14 @@ export async function resetOffsets(
   );
 }
 
+/** Such an offset is probably a time, and moving the group to the end instead would skip all that it has not read. */
+function assertReached({ position }: OffsetReset['position'], places: readonly (number | DomainError)[]): void {
+  const offsets = places.filter((place) => typeof place === 'number');
+  if (position.case !== 'offset' || offsets.length === 0 || offsets.some((offset) => offset >= position.value)) return;
+  const text = `offset ${position.value} is past the end of every chosen partition: give a time as a timestamp, or choose the latest offset`;
+  throw new DomainError('OFFSET_OUT_OF_RANGE', text);
+}
+
 async function store(
   { groupId, partitions: targets, position, isDryRun }: OffsetReset,
   host: GroupHost,
@@ -41,6 +49,7 @@ async function store(
   signal: AbortSignal,
 ): Promise<OffsetAnswer[]> {
   const places = await peers.offsetsAt(targets, position, signal);
+  assertReached(position, places);
   const found = targets.flatMap((target, index): OffsetToCommit[] => {
     const offset = places[index];
     return typeof offset === 'number' ? [{ ...target, offset, leaderEpoch: 0, metadata: '', topicId: '' }] : [];
