@@ -43,7 +43,7 @@ breaking:
     # A field that becomes repeated is still refused in the files below.
     - FIELD_WIRE_JSON_COMPATIBLE_CARDINALITY
   ignore_only:
-    # acks and isolation_level have become optional in 0.10.0. scripts/contract.ts checks that no other field has.
+    # acks, base_sequence and isolation_level have become optional in 0.10.0. scripts/contract.ts checks that no other field has.
     FIELD_SAME_CARDINALITY:
       - proto/client/consumer.proto
       - proto/client/producer.proto

@@ -34,6 +34,7 @@ const designDefaults: readonly Finding[] = [
 ];
 const releasedDefaults: readonly Finding[] = [
   ...designDefaults,
+  gainedPresence('client/producer', 'ProduceRequest', 12, 'base_sequence'),
   gainedPresence('client/consumer', 'FetchBatchRequest', 9, 'isolation_level'),
   gainedPresence('client/consumer', 'SubscribeRequest', 5, 'isolation_level'),
   gainedPresence('client/consumer', 'ListOffsetsRequest', 4, 'isolation_level'),

@@ -161,22 +161,22 @@ describe("a transaction's writes without base_sequence", () => {
     return { topicPartition, ids, requestOf, write, commit };
   }
 
-  test('are all stored, except a copy of the first, whose response says so', async () => {
+  test('are all stored, except a copy of the first, which is refused', async () => {
     const { write, commit } = await begin();
     const outcomes = [];
     for (const value of 'abbacdea') outcomes.push(await write(value));
     const stored = (offset) => `stored at ${offset}`;
-    // The partition has forgotten the first batch's response by the time of the last write.
     assert.deepEqual(outcomes, [
       ...[0, 1, 2].map(stored),
-      'duplicate of 0',
+      'OUT_OF_ORDER_SEQUENCE',
       ...[3, 4, 5].map(stored),
       'OUT_OF_ORDER_SEQUENCE',
     ]);
     assert.equal((await commit()).join(''), 'abbcde');
     await write('a');
-    await write('b');
-    assert.equal((await commit()).join(''), 'abbcdeab');
+    assert.equal(await write('a', { baseSequence: 0 }), 'duplicate of 7');
+    assert.equal(await write('a', { baseSequence: 1 }), 'stored at 8');
+    assert.equal((await commit()).join(''), 'abbcdeaa');
   });
 
   test('are refused, and not dropped as a retry, once the first has been deleted', async () => {

@@ -101,7 +101,7 @@ export function encodeProduce(
   if (identity !== undefined) {
     writer.varint64Field(ProduceRequestField.producerId, identity.producerId);
     writer.varintField(ProduceRequestField.producerEpoch, identity.producerEpoch);
-    writer.varintField(ProduceRequestField.baseSequence, baseSequence);
+    writer.presentVarintField(ProduceRequestField.baseSequence, baseSequence);
   }
   if (transactionalId !== undefined) {
     writer.varintField(ProduceRequestField.transactional, 1);

@@ -42,7 +42,8 @@ export interface ProduceSummary {
   readonly correlationId: bigint;
   readonly producerId: bigint;
   readonly producerEpoch: number;
-  readonly baseSequence: number;
+  /** Undefined if the caller has not numbered its records. */
+  readonly baseSequence: number | undefined;
   readonly resumesSequence: boolean;
   readonly isRetry: boolean;
   readonly hasDefaultTimes: boolean;
@@ -96,7 +97,7 @@ function parseRequest(request: Uint8Array): ProduceSummary {
     correlationId: 0n,
     producerId: 0n,
     producerEpoch: 0,
-    baseSequence: 0,
+    baseSequence: undefined,
     resumesSequence: false,
     isRetry: false,
     hasDefaultTimes: false,

@@ -94,7 +94,7 @@ export function assertPartOfTransaction(transactionalId: string, attributes: num
 export interface LooseBatchFields {
   readonly producerId: bigint;
   readonly producerEpoch: number;
-  readonly baseSequence: number;
+  readonly baseSequence: number | undefined;
   readonly idempotencyKey: Uint8Array | undefined;
   readonly transactional: boolean;
 }
@@ -170,7 +170,7 @@ function headerOf(records: LooseRecords, fields: LooseBatchFields, nowMs: number
   header.recordsBytes = records.bytes;
   header.producerId = fields.producerId;
   header.producerEpoch = fields.producerEpoch;
-  header.baseSequence = fields.baseSequence;
+  header.baseSequence = fields.baseSequence ?? 0;
   if (fields.transactional) header.attributes = attribute.transactional;
   if (fields.idempotencyKey !== undefined) header.idempotencyKey = decodeText(fields.idempotencyKey);
   return header;

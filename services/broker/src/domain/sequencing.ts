@@ -1,5 +1,5 @@
 /**
- * Decides what a batch's sequence number means. Protobuf cannot tell a `base_sequence` of 0 from one that was left out, so the number
+ * Decides what a batch's sequence number means. Older stubs leave out a `base_sequence` of 0, and some callers send 0 for none, so the number
  * alone must never make the leader take new records for a retry (P15).
  */
 import type { OpenTransaction, ProducerState } from '@fleetmq/log';
@@ -9,7 +9,8 @@ import { DomainError } from '@fleetmq/shared';
 /**
  * - `trusted`: a used number is a retry, whatever the records. Kafka clients and loads rely on that.
  * - `checked`: a used number is a retry if the records are the same, and is otherwise refused.
- * - `optional`: the number is 0 and may have been left out. A copy of the transaction's first batch is `checked`, and any other is `assigned`.
+ * - `optional`: the number is 0 and may have been left out. A copy of the transaction's first batch is `checked`, or refused if the
+ *   number was left out. Any other batch is `assigned`.
  * - `assigned`: the leader gives the batch the next number. Only an idempotency key identifies a retry.
  */
 export type SequenceRule = 'trusted' | 'checked' | 'optional' | 'assigned';
@@ -18,6 +19,8 @@ export interface SequencedRequest {
   readonly trustsSequence?: boolean | undefined;
   /** Whether the leader built the batch from unbatched records. */
   readonly isUnbatched?: boolean | undefined;
+  /** Whether the request had no `base_sequence`. */
+  readonly isUnnumbered?: boolean | undefined;
   /** See `ProduceRequest.is_retry`. */
   readonly isRetry?: boolean | undefined;
   /** Whether the request had no producer ID, and only its records named the transaction. */
@@ -62,6 +65,13 @@ export function reusedSequence(
     ? 'so this retry cannot be recognized. Give each request an idempotency_key'
     : `so nothing was written. Set base_sequence to ${nextSequenceOf(state, batch)}, the number of records that it has written there`;
   return new DomainError('OUT_OF_ORDER_SEQUENCE', `${used}, ${advice}`);
+}
+
+/** A copy of the transaction's first batch has no number. To take it for a retry could lose its records, and to store it could duplicate them. */
+export function unnumberedCopy(batch: ValidatedBatch, state: ProducerState | undefined): DomainError {
+  const same = "these are the same records as the transaction's first in this partition, so they may be a retry";
+  const advice = `Give each write an idempotency_key, or set base_sequence: ${nextSequenceOf(state, batch)} for new records, and 0 for a retry`;
+  return new DomainError('OUT_OF_ORDER_SEQUENCE', `${same}; nothing was written. ${advice}`);
 }
 
 /** An `optional` batch cannot be compared with the transaction's first. Either guess could lose or duplicate its records. */

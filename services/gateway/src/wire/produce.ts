@@ -62,7 +62,7 @@ export function readProduce(request: Uint8Array): ProduceCall {
 
 /** Returns the request for another attempt after one that may have been written. The leader would otherwise number it again. */
 export function asRetry(head: ProduceHead): ProduceHead {
-  if (head.summary?.baseSequence !== 0 || head.summary.batch !== undefined) return head;
+  if (head.summary === undefined || head.summary.baseSequence || head.summary.batch !== undefined) return head;
   const field = new WireWriter(8).varintField(ProduceRequestField.isRetry, 1).finish();
   return { ...head, request: concatBytes([head.request, field]), summary: { ...head.summary, isRetry: true } };
 }

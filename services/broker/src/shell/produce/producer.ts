@@ -157,6 +157,7 @@ export class Producer {
       // An Append is never part of a transaction.
       clientId: condition === undefined ? params.clientId : undefined,
       isUnbatched: batch === undefined,
+      isUnnumbered: params.baseSequence === undefined,
       isRetry,
       isTranscoded,
       trustsSequence: isTranscoded,

@@ -30,6 +30,7 @@ import {
   reusedSequence,
   sequenceRuleOf,
   undecidableSequence,
+  unnumberedCopy,
 } from '../../domain/sequencing.ts';
 import type { AppendRequest, Comparison } from './append-command.ts';
 import { WaitingBatches } from './waiting-batches.ts';
@@ -83,6 +84,7 @@ export class Sequencer {
       return undefined;
     }
     if (comparison !== undefined && comparison.isSame === undefined) throw undecidableSequence(batch, state);
+    if (comparison?.isSame && ask.isUnnumbered) throw unnumberedCopy(batch, state);
     const sequence = comparison?.isSame ? 0 : nextSequenceOf(state, batch);
     return sequence === batch.baseSequence ? batch : withBaseSequence(batch, sequence);
   }
