@@ -171,6 +171,6 @@ test("by the stated time, no file or object has the customer's text, and all oth
     assert.deepEqual(await readShop(client), expected);
   }
   await using restored = await startBackedUp(store.path);
-  await restore(restored.client);
+  await restore(restored.client, { confirmOpen: true });
   assert.deepEqual(await readShop(restored.client), expected);
 });

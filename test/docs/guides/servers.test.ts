@@ -69,7 +69,7 @@ describe('a cluster of servers', needsLinux, () => {
     await client.close();
     await kill(1);
     await readyLineOf(start(1, first));
-    client = stack.use(await connect({ url: `${network}1:7600`, ...login }));
+    client = stack.use(await connect({ url: `${network}1:7600`, discoverGateways: true, ...login }));
     const urls = [1, 2, 3].map((machine) => `${network}${machine}:7600`);
     await guide.run(
       `cp m1/security/ca.crt .; fleetmq login --url ${urls} --tls-ca ca.crt --user admin --password-file m1/security/admin.password`,
