@@ -153,7 +153,7 @@ test('the script of --print-acls passes through a shell, and creates the same ru
   const principal = "User:CN=o'neil $HOME,O=A\\, B";
   const rule = { principal, host: '*', allow: true, operation: 'ALL', resourceType: 'group', prefixed: false };
   await acls.create([
-    ...['a,b', ' padded ', '--yes', '$(echo x) `echo y` "z"; é', '*'].map((resourceName) => ({
+    ...['a,b', 'two  spaces', '--yes', '$(echo x) `echo y` "z"; é', '*'].map((resourceName) => ({
       ...rule,
       resourceName,
     })),

@@ -161,15 +161,13 @@ test('only the newest dead jobs are kept, and one that was replaced is not retri
   assert.equal('keepDeadCount' in (await queues.describe('dying')).settings, false);
 });
 
-test('maxWaitMs limits debouncing, and is ignored with a warning elsewhere', async (t) => {
+test('maxWaitMs limits debouncing, and is refused elsewhere', async () => {
   const queue = await create('debounced');
   const options = { jobId: 'page', ifPending: 'replace', delayMs: 2 * hourMs, maxWaitMs: hourMs };
   const { addedAtMs } = await queue.job(await queue.add(1, options));
   await queue.add(2, options);
   assert.partialDeepStrictEqual(await queue.job('page'), { value: 2, dueAtMs: addedAtMs + hourMs });
-  const warn = t.mock.method(console, 'warn', () => {});
-  assert.deepEqual((await queue.job(await queue.add(3, { maxWaitMs: 1 }))).headers, []);
-  assert.match(warn.mock.calls[0].arguments[0], /maxWaitMs.*ifPending/);
+  await assert.rejects(async () => queue.add(3, { maxWaitMs: 1 }), /maxWaitMs needs ifPending/);
 });
 
 test('a purge whose coordinator is down removes the jobs, and warns that IDs may remain', async (t) => {

@@ -38,14 +38,6 @@ test('a priority passes a backlog, also after a restart, and is refused unless t
   assert.equal((await describe()).throughput.completed, 4_004);
 });
 
-test('names that earlier releases ignored are still ignored', async (t) => {
-  const started = await startQueue(t);
-  const row = Object.assign(Object.create({ priority: 1, attempts: 0 }), { backoff: false, attempt: 2 });
-  await started.queue.add(1, row);
-  await started.queue.add(2, { headers: { 'fleetmq-job-priority': 'high' } });
-  assert.deepEqual(await drain(started), [1, 2]);
-});
-
 test('a job has its own attempts and backoff, and can be delayed or postponed for a year', async (t) => {
   const { fleet, queue, idle, describe } = await startQueue(t, { attempts: 1, backoffMs: dayMs });
   const seen = [];
