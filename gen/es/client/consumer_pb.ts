@@ -2231,8 +2231,8 @@ export type ResetOffsetsRequest = Message<"rustmq.client.ResetOffsetsRequest"> &
   partitions: TopicPartition[];
 
   /**
-   * The new position. Set exactly one of position and back. An offset is clamped to each partition's range, but fails with
-   * OFFSET_OUT_OF_RANGE if it is past the end of all of them.
+   * The new position. Set exactly one of position and back. An offset is clamped to each partition's range. One that is
+   * past the end of all of them, and as large as a time in milliseconds, fails with OFFSET_OUT_OF_RANGE.
    *
    * @generated from field: rustmq.client.StartPosition position = 5;
    */

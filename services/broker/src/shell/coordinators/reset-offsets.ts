@@ -34,10 +34,14 @@ export async function resetOffsets(
   );
 }
 
-/** Such an offset is probably a time, and moving the group to the end instead would skip all that it has not read. */
+/** September 2001, in milliseconds. */
+const timeMinMs = 1e12;
+
+/** Refuses an offset that must be a time, because moving the group to the end instead would skip all that it has not read. */
 function assertReached({ position }: OffsetReset['position'], places: readonly (number | DomainError)[]): void {
   const offsets = places.filter((place) => typeof place === 'number');
-  if (position.case !== 'offset' || offsets.length === 0 || offsets.some((offset) => offset >= position.value)) return;
+  if (position.case !== 'offset' || position.value < timeMinMs) return;
+  if (offsets.length === 0 || offsets.some((offset) => offset >= position.value)) return;
   const text = `offset ${position.value} is past the end of every chosen partition: give a time as a timestamp, or choose the latest offset`;
   throw new DomainError('OFFSET_OUT_OF_RANGE', text);
 }
