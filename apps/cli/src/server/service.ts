@@ -13,6 +13,7 @@ import { pathToFileURL } from 'node:url';
 import { type Broker, brokerService } from '@fleetmq/broker/service';
 import { type Controller, controllerService } from '@fleetmq/controller/service';
 import { gatewayService } from '@fleetmq/gateway/service';
+import { isSecuredData } from '@fleetmq/metadata/internal';
 import { assert, DomainError, isDomainError } from '@fleetmq/shared';
 import { type ConfigSchema, type ServiceContext, type ServiceDefinition, valueAt } from '@fleetmq/shared/node';
 import {
@@ -257,7 +258,7 @@ async function waitForLeader(
 
 /** A new cluster refuses logins until it has its administrator and then its token keys. The controller logs a failure. */
 async function waitForLogins({ node: { stateMachine } }: Controller, stopping: AbortSignal): Promise<void> {
-  const hasKeys = (): boolean => stateMachine.image.security.list('token-key').length > 0;
+  const hasKeys = (): boolean => isSecuredData(stateMachine.image.security);
   for (let tries = 0; tries < 500 && !hasKeys() && !stopping.aborted; tries++) await delay(10);
 }
 
