@@ -40,9 +40,8 @@ export {
   healthRoutes,
   type ServingStatus,
 } from './server/health-service.ts';
-export { holdUntilLeft, notTaken, observeAnswers } from './server/held-answers.ts';
 export type { KafkaSocket } from './server/kafka-socket.ts';
-export { listenerLimitsOf, listenerSettings } from './server/listener-settings.ts';
+export { listenerLimitsOf, listenerSettings, observeResponses } from './server/listener-settings.ts';
 export { reflectionRoutes } from './server/reflection.ts';
 export * from './server/rpc-server.ts';
 export { defaultListenerLimits, type ListenerLimits, type NodeHandler } from './server/rpc-server-limits.ts';

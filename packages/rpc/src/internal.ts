@@ -2,16 +2,16 @@
 
 export { DeadlinePassed } from './call/call.ts';
 export { methodTable } from './call/method-table.ts';
-export { type OnLeft, type Push, pushKey, readAtKey } from './call/push.ts';
+export { type OnLeft, type Push, pushKey } from './call/push.ts';
 export * from './call/refusals.ts';
 export { retryPolicy } from './call/retry-policy.ts';
 export { headerReader } from './call/routes.ts';
-export { piecesOf, sizeOf } from './lane/frames.ts';
+export { buffersOf, discardMessage, piecesOf, sizeOf, slicesOf } from './lane/frames.ts';
 export { retireConnection, whenClosed } from './server/connection.ts';
 export { gatewayDirectoryRoutes } from './server/gateway-directory.ts';
-export { responseEndKey } from './server/held-answers.ts';
 export { conditionToProto, nodeConditionRoutes, reportedMax } from './server/node-conditions.ts';
 export { decodeRequest, onLane } from './server/on-lane.ts';
+export { budgetFull, uncountedBytesMax } from './server/response-writer.ts';
 export { isEndedByServer } from './server/server-ends.ts';
 export { isTestedNode, testedNodeVersions } from './tested-node.ts';
 export { streamHeaders } from './web/stream-headers.ts';

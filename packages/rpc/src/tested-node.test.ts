@@ -4,10 +4,13 @@ import { Writable } from 'node:stream';
 import { describe, test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { silentLogger } from '@fleetmq/shared';
+import { HandClock } from '@fleetmq/shared/testing';
 
 // The version is read on import.
 Object.defineProperty(process.versions, 'node', { value: '26.999.0' });
 const { writeFrame } = await import('./lane/frames.ts');
+const { createCallEnvironment } = await import('./call/environment.ts');
+const { ResponseWriter } = await import('./server/response-writer.ts');
 const { unknownConnection } = await import('./server/connection.ts');
 const { kafkaSocketOf } = await import('./server/kafka-socket.ts');
 const { startServer } = await import('./testing/rpc-server.ts');
@@ -33,7 +36,11 @@ function retainingStream(error?: Error) {
 
 const senders = {
   'a request': (stream, message) => writeFrame(stream, message),
-  'a response': (stream, message) => writeFrame(stream, message, undefined, unknownConnection),
+  'a response'(output, message) {
+    const environment = createCallEnvironment({}, new HandClock());
+    const outlet = { output, connection: unknownConnection, windowBytes: 2 ** 20 };
+    new ResponseWriter({}, environment, outlet, { bufferBytes: 0 }).write(message);
+  },
   'a Kafka response': (stream, { pieces, release }) =>
     kafkaSocketOf(stream, new AbortController().signal).write(pieces).then(release),
 };

@@ -29,7 +29,6 @@ export { withoutStack } from './errors/without-stack.ts';
 export { combineCrc32, tableChecksum, tableCrc } from './hashes/crc32.ts';
 export { murmur2, partitionOfKey } from './hashes/murmur2.ts';
 export * from './ids.ts';
-export { AnswerMemory, type AnswerMemoryOptions, type HeldAnswer } from './memory/answer-memory.ts';
 export { BufferPool, type BufferPoolOptions, CountedLease, type Lease, poisonByte } from './memory/buffer-pool.ts';
 export { Slabs, transientBytes } from './memory/slabs.ts';
 export * from './ports/forwarding-disk.ts';

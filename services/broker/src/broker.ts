@@ -12,6 +12,7 @@ import { type EndpointImage, urlOfEndpoint } from '@fleetmq/metadata';
 import { defaultInflationLimits } from '@fleetmq/record';
 import {
   createHealthState,
+  type GateCall,
   type HealthState,
   internalLimits,
   listenerLimitsOf,
@@ -32,6 +33,7 @@ import {
   silentLogger,
   type Timers,
 } from '@fleetmq/shared';
+import type { Claim } from '@fleetmq/shared/internal';
 import {
   addDiskMetrics,
   addProcessMetrics,
@@ -285,9 +287,10 @@ async function openListeners(
     onLimit: (error: DomainError) => node.conditions.noteRefusal(error),
   };
   const limits = { ...listenerLimitsOf(config.limits), drainMs: drainCallsMs };
+  const claimFor = ({ connection }: GateCall): Claim => node.budgets.responses.claim(connection);
   const open: TransportSecurity['listen'] = async (...options) => opened.use(await security.listen(...options));
   return {
-    client: await open('client', { ...shared, listen: config.listen.client, services: client, limits }),
+    client: await open('client', { ...shared, listen: config.listen.client, services: client, limits, claimFor }),
     internal: await open('internal', {
       ...shared,
       listen: config.listen.internal,

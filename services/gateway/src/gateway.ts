@@ -11,7 +11,7 @@ import { ProcessEvaluator } from '@fleetmq/query/process';
 import {
   createLocalTransport,
   type LaneTransport,
-  observeAnswers,
+  observeResponses,
   openTransportSecurity,
   type RpcPool,
   type TransportSecurity,
@@ -240,7 +240,7 @@ function addNodeMetrics(
   security.addMetrics(metrics);
   addQueryMetrics(metrics, node.queries, evaluator);
   addKeyMetrics(metrics, node.keys);
-  observeAnswers(metrics, 'fleetmq_gateway', node.answers);
+  observeResponses(metrics, 'fleetmq_gateway', node.budgets);
 }
 
 function addQueryMetrics(metrics: MetricsRegistry, queries: Queries, evaluator: ProcessEvaluator): void {

@@ -64,6 +64,7 @@ async function openClientListener(
 ): Promise<RpcServer> {
   const { config, security, services, health, readiness, metrics, logger } = options;
   const { listen } = config;
+  const { budgets } = options.node;
   const allowsOrigin = originMatcher(config.cors.origins ?? loopbackOrigins);
   return await security.listen('client', {
     listen: { host: listen.client.host, port: listen.client.port },
@@ -75,7 +76,8 @@ async function openClientListener(
     health,
     streamsCalls: true,
     buffers: options.buffers,
-    largeRequests: takesLargeRequestsInTurn(config) ? options.node.upstreams.largeWrites : undefined,
+    largeRequests: limitsLargeRequests(config) ? budgets.batches : undefined,
+    claimFor: (call) => budgets.claimFor(call),
     reflection: config.reflection.enabled,
     logger,
     onCall: observeCalls(metrics),
@@ -87,8 +89,8 @@ async function openClientListener(
   });
 }
 
-/** A turn includes the upload, so it would only slow down a gateway that has enough memory. */
-function takesLargeRequestsInTurn({ limits }: GatewayConfig): boolean {
+/** A request keeps its memory during the upload, so this would only slow down a gateway that has enough. */
+function limitsLargeRequests({ limits }: GatewayConfig): boolean {
   const isLimited = (memoryLimitBytes() ?? ampleBytes) < ampleBytes;
   return isLimited && limits['message-bytes'] > ordinaryBufferBytesMax;
 }

@@ -9,12 +9,12 @@
 import type { DescMethod } from '@bufbuild/protobuf';
 import { type ContextValues, createContextValues } from '@connectrpc/connect';
 import { DomainError, type Timer } from '@fleetmq/shared';
+import type { Claim } from '@fleetmq/shared/internal';
 import { type RawMessage, sizeOf } from '../lane/frames.ts';
 import type { PeerConnection } from '../server/connection.ts';
 import { drainingOf } from '../server/connection-age.ts';
 import type { CallEnvironment } from './environment.ts';
 import { toDomainError } from './errors.ts';
-import { RequestTurns } from './request-turns.ts';
 import { methodPath, type RawContext } from './routes.ts';
 
 /** What a transport provides for one call. */
@@ -56,6 +56,8 @@ export class Call implements RawContext {
   readonly header: RawContext['header'];
   readonly onClose: RawContext['onClose'];
   readonly giveUp: RawContext['giveUp'];
+  /** Set by the call's `ResponseWriter`. */
+  readAtMs: number | undefined;
   readonly #source: CallSource;
   readonly #environment: CallEnvironment;
   readonly #startedAtMs: number;
@@ -66,7 +68,10 @@ export class Call implements RawContext {
   #controller: AbortController | undefined;
   #responses: AsyncIterator<unknown> | undefined;
   #rejectStep: ((error: unknown) => void) | undefined;
-  #turns: RequestTurns | undefined;
+  /** The memory of the large requests that have no response yet, oldest first. */
+  #requestClaims: Claim[] | undefined;
+  /** The memory of the next response, until a transport takes it. */
+  #responseClaim: Claim | undefined;
   #isOver = false;
   #error: DomainError | undefined;
   #thrown: unknown;
@@ -111,12 +116,33 @@ export class Call implements RawContext {
     return this.#thrown;
   }
 
-  /** A transport awaits this before it reads a large request. It is undefined if the server needs no turns. */
-  takeTurn(): Promise<void> | undefined {
-    const { largeRequests } = this.#environment;
-    if (largeRequests === undefined || this.#isOver) return undefined;
-    this.#turns ??= new RequestTurns(largeRequests, this.signal);
-    return this.#turns.take();
+  /**
+   * A transport awaits this before it reads a large request, while flow control holds the client back. The memory stays reserved
+   * until the request has its response. It is undefined if the server does not limit requests, and also resolves if the call fails.
+   */
+  reserveRequest(bytes: number): Promise<void> | undefined {
+    const claim = this.#isOver ? undefined : this.#environment.largeRequests?.claim(this);
+    if (claim === undefined) return undefined;
+    this.#requestClaims ??= [];
+    this.#requestClaims.push(claim);
+    return claim.wait(bytes, this.signal).catch(() => undefined);
+  }
+
+  adopt(claim: Claim): void {
+    this.takeClaim()?.release();
+    if (this.#isOver) claim.release();
+    else this.#responseClaim = claim;
+    claim.watch(this);
+  }
+
+  /**
+   * A transport that sends a response later takes its claim as soon as it gets the response. Otherwise the memory is freed when the
+   * call ends, or when the next response is requested.
+   */
+  takeClaim(): Claim | undefined {
+    const claim = this.#responseClaim;
+    this.#responseClaim = undefined;
+    return claim;
   }
 
   /** Starts the caller's deadline and runs the gate. A transport calls this before it reads the request. It never throws. */
@@ -208,7 +234,7 @@ export class Call implements RawContext {
           this.#end(undefined);
           onSuccess();
         } else {
-          this.#turns?.endOldest();
+          this.#requestClaims?.shift()?.release();
           send(next.value, resume);
         }
       } catch (error) {
@@ -259,6 +285,7 @@ export class Call implements RawContext {
   /** The handler starts when its first response is requested. */
   #puller<Value>(handle: () => AsyncIterable<Value>): () => Promise<IteratorResult<Value>> {
     return () => {
+      this.takeClaim()?.release(true);
       this.#responses ??= handle()[Symbol.asyncIterator]();
       return this.#responses.next() as Promise<IteratorResult<Value>>;
     };
@@ -289,7 +316,8 @@ export class Call implements RawContext {
     this.#isOver = true;
     this.#error = error;
     this.#timer?.cancel();
-    this.#turns?.close();
+    for (const claim of this.#requestClaims ?? []) claim.release();
+    this.takeClaim()?.release(error === undefined);
     calls.delete(this.#entry);
     this.#entry.call = undefined;
     onCall?.({ method: this.method, code: error?.code ?? 'OK', durationMs: clock.monotonicMs() - this.#startedAtMs });

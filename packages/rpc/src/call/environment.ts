@@ -9,8 +9,8 @@ import {
   silentLogger,
   type Timers,
 } from '@fleetmq/shared';
-import type { TurnSource } from './request-turns.ts';
-import type { Gate } from './routes.ts';
+import type { Claim, MessageBudget } from '@fleetmq/shared/internal';
+import type { Gate, GateCall } from './routes.ts';
 
 export interface LaneLimits {
   /** Largest request message, in bytes. Default 4 MiB. */
@@ -27,8 +27,10 @@ export interface LaneLimits {
   readonly requestTimeoutMs: number;
   /** A caller that takes nothing for so long loses its stream. Default 5 min. */
   readonly stallMs: number;
-  /** After the status is decided, the last bytes must leave by then. Default 30 s. */
+  /** The same, once the status is decided. Default 30 s. */
   readonly flushMs: number;
+  /** A response is written in slices of at most this size, which show that its caller is reading. Default 256 KiB. */
+  readonly sliceBytes: number;
 }
 
 export const defaultLaneLimits: LaneLimits = {
@@ -40,6 +42,7 @@ export const defaultLaneLimits: LaneLimits = {
   requestTimeoutMs: 30_000,
   stallMs: 300_000,
   flushMs: 30_000,
+  sliceBytes: 256 * 1024,
 };
 
 export interface CallObservation {
@@ -56,15 +59,17 @@ export interface CallOptions {
   readonly gate?: Gate | undefined;
   /** The pool in which large requests are assembled. A handler may release `buffers.leaseOf(request)` when it is done. */
   readonly buffers?: BufferPool | undefined;
-  /** If set, a request of over 4 MiB is read only in a turn. */
-  readonly largeRequests?: TurnSource | undefined;
+  /** If set, a request of over 4 MiB is read only once it has memory there. */
+  readonly largeRequests?: Pick<MessageBudget, 'claim'> | undefined;
+  /** Creates the claim of a response whose handler has reserved nothing. Without it, such a response is not counted. */
+  readonly claimFor?: ((call: GateCall) => Claim) | undefined;
   /** Called with the error of each call that fails with LIMIT_EXCEEDED, and for each connection that is refused. */
   readonly onLimit?: ((error: DomainError) => void) | undefined;
   /** Called once per call with its outcome, for metrics. It must not throw. */
   readonly onCall?: ((observation: CallObservation) => void) | undefined;
 }
 
-type OptionalHook = 'onLimit' | 'largeRequests';
+type OptionalHook = 'onLimit' | 'largeRequests' | 'claimFor';
 
 export interface CallEnvironment extends Required<Omit<CallOptions, OptionalHook>>, Pick<CallOptions, OptionalHook> {
   readonly limits: LaneLimits;
@@ -82,6 +87,7 @@ export function createCallEnvironment(
     gate,
     buffers,
     largeRequests,
+    claimFor,
     onCall,
     onLimit,
   }: CallOptions,
@@ -95,6 +101,7 @@ export function createCallEnvironment(
     gate,
     buffers,
     largeRequests,
+    claimFor,
     onCall,
     onLimit,
     clock,

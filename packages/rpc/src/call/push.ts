@@ -17,11 +17,3 @@ export type Push = (response: RawMessage, onLeft?: OnLeft) => boolean;
 export const pushKey: ContextKey<Push | undefined> = createContextKey<Push | undefined>(undefined, {
   description: 'push',
 });
-
-/** Returns when the client last took a part of a large response, on the monotonic clock. Set by the transports that can push. */
-export const readAtKey: ContextKey<(() => number) | undefined> = createContextKey<(() => number) | undefined>(
-  undefined,
-  {
-    description: 'readAt',
-  },
-);

@@ -10,6 +10,7 @@
 import type { DescMethod, DescService } from '@bufbuild/protobuf';
 import type { ContextValues, ServiceImpl } from '@connectrpc/connect';
 import type { DomainError } from '@fleetmq/shared';
+import type { Claim } from '@fleetmq/shared/internal';
 import type { RawMessage } from '../lane/frames.ts';
 import type { PeerConnection } from '../server/connection.ts';
 import { type TypedHandler, withVersionCheck } from './version-check.ts';
@@ -33,11 +34,12 @@ export interface RawContext {
   readonly connection: PeerConnection;
   /** What the gate and others have learnt about this call, such as its principal. */
   readonly values: ContextValues;
-  /**
-   * Calls back once, when the last bytes of the response have been sent, or dropped by a reset. It is absent if the
-   * transport copies a response as soon as the handler returns it.
-   */
-  readonly onClose?: ((callback: (wasReset: boolean) => void) => void) | undefined;
+  /** Calls back once, when the call's HTTP stream has closed. Not every transport has it. */
+  readonly onClose?: ((callback: () => void) => void) | undefined;
+  /** Takes over the memory that the handler has reserved for its next response, and frees it once that has been sent. */
+  adopt(claim: Claim): void;
+  /** When the client last took a part of a large response, on the monotonic clock. */
+  readonly readAtMs?: number | undefined;
   /** Abandons a client that does not read, even if the outcome is decided. The lane resets the stream with ENHANCE_YOUR_CALM. */
   readonly giveUp?: ((reason: DomainError) => void) | undefined;
 }

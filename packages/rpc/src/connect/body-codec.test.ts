@@ -5,6 +5,7 @@ import { createMethodSerializationLookup } from '@connectrpc/connect/protocol';
 import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { atOnce } from '@fleetmq/shared/internal';
 import { defaultLaneLimits } from '../call/environment.ts';
+import { joinPieces } from '../lane/frames.ts';
 import { BodyCodec } from './body-codec.ts';
 import { defaultOptions, ownOptionsOf } from './method-options.ts';
 
@@ -88,7 +89,10 @@ test("a response has the library's bytes, and takes steps in proportion to its s
   for (const count of [0, 1, 45, 46, 47, 48, 49, 1_000]) {
     const message = create(method.output, { messages: messagesOf(count), cursor: 'c', warnings: ['a', 'b'] });
     const bytes = toBinary(method.output, message);
-    assert.deepEqual(atOnce(codec.encode(bytes, false)), Buffer.from(library.getO(false).serialize(message)));
+    assert.deepEqual(
+      joinPieces(atOnce(codec.encode(bytes, false))),
+      Buffer.from(library.getO(false).serialize(message)),
+    );
     assert.equal([...codec.encode(bytes, false)].length, Math.floor((count + 2) / 48));
   }
 });

@@ -21,8 +21,8 @@ import {
   type MethodSerializationLookup,
 } from '@connectrpc/connect/protocol';
 import { DomainError, WireReader } from '@fleetmq/shared';
-import { SharedResponse, StepMeter, type Steps } from '@fleetmq/shared/internal';
-import { joinPieces, type RawMessage } from '../lane/frames.ts';
+import { encodeJson, longJsonLength, SharedResponse, StepMeter, type Steps } from '@fleetmq/shared/internal';
+import { joinPieces, messageLength, type RawMessage } from '../lane/frames.ts';
 import { checkJson } from './json-check.ts';
 import { eachJsonPiece, type JsonPiece } from './json-pieces.ts';
 import { type MethodOptions, utf8Of } from './method-options.ts';
@@ -60,10 +60,9 @@ export class BodyCodec {
   }
 
   /** Throws a ConnectError if the body would exceed the limit. */
-  *encode(response: RawMessage, isBinary: boolean): Steps<Uint8Array> {
-    if (isBinary) return this.#checkSize(joinPieces(response));
-    if (response instanceof SharedResponse) return this.#checkSize(joined(response.json()));
-    return this.#checkSize(yield* this.#toJson(joinPieces(response)));
+  *encode(response: RawMessage, isBinary: boolean): Steps<RawMessage> {
+    const body = isBinary ? response : yield* this.#toJson(response);
+    return messageLength(body) <= this.#options.writeMaxBytes ? body : this.#checkSize(joinPieces(body));
   }
 
   #fromJson({ parts, keyCount }: JsonPiece): Uint8Array {
@@ -73,7 +72,9 @@ export class BodyCodec {
     return toBinary(input, fromJson(input, json, this.#options.jsonOptions));
   }
 
-  *#toJson(response: Uint8Array): Steps<Uint8Array> {
+  *#toJson(response: RawMessage): Steps<RawMessage> {
+    if (response instanceof SharedResponse) return response.json();
+    const bytes = joinPieces(response);
     const { output } = this.#method;
     const { jsonOptions } = this.#options;
     const message = create(output);
@@ -87,11 +88,14 @@ export class BodyCodec {
       const text = JSON.stringify((toJson(output, part, jsonOptions) as JsonObject)[jsonName]);
       written.getOrInsert(jsonName, []).push(Buffer.from(`${text.slice(1, -1)},`));
     };
-    yield* eachBinaryPiece(response, (piece) => {
+    yield* eachBinaryPiece(bytes, (piece) => {
       for (const field of output.fields) if (field.fieldKind === 'list') writeItems(field);
       mergeFromBinary(output, message, piece);
     });
-    return stringify(toJson(output, message, jsonOptions) as JsonObject, written);
+    const json = toJson(output, message, jsonOptions) as JsonObject;
+    return written.size === 0 && bytes.length < longJsonLength
+      ? Buffer.from(JSON.stringify(json))
+      : stringify(json, written);
   }
 }
 
@@ -113,17 +117,15 @@ function* eachBinaryPiece(bytes: Uint8Array, visit: (piece: Uint8Array) => void)
 }
 
 /** Inserts the `written` items at the start of their arrays. */
-function stringify(json: JsonObject, written: ReadonlyMap<string, readonly Uint8Array[]>): Uint8Array {
-  if (written.size === 0) return Buffer.from(JSON.stringify(json));
+function stringify(json: JsonObject, written: ReadonlyMap<string, readonly Uint8Array[]>): Uint8Array[] {
   const members = Object.entries(json).flatMap(([name, value], index) => {
-    const key = `${index === 0 ? '{' : ','}${JSON.stringify(name)}:`;
-    const text = JSON.stringify(value);
+    const key = `${index === 0 ? '' : ','}${JSON.stringify(name)}:`;
     const items = written.get(name);
-    return items === undefined
-      ? Buffer.from(key + text)
-      : [Buffer.from(`${key}[`), ...items, Buffer.from(text.slice(1))];
+    const [first = new Uint8Array(), ...rest] = encodeJson(value);
+    if (items === undefined) return [Buffer.from(key), first, ...rest];
+    return [Buffer.from(`${key}[`), ...items, first.subarray(1), ...rest];
   });
-  return Buffer.concat([...members, Buffer.from('}')]);
+  return [Buffer.from('{'), ...members, Buffer.from('}')];
 }
 
 function countKeys(json: JsonValue): number {

@@ -12,10 +12,10 @@ import {
 } from '@connectrpc/connect';
 import type { UniversalHandler, UniversalHandlerFn } from '@connectrpc/connect/protocol';
 import { DomainError, isDomainError } from '@fleetmq/shared';
+import { type Claim, ordinaryBufferBytesMax } from '@fleetmq/shared/internal';
 import { Call, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
 import { toConnectError } from '../call/errors.ts';
-import { isLargeRequest } from '../call/request-turns.ts';
 import { parseTimeout, timeoutPattern } from '../lane/timeout.ts';
 import { connectionKey } from '../server/connection.ts';
 
@@ -27,6 +27,8 @@ const admittedKey = createContextKey<Call | undefined>(undefined);
 export const callKey = createContextKey<Call | undefined>(undefined);
 /** The call by which a `deadlineInterceptor` enforces its deadline. */
 export const innerCallKey = createContextKey<Call | undefined>(undefined);
+/** The memory of a unary response, which the router frees. It is absent if another router serves the call. */
+export const reservedKey = createContextKey<{ claim?: Claim | undefined } | undefined>(undefined);
 /** Resets the request's stream, or closes its HTTP/1.1 connection. */
 export const abandonKey = createContextKey<(() => void) | undefined>(undefined);
 /** The client's timeout, which `withCallDeadline` has removed from the headers. */
@@ -46,17 +48,17 @@ export function withCallDeadline(handler: UniversalHandler): UniversalHandler {
   return Object.assign(serve, handler);
 }
 
-/** Takes a turn as soon as a call's only request proves to be large. Many clients do not declare its length. */
-export function withRequestTurn(handler: UniversalHandler): UniversalHandler {
+/** Reserves `bytesMax` as soon as a call's only request proves to be large. Many clients do not declare its length. */
+export function withRequestMemory(handler: UniversalHandler, bytesMax: number): UniversalHandler {
   const serve: UniversalHandlerFn = (request) => {
     if (!(Symbol.asyncIterator in Object(request.body))) return handler(request);
     const { contextValues = createContextValues() } = request;
     async function* body(): AsyncIterable<Uint8Array> {
       let bytes = 0;
       for await (const chunk of request.body as AsyncIterable<Uint8Array>) {
-        const wasLarge = isLargeRequest(bytes);
+        const wasLarge = bytes > ordinaryBufferBytesMax;
         bytes += chunk.length;
-        if (!wasLarge && isLargeRequest(bytes)) await contextValues.get(admittedKey)?.takeTurn();
+        if (!wasLarge && bytes > ordinaryBufferBytesMax) await contextValues.get(admittedKey)?.reserveRequest(bytesMax);
         yield chunk;
       }
     }
@@ -118,7 +120,13 @@ export async function runInCall(call: Call, request: Request, next: Next): Retur
   const rethrow = (error: DomainError): never => {
     throw connectErrorOf(call, error);
   };
-  if (!request.stream) return await call.respond(() => next({ ...request, signal: call.signal })).catch(rethrow);
+  const keepClaim = <Response>(response: Response): Response => {
+    const reserved = request.contextValues.get(reservedKey);
+    if (reserved !== undefined) reserved.claim ??= call.takeClaim();
+    return response;
+  };
+  if (!request.stream)
+    return await call.respond(() => next({ ...request, signal: call.signal }), keepClaim).catch(rethrow);
   // Connect promises a stream's handler that its signal also aborts after a success.
   const signal = AbortSignal.any([call.signal, request.signal]);
   const response = await call.step(() => next({ ...request, signal })).catch(rethrow);

@@ -18,6 +18,7 @@ import {
 import type { UniversalHandler } from '@connectrpc/connect/protocol';
 import { compressionGzip, universalRequestFromNodeRequest } from '@connectrpc/connect-node';
 import { assert, DomainError, type Logger } from '@fleetmq/shared';
+import type { Claim } from '@fleetmq/shared/internal';
 import type { CallEnvironment } from '../call/environment.ts';
 import { toConnectError } from '../call/errors.ts';
 import { methodPath, type RawContext, type ServiceRoutes, streamsRequests } from '../call/routes.ts';
@@ -37,8 +38,9 @@ import {
   callInterceptor,
   callKey,
   innerCallKey,
+  reservedKey,
   withCallDeadline,
-  withRequestTurn,
+  withRequestMemory,
 } from './connect-call.ts';
 import { withEarlyHeaders } from './early-headers.ts';
 import { withGrpcWebText } from './grpc-web-text.ts';
@@ -68,7 +70,7 @@ export interface ConnectParts {
   /** The same for server streams. */
   readonly serveStream?: FastPath | undefined;
   /** For a framework that serves calls in a further protocol itself. */
-  readonly environment?: CallEnvironment;
+  readonly environment: CallEnvironment;
 }
 
 /** Requests may be compressed, as on the lane. */
@@ -115,8 +117,8 @@ function mountService(router: ConnectRouter, mounted: ServiceRoutes, environment
     const serve = route === undefined ? typedMethod(mounted, method, typedContext) : bridged(route, rawContext);
     router.rpc(method, serve, ownOptionsOf(method, limits));
     const plain = withEarlyHeaders(router.handlers.pop() as UniversalHandler);
-    const needsTurns = environment.largeRequests !== undefined && !streamsRequests(method);
-    const handler = needsTurns ? withRequestTurn(plain) : plain;
+    const isLimited = environment.largeRequests !== undefined && !streamsRequests(method);
+    const handler = isLimited ? withRequestMemory(plain, limits.readMaxBytes) : plain;
     router.handlers.push(withCallDeadline(withGrpcWebText(withTruncationCheck(handler, limits.readMaxBytes))));
   }
 }
@@ -149,18 +151,21 @@ export function connectHandler(parts: ConnectParts, logger: Logger): NodeHandler
     if (parts.serveStream?.(request, response) === true) return;
     checkAuthority(request);
     const values = parts.contextValues(request).set(abandonKey, () => exchangeOf(request, response).reset(true));
+    const reserved: { claim?: Claim | undefined } = {};
+    values.set(reservedKey, reserved);
     const universal = universalRequestFromNodeRequest(request, response, undefined, values);
     const signal = withResetReason(universal.signal, request);
     handler({ ...universal, signal, body: requestBody(request, response) })
       .then((answer) => {
         const refusal = answer.body === undefined ? refusalOf(answer.status, handler.method, request) : undefined;
-        if (refusal === undefined) return sendResponse(answer, response);
+        if (refusal === undefined) return sendResponse(answer, response, values, parts.environment);
         answer.header?.forEach((value, name) => void response.setHeader(name, value));
         return refuse(answer.status, refusal, request, response);
       })
       .catch((error: unknown) => {
         logger.debug({ err: error, path }, 'a response was not delivered');
-      });
+      })
+      .finally(() => reserved.claim?.release());
   };
 }
 

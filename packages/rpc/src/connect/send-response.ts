@@ -5,16 +5,30 @@
  */
 import type { ServerResponse } from 'node:http';
 import type { Writable } from 'node:stream';
+import type { ContextValues } from '@connectrpc/connect';
 import type { UniversalServerResponse } from '@connectrpc/connect/protocol';
+import { isDomainError } from '@fleetmq/shared';
+import { cancelledByClient } from '../call/call.ts';
+import type { CallEnvironment } from '../call/environment.ts';
 import { previousAttemptsHeader } from '../call/retry-policy.ts';
 import { headerReader } from '../call/routes.ts';
 import { decodeStatusMessage, encodeStatusMessage, errorOfTrailers, pushbackOf } from '../lane/status.ts';
+import { refuse } from '../server/refusals.ts';
+import { ResponseWriter, webWriting } from '../server/response-writer.ts';
 import type { NodeHandler } from '../server/rpc-server-limits.ts';
+import { exchangeOf } from '../web/exchange.ts';
+import { callKey, reservedKey } from './connect-call.ts';
 
 type Response = Parameters<NodeHandler>[1];
 
 /** Rejects if the body fails or the client has gone. */
-export async function sendResponse(answer: UniversalServerResponse, response: Response): Promise<void> {
+export async function sendResponse(
+  answer: UniversalServerResponse,
+  response: Response,
+  values: ContextValues,
+  environment: CallEnvironment,
+): Promise<void> {
+  const write = chunkWriter(answer, response, values, environment);
   const chunks = answer.body?.[Symbol.asyncIterator]();
   // Node reports a failed write as an event too, which would be an uncaught exception.
   (response as Writable).on('error', () => undefined);
@@ -25,15 +39,19 @@ export async function sendResponse(answer: UniversalServerResponse, response: Re
       sendOnlyTrailers(answer, response);
       return;
     }
-    (response as ServerResponse).writeHead(answer.status, Object.fromEntries(answer.header ?? []));
+    if (chunk === undefined || chunk.done === true) begin(answer, response);
     while (chunk !== undefined && chunk.done !== true) {
-      await write(response, chunk.value);
+      await write(chunk.value);
       chunk = await chunks?.next();
     }
     if (answer.trailer !== undefined) response.addTrailers(trailersOf(answer, response));
     response.end();
   } catch (error) {
     chunks?.throw?.(error).catch(() => undefined);
+    if (isDomainError(error) && error.code === 'LIMIT_EXCEEDED') {
+      if (response.headersSent) values.get(callKey)?.giveUp?.(error);
+      else refuse(429, error, response.req, response);
+    }
     throw error;
   } finally {
     chunks?.return?.().catch(() => undefined);
@@ -64,10 +82,34 @@ function trailersOf({ trailer }: UniversalServerResponse, response: Response): R
   return { ...trailers, ...pushbackOf(error, header(previousAttemptsHeader)) };
 }
 
-/** Resolves when the response can take another chunk. */
-function write(response: Writable, chunk: Uint8Array): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const hasRoom = response.write(chunk, (error) => (error ? reject(error) : resolve()));
-    if (hasRoom) resolve();
-  });
+function begin({ status, header }: UniversalServerResponse, response: Response): void {
+  if (!response.headersSent) (response as ServerResponse).writeHead(status, Object.fromEntries(header ?? []));
+}
+
+/** The function sends the headers before the first chunk, and resolves when the response can take another. */
+function chunkWriter(
+  answer: UniversalServerResponse,
+  response: Response,
+  values: ContextValues,
+  environment: CallEnvironment,
+): (chunk: Uint8Array) => Promise<void> {
+  let writer: ResponseWriter | undefined;
+  return async (chunk) => {
+    const call = values.get(callKey);
+    // Only an error has no call.
+    if (call === undefined) {
+      begin(answer, response);
+      (response as Writable).write(chunk);
+      return;
+    }
+    if (writer === undefined) {
+      const exchange = exchangeOf(response.req, response);
+      writer = new ResponseWriter(call, environment, exchange, webWriting);
+      exchange.onClose(() => writer?.close());
+    }
+    const claim = writer.admit(chunk, values.get(reservedKey)?.claim ?? call.takeClaim());
+    begin(answer, response);
+    const { promise, resolve } = Promise.withResolvers<boolean>();
+    if (!writer.write(chunk, claim, resolve) && !(await promise)) throw cancelledByClient;
+  };
 }

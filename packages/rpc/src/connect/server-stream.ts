@@ -1,6 +1,6 @@
 /**
- * Serves the server streams of raw routes over Connect and gRPC-Web with a `WebCall`. Unlike the library, that accounts for unread
- * responses, lets a handler push, and keeps nothing of a response that it has sent.
+ * Serves the server streams of raw routes over Connect and gRPC-Web with a `WebCall`. Unlike the library, that shares the
+ * bytes of a broadcast, lets a handler push, and keeps nothing of a response that it has sent.
  *
  * It accepts only uncompressed requests whose headers are entirely valid, and leaves all others to the library. A malformed body fails
  * as it does over gRPC. Otherwise it must respond as the library would, and server-stream.test.ts compares the two.
@@ -113,6 +113,7 @@ function routeOf(raw: StreamRoute, limits: LaneLimits): Route {
 class Enveloped implements WebProtocol {
   readonly headers: OutgoingHttpHeaders;
   readonly timeoutMs: number | undefined;
+  readonly convert: WebProtocol['convert'];
   readonly #route: Route;
   readonly #format: Format;
   readonly #request: SingleRequest;
@@ -121,6 +122,7 @@ class Enveloped implements WebProtocol {
   constructor(route: Route, format: Format, requestHeaders: IncomingHttpHeaders, headers: OutgoingHttpHeaders) {
     this.headers = { ...headers, 'content-type': format.contentType };
     this.timeoutMs = format.protocol.timeoutMs(requestHeaders);
+    this.convert = format.encoding === 'base64' ? toBase64 : undefined;
     this.#route = route;
     this.#format = format;
     this.#request = new SingleRequest(route.options.readMaxBytes);
@@ -149,8 +151,6 @@ class Enveloped implements WebProtocol {
   }
 
   #frame(response: RawMessage): RawMessage {
-    const { encoding } = this.#format;
-    const frame = frameOf(encoding === 'json' ? this.#route.toJson(response) : response);
-    return encoding === 'base64' ? toBase64(joinPieces(frame)) : frame;
+    return frameOf(this.#format.encoding === 'json' ? this.#route.toJson(response) : response);
   }
 }

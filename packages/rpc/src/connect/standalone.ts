@@ -96,5 +96,6 @@ export function rawContextOf(
     header: (name) => requestHeader.get(name) ?? undefined,
     peer: values.get(connectionKey).address,
     connection: values.get(connectionKey),
+    adopt: (claim) => claim.release(true),
   };
 }

@@ -6,18 +6,20 @@
  * It accepts only requests whose headers are entirely valid, and leaves all others to the library. It must respond exactly
  * as the library would, so it uses the library's serializers and errors, and unary.test.ts compares the two.
  */
+import type { ServerResponse } from 'node:http';
 import type { Readable } from 'node:stream';
 import { ConnectError } from '@connectrpc/connect';
 import { codeToHttpStatus, contentTypeUnaryRegExp, errorToJsonBytes } from '@connectrpc/connect/protocol-connect';
 import { isDomainError } from '@fleetmq/shared';
-import { inSlices } from '@fleetmq/shared/internal';
+import { type Claim, inSlices, ordinaryBufferBytesMax } from '@fleetmq/shared/internal';
 import { Call, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
-import { isLargeRequest } from '../call/request-turns.ts';
 import { headerReader, methodPath, type RawRoute, type ServiceRoutes } from '../call/routes.ts';
+import { joinPieces, messageLength, type RawMessage } from '../lane/frames.ts';
 import { connectionKey, connectionOf } from '../server/connection.ts';
-import { type ResponseEnd, responseEndKey } from '../server/held-answers.ts';
+import { ResponseWriter, webWriting } from '../server/response-writer.ts';
 import type { NodeHandler } from '../server/rpc-server-limits.ts';
+import { exchangeOf } from '../web/exchange.ts';
 import { BodyCodec } from './body-codec.ts';
 import { connectErrorOf, failureOf } from './connect-call.ts';
 import { defaultOptions, type MethodOptions, ownOptionsOf } from './method-options.ts';
@@ -79,41 +81,47 @@ async function serve(
   environment: CallEnvironment,
 ): Promise<void> {
   const { method, handler } = raw;
-  const call = new Call(
-    method,
-    { connection: connectionOf(request), header: headerReader(request.headers) },
-    environment,
-  );
+  const giveUp = (): void => exchangeOf(request, response).reset(true);
+  const source = { connection: connectionOf(request), header: headerReader(request.headers), giveUp };
+  const call = new Call(method, source, environment);
   const timeout = call.header('connect-timeout-ms');
   const isBinary = call.header('content-type')?.toLowerCase() === protoType;
+  const type = isBinary ? protoType : jsonType;
+  const requestBytes = Number(request.headers['content-length']);
   call.values.set(connectionKey, call.connection);
-  call.values.set(responseEndKey, () => endOf(call, response));
   call.admit(timeout === undefined ? undefined : Number(timeout));
   response.once('close', () => call.fail(cancelledByClient));
+  let claim: Claim | undefined;
+  const takeClaim = (output: RawMessage): RawMessage => {
+    claim = call.takeClaim();
+    return output;
+  };
   try {
-    if (isLargeRequest(Number(request.headers['content-length']))) await call.step(() => call.takeTurn());
+    if (requestBytes > ordinaryBufferBytesMax) await call.step(() => call.reserveRequest(requestBytes));
     const decoding = inSlices(environment.timers, codec.decode(await call.step(() => readBody(request)), isBinary));
     const input = decoding instanceof Promise ? await decoding : decoding;
-    const output = await call.respond(() => handler(input, call));
+    const output = await call.respond(() => handler(input, call), takeClaim);
     const encoding = inSlices(environment.timers, codec.encode(output, isBinary));
-    respond(response, 200, isBinary ? protoType : jsonType, encoding instanceof Promise ? await encoding : encoding);
+    const body = encoding instanceof Promise ? await encoding : encoding;
+    const length = messageLength(body);
+    if (length <= webWriting.bufferBytes) {
+      claim?.release();
+      return respond(response, 200, type, joinPieces(body));
+    }
+    const exchange = exchangeOf(request, response);
+    const writer = new ResponseWriter(call, environment, exchange, webWriting);
+    claim = writer.admit(body, claim);
+    if (!exchange.isGone)
+      (response as ServerResponse).writeHead(200, { 'content-type': type, 'content-length': length });
+    writer.end(body, claim);
+    exchange.onClose(() => writer.close());
   } catch (thrown) {
+    claim?.release();
     call.fail(failureOf(thrown));
     const error = isDomainError(thrown) ? connectErrorOf(call, thrown) : ConnectError.from(thrown);
     request.resume();
     respond(response, codeToHttpStatus(error.code), jsonType, errorToJsonBytes(error, undefined));
   }
-}
-
-/** Until the handler returns, only a failure ends the call, and then the response is never sent. */
-function endOf(call: Call, response: Response): ResponseEnd {
-  return {
-    onClose(callback) {
-      if (call.isOver) callback(true);
-      else response.once('close', () => callback(!response.writableFinished));
-    },
-    giveUp: () => response.destroy(),
-  };
 }
 
 /** Rejects unless the whole body arrives. Node ends an HTTP/2 request that was reset like a complete one. */

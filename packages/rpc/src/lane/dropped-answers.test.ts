@@ -9,7 +9,6 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { methodPath, type RawContext } from '../call/routes.ts';
 import { internalLimits } from '../server/rpc-server.ts';
 import type { ListenerLimits } from '../server/rpc-server-limits.ts';
-import { isTestedNode } from '../tested-node.ts';
 import type { OwnedMessage } from './frames.ts';
 import { connect, frame, startLane, unaryMethod } from './testing/lane.ts';
 
@@ -66,7 +65,7 @@ for (const [what, end] of Object.entries(endings)) {
       session.on('error', () => undefined);
       const stream = call(session);
       await once(stream, initialWindowSize === 0 ? 'response' : 'readable');
-      assert.equal(releases(), isTestedNode ? 0 : 1);
+      assert.equal(releases(), 0);
       end(contexts[0] as RawContext, stream);
       await waitFor('the memory has come back', () => releases() === 1);
       session.destroy();

@@ -10,9 +10,7 @@
 
 import type { Writable } from 'node:stream';
 import { type BufferPool, DomainError } from '@fleetmq/shared';
-import { SharedResponse } from '@fleetmq/shared/internal';
-import { isLargeRequest } from '../call/request-turns.ts';
-import { hasSentAll, type PeerConnection } from '../server/connection.ts';
+import { ordinaryBufferBytesMax, SharedResponse } from '@fleetmq/shared/internal';
 import { isTestedNode } from '../tested-node.ts';
 
 /** One outgoing message, as a single buffer or consecutive pieces. The bytes must not change until the call ends. */
@@ -47,7 +45,7 @@ export interface FrameReaderOptions {
   /** Collects the messages that are flagged as compressed. If absent, the call has no encoding, and they are rejected. */
   readonly compressed?: WeakSet<Uint8Array> | undefined;
   /** Called at the start of each message of over 4 MiB. */
-  readonly onLarge?: (() => void) | undefined;
+  readonly onLarge?: ((bytes: number) => void) | undefined;
 }
 
 /** Splits chunks into messages. It throws DomainErrors, and must not be used again after one. */
@@ -56,7 +54,7 @@ export class FrameReader {
   readonly #buffers: BufferPool | undefined;
   readonly #letGo: ((chunk: Uint8Array) => void) | undefined;
   readonly #compressed: WeakSet<Uint8Array> | undefined;
-  readonly #onLarge: (() => void) | undefined;
+  readonly #onLarge: FrameReaderOptions['onLarge'];
   #isCompressed = false;
   #length = awaitingHeader;
   #headerBytes = 0;
@@ -143,7 +141,7 @@ export class FrameReader {
         `a message of ${length} bytes is over the limit of ${this.#messageBytesMax} bytes; see limits.message-bytes on a gateway`,
       );
     }
-    if (isLargeRequest(length)) this.#onLarge?.();
+    if (length > ordinaryBufferBytesMax) this.#onLarge?.(length);
     return length;
   }
 
@@ -226,6 +224,16 @@ export function sizeOf(message: RawMessage): number {
   return message instanceof SharedResponse ? message.size : messageLength(message);
 }
 
+/** Returns the buffers that a message keeps in memory, without encoding it. */
+export function buffersOf(message: RawMessage): readonly Uint8Array[] {
+  return message instanceof SharedResponse ? message.sources : piecesOf(message);
+}
+
+/** Call this for a message that will never be sent. */
+export function discardMessage(message: RawMessage): void {
+  if ('release' in message) message.release();
+}
+
 /** Returns a message as one buffer, which is the sender's own if possible. An owned message is copied and released. */
 export function joinPieces(message: RawMessage): Uint8Array {
   if (message instanceof Uint8Array) return message;
@@ -258,27 +266,47 @@ function joinedFrame(message: RawMessage, length: number): Buffer {
   return frame;
 }
 
-/**
- * Writes one message as a frame, without copying a large one on a tested Node. Returns false if the writer should wait for
- * `drain`. Pass `caller` for a response, so that its memory is released even if the client never reads it.
- */
-export function writeFrame(
-  stream: Writable,
-  message: RawMessage,
-  length: number = messageLength(message),
-  caller?: PeerConnection,
-): boolean {
+/** Writes one request as a frame, without copying a large one on a tested Node. Returns false if the writer should wait for `drain`. */
+export function writeFrame(stream: Writable, message: RawMessage, length: number = messageLength(message)): boolean {
   if (length <= joinedMax) return stream.write(joinedFrame(message, length));
-  if (!isTestedNode) return writeCopy(stream, message, length, caller);
-  const header = Buffer.allocUnsafe(headerLength);
-  writeHeader(header, length);
+  // A request is released only once it has been sent, because a failed one may be retried.
+  const onWritten = (error?: Error | null): void => {
+    if (!error && !stream.destroyed && 'release' in message) message.release();
+  };
+  // On other versions, Node must never see the sender's memory, which it may keep reading.
+  const pieces = isTestedNode ? piecesOf(frameOf(message)) : [joinedFrame(piecesOf(message), length)];
+  return writePieces(stream, pieces, onWritten);
+}
+
+/** Gives the stream all pieces in one write. */
+export function writePieces(
+  stream: Pick<Writable, 'cork' | 'uncork' | 'write'>,
+  pieces: readonly Uint8Array[],
+  onWritten: (error?: Error | null) => void,
+): boolean {
   stream.cork();
-  stream.write(header);
-  const pieces = piecesOf(message);
-  for (let i = 0; i < pieces.length - 1; i++) stream.write(pieces[i]);
-  const free = stream.write(pieces.at(-1), releaserOf(stream, message, caller));
+  for (let index = 0; index < pieces.length - 1; index++) stream.write(pieces[index]);
+  const hasCapacity = stream.write(pieces.at(-1), onWritten);
   stream.uncork();
-  return free;
+  return hasCapacity;
+}
+
+/** Divides consecutive pieces into slices of `sliceBytes`, without copying them. */
+export function* slicesOf(pieces: readonly Uint8Array[], sliceBytes: number): Generator<Uint8Array[], void> {
+  let slice: Uint8Array[] = [];
+  let freeBytes = sliceBytes;
+  for (let rest of pieces) {
+    while (rest.length > freeBytes) {
+      if (freeBytes > 0) slice.push(rest.subarray(0, freeBytes));
+      yield slice;
+      rest = rest.subarray(freeBytes);
+      slice = [];
+      freeBytes = sliceBytes;
+    }
+    slice.push(rest);
+    freeBytes -= rest.length;
+  }
+  yield slice;
 }
 
 /** Returns a message with its header, without copying a large one. */
@@ -291,44 +319,12 @@ export function frameOf(message: RawMessage): RawMessage {
   return 'release' in message ? { pieces, release: () => message.release() } : pieces;
 }
 
-/** The plain path. Node never sees the sender's memory, so it does not matter how long Node keeps reading what it was given. */
-function writeCopy(stream: Writable, message: RawMessage, length: number, caller: PeerConnection | undefined): boolean {
-  if (caller !== undefined) return stream.write(joinedFrame(message, length));
-  // A request is released only once it has been sent, because a failed one may be retried.
-  return stream.write(joinedFrame(piecesOf(message), length), releaserOf(stream, message, undefined));
-}
-
-/**
- * Returns the write callback for a message's last piece, which releases its memory once the kernel has it. If the stream closes
- * first, the socket may still read that memory, so it is released only if the socket has nothing left to write, and is otherwise
- * left to the garbage collector. Node may report such a close with an error or without one, and may call back
- * before HTTP/2 has dropped its queue.
- * Source: Http2Stream::Destroy, Http2Session::OnSendData and SendPendingData in Node's src/node_http2.cc, and
- * Http2Stream._destroy in lib/internal/http2/core.js.
- */
-export function releaserOf(
-  stream: Writable,
-  message: RawMessage,
-  caller: PeerConnection | undefined,
-): ((error?: Error | null) => void) | undefined {
-  if (message instanceof Uint8Array || !('release' in message)) return undefined;
-  return (error) => {
-    if (!error && !stream.destroyed) message.release();
-    else if (caller !== undefined) setImmediate(() => hasSentAll(caller) && message.release());
-  };
-}
-
-/** Writes the only or last message and ends the stream. */
-export function endWithFrame(
-  stream: Writable,
-  message: RawMessage,
-  length: number = messageLength(message),
-  caller?: PeerConnection,
-): void {
+/** Writes the only or last request and ends the stream. */
+export function endWithFrame(stream: Writable, message: RawMessage, length: number = messageLength(message)): void {
   if (length <= joinedMax) {
     stream.end(joinedFrame(message, length));
     return;
   }
-  writeFrame(stream, message, length, caller);
+  writeFrame(stream, message, length);
   stream.end();
 }

@@ -26,7 +26,7 @@ export interface InboundOptions {
   /** See `FrameReaderOptions`. */
   readonly compressed?: WeakSet<Uint8Array> | undefined;
   /** Called at the start of a large message. The stream is paused until the promise resolves. */
-  readonly takeTurn?: (() => Promise<void> | undefined) | undefined;
+  readonly reserve?: ((bytes: number) => Promise<void> | undefined) | undefined;
   /**
    * Wakes a waiting consumer only once the event loop has read all its sockets. The messages of many connections then pass
    * through each layer together, which takes less CPU time than handling each between two system calls.
@@ -54,7 +54,7 @@ export class Inbound implements AsyncIterableIterator<Uint8Array> {
   readonly #deliver = (message: Uint8Array): void => this.#accept(message);
   #bytes = 0;
   #paused = false;
-  #awaitsTurn = false;
+  #awaitsMemory = false;
   #over = false;
   #isDropped = false;
   #error: DomainError | undefined;
@@ -62,8 +62,8 @@ export class Inbound implements AsyncIterableIterator<Uint8Array> {
   #onReturn: (() => void) | undefined;
 
   constructor(options: InboundOptions) {
-    const { messageBytesMax, buffers, compressed, takeTurn } = options;
-    const onLarge = takeTurn && ((): void => void this.#pauseUntil(takeTurn()));
+    const { messageBytesMax, buffers, compressed, reserve } = options;
+    const onLarge = reserve && ((bytes: number): void => void this.#pauseUntil(reserve(bytes)));
     this.#reader = new FrameReader(messageBytesMax, { buffers, letGo: letGoOfChunk, compressed, onLarge });
     this.#bufferBytesMax = options.bufferBytesMax;
     this.#wakesAfterPoll = options.wakesAfterPoll ?? false;
@@ -175,17 +175,17 @@ export class Inbound implements AsyncIterableIterator<Uint8Array> {
     this.#flowIfFree();
   }
 
-  async #pauseUntil(turn: Promise<void> | undefined): Promise<void> {
-    if (turn === undefined) return;
-    this.#awaitsTurn = true;
+  async #pauseUntil(reserving: Promise<void> | undefined): Promise<void> {
+    if (reserving === undefined) return;
+    this.#awaitsMemory = true;
     this.#stream?.pause();
-    await turn;
-    this.#awaitsTurn = false;
+    await reserving;
+    this.#awaitsMemory = false;
     this.#flowIfFree();
   }
 
   #flowIfFree(): void {
-    if (!this.#paused && !this.#awaitsTurn && this.#stream?.destroyed === false) this.#stream.resume();
+    if (!this.#paused && !this.#awaitsMemory && this.#stream?.destroyed === false) this.#stream.resume();
   }
 
   #settle(): void {

@@ -2,8 +2,8 @@
  * Moves the bytes of one `Call` over an HTTP/2 stream, as gRPC, from the request headers to the trailers.
  *
  * The next response is requested only when the stream has capacity, and inbound.ts limits the unread requests. Every wait
- * for the client has a limit: `requestTimeoutMs` for a single request, `stallMs` for a client that reads nothing, and
- * `flushMs` for the last bytes.
+ * for the client has a limit: `requestTimeoutMs` for a single request, and `stallMs` for a client that reads nothing, or
+ * `flushMs` once the status is decided.
  */
 
 import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
@@ -13,9 +13,10 @@ import type { CallEnvironment } from '../call/environment.ts';
 import { previousAttemptsHeader } from '../call/retry-policy.ts';
 import { headerReader, type RawRoute, streamsRequests } from '../call/routes.ts';
 import { connectionOfSession, type PeerConnection } from '../server/connection.ts';
-import { notRead } from '../server/held-answers.ts';
+import { resetStream, streamOutlet } from '../server/outlet.ts';
+import { afterSilence, ResponseWriter } from '../server/response-writer.ts';
 import { afterPoll } from './after-poll.ts';
-import { endWithFrame, messageLength, type RawMessage, writeFrame } from './frames.ts';
+import { frameOf, type RawMessage } from './frames.ts';
 import { type GzipMessages, gzipMessagesOf } from './gzip.ts';
 import { Inbound } from './inbound.ts';
 import { letGoOfChunk } from './received-memory.ts';
@@ -26,6 +27,9 @@ import { parseTimeout } from './timeout.ts';
 
 /** A stream's `error` event is followed by `close`, which reports how it ended. */
 const ignoreError = (): void => undefined;
+
+/** The small responses of a stream are written together, up to this size. */
+const streamBufferBytes = 64 * 1024;
 
 export class ServerCall implements CallSource {
   readonly connection: PeerConnection;
@@ -39,12 +43,13 @@ export class ServerCall implements CallSource {
   /** Set only if the call's messages may be compressed. */
   #gzip: GzipMessages | undefined;
   #inbound: Inbound | undefined;
-  #wake: (() => void) | undefined;
+  /** Created for the first response that is not a small unary one. */
+  #writer: ResponseWriter | undefined;
   #trailers = okTrailers;
   #isAbandoned = false;
   #hasJustPaused = false;
   /** Undefined once the stream has closed. */
-  #closeListeners: ((wasReset: boolean) => void)[] | undefined = [];
+  #closeListeners: (() => void)[] | undefined = [];
 
   constructor(route: RawRoute, stream: ServerHttp2Stream, headers: IncomingHttpHeaders, environment: CallEnvironment) {
     this.connection = connectionOfSession(stream.session);
@@ -55,22 +60,21 @@ export class ServerCall implements CallSource {
     this.#call = new Call(route.method, this, environment);
   }
 
-  readonly onClose = (callback: (wasReset: boolean) => void): void => {
-    if (this.#closeListeners === undefined) callback(this.#stream.rstCode !== constants.NGHTTP2_NO_ERROR);
+  readonly onClose = (callback: () => void): void => {
+    if (this.#closeListeners === undefined) callback();
     else this.#closeListeners.push(callback);
   };
 
   readonly giveUp = (reason: DomainError): void => {
     this.#isAbandoned = true;
     this.#call.fail(reason);
-    this.#stream.close(constants.NGHTTP2_ENHANCE_YOUR_CALM);
+    resetStream(this.#stream, constants.NGHTTP2_ENHANCE_YOUR_CALM);
   };
 
   /** Starts the call. It never throws. */
   serve(): void {
     this.#stream.on('error', ignoreError);
     this.#stream.on('close', () => this.#closed());
-    this.#stream.on('drain', () => this.#wake?.());
     this.#guard(() => {
       this.#gzip = gzipMessagesOf(this.header('grpc-encoding'), this.#environment.limits.readMaxBytes);
       const timeout = this.header('grpc-timeout');
@@ -83,14 +87,17 @@ export class ServerCall implements CallSource {
   onEnd(error: DomainError | undefined): void {
     const stream = this.#stream;
     this.#inbound?.drop(error);
-    this.#wake?.();
     // Any further request data is read and discarded, so that the stream can end.
     if (!stream.destroyed) stream.resume();
     if (stream.destroyed || stream.closed || this.#isAbandoned) return;
     const { flushMs } = this.#environment.limits;
     const leftMs = error === undefined && this.#route.kind === 'unary' ? this.#call.deadlineMs : undefined;
-    this.#limitWait(Math.min(flushMs, leftMs ?? flushMs), () => stream.close(constants.NGHTTP2_CANCEL));
-    if (error !== undefined) this.#sendStatus(error);
+    const reset = (): void => resetStream(stream, constants.NGHTTP2_CANCEL);
+    this.#timer?.cancel();
+    this.#timer = afterSilence(this.#call, this.#environment, Math.min(flushMs, leftMs ?? flushMs), reset);
+    if (error === undefined) return;
+    if (this.#writer === undefined) this.#sendStatus(error);
+    else this.#writer.whenIdle(() => this.#sendStatus(error));
   }
 
   #sendStatus(error: DomainError | undefined): void {
@@ -102,23 +109,23 @@ export class ServerCall implements CallSource {
 
   /** Reads the only request, and runs the handler once the client has ended its half of the stream. */
   #readOne(): void {
-    const { limits, buffers } = this.#environment;
+    const { limits, buffers, timers } = this.#environment;
     const { readMaxBytes, requestTimeoutMs } = limits;
-    const onLarge = (): void => void this.#pauseForTurn();
+    const onLarge = (bytes: number): void => void this.#pauseForMemory(bytes);
     const compressed = this.#gzip?.marked;
     const request = new SingleRequest(readMaxBytes, { buffers, letGo: letGoOfChunk, compressed, onLarge });
-    this.#limitWait(requestTimeoutMs, () => this.#call.fail(noRequestWithin(requestTimeoutMs)));
+    this.#timer = timers.after(requestTimeoutMs, () => this.#call.fail(noRequestWithin(requestTimeoutMs)));
     this.#read(
       (chunk) => request.push(chunk),
       () => void this.#run(request.finish()),
     );
   }
 
-  async #pauseForTurn(): Promise<void> {
-    const turn = this.#call.takeTurn();
-    if (turn === undefined) return;
+  async #pauseForMemory(bytes: number): Promise<void> {
+    const reserving = this.#call.reserveRequest(bytes);
+    if (reserving === undefined) return;
     this.#stream.pause();
-    await turn;
+    await reserving;
     if (!this.#stream.destroyed) this.#stream.resume();
   }
 
@@ -130,8 +137,8 @@ export class ServerCall implements CallSource {
       bufferBytesMax,
       buffers,
       compressed: this.#gzip?.marked,
-      // The requests of a client stream have no responses that would end their turns.
-      takeTurn: this.#route.kind === 'bidi_streaming' ? () => this.#call.takeTurn() : undefined,
+      // The requests of a client stream have no responses that would free their memory.
+      reserve: this.#route.kind === 'bidi_streaming' ? (bytes) => this.#call.reserveRequest(bytes) : undefined,
       wakesAfterPoll: true,
     });
     inbound.attach(this.#stream);
@@ -166,11 +173,10 @@ export class ServerCall implements CallSource {
       const input = (isCompressed ? await call.step(() => gzip.open(received)) : received) as never;
       if (!call.isOver) this.#timer?.cancel();
       if (route.kind === 'unary' || route.kind === 'client_streaming') {
-        const response = await call.respond(
+        await call.respond(
           () => route.handler(input, call),
-          (each) => call.checkSize(each),
+          (response) => this.#sendOnly(frameOf(call.checkSize(response))),
         );
-        if (this.#sendHeaders()) endWithFrame(this.#stream, response, messageLength(response), this.connection);
         return;
       }
       const handle = (): AsyncIterable<RawMessage> => {
@@ -185,18 +191,38 @@ export class ServerCall implements CallSource {
     }
   }
 
+  /** A frame that is one buffer is small. */
+  #sendOnly(frame: RawMessage): void {
+    const stream = this.#stream;
+    if (frame instanceof Uint8Array) {
+      if (this.#sendHeaders()) stream.end(frame);
+      return;
+    }
+    const writer = this.#openWriter(0);
+    const claim = writer.admit(frame, this.#call.takeClaim());
+    this.#sendHeaders();
+    writer.end(frame, claim);
+  }
+
   #sendAll(handle: () => AsyncIterable<RawMessage>): void {
-    const [call, stream] = [this.#call, this.#stream];
+    const call = this.#call;
+    const writer = this.#openWriter(streamBufferBytes);
     const pauses = this.#route.kind === 'server_streaming';
     const write = (response: RawMessage, resume: () => void): void => {
-      call.checkSize(response);
-      const hasCapacity = this.#sendHeaders() && writeFrame(stream, response, messageLength(response), this.connection);
-      if (call.isOver) return;
-      if (!hasCapacity) this.#whenDrained(resume);
+      const frame = frameOf(call.checkSize(response));
+      if (!this.#sendHeaders()) throw cancelledByClient;
+      const claim = writer.admit(frame, call.takeClaim());
+      if (!writer.write(frame, claim)) writer.whenIdle(resume);
       else if (pauses && !this.#hasJustPaused) this.#whenSent(resume);
       else resume();
     };
     call.pipe(handle, write, () => this.#sendStatus(undefined));
+  }
+
+  #openWriter(bufferBytes: number): ResponseWriter {
+    const outlet = streamOutlet(this.#stream, this.connection);
+    this.#writer = new ResponseWriter(this.#call, this.#environment, outlet, { bufferBytes });
+    return this.#writer;
   }
 
   /** Lets a live record be sent before its subscription prepares the next. A backlog of responses is sent without pauses. */
@@ -220,28 +246,12 @@ export class ServerCall implements CallSource {
     return true;
   }
 
-  #whenDrained(resume: () => void): void {
-    const { stallMs } = this.#environment.limits;
-    this.#limitWait(stallMs, () => this.giveUp(notRead(stallMs)));
-    // The function is named before it is assigned: see closed-stream.ts.
-    const wake = (): void => {
-      this.#wake = undefined;
-      this.#timer?.cancel();
-      resume();
-    };
-    this.#wake = wake;
-  }
-
-  #limitWait(limitMs: number, onLimit: () => void): void {
-    this.#timer?.cancel();
-    this.#timer = this.#environment.timers.after(limitMs, onLimit);
-  }
-
   #closed(): void {
     const listeners = this.#closeListeners ?? [];
     this.#closeListeners = undefined;
     this.#call.fail(cancelledByClient);
     this.#timer?.cancel();
-    for (const listener of listeners) this.onClose(listener);
+    this.#writer?.close();
+    for (const listener of listeners) listener();
   }
 }

@@ -16,7 +16,7 @@ import { toErrorResponse } from '../call/errors.ts';
 import { headerReader, methodPath, type RawRoute } from '../call/routes.ts';
 import type { LaneTransport, RawBidiCall, RawCallOptions } from '../lane/client.ts';
 import { cancellation } from '../lane/client-errors.ts';
-import { copyPieces, messageLength, type RawMessage } from '../lane/frames.ts';
+import { copyPieces, discardMessage, messageLength, type RawMessage } from '../lane/frames.ts';
 import type { Lane } from '../lane/server.ts';
 import { type PeerConnection, unknownConnection } from '../server/connection.ts';
 import { RequestQueue } from './request-queue.ts';
@@ -137,7 +137,9 @@ class LocalTransport implements LaneTransport {
   #receiver(call: Call, { onData }: RawCallOptions): (response: RawMessage) => Uint8Array {
     return (response) => {
       const bytes = copy(call.checkSize(response), this.#caller.buffers);
-      if ('release' in response) response.release();
+      discardMessage(response);
+      // From here on, the caller counts it.
+      call.takeClaim()?.release();
       onData?.();
       return bytes;
     };

@@ -128,22 +128,6 @@ test('a long poll has its own stream unless the server offers to take it', async
   assert.equal(rig.polls[0].isStreamed, false);
 });
 
-test('a handler learns when its response has been sent, and when the stream has ended without it', async () => {
-  await using rig = await start();
-  await rig.warmUp();
-  const closes = [];
-  await rig.call('sent');
-  rig.seen[0].context.onClose((wasReset) => closes.push(wasReset));
-  await waitFor('the first response', () => closes.length === 1);
-  const held = rig.call('hold').catch(() => undefined);
-  await waitFor('the second call', () => rig.seen.length === 2);
-  rig.seen[1].context.onClose((wasReset) => closes.push(wasReset));
-  rig.seen[1].context.giveUp(new DomainError('LIMIT_EXCEEDED', 'not read'));
-  await held;
-  await waitFor('the reset', () => closes.length === 2);
-  assert.deepEqual(closes, [false, true]);
-});
-
 test('many sequential calls open few HTTP/2 streams', async () => {
   await using rig = await start();
   for (let i = 0; i < 500; i++) assert.equal(await rig.call(`call ${i}`), `call ${i}`);

@@ -5,12 +5,13 @@
  */
 import { CallService } from '@fleetmq/gen/client/calls';
 import { DomainError, Ring, whenAborted } from '@fleetmq/shared';
-import { BusyMap, endOfStream, type PolledSource, PolledStream } from '@fleetmq/shared/internal';
+import { BusyMap, type Claim, endOfStream, type PolledSource, PolledStream } from '@fleetmq/shared/internal';
 import { Call, cancelledByClient } from '../call/call.ts';
 import { toDomainError, toErrorResponse } from '../call/errors.ts';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '../call/routes.ts';
 import { joinPieces, type RawMessage } from '../lane/frames.ts';
 import type { Lane } from '../lane/server.ts';
+import { holdResponse } from '../server/response-writer.ts';
 import {
   decodeCall,
   encodeReady,
@@ -27,14 +28,10 @@ export function callStreamRoutes(lane: () => Lane): ServiceRoutes {
   return serviceRoutes(CallService, { streamCalls }, {});
 }
 
-type CloseCallback = (wasReset: boolean) => void;
-
 interface Reply {
   result: RawMessage;
-  /** Called when the stream has taken the result, or has ended without it. */
-  readonly onClose: CloseCallback[];
-  /** Set once those have been called. */
-  wasReset?: boolean;
+  /** The memory of a large result, while it waits for the stream. */
+  claim?: Claim | undefined;
 }
 
 /**
@@ -52,8 +49,6 @@ class CallStream implements PolledSource<RawMessage> {
   /** The running calls, and their IDs. */
   readonly #running = new BusyMap<Call, number>();
   readonly #cleanup = new DisposableStack();
-  /** The reply that the stream has taken last, until it asks for the next. */
-  #sending: Reply | undefined;
   /** The responses that have not been sent, including those of running calls. */
   #open = 0;
   #isEnding = false;
@@ -76,19 +71,19 @@ class CallStream implements PolledSource<RawMessage> {
       this.#end();
     } else {
       this.#open++;
-      this.#replies.push({ result: encodeReady(limits.requestTimeoutMs >= lifetimeForLongPollsMs), onClose: [] });
+      this.#replies.push({ result: encodeReady(limits.requestTimeoutMs >= lifetimeForLongPollsMs) });
       void this.#read(requests);
     }
     return this.#responses;
   }
 
   take(): RawMessage | typeof endOfStream | undefined {
-    if (this.#sending !== undefined) close(this.#sending, false);
-    this.#sending = this.#replies.shift();
-    if (this.#sending !== undefined) {
+    const reply = this.#replies.shift();
+    if (reply !== undefined) {
       this.#open--;
       this.#wakeReader?.();
-      return this.#sending.result;
+      if (reply.claim !== undefined) this.#context.adopt(reply.claim);
+      return reply.result;
     }
     if (!this.#isEnding || this.#open > 0) return undefined;
     if (this.#failure !== undefined) throw this.#failure;
@@ -98,8 +93,8 @@ class CallStream implements PolledSource<RawMessage> {
   close(): void {
     this.#isClosed = true;
     for (const call of this.#running.keys()) call.fail(this.#context.signal.reason ?? cancelledByClient);
-    if (this.#sending !== undefined) close(this.#sending, true);
-    for (let reply = this.#replies.shift(); reply !== undefined; reply = this.#replies.shift()) close(reply, true);
+    for (let reply = this.#replies.shift(); reply !== undefined; reply = this.#replies.shift())
+      reply.claim?.release(false);
     this.#cleanup.dispose();
     this.#end();
   }
@@ -129,7 +124,7 @@ class CallStream implements PolledSource<RawMessage> {
   async #run({ id, path, timeoutMs, headers, message }: StreamedCall<Uint8Array>): Promise<void> {
     const { environment } = this.#lane;
     const { connection, header, giveUp } = this.#context;
-    const reply: Reply = { result: [], onClose: [] };
+    const reply: Reply = { result: [] };
     this.#open++;
     try {
       const route = this.#lane.routeAt(path);
@@ -140,22 +135,23 @@ class CallStream implements PolledSource<RawMessage> {
         giveUp,
         onEnd: () => void this.#running.delete(call),
         header: (name: string) => header(name) ?? headers[name],
-        onClose: (callback: CloseCallback) => {
-          if (reply.wasReset === undefined) reply.onClose.push(callback);
-          else callback(reply.wasReset);
-        },
       };
       const call: Call = new Call(route.method, source, environment);
       this.#running.set(call, id);
       call.admit(timeoutMs || undefined);
       reply.result = await call.respond(
         () => route.handler(message, call),
-        (response) => encodeResult(id, joinPieces(call.checkSize(response))),
+        (response) => {
+          const result = encodeResult(id, joinPieces(call.checkSize(response)));
+          reply.claim = holdResponse(result, call.takeClaim(), call, environment);
+          reply.claim?.watch(this.#context);
+          return result;
+        },
       );
     } catch (error) {
       reply.result = encodeResult(id, toErrorResponse(toDomainError(error, environment.logger)));
     }
-    if (this.#isClosed) close(reply, true);
+    if (this.#isClosed) reply.claim?.release(false);
     else this.#replies.push(reply);
     this.#responses.wake();
   }
@@ -165,9 +161,4 @@ class CallStream implements PolledSource<RawMessage> {
     this.#responses.wake();
     this.#wakeReader?.();
   }
-}
-
-function close(reply: Reply, wasReset: boolean): void {
-  reply.wasReset = wasReset;
-  for (const callback of reply.onClose) callback(wasReset);
 }

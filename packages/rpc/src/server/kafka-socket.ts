@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { DomainError, whenAborted } from '@fleetmq/shared';
+import { writePieces } from '../lane/frames.ts';
 import { isTestedNode } from '../tested-node.ts';
 import { describeConnection, type PeerConnection } from './connection.ts';
 
@@ -55,10 +56,7 @@ export function kafkaSocketOf(socket: Socket, draining: AbortSignal): KafkaSocke
         if (!socket.writable) return resolve();
         // The caller reuses the pieces' memory once this resolves, even if the write has failed.
         if (!isTestedNode) return void socket.write(Buffer.concat(pieces), () => resolve());
-        socket.cork();
-        for (const [index, piece] of pieces.entries())
-          socket.write(piece, index === pieces.length - 1 ? () => resolve() : undefined);
-        socket.uncork();
+        writePieces(socket, pieces, () => resolve());
       }),
     destroy: () => socket.destroy(),
   };

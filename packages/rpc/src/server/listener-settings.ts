@@ -1,9 +1,10 @@
 /**
- * The timeouts and the response memory limit of a client listener, which brokers and gateways share under `limits`.
- * `ListenerLimits`, `LaneLimits` and `AnswerMemory` describe how they are enforced.
+ * The timeouts and the response memory of a client listener, which brokers and gateways share under `limits`.
+ * `ListenerLimits`, `LaneLimits` and `MessageBudget` describe how they are enforced.
  */
 
-import { setting } from '@fleetmq/shared/node';
+import type { MessageBudget } from '@fleetmq/shared/internal';
+import { type MetricsRegistry, setting } from '@fleetmq/shared/node';
 import type { LaneLimits } from '../call/environment.ts';
 import type { ListenerLimits } from './rpc-server-limits.ts';
 
@@ -22,10 +23,10 @@ export const listenerSettings = {
     .describe("Timeout for receiving a single-message request, regardless of the call's deadline."),
   'flush-ms': setting
     .duration({ default: '30s', min: '100ms', max: '1h' })
-    .describe("Timeout for sending the end of a response, regardless of the call's deadline."),
+    .describe('A call that has ended is reset if its client reads nothing of the rest of its response for this long.'),
   'stall-ms': setting
     .duration({ default: '60s', min: '1s', max: '1h' })
-    .describe('A stream is reset if its client reads nothing for this long.'),
+    .describe('A call is reset if its client reads nothing for this long. A client that keeps reading is never reset.'),
   'answer-bytes': setting
     .size({
       default: '64 MiB',
@@ -34,12 +35,13 @@ export const listenerSettings = {
       min: '1 MiB',
       max: '4 GiB',
     })
-    .describe('Memory for responses that clients have not read. Further reads fail with `LIMIT_EXCEEDED`.'),
+    .describe(
+      'Memory for responses that clients have not read. Further reads wait for it. Responses that cannot wait may use as much again, and then fail with `LIMIT_EXCEEDED`.',
+    ),
   'answer-patience-ms': setting
     .duration({ default: '1s', min: '100ms', max: '1h' })
     .describe(
-      'While `limits.answer-bytes` is over half full, a response unread for this long is dropped and its call is ' +
-        'reset.',
+      'When another call needs its memory, a response of which nothing was read for this long is dropped, and its call is reset.',
     ),
 };
 
@@ -56,4 +58,20 @@ export function listenerLimitsOf(
     flushMs: settings['flush-ms'],
     stallMs: settings['stall-ms'],
   };
+}
+
+/** Registers the metrics of unread responses. `prefix` is the process's metric prefix, such as `fleetmq_broker`. */
+export function observeResponses(
+  metrics: MetricsRegistry,
+  prefix: string,
+  budget: Pick<MessageBudget, 'bytes' | 'evictions'>,
+): void {
+  metrics.observed(
+    { name: `${prefix}_answer_bytes`, help: 'Bytes of responses that clients have not read yet.' },
+    () => budget.bytes,
+  );
+  metrics.observedCounter(
+    { name: `${prefix}_answers_given_up`, help: 'Calls that were reset because the client did not read the response.' },
+    () => budget.evictions,
+  );
 }

@@ -327,7 +327,9 @@ function createServer(limits: ListenerLimits): http2.Http2Server {
       enablePush: false,
     },
     maxHeaderListPairs: limits.headerPairsMax,
-    maxSessionMemory: limits.sessionMemoryMiB,
+    // Beyond this, Node refuses every new stream and then closes the connection, so our own limits must be reached first. A
+    // stream gives Node one slice of its response at a time.
+    maxSessionMemory: 32 + limits.streamsPerConnectionMax,
     maxSessionInvalidFrames: 50,
     maxSessionRejectedStreams: 50,
     maxOutstandingPings: 10,

@@ -45,8 +45,6 @@ export interface ListenerLimits {
   readonly headerBytesMax: number;
   /** The maximum number of request headers. Default 128. */
   readonly headerPairsMax: number;
-  /** The memory that Node lets one HTTP/2 session use. Default 16 MiB, and more on internal listeners. */
-  readonly sessionMemoryMiB: number;
   /**
    * The allowed burst of stream resets per connection, by either side. It is 50 times higher for streams that the
    * client cancels later than it opens them. Default 1,000.
@@ -82,7 +80,6 @@ export const defaultListenerLimits: ListenerLimits = {
   connectionWindowBytes: 16 * 1024 * 1024,
   headerBytesMax: 32 * 1024,
   headerPairsMax: 128,
-  sessionMemoryMiB: 16,
   resetsBurst: 1_000,
   resetsPerSecond: 100,
   pingsBurst: 5_000,

@@ -9,8 +9,7 @@
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import type { Interceptor } from '@connectrpc/connect';
 import { type BufferPool, DomainError, type Logger, silentLogger } from '@fleetmq/shared';
-import type { CallObservation, LaneLimits } from '../call/environment.ts';
-import type { TurnSource } from '../call/request-turns.ts';
+import type { CallObservation, CallOptions, LaneLimits } from '../call/environment.ts';
 import { type Gate, methodPath, type ServiceRoutes, streamsRequests } from '../call/routes.ts';
 import { typedAsRaw } from '../call/typed-routes.ts';
 import { type ConnectParts, connectHandler, connectParts } from '../connect/router.ts';
@@ -35,7 +34,8 @@ export const internalLimits: Partial<RpcServerLimits> = {
   writeMaxBytes: 16 * 1024 * 1024,
   receiveBufferBytes: 32 * 1024 * 1024,
   streamsPerConnectionMax: 4_096,
-  sessionMemoryMiB: 128,
+  // A node reads its responses promptly.
+  sliceBytes: Number.POSITIVE_INFINITY,
   // A forwarded caller has the groups of its token, in a longer encoding.
   headerBytesMax: 60 * 1024,
   // A gateway may cancel the calls of thousands of departing clients at once, on a connection that other clients share.
@@ -43,7 +43,7 @@ export const internalLimits: Partial<RpcServerLimits> = {
   resetsPerSecond: 16_384,
 };
 
-export interface RpcServerOptions {
+export interface RpcServerOptions extends Pick<CallOptions, 'largeRequests' | 'claimFor'> {
   /** Port 0 selects a free port. */
   readonly listen: { readonly host: string; readonly port: number };
   /** Further addresses at which the same port accepts connections. The limit on connections applies to each. */
@@ -67,8 +67,6 @@ export interface RpcServerOptions {
   readonly gate?: Gate;
   /** The pool in which the lane assembles large request messages; see `LaneOptions`. */
   readonly buffers?: BufferPool;
-  /** If set, a request of over 4 MiB is read only in a turn. */
-  readonly largeRequests?: TurnSource | undefined;
   /** Called once per call with its outcome, for metrics. */
   readonly onCall?: (observation: CallObservation) => void;
   /** Called for each call or connection that is refused at a limit. */

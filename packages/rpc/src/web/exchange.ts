@@ -1,19 +1,14 @@
 /** One HTTP request and its response, with the same methods for HTTP/1.1 and HTTP/2. */
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import { constants, type ServerHttp2Stream } from 'node:http2';
-import type { Readable, Writable } from 'node:stream';
+import type { Readable } from 'node:stream';
 import { connectionOf, type PeerConnection, whenClosed } from '../server/connection.ts';
+import { type Outlet, resetStream, windowOf } from '../server/outlet.ts';
 import type { NodeHandler } from '../server/rpc-server-limits.ts';
 import { markAbandoned } from '../server/server-ends.ts';
 
-export interface Exchange {
-  readonly connection: PeerConnection;
+export interface Exchange extends Outlet {
   readonly input: Readable;
-  readonly output: Writable;
-  /** Whether nothing can be sent any more. */
-  readonly isGone: boolean;
-  /** Whether the response was cut short. It is valid once the exchange has closed. */
-  readonly wasReset: boolean;
   readonly hasBegun: boolean;
   begin(status: number, headers: OutgoingHttpHeaders): void;
   /** Drops what has not been sent. `isAbandoned` tells the client that it reads too slowly. */
@@ -40,16 +35,14 @@ class Http2Exchange implements Exchange {
     this.connection = connection;
     this.input = stream;
     this.output = stream;
-    // The call limits stalls itself, without restarting a timer on every write.
-    stream.setTimeout(0);
   }
 
   get isGone(): boolean {
     return this.output.destroyed || this.output.closed;
   }
 
-  get wasReset(): boolean {
-    return this.output.rstCode !== constants.NGHTTP2_NO_ERROR;
+  get windowBytes(): number {
+    return windowOf(this.output);
   }
 
   get hasBegun(): boolean {
@@ -61,7 +54,7 @@ class Http2Exchange implements Exchange {
   }
 
   reset(isAbandoned: boolean): void {
-    this.output.close(isAbandoned ? constants.NGHTTP2_ENHANCE_YOUR_CALM : constants.NGHTTP2_CANCEL);
+    resetStream(this.output, isAbandoned ? constants.NGHTTP2_ENHANCE_YOUR_CALM : constants.NGHTTP2_CANCEL);
   }
 
   onClose(listener: () => void): void {
@@ -74,6 +67,7 @@ class Http1Exchange implements Exchange {
   readonly connection: PeerConnection;
   readonly input: IncomingMessage;
   readonly output: ServerResponse;
+  readonly windowBytes = Number.POSITIVE_INFINITY;
 
   constructor(connection: PeerConnection, request: IncomingMessage, response: ServerResponse) {
     this.connection = connection;
@@ -84,10 +78,6 @@ class Http1Exchange implements Exchange {
 
   get isGone(): boolean {
     return this.output.destroyed || this.input.socket.destroyed;
-  }
-
-  get wasReset(): boolean {
-    return !this.output.writableFinished;
   }
 
   get hasBegun(): boolean {

@@ -10,7 +10,7 @@ import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { pushKey } from '../call/push.ts';
 import { rawServerStream } from '../call/routes.ts';
-import { notTaken } from '../server/held-answers.ts';
+import { budgetFull } from '../server/response-writer.ts';
 import { startRpcServer } from '../server/rpc-server.ts';
 import { streamingRoutes } from '../testing/rpc-server.ts';
 
@@ -76,8 +76,8 @@ for (const version of [1, 2]) {
     const left = [];
     push(large, (wasSent) => left.push(wasSent));
     const closed = new Promise((resolve) => context.onClose(resolve));
-    context.giveUp(notTaken());
-    assert.equal(await closed, true);
+    context.giveUp(budgetFull());
+    await closed;
     assert.deepEqual([left, context.signal.reason.code], [[false], 'LIMIT_EXCEEDED']);
   });
 

@@ -2,22 +2,21 @@
  * Moves the bytes of one server stream for every protocol that has its status in the body: Connect, gRPC-Web and server-sent events,
  * over HTTP/1.1 or HTTP/2. They differ only in their `WebProtocol`, so all have the same limits.
  *
- * Every wait for the client has a limit: `requestTimeoutMs` for the request, `stallMs` for a client that reads nothing, and `flushMs`
- * for the last bytes.
+ * Every wait for the client has a limit: `requestTimeoutMs` for the request, and `stallMs` for a client that reads nothing, or
+ * `flushMs` once the status is decided.
  */
 import type { OutgoingHttpHeaders } from 'node:http';
 import type { DomainError, Timer } from '@fleetmq/shared';
 import { Call, type CallSource, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
-import { type OnLeft, pushKey, readAtKey } from '../call/push.ts';
+import { type OnLeft, pushKey } from '../call/push.ts';
 import { headerReader, type RawRoute } from '../call/routes.ts';
 import type { RawMessage } from '../lane/frames.ts';
 import { noRequestWithin } from '../lane/single-request.ts';
 import type { PeerConnection } from '../server/connection.ts';
-import { notRead } from '../server/held-answers.ts';
+import { afterSilence, ResponseWriter, webWriting } from '../server/response-writer.ts';
 import type { NodeHandler } from '../server/rpc-server-limits.ts';
 import { type Exchange, exchangeOf } from './exchange.ts';
-import { ResponseWriter } from './response-writer.ts';
 
 export type StreamRoute = RawRoute & { readonly kind: 'server_streaming' };
 
@@ -32,6 +31,8 @@ export interface WebProtocol {
   request(): Uint8Array;
   /** Returns the bytes to send for a response, if any. */
   encode(response: RawMessage): RawMessage | undefined;
+  /** Converts any run of those bytes just before it is written, so that a large response is never converted whole. */
+  readonly convert?: ((bytes: Uint8Array) => Uint8Array) | undefined;
   /** Returns the last bytes. Unless the response has begun, it may also have another status and other headers. */
   end(error: DomainError | undefined, hasBegun: boolean): Ending;
 }
@@ -53,10 +54,8 @@ export class WebCall implements CallSource {
   readonly #call: Call;
   /** Limits the current wait for the client. */
   #timer: Timer | undefined;
-  /** What follows the frame that the writer is busy with: a response, or the end, which replaces it. */
-  #next: (() => void) | undefined;
   /** Undefined once the exchange has closed. */
-  #closeListeners: ((wasReset: boolean) => void)[] | undefined = [];
+  #closeListeners: (() => void)[] | undefined = [];
 
   constructor(
     route: StreamRoute,
@@ -68,14 +67,19 @@ export class WebCall implements CallSource {
     this.#protocol = protocol;
     this.#environment = environment;
     this.#exchange = exchangeOf(request, response);
-    this.#writer = new ResponseWriter(this.#exchange, environment.clock);
     this.connection = this.#exchange.connection;
     this.header = headerReader(request.headers);
     this.#call = new Call(route.method, this, environment);
+    this.#writer = new ResponseWriter(this.#call, environment, this.#exchange, {
+      ...webWriting,
+      convert: protocol.convert,
+    });
+    // The writer limits stalls itself, without restarting a timer on every write.
+    if ('stream' in request) request.stream.setTimeout(0);
   }
 
-  readonly onClose = (callback: (wasReset: boolean) => void): void => {
-    if (this.#closeListeners === undefined) callback(this.#exchange.wasReset);
+  readonly onClose = (callback: () => void): void => {
+    if (this.#closeListeners === undefined) callback();
     else this.#closeListeners.push(callback);
   };
 
@@ -87,12 +91,13 @@ export class WebCall implements CallSource {
   /** Starts the call. It never throws. */
   serve(): void {
     const { input } = this.#exchange;
-    const { requestTimeoutMs } = this.#environment.limits;
+    const { limits, timers } = this.#environment;
     this.#exchange.onClose(() => this.#closed());
     this.#call.values.set(pushKey, (response, onLeft) => this.#push(response, onLeft));
-    this.#call.values.set(readAtKey, () => this.#writer.readAtMs);
     if (this.#call.admit(this.#protocol.timeoutMs).isOver) return;
-    this.#limitWait(requestTimeoutMs, () => this.#call.fail(noRequestWithin(requestTimeoutMs)));
+    this.#timer = timers.after(limits.requestTimeoutMs, () =>
+      this.#call.fail(noRequestWithin(limits.requestTimeoutMs)),
+    );
     input.on('data', (chunk: Buffer) => this.#guard(() => this.#protocol.receive(chunk)));
     // Node ends an HTTP/2 stream that was reset like one whose request is complete.
     input.on('end', () => this.#exchange.isGone || this.#guard(() => this.#run()));
@@ -103,8 +108,11 @@ export class WebCall implements CallSource {
     if (exchange.isGone) return;
     // Any further request data is read and discarded, so that the exchange can end.
     exchange.input.resume();
-    this.#limitWait(this.#environment.limits.flushMs, () => exchange.reset(false));
-    this.#whenIdle(() => this.#sendEnding(error));
+    this.#stopWaiting();
+    this.#timer = afterSilence(this.#call, this.#environment, this.#environment.limits.flushMs, () =>
+      exchange.reset(false),
+    );
+    this.#writer.whenIdle(() => this.#sendEnding(error));
   }
 
   #run(): void {
@@ -112,7 +120,7 @@ export class WebCall implements CallSource {
     this.#stopWaiting();
     call.pipe(
       () => this.#route.handler(this.#protocol.request(), call),
-      (response, resume) => this.#whenIdle(() => this.#send(response, resume)),
+      (response, resume) => this.#writer.whenIdle(() => this.#send(response, resume)),
       () => undefined,
     );
   }
@@ -128,21 +136,13 @@ export class WebCall implements CallSource {
     try {
       if (exchange.isGone) throw cancelledByClient;
       const frame = this.#protocol.encode(this.#call.checkSize(response));
+      const claim = frame && this.#writer.admit(frame, this.#call.takeClaim());
       if (frame !== undefined && !exchange.hasBegun) exchange.begin(200, this.#protocol.headers);
-      if (frame === undefined || this.#writer.write(frame, (wasSent) => this.#sent(wasSent, onLeft))) onLeft?.(true);
-      else this.#limitStall();
+      if (frame === undefined || this.#writer.write(frame, claim, onLeft)) onLeft?.(true);
     } catch (error) {
       this.#call.fail(error);
       onLeft?.(false);
     }
-  }
-
-  #sent(wasSent: boolean, onLeft: OnLeft | undefined): void {
-    const next = this.#next;
-    this.#next = undefined;
-    if (!this.#call.isOver) this.#stopWaiting();
-    next?.();
-    onLeft?.(wasSent);
   }
 
   #sendEnding(error: DomainError | undefined): void {
@@ -151,11 +151,6 @@ export class WebCall implements CallSource {
     const { status = 200, headers = this.#protocol.headers, body } = this.#protocol.end(error, exchange.hasBegun);
     if (!exchange.hasBegun) exchange.begin(status, headers);
     exchange.output.end(body);
-  }
-
-  #whenIdle(action: () => void): void {
-    if (this.#writer.isBusy) this.#next = action;
-    else action();
   }
 
   /** Nothing that a client sends may throw into the event loop. */
@@ -167,20 +162,6 @@ export class WebCall implements CallSource {
     }
   }
 
-  #limitStall(waitMs: number = this.#environment.limits.stallMs): void {
-    const { limits, clock } = this.#environment;
-    this.#limitWait(waitMs, () => {
-      const leftMs = this.#writer.readAtMs + limits.stallMs - clock.monotonicMs();
-      if (leftMs > 0) this.#limitStall(leftMs);
-      else this.giveUp(notRead(limits.stallMs));
-    });
-  }
-
-  #limitWait(limitMs: number, onLimit: () => void): void {
-    this.#stopWaiting();
-    this.#timer = this.#environment.timers.after(limitMs, onLimit);
-  }
-
   #stopWaiting(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
@@ -190,9 +171,8 @@ export class WebCall implements CallSource {
     const listeners = this.#closeListeners ?? [];
     this.#closeListeners = undefined;
     this.#call.fail(cancelledByClient);
-    this.#next = undefined;
     this.#writer.close();
     this.#stopWaiting();
-    for (const listener of listeners) this.onClose(listener);
+    for (const listener of listeners) listener();
   }
 }

@@ -5,6 +5,9 @@ export abstract class SharedResponse {
   /** About the length of `pieces`, which a call in JSON never has to encode. */
   abstract readonly size: number;
 
+  /** The records that it keeps in memory until it is encoded. */
+  abstract readonly sources: readonly Uint8Array[];
+
   /** In protobuf. */
   abstract readonly pieces: readonly Uint8Array[];
 

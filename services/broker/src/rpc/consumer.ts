@@ -6,7 +6,7 @@ import { create } from '@bufbuild/protobuf';
 import type { ServiceImpl } from '@connectrpc/connect';
 import { ConsumerService, DeleteRecordsResponseSchema, ListOffsetsResponseSchema } from '@fleetmq/gen/client/consumer';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
-import { holdUntilLeft, type RawContext, type RawMessage, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
+import { type RawContext, type RawMessage, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { assertAccepted } from '@fleetmq/rpc/internal';
 import { rightsOf } from '@fleetmq/security/gate';
 import { isScoped, withReserve } from '@fleetmq/security/internal';
@@ -55,16 +55,12 @@ export function consumerRoutes(context: RpcContext): ServiceRoutes {
           signal: call.signal,
         };
         const pass = await fetcher.fetch(request.partitions, want, context, signals);
-        holdUntilLeft(pass.held, call);
+        call.adopt(pass.claim);
         onSent(pass.answers);
         return fetchMessage(pass.answers);
       },
-      async fetchBatch(bytes: Uint8Array, call: RawContext) {
-        const request = decodeFetchBatch(bytes, assertTopicCount);
-        const answer = await reading.fetchTopics(request, call);
-        holdUntilLeft(answer.held, call);
-        return answer.message;
-      },
+      fetchBatch: async (bytes: Uint8Array, call: RawContext) =>
+        await reading.fetchTopics(decodeFetchBatch(bytes, assertTopicCount), call),
       subscribe(bytes: Uint8Array, call: RawContext) {
         const request = decodeSubscribe(bytes, assertCount);
         if (request.groupId !== '') throw membersElsewhere();

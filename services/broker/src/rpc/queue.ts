@@ -29,7 +29,7 @@ import {
 import { applicationsLevel, hasLevel, isQueue, requireLevel } from '@fleetmq/metadata';
 import { jobOptionsLevel, removalLevel } from '@fleetmq/metadata/internal';
 import { durationFromProto } from '@fleetmq/metadata/wire';
-import { type DropWatch, holdUntilLeft, type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
+import { type DropWatch, type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
 import { rightsOf } from '@fleetmq/security/gate';
 import type { CallValues } from '@fleetmq/security/gate/internal';
@@ -38,7 +38,6 @@ import { scopedId } from '@fleetmq/security/login/internal';
 import { assertMajor, DomainError, toOffset } from '@fleetmq/shared';
 import { type KeySelection, pollsPerCallMax } from '@fleetmq/shared/internal';
 import { erasureSelectorOf } from '../domain/erasure-selector.ts';
-import { responseBufferFull } from '../shell/fetch/fetcher.ts';
 import { drainQueue, forgetJobIds } from '../shell/queues/emptying.ts';
 import { ErasureStep } from '../shell/queues/erasing.ts';
 import { awaitJobs, checkDuplicate, type FoundJob, getJob } from '../shell/queues/following.ts';
@@ -75,21 +74,8 @@ const listedDefault = 100;
 type RawCall = (bytes: Uint8Array, call: RawContext) => Promise<Uint8Array>;
 
 export function queueRoutes(context: RpcContext): ServiceRoutes {
-  const { queues, listener, image, latest, localId, budgets, assertServing } = context;
+  const { queues, listener, image, latest, localId, assertServing } = context;
   const drops = watchDrops(context, 'worker');
-  /** Counts a response until it has been read. A poll that finds no memory gets the same jobs when it is retried. */
-  const held = (serve: RawCall): RawCall => {
-    // A gateway reads its responses promptly, and limits its own clients.
-    if (listener === 'internal') return serve;
-    return async (bytes, call) => {
-      const response = await serve(bytes, call);
-      budgets.answers.roomFor(call.connection);
-      const hold = budgets.answers.hold(response.length, call.connection);
-      if (hold === undefined) throw responseBufferFull(budgets.answers);
-      holdUntilLeft(hold, call);
-      return response;
-    };
-  };
   const change = async (
     action: 'retry' | 'discard' | 'cancel',
     request: RetryJobsRequest | DiscardJobsRequest,
@@ -107,12 +93,12 @@ export function queueRoutes(context: RpcContext): ServiceRoutes {
   return serviceRoutes(
     QueueService,
     {
-      pollJobs: held(pollCall(context, drops)),
-      pollQueues: held(pollQueuesCall(context, drops)),
-      listJobs: held(listCall(context)),
-      getJob: held(getCall(context)),
-      awaitJobs: held(awaitCall(context)),
-      shareWaits: held(shareCall(context)),
+      pollJobs: pollCall(context, drops),
+      pollQueues: pollQueuesCall(context, drops),
+      listJobs: listCall(context),
+      getJob: getCall(context),
+      awaitJobs: awaitCall(context),
+      shareWaits: shareCall(context),
     },
     {
       ...scheduleCalls(context),

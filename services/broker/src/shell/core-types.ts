@@ -4,8 +4,15 @@ import type { ControllerCalls, LatestMetadata, MetadataWatch } from '@fleetmq/me
 import type { LaneTransport } from '@fleetmq/rpc';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import type { AccessGate } from '@fleetmq/security/gate';
-import type { AnswerMemory, BufferPool, Checksum, Clock, Disk, Logger, Random, Timers } from '@fleetmq/shared';
-import type { Conditions, LimitLog, MemoryBudget, MemoryShare, StorageGuard } from '@fleetmq/shared/internal';
+import type { BufferPool, Checksum, Clock, Disk, Logger, Random, Timers } from '@fleetmq/shared';
+import type {
+  Conditions,
+  LimitLog,
+  MemoryBudget,
+  MemoryShare,
+  MessageBudget,
+  StorageGuard,
+} from '@fleetmq/shared/internal';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../config.ts';
 import type { Alarm } from './alarm.ts';
@@ -167,7 +174,7 @@ export interface Budgets {
   readonly pending: ByteBudget;
   readonly pendingShare: MemoryShare;
   /** Fetch responses that have not been sent yet. */
-  readonly answers: AnswerMemory;
+  readonly responses: MessageBudget;
   /** Free space on the disk. */
   readonly disk: DiskHeadroom;
 }

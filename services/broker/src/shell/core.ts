@@ -17,7 +17,8 @@ import { removalLevel, trimmedRecordsLevel } from '@fleetmq/metadata/internal';
 import { authorityOf } from '@fleetmq/metadata/link';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import type { TopicId } from '@fleetmq/shared';
-import { AnswerMemory, apiVersion, type BrokerId, DomainError, queuesTopic } from '@fleetmq/shared';
+import { apiVersion, type BrokerId, DomainError, queuesTopic } from '@fleetmq/shared';
+import { MessageBudget } from '@fleetmq/shared/internal';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { passPeriodMs } from '../domain/erasure-status/deadlines.ts';
 import { removalLagMs } from '../domain/removal-lag.ts';
@@ -419,7 +420,15 @@ function createMaintenance(
   return { isrProposer, retention, compactor, scrubber, purgatory, rebuilding };
 }
 
-function createBudgets({ config: { limits }, clock, logger, freeBytes, journal, memoryBudget }: CoreOptions): Budgets {
+function createBudgets({
+  config: { limits },
+  clock,
+  timers,
+  logger,
+  freeBytes,
+  journal,
+  memoryBudget,
+}: CoreOptions): Budgets {
   const pending = new ByteBudget('batches waiting for the disk', limits['pending-bytes']);
   return {
     pending,
@@ -430,7 +439,12 @@ function createBudgets({ config: { limits }, clock, logger, freeBytes, journal, 
       headroomBytes: limits['disk-headroom-bytes'],
       logger,
     }),
-    answers: new AnswerMemory({ bytesMax: limits['answer-bytes'], patienceMs: limits['answer-patience-ms'], clock }),
+    responses: new MessageBudget({
+      bytesMax: limits['answer-bytes'],
+      patienceMs: limits['answer-patience-ms'],
+      clock,
+      timers,
+    }),
   };
 }
 

@@ -106,7 +106,7 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
     checksum,
     clock,
     timers,
-    memory: budgets.answers,
+    memory: budgets.responses,
     inflater: options.inflater,
     latest: options.latest,
     readersPerPartitionMax: withReserve(config.limits['parked-readers'], config.security),

@@ -1,8 +1,9 @@
 /** The broker's metrics. The hot path increments plain fields, and everything else is computed on demand. */
 
 import { addMetadataMetrics } from '@fleetmq/metadata/link';
-import { observeAnswers } from '@fleetmq/rpc';
-import type { AnswerMemory, Clock } from '@fleetmq/shared';
+import { observeResponses } from '@fleetmq/rpc';
+import type { Clock } from '@fleetmq/shared';
+import type { MessageBudget } from '@fleetmq/shared/internal';
 import {
   type Counter,
   countWrites,
@@ -114,14 +115,14 @@ export interface ObservedParts extends GroupMetricsParts, TieredParts {
   readonly link: ControllerLink;
   readonly pendingBudget: ByteBudget;
   readonly journal: { readonly backlogBytes: number };
-  readonly answers: AnswerMemory;
+  readonly responses: MessageBudget;
   readonly inflater: Pick<BatchInflater, 'size'>;
   readonly subscriptions: () => number;
   readonly deletionGuard: DeletionGuard;
 }
 
 export function observeBroker(metrics: MetricsRegistry, parts: ObservedParts): void {
-  const { partitions, replicator, link, pendingBudget, answers, inflater } = parts;
+  const { partitions, replicator, link, pendingBudget, responses, inflater } = parts;
   const gauge = (name: string, help: string, read: () => number): void =>
     metrics.observed({ name: `fleetmq_broker_${name}`, help }, read);
   gauge('partitions', 'Replicas on this broker.', () => partitions.size);
@@ -139,7 +140,7 @@ export function observeBroker(metrics: MetricsRegistry, parts: ObservedParts): v
     'Bytes that are durable in the journal but not yet in their segments.',
     () => parts.journal.backlogBytes,
   );
-  observeAnswers(metrics, 'fleetmq_broker', answers);
+  observeResponses(metrics, 'fleetmq_broker', responses);
   gauge('inflations', 'Reads that are being decompressed or are queued for it.', () => inflater.size);
   gauge('subscriptions', 'Open subscriptions.', parts.subscriptions);
   gauge('epoch', 'Broker epoch of the current registration.', () => link.brokerEpoch);

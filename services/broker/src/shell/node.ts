@@ -242,7 +242,7 @@ function observe(
     seriesMax: config.limits['metric-series'],
     traffic,
     pendingBudget: budgets.pending,
-    answers: budgets.answers,
+    responses: budgets.responses,
     inflater,
     subscriptions: () => subscriptions.count,
     journal,

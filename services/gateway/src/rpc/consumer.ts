@@ -5,9 +5,10 @@ import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc
 import { assertAccepted, assertCommitted } from '@fleetmq/rpc/internal';
 import type { Logins } from '@fleetmq/security/login';
 import { type Checksum, concatBytes, type Random, type TopicPartitionName } from '@fleetmq/shared';
-import { type Answers, heldAnswer, heldAnswers } from '../shell/answers.ts';
+import type { Budgets } from '../shell/budgets.ts';
 import { fetchBatch } from '../shell/fetch/fetch-batch.ts';
 import { fetchRaw } from '../shell/fetch/fetch-calls.ts';
+import { streamOf } from '../shell/response-source.ts';
 import { callPartitionLeader } from '../shell/routing/broker-calls.ts';
 import { callCoordinator, callerOf, withClientHost } from '../shell/routing/coordinator-calls.ts';
 import { callOffsets } from '../shell/routing/offset-calls.ts';
@@ -29,15 +30,15 @@ export interface ConsumerDeps {
   readonly conditions: SubscribeOptions['conditions'];
   readonly checksum: Checksum;
   readonly random: Random;
-  readonly answers: Answers;
+  readonly budgets: Budgets;
   readonly logins: Pick<Logins, 'hostOf'>;
 }
 
 export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
-  const { upstreams, sharedUpstreams, bounds, http1MemberMs, commitsStart, checksum, random, answers } = deps;
+  const { upstreams, sharedUpstreams, bounds, http1MemberMs, commitsStart, checksum, random, budgets } = deps;
   const { partitionsMax } = bounds;
   const { conditions } = deps;
-  const subscribing = { sharedUpstreams, checksum, random, bounds, http1MemberMs, commitsStart, conditions };
+  const subscribing = { sharedUpstreams, checksum, random, bounds, http1MemberMs, commitsStart, conditions, budgets };
   const { method } = ConsumerService;
   const toCoordinator = (call: DescMethod) => (request: Uint8Array, context: RawContext) =>
     callCoordinator(upstreams, call, request, context, random);
@@ -61,16 +62,11 @@ export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
     ConsumerService,
     {
       fetch: (request: Uint8Array, context: RawContext) =>
-        heldAnswer(answers, context, bounds, (trusted) => fetchRaw(upstreams, request, context, trusted)),
+        budgets.read(context, bounds, (trusted) => fetchRaw(upstreams, request, context, trusted)),
       fetchBatch: (request: Uint8Array, context: RawContext) =>
-        heldAnswer(answers, context, bounds, (trusted) => fetchBatch(upstreams, request, context, trusted, checksum)),
+        budgets.read(context, bounds, (trusted) => fetchBatch(upstreams, request, context, trusted, checksum)),
       subscribe: (request: Uint8Array, context: RawContext) =>
-        heldAnswers(
-          answers,
-          context,
-          () => subscribe(upstreams, request, context, subscribing),
-          (ms, signal) => upstreams.pause(ms, signal),
-        ),
+        streamOf(() => subscribe(upstreams, request, context, subscribing)),
       listOffsets: (request: Uint8Array, context: RawContext) =>
         callOffsets(upstreams, 'listOffsets', request, context, partitionsMax),
       async deleteRecords(request: Uint8Array, context: RawContext) {

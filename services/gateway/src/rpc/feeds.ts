@@ -26,6 +26,6 @@ export function feedRoutes(node: GatewayNode, guarded: readonly ServiceRoutes[])
     ports,
   );
   const openFeeds = (request: Uint8Array, context: RawContext) =>
-    new FeedStream(routes, environment, context, readOpenFeeds(request)).serve();
+    new FeedStream(routes, environment, node.budgets, context, readOpenFeeds(request)).serve();
   return serviceRoutes(FeedService, { openFeeds }, {});
 }

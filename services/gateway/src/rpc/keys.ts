@@ -3,12 +3,12 @@
 import { KeyService } from '@fleetmq/gen/client/keys';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { isThrottled } from '@fleetmq/security/gate';
-import { type AnswerSource, heldAnswer, heldAnswers } from '../shell/answers.ts';
 import { findLast, readHistory } from '../shell/keys/history.ts';
 import { admitKeyRead, type KeyCall } from '../shell/keys/key-calls.ts';
 import type { KeyFeeds } from '../shell/keys/key-feeds.ts';
 import { KeySubscription } from '../shell/keys/key-subscription.ts';
 import type { GatewayNode } from '../shell/node.ts';
+import { type ResponseSource, streamOf } from '../shell/response-source.ts';
 import { fetchBounds } from '../wire/fetch.ts';
 import {
   encodeHistory,
@@ -22,24 +22,21 @@ import {
 import { assertFrameFits } from '../wire/oversized-result.ts';
 
 export function keyRoutes(node: GatewayNode): ServiceRoutes {
-  const { answers, upstreams, keys, config } = node;
+  const { budgets, keys, config } = node;
   const messageBytesMax = config.limits['message-bytes'];
   return serviceRoutes(
     KeyService,
     {
       subscribeKeys: (request: Uint8Array, context: RawContext) =>
-        heldAnswers(
-          answers,
-          context,
-          async () => responsesOf(keys, await admitKeyRead(node, readSubscribeKeys(request), context), messageBytesMax),
-          (ms, signal) => upstreams.pause(ms, signal),
+        streamOf(async () =>
+          responsesOf(keys, await admitKeyRead(node, readSubscribeKeys(request), context), messageBytesMax),
         ),
       async findLast(request: Uint8Array, context: RawContext) {
         const call = await admitKeyRead(node, readFindLast(request), context);
         return encodeLast(await findLast(keys, call, config.keys['search-records']));
       },
       history: (request: Uint8Array, context: RawContext) =>
-        heldAnswer(answers, context, fetchBounds, async ({ bytesMax }) => {
+        budgets.read(context, fetchBounds, async ({ bytesMax }) => {
           const call = await admitKeyRead(node, readHistoryRequest(request), context);
           const page = await readHistory(keys, call, Math.min(bytesMax, fetchBounds.bytesDefault));
           for (const { partition, record } of page.records)
@@ -51,7 +48,7 @@ export function keyRoutes(node: GatewayNode): ServiceRoutes {
   );
 }
 
-function responsesOf(keys: KeyFeeds, call: KeyCall<KeySubscriptionRequest>, messageBytesMax: number): AnswerSource {
+function responsesOf(keys: KeyFeeds, call: KeyCall<KeySubscriptionRequest>, messageBytesMax: number): ResponseSource {
   const subscription = new KeySubscription(keys, call);
   return {
     async next() {

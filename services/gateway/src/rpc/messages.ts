@@ -6,9 +6,8 @@ import { type AuthService, RevokeTokensRequestSchema } from '@fleetmq/gen/client
 import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { endUserOf } from '@fleetmq/security/gate/internal';
-import { DomainError, isDomainError } from '@fleetmq/shared';
+import { DomainError, isDomainError, randomId } from '@fleetmq/shared';
 import { inSlices } from '@fleetmq/shared/internal';
-import { heldAnswer } from '../shell/answers.ts';
 import { publishAs } from '../shell/end-users/writes.ts';
 import { untilDraining } from '../shell/messages/calls.ts';
 import { ChunkOwners } from '../shell/messages/chunk-owners.ts';
@@ -36,13 +35,21 @@ import { encodeCancelled, encodeJob, HistoryResponse } from '../wire/watch/respo
 const waitShare = 0.9;
 
 export function messageRoutes(node: GatewayNode, bounds: FetchBounds, limits: ScopedLimits): ServiceRoutes {
-  const { ports, upstreams, latest, answers, endUserWrites, memberships } = node;
+  const { ports, upstreams, latest, budgets, recentMessages, endUserWrites, memberships } = node;
   const reader = new MessageReader(node);
   const idleMembers = new IdleMembers(upstreams);
   const tabGuards = new TabGuards(node);
   const deps = { ...ports, upstreams, latest, reader, idleMembers, endUserWrites, memberships };
   const chunkOwners = new ChunkOwners(deps);
   const auth = node.logins.routes.typed as unknown as ServiceImpl<typeof AuthService>;
+  /** A call that is repeated for lack of memory must be the same member or worker, or the first would keep what it has taken. */
+  const idOfCall = (): (() => string) => {
+    let id: string | undefined;
+    return () => {
+      id ??= randomId(ports.random);
+      return id;
+    };
+  };
   return serviceRoutes(
     MessageService,
     {
@@ -58,28 +65,33 @@ export function messageRoutes(node: GatewayNode, bounds: FetchBounds, limits: Sc
         upstreams.leaseOf(request)?.release();
         return encodeReceipts(receipts, endUser !== undefined);
       },
-      pull: (request: Uint8Array, context: RawContext) =>
-        heldAnswer(answers, context, bounds, async (trusted) => {
-          const params = readPull(request, trusted, ports.checksum, node.logins.hostOf(context));
-          const call = new PullCall(deps, params, context);
+      pull(request: Uint8Array, context: RawContext) {
+        const newId = idOfCall();
+        return budgets.read(context, bounds, async (allowed) => {
+          const params = readPull(request, allowed, ports.checksum, node.logins.hostOf(context));
+          const call = new PullCall(deps, params, context, newId);
           return encodePulled(await call.run().catch(rethrowForStubs), ports.checksum);
-        }),
-      work: (request: Uint8Array, context: RawContext) =>
-        heldAnswer(answers, context, bounds, async (trusted) => {
-          const params = readWork(request, trusted, ports.checksum);
-          const worked = await new WorkCall(deps, params, context).run().catch(rethrowForStubs);
+        });
+      },
+      work(request: Uint8Array, context: RawContext) {
+        const newId = idOfCall();
+        return budgets.read(context, bounds, async (allowed) => {
+          const params = readWork(request, allowed, ports.checksum);
+          const worked = await new WorkCall(deps, params, context, newId).run().catch(rethrowForStubs);
           return encodeWorked(worked, params.asText, ports.checksum);
-        }),
+        });
+      },
       watch: (request: Uint8Array, context: RawContext) =>
         new WatchCall(node, limits, readWatch(request), context).serve(),
       history: (request: Uint8Array, context: RawContext) =>
-        heldAnswer(answers, context, bounds, async ({ bytesMax }) => {
+        budgets.read(context, bounds, async ({ bytesMax }) => {
           const query = readHistoryQuery(request);
           const reading = readMessageHistory(node, query, context, Math.min(bytesMax, bounds.bytesDefault));
-          return new HistoryResponse(await reading.catch(rethrowForStubs), query.asText);
+          const page = await reading.catch(rethrowForStubs);
+          return new HistoryResponse(page, recentMessages.messagesOf(page), query.asText);
         }),
       getJob: (request: Uint8Array, context: RawContext) =>
-        heldAnswer(answers, context, bounds, async () => {
+        budgets.read(context, bounds, async () => {
           const query = readGetJob(request);
           const waitMs = Math.min(query.waitMs, (context.deadlineMs ?? Number.POSITIVE_INFINITY) * waitShare);
           const looking = untilDraining(context, ({ signal }) =>

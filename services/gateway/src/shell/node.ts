@@ -22,7 +22,7 @@ import { Conditions, LimitLog, MemoryBudget, nearCapacity } from '@fleetmq/share
 import type { OnWrite } from '@fleetmq/shared/node';
 import type { GatewayConfig } from '../config.ts';
 import { callsOf } from '../domain/call-shares.ts';
-import { Answers } from './answers.ts';
+import { Budgets } from './budgets.ts';
 import { ConditionReporter } from './conditions/reporter.ts';
 import { CallShare } from './end-users/call-share.ts';
 import { EndUserJobs } from './end-users/jobs.ts';
@@ -84,7 +84,7 @@ export interface GatewayNode extends ClientAccess, AsyncDisposable {
   readonly reachability: Reachability;
   readonly sharedUpstreams: SharedUpstreams;
   readonly multiplexer: ProduceMultiplexer;
-  readonly answers: Answers;
+  readonly budgets: Budgets;
   readonly memoryBudget: MemoryBudget;
   readonly limitLog: LimitLog;
   readonly conditions: Conditions;
@@ -123,8 +123,8 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
   const sampling = conditions.sample(timers);
   const reporter = new ConditionReporter({ ...ports, conditions, watch });
   const limitLog = new LimitLog(logger, clock, conditions);
-  const answers = createAnswers(config, ports, limitLog);
-  const upstreams = new Upstreams({ ...ports, watch, latest, limitLog });
+  const budgets = new Budgets({ limits: config.limits, clock, timers, limitLog });
+  const upstreams = new Upstreams({ ...ports, watch, latest, batchBudget: budgets.batches });
   const { later = (run) => timers.after(0, run) } = ports;
   const followers = new Followers(upstreams, logger);
   const keys = new KeyFeeds({ upstreams, followers, logger, limitLog, memoryBudget, config, later });
@@ -143,7 +143,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     latest,
     gate,
     logins,
-    answers,
+    budgets,
     memoryBudget,
     limitLog,
     conditions,
@@ -182,11 +182,6 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
 function watchQueries(conditions: Conditions, queries: Queries, max: number): void {
   const capacity = { max, what: 'open queries', setting: 'query.concurrent' };
   conditions.watch(() => nearCapacity(conditions.node, { ...capacity, used: queries.count }));
-}
-
-function createAnswers({ limits }: GatewayConfig, { clock, timers }: GatewayNodePorts, limitLog: LimitLog): Answers {
-  const patienceMs = limits['answer-patience-ms'];
-  return new Answers({ bytesMax: limits['answer-bytes'], patienceMs, clock, timers, limitLog });
 }
 
 function trackRefusedTopics(watch: MetadataWatch): RefusedTopics {

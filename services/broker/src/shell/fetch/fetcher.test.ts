@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Rights } from '@fleetmq/security';
-import { AnswerMemory, type TopicId } from '@fleetmq/shared';
+import type { TopicId } from '@fleetmq/shared';
+import { MessageBudget } from '@fleetmq/shared/internal';
 import { nodeChecksum } from '@fleetmq/shared/node';
 import { HandClock } from '@fleetmq/shared/testing';
 import { Fetcher, type FetcherOptions } from './fetcher.ts';
@@ -11,8 +12,8 @@ const topicId = '0'.repeat(32) as TopicId;
 
 test('a batch that exceeds the available memory once it is read is refused and freed immediately', async () => {
   const { clock, timers } = new HandClock();
-  const memory = new AnswerMemory({ bytesMax: 64 * mebibyte, patienceMs: 1_000, clock });
-  memory.hold(46 * mebibyte, {});
+  const memory = new MessageBudget({ bytesMax: 8 * mebibyte, patienceMs: 1_000, clock, timers });
+  memory.claim({}).reserve(4 * mebibyte);
   let releases = 0;
   const lease = { bytes: new Uint8Array(0), retain: () => undefined, release: () => void releases++ };
   const read = async () => ({ bytes: new Uint8Array(3 * mebibyte), baseOffset: 0, nextOffset: 1, lease });

@@ -14,12 +14,10 @@ import { ordinaryBytesMax } from '@fleetmq/record/internal';
 import type { Rights } from '@fleetmq/security';
 import { isScoped } from '@fleetmq/security/internal';
 import {
-  type AnswerMemory,
   assertSameTopic,
   type Checksum,
   type Clock,
   DomainError,
-  type HeldAnswer,
   isDomainError,
   type Offset,
   Semaphore,
@@ -27,7 +25,7 @@ import {
   type TopicPartitionName,
   whenAborted,
 } from '@fleetmq/shared';
-import { LimitExceeded, type LimitLog } from '@fleetmq/shared/internal';
+import { type Claim, LimitExceeded, type LimitLog, type MessageBudget } from '@fleetmq/shared/internal';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { hideAborted } from '../../domain/committed.ts';
 import {
@@ -57,7 +55,7 @@ import { extentOf, type LogRead, offsetForTime, readRecent, readWhole } from './
 export interface FetcherOptions extends EndCheckOptions {
   readonly partitions: Partitions;
   readonly remoteReader: RemoteReader;
-  readonly memory: AnswerMemory;
+  readonly memory: MessageBudget;
   readonly checksum: Checksum;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -83,7 +81,7 @@ export interface ReadContext {
   readonly acceptedCodecs: ReadonlySet<number>;
   /** Whether only complete, committed transactions are read (READ_COMMITTED). */
   readonly isCommittedOnly: boolean;
-  /** The reader's connection, so that a reader that leaves responses unread cannot crowd out others (AnswerMemory). */
+  /** The reader's connection, so that a reader that leaves responses unread cannot crowd out others (MessageBudget). */
   readonly holder: object;
   /** Checked on every pass, so that a read that is waiting gets nothing after its ACL is removed. */
   readonly rights: Rights;
@@ -100,7 +98,7 @@ export interface ReadContext {
 export interface ReadPass {
   readonly answers: PartitionAnswer[];
   readonly bytes: number;
-  readonly held: HeldAnswer;
+  readonly claim: Claim;
 }
 
 /** The size of a pass that did not fit into the available memory. A retry reads nothing until that much is free. */
@@ -108,15 +106,8 @@ export interface Refusal {
   bytes: number;
 }
 
-interface Reservation {
-  readonly bytesMax: number;
-  readonly held: HeldAnswer;
-}
-
 const nothing: Uint8Array = new Uint8Array(0);
 const noneAborted: readonly EndedTransaction[] = [];
-/** The size that a response is always allowed, as long as any memory is free. */
-const answerBytesMin = 64 * 1024;
 /** A reader that waits for many bytes is not woken more often than this. */
 const gatherMs = 5;
 /**
@@ -150,13 +141,12 @@ export class Fetcher {
   ): Promise<ReadPass> {
     const turn = this.#passes.acquire(context.holder);
     if (turn !== undefined) await turn;
+    const claim = this.#options.memory.claim(context.holder);
     let pass: ReadPass;
-    let reserved: Reservation | undefined;
     try {
-      reserved = this.#reserve(maxBytes, context, refusal);
-      pass = await this.#pass(asks, reserved, context, refusal);
+      pass = await this.#pass(asks, this.#reserve(claim, maxBytes, context, refusal), claim, context, refusal);
     } catch (error) {
-      if (reserved !== undefined) letGoUnsent(reserved.held);
+      claim.release();
       throw error;
     } finally {
       this.#passes.release();
@@ -165,27 +155,20 @@ export class Fetcher {
     return pass.answers.some(({ error }) => error instanceof BehindEnd) ? this.#withEndsChecked(pass) : pass;
   }
 
-  /** A pass reserves its memory before reading, or all concurrent passes would count on the same free capacity. */
-  #reserve(maxBytes: number, context: ReadContext, refusal: Refusal): Reservation {
-    const { memory } = this.#options;
-    const room = this.#roomFor(context);
-    // A gateway reads its responses promptly and applies its own limits to its clients.
-    const trust = context.listener === 'internal' ? maxBytes : memory.trustIn(context.holder);
-    // Responses shrink as the memory fills, so stalled readers end up holding little.
-    const bytesMax = Math.min(maxBytes, trust, Math.max(answerBytesMin, Math.floor(room / 8)));
-    const held =
-      room === 0 ? undefined : memory.hold(Math.max(Math.min(bytesMax, room), refusal.bytes), context.holder);
-    if (held === undefined) throw responseBufferFull(memory);
-    return { bytesMax, held };
-  }
-
-  /** Scoped tokens leave half of the memory to others. */
-  #roomFor({ holder, rights }: ReadContext): number {
+  /**
+   * Returns how much a pass may read. It reserves its memory before reading, or all concurrent passes would count on the same free
+   * capacity.
+   */
+  #reserve(claim: Claim, maxBytes: number, { listener, holder, rights }: ReadContext, refusal: Refusal): number {
     const { memory, limitLog } = this.#options;
-    const room = memory.roomFor(holder);
-    if (memory.bytes <= memory.bytesMax / 2 || !isScoped(rights)) return room;
-    limitLog.warn('reads with scoped tokens are held back, because half of limits.answer-bytes is in use');
-    return 0;
+    if (isScoped(rights) && !memory.freeHalf()) {
+      limitLog.warn('reads with scoped tokens are held back, because half of limits.answer-bytes is in use');
+      throw responseBufferFull(memory);
+    }
+    // A gateway reads its responses promptly and applies its own limits to its clients.
+    const bytesMax = Math.min(maxBytes, listener === 'internal' ? memory.allowanceMax : memory.allowanceOf(holder));
+    if (!claim.reserve(Math.max(bytesMax, refusal.bytes))) throw responseBufferFull(memory);
+    return bytesMax;
   }
 
   /** Creates a check that the partitions of one call share. */
@@ -206,7 +189,8 @@ export class Fetcher {
 
   async #pass(
     asks: Iterable<FetchPartitionParams>,
-    { bytesMax, held }: Reservation,
+    bytesMax: number,
+    claim: Claim,
     context: ReadContext,
     refusal: Refusal,
   ): Promise<ReadPass> {
@@ -232,12 +216,12 @@ export class Fetcher {
       const isFull = left === 0 || (bytes > 0 && hasMore(answer, context.isCommittedOnly));
       if (isFull && context.endsWhenFull === true) break;
     }
-    if (!held.resize(bytes)) {
+    if (!claim.reserve(bytes)) {
       refusal.bytes = bytes;
       releaseAnswers(answers);
       throw responseBufferFull(this.#options.memory);
     }
-    return { answers, bytes, held };
+    return { answers, bytes, claim };
   }
 
   /**
@@ -358,7 +342,7 @@ export class Fetcher {
       const isLate = clock.monotonicMs() >= deadlineMs || signals.some(({ aborted }) => aborted);
       if (isLate && isLoading) return { ...pass, answers: pass.answers.map(failedIfLoading) };
       if (isLate || isEnough(pass, want.minBytes, context)) return pass;
-      letGoUnsent(pass.held);
+      pass.claim.release();
       releaseAnswers(pass.answers);
       // Do not miss a change that happened since the read.
       if (!this.hasNews(pass.answers)) await this.waitForNews(pass.answers, deadlineMs, signals);
@@ -515,7 +499,7 @@ export interface Located {
   readonly leaderEpoch: number;
 }
 
-export function responseBufferFull({ bytes }: AnswerMemory): DomainError {
+function responseBufferFull({ bytes }: MessageBudget): DomainError {
   const text = `the broker's response buffer is full (${bytes} bytes unread; see limits.answer-bytes)`;
   return new LimitExceeded(text, { retryAfterMs: 100, setting: 'limits.answer-bytes' });
 }
@@ -554,12 +538,6 @@ function whenLoaded(loading: Promise<void>, wake: () => void): () => void {
   return () => {
     isWanted = false;
   };
-}
-
-/** Releases a response that was never sent. It does not count as read, so it earns the caller no larger responses. */
-function letGoUnsent(held: HeldAnswer): void {
-  held.resize(0);
-  held.release();
 }
 
 /** Less than `minBytes` is also enough if more records are available but did not fit, since waiting adds nothing. */

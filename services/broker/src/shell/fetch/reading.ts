@@ -4,7 +4,7 @@
  */
 
 import { type CursorEntry, decodeCursor, encodeCursor, type ListenerName, type MetadataImage } from '@fleetmq/metadata';
-import { notTaken, type RawContext, type RawMessage } from '@fleetmq/rpc';
+import type { RawContext, RawMessage } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
 import { isThrottled, rightsOf } from '@fleetmq/security/gate';
 import {
@@ -12,12 +12,12 @@ import {
   type Checksum,
   type Clock,
   DomainError,
-  type HeldAnswer,
   isDomainError,
   type Timers,
   type TopicId,
   type TopicPartitionName,
 } from '@fleetmq/shared';
+import type { Claim } from '@fleetmq/shared/internal';
 import { type Relay, relaying } from '@fleetmq/shared/internal';
 import { readsCommitted } from '../../domain/committed.ts';
 import { assertPartitionCount, boundFetch, type FetchBounds } from '../../domain/fetch.ts';
@@ -54,18 +54,12 @@ export interface ReadingOptions {
   /** Throws NOT_AVAILABLE before this broker has caught up with the metadata. */
   readonly assertServing: () => void;
   readonly onSent: (answers: readonly PartitionAnswer[]) => void;
-  /** Returns the holder that a call's responses are accounted to (see AnswerMemory). */
+  /** Returns the holder that a call's responses are accounted to (see MessageBudget). */
   readonly holderOf: (call: Pick<RawContext, 'connection'>) => object;
 }
 
 const heartbeatBounds = { defaultMs: 5_000, minMs: 100, maxMs: 30_000 } as const;
 const maxAgeMaxMs = 30 * 60_000;
-
-/** A response and its memory reservation, which the caller must release. */
-export interface ChargedAnswer {
-  readonly message: RawMessage;
-  readonly held: HeldAnswer;
-}
 
 interface StartOptions {
   readonly rights: Rights;
@@ -75,7 +69,7 @@ interface StartOptions {
 }
 
 /** The parts of a call's context that a read needs. */
-export type ReadingCall = Pick<RawContext, 'connection' | 'deadlineMs' | 'draining' | 'giveUp' | 'signal' | 'values'>;
+export type ReadingCall = Pick<RawContext, 'connection' | 'deadlineMs' | 'draining' | 'adopt' | 'signal' | 'values'>;
 
 export class Reading {
   readonly #options: ReadingOptions;
@@ -85,7 +79,7 @@ export class Reading {
   }
 
   /** Serves FetchBatch, which reads all partitions of the topics from the cursor or the start position. */
-  async fetchTopics(request: FetchBatchRequest, call: ReadingCall): Promise<ChargedAnswer> {
+  async fetchTopics(request: FetchBatchRequest, call: ReadingCall): Promise<RawMessage> {
     const { fetcher, listener, checksum, bounds, holderOf } = this.#options;
     const failed: PartitionAnswer[] = [];
     const rights = rightsOf(call);
@@ -115,10 +109,8 @@ export class Reading {
       else known.set(placeOf(entry), entry);
     }
     this.#options.onSent(news);
-    return {
-      message: fetchMessage([...failed, ...news], encodeCursor(known.values(), checksum)),
-      held: pass.held,
-    };
+    call.adopt(pass.claim);
+    return fetchMessage([...failed, ...news], encodeCursor(known.values(), checksum));
   }
 
   /** Serves a Subscribe call for explicitly listed partitions. */
@@ -142,8 +134,8 @@ export class Reading {
     const { acceptedCodecs } = request;
     const context = { listener, rights, isCommittedOnly, acceptedCodecs, holder: holderOf(call) };
     const signals = [call.signal, call.draining];
-    const giveUp = (): void => call.giveUp?.(notTaken());
-    const rest = { fetcher, readerAdmission, checksum, clock, timers, later, signals, onSent, context, giveUp };
+    const adopt = (claim: Claim): void => call.adopt(claim);
+    const rest = { fetcher, readerAdmission, checksum, clock, timers, later, signals, onSent, context, adopt };
     const options = { ...rest, starts, failed, maxBytes, heartbeatMs, maxAgeMs, isThrottled: () => isThrottled(call) };
     yield* relay(runSubscription(options));
   }

@@ -23,7 +23,6 @@ function subscriptions(batchBytes: number, failure?: ErrorName) {
   const time = new HandClock();
   const readerAdmission = new ReaderAdmission({ timers: time.timers, placesMax: 4, placeMs: 250 });
   const reads = { count: 0 };
-  const held = { watch: () => undefined, resize: () => true, release: () => undefined, drop: () => undefined };
   const fetcher = {
     async readAll([ask]: Iterable<FetchPartitionParams>): Promise<ReadPass> {
       reads.count++;
@@ -31,7 +30,7 @@ function subscriptions(batchBytes: number, failure?: ErrorName) {
       const offsets = { highWatermark: 1_000, lastStableOffset: 1_000, logStartOffset: 0, leaderEpoch: 0, nextOffset };
       const error = failure === undefined || nextOffset === 1 ? undefined : new DomainError(failure, 'fault');
       const batches = new Uint8Array(error === undefined ? batchBytes : 0);
-      return { answers: [{ target, error, ...offsets, batches, aborted: [] }], bytes: batchBytes, held };
+      return { answers: [{ target, error, ...offsets, batches, aborted: [] }], bytes: batchBytes };
     },
     park: () => undefined,
     waitForNews: async () => undefined,
@@ -50,7 +49,7 @@ function subscriptions(batchBytes: number, failure?: ErrorName) {
       maxAgeMs: 60_000,
       context: { listener: 'client', isCommittedOnly: false, acceptedCodecs: new Set(), holder: {} },
       onSent: () => undefined,
-      giveUp: () => undefined,
+      adopt: () => undefined,
     });
   return { time, reads, open };
 }

@@ -24,6 +24,7 @@ import {
   type TopicPartitionName,
   whenAborted,
 } from '@fleetmq/shared';
+import type { Claim } from '@fleetmq/shared/internal';
 import { type FetchPartitionParams, fetchMessage, type PartitionAnswer } from '../../wire/fetch.ts';
 import { Alarm } from '../alarm.ts';
 import type { Wakeup } from '../wakeup.ts';
@@ -57,8 +58,8 @@ export interface SubscriptionOptions {
   /** While this returns true, only heartbeats are sent. */
   readonly isThrottled?: () => boolean;
   readonly onSent: (answers: readonly PartitionAnswer[]) => void;
-  /** Ends a stalled reader's call when its memory is needed. */
-  readonly giveUp: () => void;
+  /** See `RawContext`. */
+  readonly adopt: (claim: Claim) => void;
 }
 
 const firstBytes = 64 * 1024;
@@ -93,17 +94,12 @@ export async function* runSubscription(options: SubscriptionOptions): AsyncGener
     if (pass.bytes <= firstBytes || answers === newcomerAnswers) leavePlace();
     answers++;
     const news = pass.answers.filter(isNews);
-    try {
-      if (news.length > 0) {
-        for (const answer of news) moveCursor(cursor, partitions.advance(answer).topicId, answer);
-        pass.held.watch(options.giveUp);
-        options.onSent(news);
-        yield fetchMessage(news, cursor.encode());
-        answerBytes = Math.min(options.maxBytes, 4 * answerBytes);
-      }
-      pass.held.release();
-    } finally {
-      pass.held.drop();
+    options.adopt(pass.claim);
+    if (news.length > 0) {
+      for (const answer of news) moveCursor(cursor, partitions.advance(answer).topicId, answer);
+      options.onSent(news);
+      yield fetchMessage(news, cursor.encode());
+      answerBytes = Math.min(options.maxBytes, 4 * answerBytes);
     }
     const nowMs = clock.monotonicMs();
     if (news.length > 0) heartbeatAtMs = nowMs + options.heartbeatMs;

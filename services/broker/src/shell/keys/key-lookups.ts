@@ -5,8 +5,10 @@
 import { type LookupResult, lookUp } from '@fleetmq/log/internal';
 import type { MetadataImage } from '@fleetmq/metadata';
 import { UnreadableFrameError } from '@fleetmq/record';
+import { ordinaryBytesMax } from '@fleetmq/record/internal';
 import { type Clock, DomainError, isDomainError, Semaphore, type Timers, type TopicId } from '@fleetmq/shared';
 import { type LimitLog, nextSlice } from '@fleetmq/shared/internal';
+import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { assertServable, BehindEnd, readableFrom } from '../../domain/fetch.ts';
 import type { Continuation, KeyLookup, RangeRequest, RangeResult } from '../../wire/keys.ts';
 import { EndCheck, type EndCheckOptions } from '../fetch/end-check.ts';
@@ -33,6 +35,8 @@ const callsMax = 10_000;
 export class KeyLookups {
   readonly #options: KeyLookupsOptions;
   readonly #calls = new Semaphore(runningMax);
+  /** The size of a record is unknown until it has been read, so few calls at a time may find a large one. */
+  readonly #largeCalls = new Semaphore(scaleToMemory(8, 1));
   #callCount = 0;
 
   constructor(options: KeyLookupsOptions) {
@@ -46,11 +50,18 @@ export class KeyLookups {
     }
     this.#callCount++;
     try {
-      const results = await this.#calls.run(() => this.#lookUpRanges(lookup, signal), this, signal);
+      const run = (): Promise<RangeResult[]> => this.#calls.run(() => this.#lookUpRanges(lookup, signal), this, signal);
+      const results = await (this.#mayFindLarge(lookup) ? this.#largeCalls.run(run, this, signal) : run());
       return await this.#withEndsChecked(lookup.topicId, results);
     } finally {
       this.#callCount--;
     }
+  }
+
+  #mayFindLarge({ topicId, ranges: [first] }: KeyLookup): boolean {
+    const { image, partitions } = this.#options;
+    const replica = partitions.byName(image.topicById(topicId as TopicId)?.name ?? '', first?.partition ?? 0);
+    return replica !== undefined && replica.config.maxMessageBytes > ordinaryBytesMax;
   }
 
   async #lookUpRanges(lookup: KeyLookup, signal: AbortSignal | undefined): Promise<RangeResult[]> {

@@ -224,7 +224,7 @@ export class QueuePeers {
         : await fetcher.fetch([params], { maxBytes, minBytes: 1, maxWaitMs }, context, signals);
     const found = pass?.answers[0] ?? (await fetcher.read(params, 0, context, false));
     const batches = new Uint8Array(found.batches);
-    pass?.held.release();
+    pass?.claim.release();
     releaseAnswers([found]);
     if (found.error !== undefined) throw found.error;
     return { ...found, batches, free: () => void batches.buffer.transfer(0) };

@@ -17,6 +17,7 @@ import {
   toDomainError,
 } from '@fleetmq/rpc';
 import { DomainError, whenAborted } from '@fleetmq/shared';
+import type { Budgets } from '../budgets.ts';
 import { MergedStream, pollBytesPerFeed } from './merged-stream.ts';
 import { encodeFeedEnd, encodeFeedMessage, isHeartbeat } from './responses.ts';
 
@@ -37,13 +38,19 @@ export class FeedStream {
   readonly #isPoll: boolean;
   readonly #stream: MergedStream;
 
-  constructor(routes: Routes, environment: CallEnvironment, context: RawContext, { calls, maxWaitMs }: Feeds) {
+  constructor(
+    routes: Routes,
+    environment: CallEnvironment,
+    budgets: Budgets,
+    context: RawContext,
+    { calls, maxWaitMs }: Feeds,
+  ) {
     const run = (index: number): Promise<void> => this.#run(index + 1, calls[index] as FeedCall);
     this.#routes = routes;
     this.#environment = { ...environment, draining: context.draining };
     this.#context = context;
     this.#isPoll = maxWaitMs > 0;
-    this.#stream = new MergedStream(environment.timers, context, { count: calls.length, maxWaitMs, run });
+    this.#stream = new MergedStream(environment.timers, budgets, context, { count: calls.length, maxWaitMs, run });
   }
 
   serve(): AsyncIterable<RawMessage> {
@@ -77,7 +84,8 @@ export class FeedStream {
       if (done) return false;
       const isNews = this.#isPoll && !isHeartbeat(response);
       sentBytes += messageLength(response);
-      // The call's own accounting needs the response to have left before the next is requested.
+      // From here on, the stream counts it.
+      call.takeClaim()?.release();
       const { promise: left, resolve } = Promise.withResolvers<boolean>();
       await this.#stream.send(encodeFeedMessage(id, response), isNews, resolve);
       return (await left) && !(this.#isPoll && sentBytes >= pollBytesPerFeed);

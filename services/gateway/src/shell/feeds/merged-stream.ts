@@ -7,10 +7,11 @@
  */
 
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
-import { type OnLeft, type Push, pushKey } from '@fleetmq/rpc/internal';
+import { budgetFull, buffersOf, discardMessage, type OnLeft, type Push, pushKey, sizeOf } from '@fleetmq/rpc/internal';
 import { isThrottled } from '@fleetmq/security/gate';
 import { assert, DomainError, pause, Ring, type Timer, type Timers, whenAborted } from '@fleetmq/shared';
-import { feedsPerStreamMax, nextSlice } from '@fleetmq/shared/internal';
+import { type Claim, feedsPerStreamMax, nextSlice } from '@fleetmq/shared/internal';
+import type { Budgets } from '../budgets.ts';
 
 export interface Feeds {
   readonly count: number;
@@ -25,6 +26,8 @@ export type Sending = Promise<void> | undefined;
 
 interface Reply {
   readonly message: RawMessage;
+  /** Its memory while it waits. */
+  readonly claim: Claim | undefined;
   readonly onLeft: OnLeft;
 }
 
@@ -34,6 +37,8 @@ const heartbeatMs = 20_000;
 const startsPerStep = 32;
 /** A long poll with news stays open briefly for more. The longer its list of feeds, the more the next poll costs. */
 const linger = { baseMs: 20, perFeedMs: 1, maxMs: 500 };
+/** A waiting response of this size costs less than its feed does. */
+const uncountedBytes = 2_048;
 const streamEnded = new DomainError('CANCELLED', 'the stream of feeds has ended');
 const done: IteratorResult<RawMessage> = { done: true, value: undefined };
 
@@ -43,6 +48,7 @@ export const pollBytesPerFeed: number = 512 * 1024;
 /** It is not a generator, because a suspended one would keep its last response in memory. */
 export class MergedStream implements AsyncIterableIterator<RawMessage> {
   readonly #timers: Timers;
+  readonly #budgets: Budgets;
   readonly #context: RawContext;
   readonly #feeds: Feeds;
   readonly #push: Push | undefined;
@@ -64,7 +70,8 @@ export class MergedStream implements AsyncIterableIterator<RawMessage> {
   /** Set while the transport is waiting for a response. */
   #resume: (() => void) | undefined;
 
-  constructor(timers: Timers, context: RawContext, feeds: Feeds) {
+  constructor(timers: Timers, budgets: Budgets, context: RawContext, feeds: Feeds) {
+    this.#budgets = budgets;
     this.#timers = timers;
     this.#context = context;
     this.#feeds = feeds;
@@ -93,6 +100,7 @@ export class MergedStream implements AsyncIterableIterator<RawMessage> {
       const reply = this.#replies.shift();
       if (reply !== undefined) {
         this.#onLeft = reply.onLeft;
+        if (reply.claim !== undefined) this.#context.adopt(reply.claim);
         return { value: reply.message };
       }
       await this.#woken();
@@ -108,7 +116,7 @@ export class MergedStream implements AsyncIterableIterator<RawMessage> {
     return done;
   }
 
-  /** `isNews` says whether a long poll should end soon. */
+  /** `isNews` says whether a long poll should end soon. Throws LIMIT_EXCEEDED if the response has to wait, and finds no memory. */
   send(message: RawMessage, isNews: boolean, onLeft?: OnLeft): Sending {
     if (isNews) this.#noteNews();
     if (this.#resume !== undefined && this.#push?.(message, onLeft) === true) return undefined;
@@ -184,6 +192,7 @@ export class MergedStream implements AsyncIterableIterator<RawMessage> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const reply = {
       message,
+      claim: this.signal.aborted ? undefined : this.#hold(message),
       onLeft(wasSent: boolean): void {
         onLeft?.(wasSent);
         resolve();
@@ -197,6 +206,15 @@ export class MergedStream implements AsyncIterableIterator<RawMessage> {
     this.#replies.push(reply);
     this.#wake();
     return promise;
+  }
+
+  #hold(message: RawMessage): Claim | undefined {
+    if (sizeOf(message) <= uncountedBytes) return undefined;
+    const claim = this.#budgets.claimFor(this.#context);
+    claim.watch(this.#context);
+    if (claim.hold(buffersOf(message))) return claim;
+    discardMessage(message);
+    throw budgetFull();
   }
 
   #releaseTaken(wasSent: boolean): void {
@@ -223,7 +241,8 @@ export class MergedStream implements AsyncIterableIterator<RawMessage> {
   }
 }
 
-function discard({ message, onLeft }: Reply): void {
-  if ('release' in message) message.release();
+function discard({ message, claim, onLeft }: Reply): void {
+  discardMessage(message);
+  claim?.release(false);
   onLeft(false);
 }

@@ -38,6 +38,7 @@ import {
   summarize,
 } from '../../wire/fetch.ts';
 import { fittingContent } from '../../wire/oversized-result.ts';
+import { readWithin } from '../budgets.ts';
 import { outcomesOf } from '../produce/produce-calls.ts';
 import { budgetMs } from '../routing/leader-calls.ts';
 import { forwardedHeaders, leaderEntriesMax, type Upstreams } from '../routing/upstreams.ts';
@@ -93,14 +94,14 @@ export async function fetchRaw(
   return { pieces: joinAnswer(results, fetchLayout), release };
 }
 
-/** Like `fetchPartitions`, for results that are forwarded as they are. */
+/** Like `fetchPartitions`, for results that are forwarded as they are, and that count as a response. */
 export async function fetchForCaller(
   upstreams: Upstreams,
   ask: FetchParams,
   context: FetchContext,
   { messageBytesMax = Number.POSITIVE_INFINITY }: FetchBounds,
 ): Promise<FetchedResults> {
-  const { results, release } = await fetchPartitions(upstreams, ask, context);
+  const { results, release } = await fetchOnce(upstreams, ask, context, undefined);
   return {
     results: results.map((content, index) => fittingContent(ask.entries[index] as Entry, content, messageBytesMax)),
     release,
@@ -116,7 +117,7 @@ export interface FetchedResults {
 
 /**
  * Returns one result per entry, in request order, limited to about `maxBytes` in total. If they do not all fit, the entry at
- * `turn` comes first.
+ * `turn` comes first. A large batch waits for the memory to work on it.
  */
 export async function fetchPartitions(
   upstreams: Upstreams,
@@ -124,27 +125,24 @@ export async function fetchPartitions(
   context: FetchContext,
   turn?: number,
 ): Promise<FetchedResults> {
-  let fetched: FetchedResults | undefined = await fetchOnce(upstreams, ask, context, turn);
-  if (fetched.results.every(({ length }) => length <= storedInflationLimits.inflatedBytesMax)) return fetched;
-  // A call that has to wait holds no records meanwhile.
-  const endTurn = await upstreams.largeReads.take(context.signal, () => {
-    fetched?.release();
-    fetched = undefined;
-  });
-  try {
-    const { results, release } = fetched ?? (await fetchOnce(upstreams, { ...ask, maxWaitMs: 0 }, context, turn));
-    return {
-      results,
-      release() {
-        release();
-        endTurn();
-      },
-    };
-  } catch (error) {
-    endTurn();
-    throw error;
-  }
+  const claim = upstreams.batchBudget.claim(context);
+  const read = (): Promise<FetchedResults> => fetchOnce(upstreams, ask, context, turn);
+  const { results, release } = await readWithin(claim, context, read, largeBatches);
+  if (claim.bytes === 0) return { results, release };
+  return {
+    results,
+    release() {
+      release();
+      claim.release();
+    },
+  };
 }
+
+const largeBatches = {
+  sizeOf: ({ results }: FetchedResults): number =>
+    results.find(({ length }) => length > storedInflationLimits.inflatedBytesMax)?.length ?? 0,
+  free: ({ release }: FetchedResults): void => release(),
+};
 
 async function fetchOnce(
   upstreams: Upstreams,

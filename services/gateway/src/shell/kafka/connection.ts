@@ -24,9 +24,10 @@ import {
   SaslAuthenticate,
   SaslHandshake,
 } from '@fleetmq/kafka/messages';
-import { type KafkaSocket, messageLength, notTaken } from '@fleetmq/rpc';
-import { DomainError } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { type KafkaSocket, messageLength } from '@fleetmq/rpc';
+import { budgetFull, slicesOf, uncountedBytesMax } from '@fleetmq/rpc/internal';
+import { DomainError, pause } from '@fleetmq/shared';
+import { type Claim, LimitExceeded } from '@fleetmq/shared/internal';
 import type { BrokerAddress, KafkaBrokers } from '../../domain/kafka-brokers.ts';
 import type { GatewayNode } from '../node.ts';
 import { withoutRecords } from './fetch.ts';
@@ -59,8 +60,10 @@ export interface KafkaConnectionOptions {
 /** Kafka's default. Java clients close their idle connections a minute earlier. */
 const idleMs = 600_000;
 const loginLimit = { bytesMax: 64 * 1024, name: 'the limit before login' };
-/** Smaller responses are not counted against `limits.answer-bytes`. */
-const countedBytesMin = 16 * 1024;
+/** Each slice of a response that the kernel takes shows that the client is reading. */
+const sliceBytes = 256 * 1024;
+/** Well below the 30 s after which clients abandon a request. */
+const memoryWaitMs = 10_000;
 /** Only a decoded request that is larger than this counts against `kafka.buffer-bytes`. */
 const freeDecodedBytes = 1024 * 1024;
 const never = Number.POSITIVE_INFINITY;
@@ -73,6 +76,11 @@ export class KafkaConnection {
   readonly #session: KafkaSession;
   readonly #producer: KafkaProducer;
   readonly #nextFetch: NextFetch;
+  /** The memory of the current response, or of the next fetch. */
+  readonly #claim: Claim;
+  readonly #recipient = { readAtMs: 0, giveUp: (reason: DomainError): void => this.#fail(reason) };
+  /** Set if the records of the last fetch found no memory. */
+  #refusedBytes = 0;
   /** Resolves when all responses so far have been sent. */
   #responses: Promise<void> = Promise.resolve();
   /** For each Produce request in flight, oldest first, a promise of its end. */
@@ -91,6 +99,7 @@ export class KafkaConnection {
       );
       this.#producer.abandon();
     });
+    this.#claim = node.budgets.general.claim(socket.connection);
     this.#login = new KafkaLogin(node, socket);
     this.#session = new KafkaSession({ ...options, login: this.#login });
     this.#producer = new KafkaProducer(this.#session);
@@ -103,6 +112,7 @@ export class KafkaConnection {
       for (let isOpen = true; isOpen && !this.#login.hasFailed;) isOpen = await this.#serveNext();
     } finally {
       await this.#responses;
+      this.#claim.release();
       this.#producer.close();
       this.#nextFetch.forget();
       this.#reader.close();
@@ -117,7 +127,7 @@ export class KafkaConnection {
     const timeout = (text: string): void => this.#fail(new DomainError('TIMEOUT', text));
     if (nowMs >= idle) this.#options.socket.destroy();
     else if (nowMs >= request) timeout('a request did not arrive within limits.request-ms');
-    else if (nowMs >= response) timeout('the client did not read a response within limits.stall-ms');
+    else if (nowMs >= response) timeout('the client read nothing of a response within limits.stall-ms');
     else if (this.#login.hasLapsed) this.#fail(lapsed());
     else if (!this.#login.isDone && nowMs - this.#openedAtMs >= limits['request-ms']) {
       timeout('the client did not log in within limits.request-ms');
@@ -204,10 +214,11 @@ export class KafkaConnection {
     };
     if (api !== Produce) {
       this.#options.readAheads.dropAllIfMemoryIsLow();
+      if (api === Fetch && this.#refusedBytes > 0) await this.#waitForMemory();
       await finish(await handle(request, call), 0);
       if (!this.#options.socket.closed.aborted) this.#session.releaseResponse();
       this.#reader.release(heldBytes);
-      if (api === Fetch && !meter.isOver) this.#nextFetch.readAhead();
+      if (api === Fetch && !meter.isOver && this.#refusedBytes === 0) this.#nextFetch.readAhead();
       return;
     }
 
@@ -227,27 +238,44 @@ export class KafkaConnection {
   }
 
   async #respond(request: Request, response: object, budget: RequestBudget): Promise<void> {
-    const { node, socket } = this.#options;
+    const claim = this.#claim;
     const pieces = encodeResponse(request.api, request, response, budget);
     const length = messageLength(pieces);
-    if (length < countedBytesMin) return this.#write(pieces);
-    const held = node.answers.general.hold(length, socket.connection);
-    if (held === undefined) {
-      // The client simply fetches the same offsets again.
-      if (request.api === Fetch) return this.#write(encodeResponse(request.api, request, withoutRecords(response)));
-      throw new LimitExceeded("the gateway's response buffer is full (see limits.answer-bytes)", {
-        setting: 'limits.answer-bytes',
-      });
+    if (length <= uncountedBytesMax) {
+      claim.release();
+      return this.#write(pieces);
     }
-    held.watch(() => this.#fail(notTaken()));
+    if (request.api === Fetch && !claim.reserve(length)) {
+      // The client fetches the same offsets again.
+      this.#refusedBytes = length;
+      claim.release();
+      return this.#write(encodeResponse(request.api, request, withoutRecords(response)));
+    }
+    if (!claim.hold(pieces)) throw budgetFull();
+    claim.watch(this.#recipient);
     await this.#write(pieces);
-    if (socket.closed.aborted) held.drop();
-    else held.release();
+    claim.release(!this.#options.socket.closed.aborted);
+  }
+
+  /** After `memoryWaitMs`, the fetch is served anyway, and probably refused again. */
+  async #waitForMemory(): Promise<void> {
+    const { node, socket } = this.#options;
+    const ending = new AbortController();
+    const waiting = this.#claim.wait(this.#refusedBytes, ending.signal).catch(() => undefined);
+    this.#refusedBytes = 0;
+    await pause(node.ports.timers, memoryWaitMs, socket.closed, (wake) => {
+      void waiting.then(wake);
+      return () => ending.abort();
+    });
   }
 
   async #write(pieces: readonly Uint8Array[]): Promise<void> {
-    this.#dueAtMs.response = this.#nowMs() + this.#options.node.config.limits['stall-ms'];
-    await this.#options.socket.write(pieces);
+    const { node, socket } = this.#options;
+    for (const slice of slicesOf(pieces, sliceBytes)) {
+      this.#dueAtMs.response = this.#nowMs() + node.config.limits['stall-ms'];
+      await socket.write(slice);
+      this.#recipient.readAtMs = this.#nowMs();
+    }
     this.#dueAtMs.response = never;
   }
 

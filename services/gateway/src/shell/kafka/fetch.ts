@@ -15,7 +15,7 @@ export interface FetchCall extends KafkaCall {
   readonly nextFetch: NextFetch;
 }
 
-/** The wait of a fetch that cannot long-poll, because it has no partitions or the response memory is full. */
+/** The wait of a fetch that cannot long-poll, because it has no partitions. */
 const pollMs = 100;
 /** librdkafka accepts a response that exceeds its fetch size by this much. */
 const slackBytes = 512;
@@ -51,11 +51,11 @@ async function serve(call: FetchCall, request: FetchRequest): Promise<Init<Fetch
   const waitMs = request.minBytes > 0 && wanted.length === slots.length ? Math.max(0, request.maxWaitMs) : 0;
   const fieldBytes = topics.reduce((sum, { topic, slots }) => sum + topic.length + (1 + slots.length) * entryBytes, 0);
   const clientBytesMax = request.maxBytes - Math.max(0, fieldBytes - slackBytes);
-  const ownBytesMax = Math.min(node.config.limits['fetch-bytes'], node.answers.general.trustIn(socket.connection));
+  const ownBytesMax = Math.min(node.config.limits['fetch-bytes'], node.budgets.general.allowanceOf(socket.connection));
   const bytesMax = Math.max(1, Math.min(clientBytesMax, ownBytesMax));
 
   session.hasBacklog = false;
-  if (wanted.length > 0 && node.answers.general.roomFor(socket.connection) > 0) {
+  if (wanted.length > 0) {
     const isolationLevel = request.isolationLevel === 0 ? 0 : 1;
     const { minBytes } = request;
     const plan: FetchPlan = { slots: wanted, version, isolationLevel, minBytes, waitMs, bytesMax, clientBytesMax };

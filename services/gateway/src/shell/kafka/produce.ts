@@ -234,7 +234,7 @@ export class KafkaProducer {
       headersMax: headersMaxOf(config),
       nowMs: node.ports.clock.wallMs(),
     };
-    const { batch, endTurn } = await transcode(session, source, options, config);
+    const { batch, claim } = await transcode(session, source, options, config);
 
     const { producerId } = identity;
     const timeoutMs = Math.max(0, request.timeoutMs);
@@ -243,7 +243,7 @@ export class KafkaProducer {
     const { topic, partition } = target;
     const write = { topic, partition, batch, producerId, resumesSequence, transactionalId, acks, timeoutMs };
     const { result } = await this.#openStream().write(write);
-    if (endTurn !== undefined) void Promise.resolve(result).then(endTurn, endTurn);
+    if (claim !== undefined) void Promise.allSettled([result]).then(() => claim.release());
     const facts = {
       target,
       key,

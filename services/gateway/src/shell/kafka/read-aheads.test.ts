@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';
-import { AnswerMemory } from '@fleetmq/shared';
+import { MessageBudget } from '@fleetmq/shared/internal';
 import { HandClock } from '@fleetmq/shared/testing';
 import { ReadAheads } from './read-aheads.ts';
 
 function setUp() {
   const clock = new HandClock();
-  const memory = new AnswerMemory({ bytesMax: 100, patienceMs: 1_000, clock: { monotonicMs: () => 0 } });
+  const memory = new MessageBudget({ bytesMax: 100, patienceMs: 1_000, ...clock });
   const reads = new ReadAheads(memory, clock.timers);
   let buffers = 0;
   function start(result) {
@@ -39,7 +39,7 @@ test('reads yield to responses, and one that is in flight keeps its buffers unti
   start(slow.promise);
   reads.dropAllIfMemoryIsLow();
   assert.deepEqual(await usage(), { bytes: 18, buffers: 2 });
-  memory.hold(40, {});
+  memory.claim({}).reserve(40);
   reads.dropAllIfMemoryIsLow();
   assert.deepEqual(await usage(), { bytes: 50, buffers: 1 });
   slow.resolve({ bytes: 8 });

@@ -4,7 +4,8 @@
  *
  * Invariant: the buffers of a read are released only after it has ended, and never after a fetch has taken them.
  */
-import type { AnswerMemory, HeldAnswer, Lease, Timer, Timers } from '@fleetmq/shared';
+import type { Lease, Timer, Timers } from '@fleetmq/shared';
+import type { Claim, MessageBudget } from '@fleetmq/shared/internal';
 
 const keptMs = 1_000;
 
@@ -12,16 +13,16 @@ interface ReadAhead<Result> {
   /** Resolves with undefined if the read has failed. */
   readonly result: Promise<Result | undefined>;
   readonly leases: readonly Lease[];
-  readonly held: HeldAnswer;
+  readonly claim: Claim;
   readonly expiry: Timer;
 }
 
 export class ReadAheads<Result extends { readonly bytes: number }> {
-  readonly #memory: AnswerMemory;
+  readonly #memory: MessageBudget;
   readonly #timers: Timers;
   readonly #reads = new Map<object, ReadAhead<Result>>();
 
-  constructor(memory: AnswerMemory, timers: Timers) {
+  constructor(memory: MessageBudget, timers: Timers) {
     this.#memory = memory;
     this.#timers = timers;
   }
@@ -29,17 +30,17 @@ export class ReadAheads<Result extends { readonly bytes: number }> {
   /** Does nothing if memory is short. `read` adds the buffers of its result to `leases`. */
   start(owner: object, bytesMax: number, read: (leases: Lease[]) => Promise<Result>): void {
     this.drop(owner);
-    // The connection is not the holder, because this memory must neither throttle it nor raise its allowance.
-    const held = this.#fits(bytesMax) ? this.#memory.hold(bytesMax, this) : undefined;
-    if (held === undefined) return;
+    // This memory must not count against the connection.
+    const claim = this.#memory.claim(this);
+    if (!this.#fits(bytesMax) || !claim.reserve(bytesMax)) return;
     const leases: Lease[] = [];
     const result = read(leases)
       .then((own) =>
-        (own.bytes <= bytesMax || this.#fits(own.bytes - bytesMax)) && held.resize(own.bytes) ? own : undefined,
+        (own.bytes <= bytesMax || this.#fits(own.bytes - bytesMax)) && claim.reserve(own.bytes) ? own : undefined,
       )
       // The real fetch repeats the read, and reports its error.
       .catch(() => undefined);
-    this.#reads.set(owner, { result, leases, held, expiry: this.#timers.after(keptMs, () => this.drop(owner)) });
+    this.#reads.set(owner, { result, leases, claim, expiry: this.#timers.after(keptMs, () => this.drop(owner)) });
     void result.then((own) => {
       if (own === undefined && this.#reads.get(owner)?.result === result) this.drop(owner);
     });
@@ -53,14 +54,14 @@ export class ReadAheads<Result extends { readonly bytes: number }> {
   /** Transfers the buffers of a finished read to the caller. Returns undefined if the read has been dropped. */
   take(owner: object): readonly Lease[] | undefined {
     const read = this.#remove(owner);
-    read?.held.release();
+    read?.claim.release();
     return read?.leases;
   }
 
   drop(owner: object): void {
     const read = this.#remove(owner);
     void read?.result.then(() => {
-      read.held.release();
+      read.claim.release();
       for (const lease of read.leases) lease.release();
     });
   }

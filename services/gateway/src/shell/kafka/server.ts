@@ -43,7 +43,7 @@ export class KafkaServer {
     this.#options = options;
     this.#memory = new RequestMemory(options.node.config.kafka['buffer-bytes'], options.node.memoryBudget);
     this.#fetchQueue = new FetchQueue(options.node.ports.timers);
-    this.#readAheads = new ReadAheads(options.node.answers.general, options.node.ports.timers);
+    this.#readAheads = new ReadAheads(options.node.budgets.general, options.node.ports.timers);
   }
 
   get connectionCount(): number {

@@ -141,6 +141,8 @@ export class KafkaSession {
       peer: connection.address,
       connection,
       values: createContextValues(),
+      // The connection counts the response in Kafka's encoding.
+      adopt: (claim) => claim.release(),
       failsFast: true,
       ...overrides,
     };

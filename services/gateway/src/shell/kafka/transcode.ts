@@ -1,17 +1,18 @@
-/** Transcodes a produced batch within the limits of its topic. A large one waits for a turn before it is decompressed in full. */
+/** Transcodes a produced batch within the limits of its topic. A large one waits for memory before it is decompressed in full. */
 import { fromKafkaBatch, type KafkaBatch } from '@fleetmq/kafka';
 import type { FromKafkaOptions } from '@fleetmq/kafka/internal';
 import type { TopicConfig } from '@fleetmq/metadata';
 import { storedInflationLimits } from '@fleetmq/record';
 import { ordinaryBytesMax, transcodingLimitsOf } from '@fleetmq/record/internal';
 import { DomainError, isDomainError } from '@fleetmq/shared';
-import type { EndTurn } from '../large-turns.ts';
+import type { Claim } from '@fleetmq/shared/internal';
+import { collectIfScarce } from '@fleetmq/shared/runtime/internal';
 import type { KafkaSession } from './session.ts';
 
 export interface Transcoded {
   readonly batch: Uint8Array;
-  /** Present for a large batch. Call it when the write has ended. */
-  readonly endTurn?: EndTurn;
+  /** Present for a large batch. Release it when the write has ended. */
+  readonly claim?: Claim;
 }
 
 const ordinaryLimits = { ...storedInflationLimits, inflatedBytesMax: ordinaryBytesMax };
@@ -31,12 +32,15 @@ export async function transcode(
       if (!isDomainError(error) || error.code !== 'RECORD_TOO_LARGE') throw error;
     }
   }
-  const endTurn = await node.upstreams.largeWrites.take(socket.closed);
+  const inflationLimits = transcodingLimitsOf(config);
+  const claim = node.budgets.batches.claim(source);
+  // The batch is in memory twice while it is converted.
+  await claim.wait(2 * inflationLimits.inflatedBytesMax, socket.closed);
+  collectIfScarce();
   try {
-    const inflationLimits = transcodingLimitsOf(config);
-    return { batch: await fromKafkaBatch(source, { ...options, inflationLimits }, transcoding), endTurn };
+    return { batch: await fromKafkaBatch(source, { ...options, inflationLimits }, transcoding), claim };
   } catch (error) {
-    endTurn();
+    claim.release();
     throw error;
   }
 }

@@ -7,7 +7,7 @@ import { isQueue, requireLevel } from '@fleetmq/metadata';
 import { extendLevel, sessionTimeoutLevel } from '@fleetmq/metadata/internal';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { isThrottled, rightsOf } from '@fleetmq/security/gate';
-import { DomainError, isDomainError, type Logger, type Random, randomId } from '@fleetmq/shared';
+import { DomainError, isDomainError, type Logger, type Random } from '@fleetmq/shared';
 import { assertSameReader, inTurn, moveTo, newCursor, type PullCursor } from '../../domain/messages/cursor.ts';
 import { Page } from '../../domain/messages/page.ts';
 import type { Pulled, PullParams } from '../../wire/messages/pull.ts';
@@ -42,12 +42,15 @@ export class PullCall {
   readonly #deps: PullDeps;
   readonly #params: PullParams;
   readonly #context: MessageContext;
+  readonly #newId: () => string;
   readonly #page: Page;
   readonly #endMs: number;
   readonly #failures = new Map<number, DomainError>();
   readonly #warnings: string[] = [];
 
-  constructor(deps: PullDeps, params: PullParams, context: MessageContext) {
+  /** `newId` returns the ID of a new member. */
+  constructor(deps: PullDeps, params: PullParams, context: MessageContext, newId: () => string) {
+    this.#newId = newId;
     this.#deps = deps;
     this.#params = params;
     this.#context = context;
@@ -110,7 +113,7 @@ export class PullCall {
   }
 
   async #openCursor(): Promise<PullCursor> {
-    const { upstreams, random } = this.#deps;
+    const { upstreams } = this.#deps;
     const { topic: name, group, cursor, memberId } = this.#params;
     // The caller has to start again as a new member, which must not wait for this one's timeout.
     if (cursor !== undefined && (await this.#isTopicGone(cursor)) && group !== '')
@@ -119,7 +122,7 @@ export class PullCall {
     if (isQueue(topic))
       throw new DomainError('INVALID_REQUEST', `${name} is a queue: lease its jobs with Work or QueueService.PollJobs`);
     if (cursor === undefined)
-      return newCursor({ topic: name, topicId: topic.topicId, group, memberId: memberId || randomId(random) });
+      return newCursor({ topic: name, topicId: topic.topicId, group, memberId: memberId || this.#newId() });
     if (cursor.topicId === topic.topicId) return cursor;
     const text = `the cursor belongs to another topic named ${name}, which was deleted or is in another cluster: start again without a cursor`;
     throw new DomainError('TOPIC_NOT_FOUND', text);

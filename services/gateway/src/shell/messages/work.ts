@@ -8,7 +8,7 @@ import { jobUpdatesLevel } from '@fleetmq/metadata/internal';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import { isThrottled } from '@fleetmq/security/gate';
-import { DomainError, jobResultBytesMax, type Random, randomId, toOffset, whenAborted } from '@fleetmq/shared';
+import { DomainError, jobResultBytesMax, type Random, toOffset, whenAborted } from '@fleetmq/shared';
 import { mapConcurrently } from '@fleetmq/shared/internal';
 import { invalid } from '../../domain/messages/publish.ts';
 import {
@@ -54,6 +54,7 @@ export class WorkCall {
   readonly #deps: WorkDeps;
   readonly #params: WorkParams;
   readonly #context: MessageContext;
+  readonly #newId: () => string;
   readonly #endMs: number;
   /** By ref, whether the job is cancelled. */
   readonly #lost = new Map<string, boolean>();
@@ -62,7 +63,9 @@ export class WorkCall {
   /** The response that has leased jobs. */
   #leasing: Worked['leasing'];
 
-  constructor(deps: WorkDeps, params: WorkParams, context: MessageContext) {
+  /** `newId` returns the ID of a new worker. */
+  constructor(deps: WorkDeps, params: WorkParams, context: MessageContext, newId: () => string) {
+    this.#newId = newId;
     this.#deps = deps;
     this.#params = params;
     this.#context = context;
@@ -82,7 +85,7 @@ export class WorkCall {
       requireLevel(this.#deps.upstreams.image.cluster.features, { ...jobUpdatesLevel, what: 'hold_queue' });
     if (given !== undefined && (await this.#isDeleted(given))) return await this.#startOver(given);
     const topicId = await this.#findQueue();
-    const cursor = given ?? newWorkCursor({ queue, topicId, workerId: randomId(this.#deps.random) });
+    const cursor = given ?? newWorkCursor({ queue, topicId, workerId: this.#newId() });
     for (const job of cursor.jobs) if (job.isCancelled) this.#lost.set(refOf(job), true);
     if (extend) return await this.#extend(cursor, reports);
     await this.#checkOverdue(cursor, reports);

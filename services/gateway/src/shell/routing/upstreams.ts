@@ -24,11 +24,10 @@ import {
   type Timers,
   type TopicPartitionName,
 } from '@fleetmq/shared';
-import type { LimitLog } from '@fleetmq/shared/internal';
+import type { MessageBudget } from '@fleetmq/shared/internal';
 import type { OnWrite } from '@fleetmq/shared/node';
 import { spanOf } from '@fleetmq/telemetry';
 import { brokersInService, isKnown, type Leader, type Location, locate } from '../../domain/locate.ts';
-import { LargeTurns } from '../large-turns.ts';
 
 /** The maximum number of partitions that a broker accepts in one call or subscription. */
 export const leaderEntriesMax = 1_000;
@@ -53,21 +52,20 @@ export interface UpstreamsOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
-  readonly limitLog: LimitLog;
+  /** See `Budgets.batches`. */
+  readonly batchBudget: MessageBudget;
   /** The backoff between two attempts for a partition. Defaults to between 10 ms and 250 ms. */
   readonly backoff?: BackoffOptions;
 }
 
 export class Upstreams {
-  readonly largeReads: LargeTurns;
-  readonly largeWrites: LargeTurns;
+  readonly batchBudget: MessageBudget;
   readonly #options: UpstreamsOptions;
   readonly #stopping = new AbortController();
   #turn = 0;
 
   constructor(options: UpstreamsOptions) {
-    this.largeReads = new LargeTurns('reads', options.timers, options.limitLog);
-    this.largeWrites = new LargeTurns('writes', options.timers, options.limitLog);
+    this.batchBudget = options.batchBudget;
     this.#options = options;
   }
 

@@ -173,12 +173,13 @@ class SharedUpstream {
     const { upstreams, queueBytesMax } = this.#all;
     const lease = upstreams.leaseOf(bytes);
     const size = bytes.length + messageOverhead;
-    const message: SourceMessage = { kind: 'message', ...readSubscribeResponse(bytes), size, lease };
+    const isShared = this.#sources.size > 1;
+    const message: SourceMessage = { kind: 'message', ...readSubscribeResponse(bytes), size, isShared, lease };
     const hasError = message.results.some(({ code }) => code !== 'OK');
     if (hasError) this.#settings = undefined;
     this.#leaveTail();
     // Subscriptions that share a stream have had their first message, and need no other heartbeat.
-    const [waiting] = message.results.length === 0 && this.#sources.size > 1 ? this.#sources : [];
+    const [waiting] = message.results.length === 0 && isShared ? this.#sources : [];
     for (const source of waiting === undefined ? this.#sources : []) {
       if (hasError && source !== this.#stream.opener) source.end(undefined);
       else if (source.queuedBytes >= queueBytesMax) source.end(undefined, true);

@@ -17,8 +17,8 @@ import { MemberProgress } from '../../domain/member-progress.ts';
 import { isPassing, readerAt } from '../../domain/subscription.ts';
 import { decodeRequest } from '../../wire/decode-request.ts';
 import { errorResult, fetchLayout } from '../../wire/entries.ts';
-import type { AnswerSource } from '../answers.ts';
 import { patienceMs } from '../fetch/fetch-calls.ts';
+import type { ResponseSource } from '../response-source.ts';
 import { findOffsets } from '../routing/offset-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 import { MemberDelivery } from './member-delivery.ts';
@@ -39,7 +39,7 @@ export async function subscribe(
   bytes: Uint8Array,
   context: RawContext,
   options: SubscribeOptions,
-): Promise<AnswerSource> {
+): Promise<ResponseSource> {
   const request = readRequest(bytes, options.bounds.partitionsMax);
   if (request.groupId !== '') return subscribeAsMember(upstreams, request, context, options);
   const { readers, refused } = await openReaders(upstreams, request, context, options.checksum);
@@ -51,7 +51,7 @@ function subscribeAsMember(
   request: SubscribeRequest,
   context: RawContext,
   options: SubscribeOptions,
-): AnswerSource {
+): ResponseSource {
   const commitsStart = request.commitStart ?? options.commitsStart;
   const wantedMs = durationFromProto(request.releaseDelay, 'release_delay');
   const releaseDelayMs = wantedMs === undefined ? undefined : Math.min(wantedMs, releaseDelayMaxMs);

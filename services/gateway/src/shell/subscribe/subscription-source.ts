@@ -12,6 +12,8 @@ export interface SourceMessage extends SubscribeResponse {
   readonly kind: 'message';
   /** The size that counts against a queue's limit. */
   readonly size: number;
+  /** Whether other subscriptions get the same bytes. */
+  readonly isShared: boolean;
   /** The lease on the results' buffer. Each source that has the message holds one reference. */
   readonly lease: Lease | undefined;
 }

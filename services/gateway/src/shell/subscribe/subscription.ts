@@ -3,7 +3,7 @@
  * own heartbeats and cursors and does not forward the brokers'. `domain/subscription.ts` preserves the order.
  *
  * The stream is pull-based: a response is built only when the caller takes it, and messages wait in their upstream's
- * source meanwhile.
+ * source meanwhile. A message that finds no memory is dropped with its upstream, and read again once there is some.
  */
 
 import { create, toBinary } from '@bufbuild/protobuf';
@@ -18,6 +18,7 @@ import {
 import { FetchResponseField } from '@fleetmq/gen/internal';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
+import { uncountedBytesMax } from '@fleetmq/rpc/internal';
 import { isThrottled, rightsOf } from '@fleetmq/security/gate';
 import { isScoped } from '@fleetmq/security/internal';
 import {
@@ -33,12 +34,13 @@ import {
   type TopicPartitionName,
   whenAborted,
 } from '@fleetmq/shared';
-import { BusySet, type Conditions } from '@fleetmq/shared/internal';
+import { BusySet, type Claim, type Conditions } from '@fleetmq/shared/internal';
 import type { Leader } from '../../domain/locate.ts';
 import { isPassing, type PartitionResult, type Reader, SubscriptionState } from '../../domain/subscription.ts';
 import { errorResult, fetchLayout, fieldHeader } from '../../wire/entries.ts';
 import { clampBytes, type FetchBounds } from '../../wire/fetch.ts';
 import { fittingResult } from '../../wire/oversized-result.ts';
+import type { Budgets } from '../budgets.ts';
 import { nextHeartbeatAtMs, type Pacer } from '../pacer.ts';
 import { forwardedHeaders, leaderEntriesMax, type Upstreams } from '../routing/upstreams.ts';
 import type { MemberDelivery, News } from './member-delivery.ts';
@@ -48,6 +50,7 @@ import { type SourceMessage, SubscriptionSource } from './subscription-source.ts
 
 export interface SubscribeOptions {
   readonly sharedUpstreams: SharedUpstreams;
+  readonly budgets: Pick<Budgets, 'claimFor'>;
   readonly checksum: Checksum;
   readonly random: Random;
   /** The limits of a fetch, which also apply to a subscription's partitions and responses. */
@@ -97,6 +100,10 @@ export class Subscription implements Disposable {
   #refused: readonly Uint8Array[];
   /** The encoded fields that announce the member's new assignment in the next response. */
   #assignment: readonly Uint8Array[] = [];
+  /** The memory for the next response with records. */
+  #claim: Claim | undefined;
+  /** Set while the subscription waits for memory, and reads nothing. */
+  #memoryWait: AbortController | undefined;
   #failure: DomainError | undefined;
   #heartbeatAtMs: number;
   #sharesFromMs = 0;
@@ -157,7 +164,7 @@ export class Subscription implements Disposable {
       if (this.#isDraining || nowMs >= this.endAtMs) return undefined;
       if (isThrottled(this.#context)) return this.#answer(nowMs, []);
       this.#followLeaders();
-      if (this.#state.ownsAny(undefined) && !this.#delivery?.isHolding) {
+      if (this.#state.ownsAny(undefined) && this.#mayOpen) {
         this.#tellOfUnread();
         this.#openMissing();
       }
@@ -168,7 +175,11 @@ export class Subscription implements Disposable {
         await news;
         continue;
       }
-      if (news !== undefined) return this.#answer(nowMs, news.fields, news.lease);
+      if (news !== undefined) {
+        if (this.#claim !== undefined) this.#context.adopt(this.#claim);
+        this.#claim = undefined;
+        return this.#answer(nowMs, news.fields, news.lease);
+      }
       if (this.#state.isOver && !this.#isMember) return undefined;
       if (nowMs >= this.#heartbeatAtMs || this.#owesFirstCursor()) return this.#answer(nowMs, []);
       await this.#wait();
@@ -222,8 +233,14 @@ export class Subscription implements Disposable {
   [Symbol.dispose](): void {
     for (const stop of this.#stops) stop();
     this.#alarm?.timer.cancel();
+    this.#memoryWait?.abort();
+    this.#claim?.release();
     for (const source of this.#sources) source.close();
     this.#sources.clear();
+  }
+
+  get #mayOpen(): boolean {
+    return this.#memoryWait === undefined && this.#delivery?.isHolding !== true;
   }
 
   #nowMs(): number {
@@ -246,6 +263,12 @@ export class Subscription implements Disposable {
         if (owner.leader.url !== location.leader.url) this.#state.release(reader, this.#nowMs());
       }
     }
+    this.#closeUnused();
+  }
+
+  /** Every partition continues at its position, on a new upstream. */
+  #closeAll(): void {
+    for (const reader of [...this.#state.active()]) this.#state.assign(reader, undefined);
     this.#closeUnused();
   }
 
@@ -355,10 +378,7 @@ export class Subscription implements Disposable {
   #deliver(delivery: MemberDelivery): News | Promise<void> | undefined {
     const taken = delivery.isHolding ? undefined : this.#takeResults();
     if (taken !== undefined) delivery.hold(taken.results, taken.lease);
-    if (delivery.heldMs > heldMaxMs && this.#sources.size > 0) {
-      for (const reader of [...this.#state.active()]) this.#state.assign(reader, undefined);
-      this.#closeUnused();
-    }
+    if (delivery.heldMs > heldMaxMs && this.#sources.size > 0) this.#closeAll();
     return delivery.take();
   }
 
@@ -375,6 +395,10 @@ export class Subscription implements Disposable {
           this.#leave(source, event.error);
           break;
         }
+        if (!this.#reserve(event) && this.#unplacedOf(source).length === 0) {
+          this.#waitForMemory(event);
+          return undefined;
+        }
         const results = this.#accept(source, event);
         if (results.length === 0) continue;
         this.#sources.delete(source);
@@ -384,6 +408,25 @@ export class Subscription implements Disposable {
       }
     }
     return undefined;
+  }
+
+  /** The bytes of a shared message count once, when the transport sends them. In JSON, each subscription has a copy. */
+  #reserve({ size, isShared }: SourceMessage): boolean {
+    if (size <= uncountedBytesMax || (isShared && !this.#context.header('content-type')?.includes('json'))) return true;
+    this.#claim ??= this.#options.budgets.claimFor(this.#context);
+    return this.#claim.reserve(size);
+  }
+
+  #waitForMemory({ size, lease }: SourceMessage): void {
+    const waiting = new AbortController();
+    const resume = (): void => {
+      this.#memoryWait = undefined;
+      this.#wake();
+    };
+    lease?.release();
+    this.#closeAll();
+    this.#memoryWait = waiting;
+    this.#claim?.wait(size, waiting.signal).then(resume, () => undefined);
   }
 
   #accept(source: SubscriptionSource, { results, cursor }: SourceMessage): readonly PartitionResult[] {
@@ -407,12 +450,17 @@ export class Subscription implements Disposable {
 
   /** Saves the offsets to which the first leader resolved `latest` or a timestamp, so that later leaders reuse them. */
   #keepPlaces(source: SubscriptionSource, cursor: Uint8Array): void {
-    const unplaced = this.#state
-      .ownedBy(source)
-      .filter((reader) => reader.nextOffset === undefined && isMoving(this.#starts.get(reader)));
+    const unplaced = this.#unplacedOf(source);
     if (unplaced.length === 0) return;
     const places = new StartPositions(cursor, this.#options.checksum);
     for (const reader of unplaced) this.#state.moveTo(reader, places.offsetOf(reader));
+  }
+
+  /** Returns the readers that another upstream would start at a later offset. */
+  #unplacedOf(source: SubscriptionSource): Reader[] {
+    return this.#state
+      .ownedBy(source)
+      .filter((reader) => reader.nextOffset === undefined && isMoving(this.#starts.get(reader)));
   }
 
   /** Closes an upstream and schedules its partitions for a retry. Throws the error if a retry cannot succeed. */
@@ -441,7 +489,7 @@ export class Subscription implements Disposable {
    */
   #wait(): Promise<void> {
     let dueAtMs = Math.min(this.#heartbeatAtMs, this.endAtMs);
-    const unread = this.#delivery?.isHolding ? [] : this.#state.ownedBy(undefined);
+    const unread = this.#mayOpen ? this.#state.ownedBy(undefined) : [];
     for (const reader of unread) dueAtMs = Math.min(dueAtMs, reader.retryAtMs);
     // An earlier alarm stays, so that a record costs no new timer.
     if (this.#alarm === undefined || dueAtMs < this.#alarm.atMs) this.#setAlarm(dueAtMs);

@@ -1,5 +1,6 @@
 /** What the feeds of one Watch share. A GetJob has the same. */
 import { type RawContext, streamsResponses } from '@fleetmq/rpc';
+import type { Claim } from '@fleetmq/shared/internal';
 import type { Update } from '../../wire/watch/watch-response.ts';
 import type { Sending } from '../feeds/merged-stream.ts';
 import { type Account, accountOf } from '../keys/key-calls.ts';
@@ -20,6 +21,8 @@ export interface FeedCall {
   readonly account: Account;
   /** Runs calls to brokers as if the caller had made them itself, a few at a time and within its limits. */
   limited<Result>(work: (context: MessageContext) => Promise<Result>): Promise<Result>;
+  /** Creates a claim on the memory for the caller's responses. */
+  newClaim(): Claim;
   /** Returns a copy for one feed, whose calls of `limited` take turns with those of the other feeds. See `FeedTurns`. */
   forFeed(): FeedCall;
 }
@@ -46,10 +49,11 @@ export function feedCallOf(
     using _admitted = limits.admitBrokerCall(outer);
     return await work(within(context, timeoutMs));
   };
+  const newClaim = (): Claim => node.budgets.claimFor(outer);
   const forFeed = (): FeedCall => {
     const inTurn = turns.addFeed();
     const limited: FeedCall['limited'] = (work) => inTurn(() => admitted(work));
-    return { node, context, clientId, asText, account, limited, forFeed };
+    return { node, context, clientId, asText, account, limited, newClaim, forFeed };
   };
   return forFeed();
 }

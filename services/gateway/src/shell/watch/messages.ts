@@ -8,7 +8,8 @@ import { fetchBounds } from '../../wire/fetch.ts';
 import { everyKey, type HistoryPage, type HistoryRequest, type KeyRead } from '../../wire/keys.ts';
 import { assertFrameFits, assertRecordFits } from '../../wire/oversized-result.ts';
 import { olderOf } from '../../wire/watch/cursors.ts';
-import { encodeDetails, erasureToProto, messagesOf } from '../../wire/watch/responses.ts';
+import { encodeDetails, erasureToProto } from '../../wire/watch/responses.ts';
+import { readWithin } from '../budgets.ts';
 import { findEnds } from '../follow/log-reads.ts';
 import { findLast, readHistory } from '../keys/history.ts';
 import { admitKeyRead, type KeyCall } from '../keys/key-calls.ts';
@@ -23,6 +24,11 @@ interface Start {
   readonly page?: HistoryPage;
   readonly warnings?: string[];
 }
+
+const startPages = {
+  sizeOf: ({ page }: Start): number => page?.records.reduce((sum, { record }) => sum + record.encoded.length, 0) ?? 0,
+  free: (): void => undefined,
+};
 
 export async function watchMessages(
   call: FeedCall,
@@ -55,10 +61,15 @@ export async function watchMessages(
 /** Sends the first update, and returns only its position, so that the feed does not keep its messages in memory. */
 async function sendStart(call: FeedCall, read: KeyRead, feed: MessageFeed, send: SendUpdate): Promise<HistoryPosition> {
   const { node } = call;
-  const start = await call.limited(async (limited) => findStart(node, await admitKeyRead(node, read, limited), feed));
+  const find = (): Promise<Start> =>
+    call.limited(async (limited) => findStart(node, await admitKeyRead(node, read, limited), feed));
+  const claim = call.newClaim();
+  const start = await readWithin(claim, call.context, find, startPages);
+  // From here on, the stream counts it.
+  claim.release();
   const { topicId, offsets, page, warnings = [] } = start;
   const details = encodeDetails({ older: page ? olderOf(page) : '', warnings });
-  const messages = page ? messagesOf(page) : [];
+  const messages = page ? node.recentMessages.messagesOf(page) : [];
   assertMessagesFit(node, feed.topic, messages);
   await send({ cursor: encodeHistoryCursor(start), messages, details, isNews: true });
   return { topicId, offsets };

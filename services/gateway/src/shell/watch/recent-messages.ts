@@ -3,7 +3,8 @@
  * reused only for equal bytes, so no caller can get another's. Everything is forgotten after a second, or at the size limit.
  */
 import type { Timer, Timers } from '@fleetmq/shared';
-import type { PlacedMessage } from '../../wire/watch/placed-message.ts';
+import type { HistoryPage } from '../../wire/keys.ts';
+import { PlacedMessage } from '../../wire/watch/placed-message.ts';
 import { openEntry, type PlacedErasure } from '../../wire/watch/responses.ts';
 
 interface Recent {
@@ -16,12 +17,15 @@ const keepMs = 1_000;
 const bytesMax = 512 * 1024;
 /** A message's objects, and the encodings of a short one. */
 const overheadBytes = 4_096;
+/** The latest message of this size has a place of its own, so that other traffic cannot displace it during its broadcast. */
+const longBytes = 64 * 1024;
 
 export class RecentMessages implements Disposable {
   readonly #timers: Timers;
   /** By a hash of the frame. */
   readonly #recent = new Map<number, Recent>();
   #bytes = 0;
+  #long: Recent | undefined;
   #timer: Timer | undefined;
 
   constructor(timers: Timers) {
@@ -31,7 +35,7 @@ export class RecentMessages implements Disposable {
   /** `frame` is an entry of `batches`, with one record or an erasure marker. */
   open(partition: number, frame: Uint8Array): PlacedMessage | PlacedErasure {
     const hash = hashOf(partition, frame);
-    const known = this.#recent.get(hash);
+    const known = frame.length >= longBytes ? this.#long : this.#recent.get(hash);
     const isSame = known?.message.partition === partition && (known.frame === frame || isEqual(known.frame, frame));
     if (isSame) return known.message;
     const entry = openEntry(partition, frame);
@@ -39,18 +43,31 @@ export class RecentMessages implements Disposable {
     return entry;
   }
 
+  /** Only long messages are shared, because the pages of different visitors would displace the messages of a broadcast. */
+  messagesOf({ records }: Pick<HistoryPage, 'records'>): PlacedMessage[] {
+    const entries = records.map(({ partition, record: { encoded } }) =>
+      encoded.length >= longBytes ? this.open(partition, encoded) : openEntry(partition, encoded),
+    );
+    return entries.filter((entry) => entry instanceof PlacedMessage);
+  }
+
   [Symbol.dispose](): void {
     this.#timer?.cancel();
     this.#timer = undefined;
+    this.#long = undefined;
     this.#forget();
   }
 
   #add(hash: number, recent: Recent): void {
+    this.#timer ??= this.#timers.after(keepMs, () => this[Symbol.dispose]());
+    if (recent.frame.length >= longBytes) {
+      this.#long = recent;
+      return;
+    }
     const bytes = recent.frame.length + overheadBytes;
-    if (this.#bytes + bytes > bytesMax && this.#bytes > bytesMax / 2) this.#forget();
+    if (this.#bytes + bytes > bytesMax) this.#forget();
     this.#recent.set(hash, recent);
     this.#bytes += bytes;
-    this.#timer ??= this.#timers.after(keepMs, () => this[Symbol.dispose]());
   }
 
   #forget(): void {

@@ -19,7 +19,7 @@ import { type KeySelection, Roster, subjectHeader, toLatin1, ttlMaxMs, Waiters }
 import type { Seat } from '../../domain/watch/seat.ts';
 import { fetchBounds } from '../../wire/fetch.ts';
 import { type PlacedMessage, sizeOfAll } from '../../wire/watch/placed-message.ts';
-import { encodeDetails, messagesOf } from '../../wire/watch/responses.ts';
+import { encodeDetails } from '../../wire/watch/responses.ts';
 import { readHistory } from '../keys/history.ts';
 import { type Account, ownKeyRead } from '../keys/key-calls.ts';
 import { findTopic } from '../messages/calls.ts';
@@ -128,7 +128,7 @@ export class Room {
     for (const limit of pageLimits) {
       const read = call.with({ limit, isPerKey: false, endOffsets, unfinished: [] });
       const page = await readHistory(this.#deps.keys, read, fetchBounds.bytesDefault);
-      const messages = messagesOf(page);
+      const messages = this.#deps.recentMessages.messagesOf(page);
       opener.charge(sizeOfAll(messages));
       for (const message of messages) this.#add(message);
       newest ??= page.endOffsets;

@@ -8,7 +8,6 @@ import type { WatchedFeed } from '../../domain/watch/feeds.ts';
 import type { WatchParams } from '../../wire/watch/requests.ts';
 import { failureOf } from '../../wire/watch/responses.ts';
 import { responseTo, type Update } from '../../wire/watch/watch-response.ts';
-import { StreamAnswers } from '../answers.ts';
 import { MergedStream, pollBytesPerFeed, type Sending } from '../feeds/merged-stream.ts';
 import type { GatewayNode } from '../node.ts';
 import type { ScopedLimits } from '../scoped-limits.ts';
@@ -28,19 +27,16 @@ export class WatchCall {
   readonly #params: WatchParams;
   readonly #context: RawContext;
   readonly #stream: MergedStream;
-  readonly #answers: StreamAnswers;
   readonly #call: FeedCall;
 
   constructor(node: GatewayNode, limits: ScopedLimits, params: WatchParams, context: RawContext) {
-    const { connection, giveUp, values } = context;
     const feeds = { count: params.feeds.length, maxWaitMs: params.maxWaitMs, run: (index: number) => this.#run(index) };
     this.#node = node;
     this.#limits = limits;
     this.#params = params;
     this.#context = context;
-    this.#stream = new MergedStream(node.ports.timers, context, feeds);
+    this.#stream = new MergedStream(node.ports.timers, node.budgets, context, feeds);
     const { signal } = this.#stream;
-    this.#answers = new StreamAnswers(node.answers, { connection, giveUp, values, signal, draining: signal });
     this.#call = feedCallOf(node, limits, context, { ...params, signal });
   }
 
@@ -50,7 +46,7 @@ export class WatchCall {
   }
 
   async #run(index: number): Promise<void> {
-    const { upstreams, ports, conditions } = this.#node;
+    const { ports, conditions } = this.#node;
     const { feeds, asText, continuesOnError, maxWaitMs } = this.#params;
     let sentCursor = '';
     let sentBytes = 0;
@@ -63,14 +59,13 @@ export class WatchCall {
       const { cursor, isNews } = update;
       const response = responseTo(index, update, asText);
       const bytes = response.size;
-      const sending = this.#answers.send(response, (onLeft) => this.#stream.send(response, isNews, onLeft));
+      const sending = this.#stream.send(response, isNews);
       if (sending !== undefined) return sending.then(() => onSent(cursor, bytes));
       onSent(cursor, bytes);
       return undefined;
     };
     try {
       using _admitted = this.#limits.admitFeed(this.#context);
-      await this.#answers.awaitCapacity((ms, signal) => upstreams.pause(ms, signal));
       await this.#follow((feeds[index] as () => WatchedFeed)(), send);
     } catch (thrown) {
       if (!continuesOnError || this.#stream.signal.aborted) throw thrown;

@@ -3,6 +3,7 @@
  * must mean the same as `writeMessageFields`, and a test compares the two.
  */
 import type { RecordHeader, RecordView } from '@fleetmq/record';
+import { encodeJsonString, longJsonLength } from '@fleetmq/shared/internal';
 
 interface Placed {
   readonly partition: number;
@@ -12,23 +13,31 @@ interface Placed {
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-export function messageJson({ partition, record, appendTimeMs }: Placed, asText: boolean): string {
+/** The JSON of a long value is bytes, and is never a string. */
+export function messageJson({ partition, record, appendTimeMs }: Placed, asText: boolean): string | Uint8Array[] {
   const { key, value, headers, offset, timestampMs } = record;
   const textKey = key !== undefined && key.length > 0 ? textJson(key) : undefined;
   const rawKey = key !== undefined && textKey === undefined ? `"rawKey":${bytesJson(key)},` : '';
-  const text = value !== undefined && asText ? textJson(value) : undefined;
-  const data = value !== undefined && text === undefined ? bytesJson(value) : '""';
+  const text = value !== undefined && asText ? textOf(value) : undefined;
+  const content = text ?? value?.toBase64() ?? '';
   const { map, raw } = headersJson(headers);
-  const content = `"key":${textKey ?? '""'},"text":${text ?? '""'},"data":${data},"headers":{${map}},${rawKey}`;
+  const before = `{"key":${textKey ?? '""'},"text":${text === undefined ? '"","data":' : ''}`;
   const place = `"tombstone":${value === undefined},"partition":${partition},"offset":"${offset}"`;
   const times = `"time":${timeJson(timestampMs)},"storeTime":${timeJson(appendTimeMs)}`;
-  return `{${content}${place},"rawHeaders":[${raw}],${times}}`;
+  const after = `${text === undefined ? '' : ',"data":""'},"headers":{${map}},${rawKey}${place},"rawHeaders":[${raw}],${times}}`;
+  if (content.length >= longJsonLength) return [Buffer.from(before), encodeJsonString(content), Buffer.from(after)];
+  return `${before}${text === undefined ? `"${content}"` : JSON.stringify(content)}${after}`;
 }
 
 /** Returns undefined unless the bytes are valid UTF-8. */
 export function textJson(bytes: Uint8Array): string | undefined {
+  const text = textOf(bytes);
+  return text === undefined ? undefined : JSON.stringify(text);
+}
+
+function textOf(bytes: Uint8Array): string | undefined {
   try {
-    return JSON.stringify(decoder.decode(bytes));
+    return decoder.decode(bytes);
   } catch {
     return undefined;
   }

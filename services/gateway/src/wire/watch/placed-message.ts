@@ -7,10 +7,10 @@ import { writeMessageFields } from '../messages/message-run.ts';
 import { messageJson } from './message-json.ts';
 
 /** A long text is kept as bytes, which are sent without a copy. */
-export type JsonPart = string | Uint8Array;
+export type JsonPart = string | readonly Uint8Array[];
 
 /** The copies of a shorter text are cheap, because they come from a pool. */
-const longJsonLength = 4_096;
+const bufferedLength = 4_096;
 
 export class PlacedMessage {
   readonly partition: number;
@@ -57,8 +57,8 @@ export function sizeOfAll(messages: readonly PlacedMessage[]): number {
   return messages.reduce((sum, { size }) => sum + size, 0);
 }
 
-function jsonPartOf(text: string): JsonPart {
-  return text.length < longJsonLength ? text : Buffer.from(text);
+function jsonPartOf(json: JsonPart): JsonPart {
+  return typeof json === 'string' && json.length >= bufferedLength ? [Buffer.from(json)] : json;
 }
 
 /** Returns the bytes of a JSON array's items between two texts. */
@@ -71,7 +71,7 @@ export function joinJson(before: string, items: readonly JsonPart[], after: stri
       text += item;
       continue;
     }
-    pieces.push(Buffer.from(text), item);
+    pieces.push(Buffer.from(text), ...item);
     text = '';
   }
   pieces.push(Buffer.from(text + after));

@@ -49,11 +49,6 @@ export function openEntry(partition: number, frame: Uint8Array): PlacedMessage |
   return new PlacedMessage(partition, record, batch.header.appendTimeMs);
 }
 
-export function messagesOf({ records }: Pick<HistoryPage, 'records'>): PlacedMessage[] {
-  const entries = records.map(({ partition, record }) => openEntry(partition, record.encoded));
-  return entries.filter((entry) => entry instanceof PlacedMessage);
-}
-
 export function encodeDetails(details: Details): Uint8Array {
   return toBinary(FeedUpdateSchema, create(FeedUpdateSchema, details as MessageInitShape<typeof FeedUpdateSchema>));
 }
@@ -74,13 +69,17 @@ export class HistoryResponse extends SharedResponse {
   readonly #asText: boolean;
   #pieces: Uint8Array[] | undefined;
 
-  constructor(page: HistoryPage, asText: boolean) {
+  constructor(page: HistoryPage, messages: readonly PlacedMessage[], asText: boolean) {
     super();
-    this.#messages = messagesOf(page);
+    this.#messages = messages;
     this.#older = olderOf(page);
     this.#newer = encodeHistoryCursor({ topicId: page.topic.topicId, offsets: page.endOffsets });
     this.#asText = asText;
     this.size = sizeOfAll(this.#messages) + this.#older.length + this.#newer.length;
+  }
+
+  get sources(): readonly Uint8Array[] {
+    return this.#messages.map(({ record }) => record.bytes);
   }
 
   get pieces(): readonly Uint8Array[] {

@@ -64,6 +64,11 @@ export class WatchResponse extends SharedResponse {
     this.#asText = asText;
   }
 
+  get sources(): readonly Uint8Array[] {
+    const { messages = none, details } = this.update;
+    return [...messages.map(({ record }) => record.bytes), ...(details === undefined ? [] : [details])];
+  }
+
   get pieces(): readonly Uint8Array[] {
     this.#pieces ??= this.#encode();
     return this.#pieces;

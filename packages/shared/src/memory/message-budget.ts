@@ -1,0 +1,330 @@
+/**
+ * Admits and counts the memory of messages in flight. A message has one `Claim`, from before it is read until the socket has taken
+ * its last byte. A claim gets memory in one of two ways:
+ *
+ * - `reserve` is for a message that can be read later, or again. It may `wait` for its turn. Reservations fill the limit, and one
+ *   connection can take a little over half of it.
+ * - `hold` is for a message that exists and cannot be produced again, such as a broadcast. Sending it is the fastest way to free it,
+ *   so it never waits, and is refused only at twice the limit. A reserved message is never refused, even if encoding has enlarged it.
+ *
+ * Three rules keep callers that do not read from harming those that do:
+ *
+ * - The last quarter of the limit is for small messages, and a connection's responses start small and grow as it reads them.
+ * - A claim that finds no capacity evicts the oldest messages of which nothing has been read for `patienceMs`. If its own connection
+ *   has unread messages too, it is ten times as patient, so that slow readers delay each other instead of resetting each other.
+ * - Connections that have read a response wait first. Of the others, the newest and the oldest alternate, so that a crowd which
+ *   does not read cannot delay a later caller for long.
+ *
+ * A large record can exceed the whole limit, so the largest buffer is left out of every comparison with it.
+ *
+ * Invariant: `bytes` is the memory of all claims, in which a shared buffer counts once.
+ */
+
+import { assert } from '../assert.ts';
+import { whenAborted } from '../async/when-aborted.ts';
+import { BusySet } from '../collections/busy-collections.ts';
+import { LimitExceeded } from '../conditions/limit-exceeded.ts';
+import type { DomainError } from '../errors/errors.ts';
+import { deferred } from '../portable.ts';
+import type { Clock, Timer, Timers } from '../ports/ports.ts';
+import { CountedBuffers, type Span, spanOf, spansOf } from './counted-buffers.ts';
+import { ordinaryBufferBytesMax } from './large-buffers.ts';
+
+export interface MessageBudgetOptions {
+  readonly bytesMax: number;
+  readonly patienceMs: number;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly timers: Pick<Timers, 'after'>;
+  /** Called when a claim starts to wait. */
+  readonly onWait?: () => void;
+}
+
+/** The call that a message is sent to. */
+export interface Recipient {
+  /** When its client last took a part of a message, on the monotonic clock. */
+  readonly readAtMs?: number | undefined;
+  readonly giveUp?: ((reason: DomainError) => void) | undefined;
+}
+
+/** The memory of one message. It can be used again after it has been released. */
+export interface Claim {
+  /** The length of its message, including the bytes that it shares. */
+  readonly bytes: number;
+  /** Replaces its memory. Returns false, and changes nothing, if there is no capacity. */
+  reserve(bytes: number): boolean;
+  /** Releases its memory, and resolves once it has reserved this much. Rejects with the signal's reason. */
+  wait(bytes: number, signal: AbortSignal): Promise<void>;
+  /** Replaces its memory with that of the message's buffers. Returns false if there is no capacity. */
+  hold(buffers: readonly Uint8Array[]): boolean;
+  /** Names the call that an eviction ends. A claim without one only loses its memory, and after ten times as long. */
+  watch(recipient: Recipient): void;
+  /** Frees its memory. A message that `wasRead` raises its connection's allowance, and one that was not resets it. */
+  release(wasRead?: boolean): void;
+}
+
+interface Connection {
+  /** What its claims have added to the total. */
+  bytes: number;
+  allowanceBytes: number;
+}
+
+interface Entry {
+  readonly connection: Connection;
+  spans: readonly Span[];
+  bytes: number;
+  /** The part of `bytes` that no earlier claim had. */
+  addedBytes: number;
+  sinceMs: number;
+  recipient: Recipient | undefined;
+}
+
+interface Waiter {
+  readonly entry: Entry;
+  readonly bytes: number;
+  readonly grant: () => void;
+}
+
+type Size = 'small' | 'ordinary' | 'large';
+/** Which limit a claim has exceeded. */
+type Shortage = 'total' | 'connection';
+
+const firstAllowanceBytes = 128 * 1024;
+/** A response that was limited to the first allowance is still small with its headers. */
+const smallBytesMax = 160 * 1024;
+/** Reading a response raises the allowance to this multiple of its size. */
+const allowanceGrowth = 4;
+/** A large record may be broadcast in several encodings at once. */
+const heldLargeBytes = 48 * 1024 * 1024;
+/** Multiples of `patienceMs`. The kernel takes a large message in steps of megabytes. */
+const patience = { large: 5, mutual: 10 };
+const checksPerPatience = 10;
+
+export class MessageBudget {
+  readonly bytesMax: number;
+  /** The number of calls that were ended to free their memory. */
+  evictions = 0;
+  readonly #options: MessageBudgetOptions;
+  readonly #buffers = new CountedBuffers();
+  /** The claims that have memory, oldest first. */
+  readonly #entries = new BusySet<Entry>();
+  readonly #connections = new WeakMap<object, Connection>();
+  readonly #waiters = new Set<Waiter>();
+  /** The sizes for which a waiter has found no capacity. Later claims of such a size must not pass it. */
+  readonly #blocked = new Set<Size>();
+  #prefersNewest = false;
+  #check: { readonly timer: Timer; readonly delayMs: number } | undefined;
+
+  constructor(options: MessageBudgetOptions) {
+    this.#options = options;
+    this.bytesMax = options.bytesMax;
+  }
+
+  get bytes(): number {
+    return this.#buffers.bytes;
+  }
+
+  /** `owner` is the caller's connection, or any object that stands for it. */
+  claim(owner: object): Claim {
+    const connection = this.#connectionOf(owner);
+    const entry: Entry = { connection, spans: [], bytes: 0, addedBytes: 0, sinceMs: 0, recipient: undefined };
+    return {
+      get bytes(): number {
+        return entry.bytes;
+      },
+      reserve: (bytes) => this.#reserve(entry, bytes) === undefined,
+      wait: (bytes, signal) => this.#wait(entry, bytes, signal),
+      hold: (buffers) => this.#hold(entry, spansOf(buffers)),
+      watch: (recipient) => {
+        entry.recipient = recipient;
+      },
+      release: (wasRead) => this.#release(entry, wasRead),
+    };
+  }
+
+  /** Returns how large a connection's next response should be. Responses shrink as the memory fills, so that few have to wait. */
+  allowanceOf(owner: object): number {
+    return Math.min(this.#connections.get(owner)?.allowanceBytes ?? firstAllowanceBytes, this.allowanceMax);
+  }
+
+  /** The allowance of a connection that is known to read. */
+  get allowanceMax(): number {
+    return Math.max(firstAllowanceBytes, Math.floor(this.#freeBytes / 8));
+  }
+
+  /** Returns whether half of the memory is free, after evicting what it can for that. */
+  freeHalf(): boolean {
+    const isHalfFree = (): boolean => this.#freeBytes >= this.bytesMax / 2;
+    return isHalfFree() || this.#evictUntil(isHalfFree, 1, () => true);
+  }
+
+  get #freeBytes(): number {
+    return this.bytesMax - this.bytes + this.#buffers.largestBytes;
+  }
+
+  #connectionOf(owner: object): Connection {
+    const connection = this.#connections.get(owner) ?? { bytes: 0, allowanceBytes: firstAllowanceBytes };
+    this.#connections.set(owner, connection);
+    return connection;
+  }
+
+  /** Returns undefined if it has succeeded. */
+  #reserve(entry: Entry, bytes: number): Shortage | undefined {
+    if (bytes === entry.bytes) return undefined;
+    const grows = bytes > entry.bytes;
+    if (grows && this.#blocked.has(sizeClassOf(bytes))) return 'total';
+    const before = entry.spans;
+    this.#count(entry, [spanOf(bytes)]);
+    const shortage = grows ? this.#makeCapacity(entry, () => this.#shortageOfReserved(entry)) : undefined;
+    if (shortage !== undefined) this.#count(entry, before);
+    if (!grows && this.#waiters.size > 0) this.#checkAfter(0);
+    return shortage;
+  }
+
+  #shortageOfReserved({ bytes, connection }: Entry): Shortage | undefined {
+    const { largestBytes } = this.#buffers;
+    const connectionBytes = connection.bytes >= largestBytes ? connection.bytes - largestBytes : connection.bytes;
+    const connectionMax = this.bytesMax * (bytes > smallBytesMax ? 1 / 2 : 5 / 8);
+    if (connectionBytes > Math.max(bytes, connectionMax)) return 'connection';
+    return this.#entries.size === 1 || this.#freeBytes >= this.#keptFrom(bytes) ? undefined : 'total';
+  }
+
+  #hold(entry: Entry, spans: readonly Span[]): boolean {
+    const wasAdmitted = entry.bytes > 0;
+    this.#count(entry, spans);
+    if (wasAdmitted || this.#makeCapacity(entry, () => this.#shortageOfHeld(entry)) === undefined) return true;
+    this.#count(entry, []);
+    return false;
+  }
+
+  #shortageOfHeld({ addedBytes }: Entry): Shortage | undefined {
+    const { largeBytes, largestBytes } = this.#buffers;
+    const exemptBytes = Math.max(Math.min(largeBytes, heldLargeBytes), largestBytes);
+    const freeBytes = 2 * this.bytesMax - this.bytes + exemptBytes;
+    return this.#entries.size === 1 || freeBytes >= this.#keptFrom(addedBytes) ? undefined : 'total';
+  }
+
+  /** Returns the memory that a message of this size must leave for small ones. */
+  #keptFrom(bytes: number): number {
+    return bytes > smallBytesMax ? this.bytesMax / 4 : 0;
+  }
+
+  /** Evicts other claims while `shortageOf` reports a shortage. Returns the one that remains. */
+  #makeCapacity(entry: Entry, shortageOf: () => Shortage | undefined): Shortage | undefined {
+    const shortage = shortageOf();
+    if (shortage === undefined) return undefined;
+    const { connection } = entry;
+    const isSlowItself = connection.bytes - entry.addedBytes > smallBytesMax;
+    const helps = (other: Entry): boolean =>
+      other !== entry && (shortage === 'total' || other.connection === connection);
+    this.#evictUntil(() => shortageOf() === undefined, isSlowItself ? patience.mutual : 1, helps);
+    return shortageOf();
+  }
+
+  #evictUntil(isEnough: () => boolean, factor: number, helps: (entry: Entry) => boolean): boolean {
+    const { clock, patienceMs } = this.#options;
+    const nowMs = clock.monotonicMs();
+    for (const entry of this.#entries) {
+      if (nowMs - entry.sinceMs < factor * patienceMs) return false;
+      const { recipient, sinceMs } = entry;
+      const unreadMs = nowMs - Math.max(sinceMs, recipient?.readAtMs ?? sinceMs);
+      if (!helps(entry) || unreadMs < Math.max(factor, patienceFor(entry)) * patienceMs) continue;
+      this.#release(entry, false);
+      if (recipient !== undefined) this.evictions++;
+      recipient?.giveUp?.(notTaken());
+      if (isEnough()) return true;
+    }
+    return false;
+  }
+
+  async #wait(entry: Entry, bytes: number, signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted();
+    this.#release(entry, undefined);
+    if (this.#reserve(entry, bytes) === undefined) return;
+    const { promise, resolve, reject } = deferred<void>();
+    const waiter = { entry, bytes, grant: resolve };
+    const stopListening = whenAborted(signal, () => {
+      this.#waiters.delete(waiter);
+      this.#checkAfter(0);
+      reject(signal.reason);
+    });
+    this.#waiters.add(waiter);
+    this.#options.onWait?.();
+    this.#checkAfter(0);
+    await promise.finally(stopListening);
+  }
+
+  #checkAfter(delayMs: number): void {
+    if (this.#check !== undefined && this.#check.delayMs <= delayMs) return;
+    this.#check?.timer.cancel();
+    this.#check = { delayMs, timer: this.#options.timers.after(delayMs, () => this.#serveWaiters()) };
+  }
+
+  #serveWaiters(): void {
+    this.#check = undefined;
+    this.#blocked.clear();
+    for (const waiter of this.#waitersInOrder()) {
+      // An eviction may have ended its call.
+      if (!this.#waiters.has(waiter)) continue;
+      const shortage = this.#reserve(waiter.entry, waiter.bytes);
+      if (shortage === 'total') this.#blocked.add(sizeClassOf(waiter.bytes));
+      if (shortage !== undefined) continue;
+      this.#waiters.delete(waiter);
+      if (!hasRead(waiter)) this.#prefersNewest = !this.#prefersNewest;
+      waiter.grant();
+    }
+    if (this.#waiters.size > 0) this.#checkAfter(this.#options.patienceMs / checksPerPatience);
+  }
+
+  *#waitersInOrder(): Generator<Waiter> {
+    const all = [...this.#waiters];
+    const unknown = all.filter((waiter) => !hasRead(waiter));
+    yield* all.filter(hasRead);
+    let [oldest, newest] = [0, unknown.length - 1];
+    while (oldest <= newest) yield unknown[this.#prefersNewest ? newest-- : oldest++] as Waiter;
+  }
+
+  #release(entry: Entry, wasRead: boolean | undefined): void {
+    const { connection, bytes } = entry;
+    if (bytes === 0) return;
+    if (wasRead === true) connection.allowanceBytes = Math.max(connection.allowanceBytes, allowanceGrowth * bytes);
+    if (wasRead === false) connection.allowanceBytes = firstAllowanceBytes;
+    entry.recipient = undefined;
+    this.#count(entry, []);
+    if (this.#waiters.size > 0) this.#checkAfter(0);
+  }
+
+  /** Replaces what the claim counts. */
+  #count(entry: Entry, spans: readonly Span[]): void {
+    const { connection } = entry;
+    this.#buffers.remove(entry.spans);
+    connection.bytes -= entry.addedBytes;
+    assert(connection.bytes >= 0, 'a connection has released more bytes than it had');
+    entry.spans = spans;
+    entry.bytes = spans.reduce((sum, { bytes }) => sum + bytes, 0);
+    entry.addedBytes = this.#buffers.add(spans);
+    connection.bytes += entry.addedBytes;
+    this.#entries.delete(entry);
+    if (entry.bytes === 0) return;
+    entry.sinceMs = this.#options.clock.monotonicMs();
+    this.#entries.add(entry);
+  }
+}
+
+function sizeClassOf(bytes: number): Size {
+  if (bytes <= smallBytesMax) return 'small';
+  return bytes <= ordinaryBufferBytesMax ? 'ordinary' : 'large';
+}
+
+function hasRead({ entry }: Waiter): boolean {
+  return entry.connection.allowanceBytes > firstAllowanceBytes;
+}
+
+function patienceFor({ recipient, bytes }: Entry): number {
+  if (recipient === undefined) return patience.mutual;
+  return sizeClassOf(bytes) === 'large' ? patience.large : 1;
+}
+
+function notTaken(): DomainError {
+  const text = 'the client is not reading its response, and other calls need the memory (see limits.answer-bytes)';
+  return new LimitExceeded(text, { setting: 'limits.answer-bytes' });
+}

@@ -1,0 +1,122 @@
+/**
+ * A gateway's memory for messages in flight. The transports count every response here. A read's size is unknown until the broker
+ * returns it, so a read whose result does not fit frees it, waits for that much memory, and reads again.
+ */
+
+import type { RawContext, RawMessage } from '@fleetmq/rpc';
+import { discardMessage, sizeOf, uncountedBytesMax } from '@fleetmq/rpc/internal';
+import { rightsOf } from '@fleetmq/security/gate';
+import { isScoped } from '@fleetmq/security/internal';
+import type { Clock, Timers } from '@fleetmq/shared';
+import { type Claim, type LimitLog, MessageBudget } from '@fleetmq/shared/internal';
+import { collectIfScarce } from '@fleetmq/shared/runtime/internal';
+import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
+import type { GatewayConfig } from '../config.ts';
+import type { FetchBounds } from '../wire/fetch.ts';
+
+type Caller = Pick<RawContext, 'connection' | 'values'>;
+
+interface BudgetsOptions {
+  readonly limits: Pick<GatewayConfig['limits'], 'answer-bytes' | 'answer-patience-ms'>;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly timers: Timers;
+  readonly limitLog: LimitLog;
+}
+
+/** How `readWithin` measures and frees what it has read. */
+interface Measure<Result> {
+  sizeOf(result: Result): number;
+  free(result: Result): void;
+}
+
+const mebibyte = 2 ** 20;
+/** A batch's claim has no recipient, and lapses after ten times this, so that a slow client delays the others only briefly. */
+const batchPatienceMs = 500;
+/** Cursors and timestamps can make a response slightly longer when it is read again. */
+const slackBytes = 1_024;
+
+export class Budgets {
+  /** For the responses to backends. */
+  readonly general: MessageBudget;
+  /** For the large batches that are being uploaded, converted or searched. Unread responses must not hold those up. */
+  readonly batches: MessageBudget;
+  /** For the responses to scoped tokens, so that slow visitors take nothing from backends. */
+  readonly #scoped: MessageBudget;
+
+  constructor({ limits, clock, timers, limitLog }: BudgetsOptions) {
+    const create = (bytesMax: number, patienceMs: number, warning: string): MessageBudget =>
+      new MessageBudget({ bytesMax, patienceMs, clock, timers, onWait: () => limitLog.warn(warning) });
+    const forResponses = (name: string): MessageBudget =>
+      create(
+        limits['answer-bytes'],
+        limits['answer-patience-ms'],
+        `reads are waiting, because the gateway's ${name} is full of unread responses (see limits.answer-bytes)`,
+      );
+    this.general = forResponses('response buffer');
+    this.#scoped = forResponses('response buffer for scoped tokens');
+    this.batches = create(
+      scaleToMemory(96 * mebibyte, 24 * mebibyte),
+      batchPatienceMs,
+      'large batches are waiting for each other; a memory limit of 512 MiB allows two at a time, and 2 GiB five',
+    );
+  }
+
+  /** The memory of all responses. */
+  get bytes(): number {
+    return this.general.bytes + this.#scoped.bytes;
+  }
+
+  get evictions(): number {
+    return this.general.evictions + this.#scoped.evictions;
+  }
+
+  claimFor(call: Caller): Claim {
+    return this.#budgetOf(call).claim(call.connection);
+  }
+
+  /** Serves a unary call that is safe to repeat. `read` gets the bounds, lowered to the allowance of the call's connection. */
+  async read(
+    call: RawContext,
+    bounds: FetchBounds,
+    read: (bounds: FetchBounds) => Promise<RawMessage>,
+  ): Promise<RawMessage> {
+    const budget = this.#budgetOf(call);
+    const allowed = { ...bounds, bytesMax: Math.min(bounds.bytesMax, budget.allowanceOf(call.connection)) };
+    const claim = budget.claim(call.connection);
+    const response = await readWithin(claim, call, () => read(allowed), { sizeOf, free: discardMessage });
+    if (claim.bytes > 0) call.adopt(claim);
+    return response;
+  }
+
+  #budgetOf(call: Caller): MessageBudget {
+    return isScoped(rightsOf(call)) ? this.#scoped : this.general;
+  }
+}
+
+/** Resolves with a result whose size `claim` has reserved, unless it is too small to count. While it waits, it holds nothing. */
+export async function readWithin<Result>(
+  claim: Claim,
+  call: Pick<RawContext, 'signal'>,
+  read: () => Promise<Result>,
+  measure: Measure<Result>,
+): Promise<Result> {
+  // This is a function of its own, so that no variable keeps a result during the wait.
+  const attempt = async (): Promise<{ readonly result: Result } | number> => {
+    const result = await read();
+    const bytes = measure.sizeOf(result);
+    if (claim.reserve(bytes > uncountedBytesMax ? bytes : 0)) return { result };
+    measure.free(result);
+    return bytes;
+  };
+  try {
+    for (;;) {
+      const outcome = await attempt();
+      if (typeof outcome !== 'number') return outcome.result;
+      await claim.wait(outcome + slackBytes, call.signal);
+      collectIfScarce();
+    }
+  } catch (error) {
+    claim.release();
+    throw error;
+  }
+}
