@@ -46,8 +46,8 @@ for (const caller of callers(server.address.url)) {
   });
 }
 
-test('slices have the bytes of their pieces, and all but the last are full', () => {
-  fc.assert(
+test('slices have the bytes of their pieces, and all but the last are full', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 30 })), fc.integer({ min: 1, max: 20 }), (pieces, sliceBytes) => {
       const slices = [...slicesOf(pieces, sliceBytes)].map((slice) => Buffer.concat(slice));
       assert.deepEqual(Buffer.concat(slices), Buffer.concat(pieces));
