@@ -1,20 +1,15 @@
 /** One server with a backup and a real limit of 512 MiB, while several clients of each kind write and read records of 15 MiB. */
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { codec, connect } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { storeDirectory } from '../backup/cluster.ts';
-import { fleetmq } from '../deploy/testing/command.ts';
 import { connectWire } from '../kafka/testing/wire-client.ts';
-import { createLimitedGroup, createRunGroup, removeGroup } from '../shop/site/cgroups.ts';
 import { assertSame, fetchValues, large, mib, textOf } from './testing/records.ts';
+import { needsRoot, startServer } from './testing/server.ts';
 
-const needsRoot = {
-  skip: (process.platform !== 'linux' || process.getuid() !== 0) && 'only root on Linux can set a memory limit',
-};
 const patiently = { timeoutMs: 180_000, intervalMs: 200 };
 const clientsPerKind = 4;
 const random = textOf('random');
@@ -87,20 +82,8 @@ async function runClients(url) {
 }
 
 test('twelve writers and twelve readers of each kind finish, and the server stays up', needsRoot, async () => {
-  await using stack = new AsyncDisposableStack();
-  const directory = stack.use(storeDirectory()).path;
-  const group = createRunGroup(`fleetmq-large-${process.pid}`);
-  // The server's child processes end a moment after it.
-  stack.defer(() => waitFor('an empty group', () => removeGroup(group) ?? true, { retryErrors: true }));
-  const limited = createLimitedGroup(join(group, 'server'), 512 * mib);
-  const flags = [
-    `--data.folder=${directory}/data`,
-    `--backup.url=${pathToFileURL(directory)}/backup`,
-    '--limits.message-bytes=16MiB',
-    '--listen.client.port=0',
-  ];
-  const server = stack.use(fleetmq(['server', ...flags], {}, undefined, undefined, limited));
-  const { url } = await server.ready();
-  const ended = server.ended.then(({ stderr }) => `the server has ended:\n${stderr.slice(-3_000)}`);
-  assert.equal(await Promise.race([runClients(url), ended]), undefined);
+  using store = storeDirectory();
+  const flags = [`--backup.url=${pathToFileURL(store.path)}/backup`, '--limits.message-bytes=16MiB'];
+  await using server = await startServer({ limitBytes: 512 * mib, flags });
+  await server.survives(() => runClients(server.url));
 });
