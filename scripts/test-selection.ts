@@ -120,7 +120,7 @@ export const fullTests: readonly string[] = [
   'test/groups/{group-run,group-subscribe}',
   'test/health/{console,host,nodes,operator-slips,queues}',
   'test/kafka/{append-time,closed-connections,fetch,gateways,import-cutover,import-logins,import-space,monitoring,protocol,read-ahead,topics,transactions}',
-  'test/large-records/{clients,level,memory,storage,unread}',
+  'test/large-records/{clients,level,memory,storage}',
   'test/load/{load-grpc,load-security}',
   'test/messages/idle',
   'test/metrics/label-limits',

@@ -50,7 +50,7 @@ export interface MethodTraits<Field = string> {
   /** The field that names the calling member or worker, whose connection a gateway watches. */
   readonly caller?: Field;
   /**
-   * The call may use CallService.StreamCalls, so its response must be small, unless its handler accounts for the memory.
+   * The call may use CallService.StreamCalls, which holds each response while it waits for the stream.
    * With the field `unlessSet`, it is a long poll, which only a stream that can cancel it takes.
    */
   readonly sharesStream?: true | { readonly unlessSet: Field };

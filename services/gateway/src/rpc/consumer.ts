@@ -62,9 +62,9 @@ export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
     ConsumerService,
     {
       fetch: (request: Uint8Array, context: RawContext) =>
-        budgets.read(context, bounds, (trusted) => fetchRaw(upstreams, request, context, trusted)),
+        fetchRaw(upstreams, request, context, budgets.boundsFor(context, bounds)),
       fetchBatch: (request: Uint8Array, context: RawContext) =>
-        budgets.read(context, bounds, (trusted) => fetchBatch(upstreams, request, context, trusted, checksum)),
+        fetchBatch(upstreams, request, context, budgets.boundsFor(context, bounds), checksum),
       subscribe: (request: Uint8Array, context: RawContext) =>
         streamOf(() => subscribe(upstreams, request, context, subscribing)),
       listOffsets: (request: Uint8Array, context: RawContext) =>

@@ -35,14 +35,14 @@ export function keyRoutes(node: GatewayNode): ServiceRoutes {
         const call = await admitKeyRead(node, readFindLast(request), context);
         return encodeLast(await findLast(keys, call, config.keys['search-records']));
       },
-      history: (request: Uint8Array, context: RawContext) =>
-        budgets.read(context, fetchBounds, async ({ bytesMax }) => {
-          const call = await admitKeyRead(node, readHistoryRequest(request), context);
-          const page = await readHistory(keys, call, Math.min(bytesMax, fetchBounds.bytesDefault));
-          for (const { partition, record } of page.records)
-            assertFrameFits({ topic: page.topic.name, partition }, record.encoded, messageBytesMax);
-          return encodeHistory(page);
-        }),
+      async history(request: Uint8Array, context: RawContext) {
+        const { bytesMax, bytesDefault } = budgets.boundsFor(context, fetchBounds);
+        const call = await admitKeyRead(node, readHistoryRequest(request), context);
+        const page = await readHistory(keys, call, Math.min(bytesMax, bytesDefault));
+        for (const { partition, record } of page.records)
+          assertFrameFits({ topic: page.topic.name, partition }, record.encoded, messageBytesMax);
+        return encodeHistory(page);
+      },
     },
     {},
   );

@@ -1,7 +1,7 @@
 /** MessageService: the calls for any language, on top of the gateway's produce, fetch, group, key, queue and token calls. */
 
 import { create } from '@bufbuild/protobuf';
-import type { ServiceImpl } from '@connectrpc/connect';
+import { createContextKey, type ServiceImpl } from '@connectrpc/connect';
 import { type AuthService, RevokeTokensRequestSchema } from '@fleetmq/gen/client/auth';
 import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
@@ -33,6 +33,7 @@ import { encodeCancelled, encodeJob, HistoryResponse } from '../wire/watch/respo
 
 /** The part of its deadline for which a GetJob may wait. It then looks the job up once more. */
 const waitShare = 0.9;
+const newIdKey = createContextKey('', { description: 'ID of a new member or worker' });
 
 export function messageRoutes(node: GatewayNode, bounds: FetchBounds, limits: ScopedLimits): ServiceRoutes {
   const { ports, upstreams, latest, budgets, recentMessages, endUserWrites, memberships } = node;
@@ -43,12 +44,10 @@ export function messageRoutes(node: GatewayNode, bounds: FetchBounds, limits: Sc
   const chunkOwners = new ChunkOwners(deps);
   const auth = node.logins.routes.typed as unknown as ServiceImpl<typeof AuthService>;
   /** A call that is repeated for lack of memory must be the same member or worker, or the first would keep what it has taken. */
-  const idOfCall = (): (() => string) => {
-    let id: string | undefined;
-    return () => {
-      id ??= randomId(ports.random);
-      return id;
-    };
+  const idOf = ({ values }: RawContext): string => {
+    const id = values.get(newIdKey) || randomId(ports.random);
+    values.set(newIdKey, id);
+    return id;
   };
   return serviceRoutes(
     MessageService,
@@ -65,40 +64,39 @@ export function messageRoutes(node: GatewayNode, bounds: FetchBounds, limits: Sc
         upstreams.leaseOf(request)?.release();
         return encodeReceipts(receipts, endUser !== undefined);
       },
-      pull(request: Uint8Array, context: RawContext) {
-        const newId = idOfCall();
-        return budgets.read(context, bounds, async (allowed) => {
-          const params = readPull(request, allowed, ports.checksum, node.logins.hostOf(context));
-          const call = new PullCall(deps, params, context, newId);
-          return encodePulled(await call.run().catch(rethrowForStubs), ports.checksum);
-        });
+      async pull(request: Uint8Array, context: RawContext) {
+        const params = readPull(
+          request,
+          budgets.boundsFor(context, bounds),
+          ports.checksum,
+          node.logins.hostOf(context),
+        );
+        const call = new PullCall(deps, params, context, () => idOf(context));
+        return encodePulled(await call.run().catch(rethrowForStubs), ports.checksum);
       },
-      work(request: Uint8Array, context: RawContext) {
-        const newId = idOfCall();
-        return budgets.read(context, bounds, async (allowed) => {
-          const params = readWork(request, allowed, ports.checksum);
-          const worked = await new WorkCall(deps, params, context, newId).run().catch(rethrowForStubs);
-          return encodeWorked(worked, params.asText, ports.checksum);
-        });
+      async work(request: Uint8Array, context: RawContext) {
+        const params = readWork(request, budgets.boundsFor(context, bounds), ports.checksum);
+        const call = new WorkCall(deps, params, context, () => idOf(context));
+        return encodeWorked(await call.run().catch(rethrowForStubs), params.asText, ports.checksum);
       },
       watch: (request: Uint8Array, context: RawContext) =>
         new WatchCall(node, limits, readWatch(request), context).serve(),
-      history: (request: Uint8Array, context: RawContext) =>
-        budgets.read(context, bounds, async ({ bytesMax }) => {
-          const query = readHistoryQuery(request);
-          const reading = readMessageHistory(node, query, context, Math.min(bytesMax, bounds.bytesDefault));
-          const page = await reading.catch(rethrowForStubs);
-          return new HistoryResponse(page, recentMessages.messagesOf(page), query.asText);
-        }),
-      getJob: (request: Uint8Array, context: RawContext) =>
-        budgets.read(context, bounds, async () => {
-          const query = readGetJob(request);
-          const waitMs = Math.min(query.waitMs, (context.deadlineMs ?? Number.POSITIVE_INFINITY) * waitShare);
-          const looking = untilDraining(context, ({ signal }) =>
-            getJob(feedCallOf(node, limits, context, { ...query, signal }), query, waitMs),
-          );
-          return encodeJob(await looking.catch(rethrowForStubs), query.asText);
-        }),
+      async history(request: Uint8Array, context: RawContext) {
+        const { bytesMax, bytesDefault } = budgets.boundsFor(context, bounds);
+        const query = readHistoryQuery(request);
+        const page = await readMessageHistory(node, query, context, Math.min(bytesMax, bytesDefault)).catch(
+          rethrowForStubs,
+        );
+        return new HistoryResponse(page, recentMessages.messagesOf(page), query.asText);
+      },
+      async getJob(request: Uint8Array, context: RawContext) {
+        const query = readGetJob(request);
+        const waitMs = Math.min(query.waitMs, (context.deadlineMs ?? Number.POSITIVE_INFINITY) * waitShare);
+        const looking = untilDraining(context, ({ signal }) =>
+          getJob(feedCallOf(node, limits, context, { ...query, signal }), query, waitMs),
+        );
+        return encodeJob(await looking.catch(rethrowForStubs), query.asText);
+      },
       async cancelJob(request: Uint8Array, context: RawContext) {
         const query = readCancelJob(request);
         const call = feedCallOf(node, limits, context, { ...query, signal: context.signal });

@@ -4,7 +4,7 @@ import type { DescMethod } from '@bufbuild/protobuf';
 import { QueueService } from '@fleetmq/gen/client/queue';
 import { applicationsLevel, queuesLevel, readVersion, requireLevel } from '@fleetmq/metadata';
 import { removalLevel } from '@fleetmq/metadata/internal';
-import { type RawContext, type RawMessage, readRequestField, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
+import { type RawContext, readRequestField, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { endUserOf } from '@fleetmq/security/gate/internal';
 import { type BrokerId, DomainError, readUint53, type WireReader } from '@fleetmq/shared';
@@ -24,22 +24,11 @@ const schedules = { ...applicationsLevel, what: 'a schedule' };
 
 export function queueRoutes({
   upstreams,
-  budgets,
-  bounds,
   random,
   endUserJobs,
-}: Pick<ConsumerDeps, 'upstreams' | 'budgets' | 'bounds' | 'random'> &
-  Pick<GatewayNode, 'endUserJobs'>): ServiceRoutes {
+}: Pick<ConsumerDeps, 'upstreams' | 'random'> & Pick<GatewayNode, 'endUserJobs'>): ServiceRoutes {
   const { method } = QueueService;
   const byKey: DescMethod[] = [method.getJob, method.awaitJobs, method.discardJobs];
-  // A repeated poll gets the same jobs.
-  const returnsJobs: DescMethod[] = [
-    method.pollJobs,
-    method.listJobs,
-    method.getJob,
-    method.awaitJobs,
-    method.listSchedules,
-  ];
   const drops = watchWorkers({ upstreams, random });
   const forward =
     (call: DescMethod, level: Parameters<typeof requireLevel>[1] = queuesLevel) =>
@@ -49,12 +38,9 @@ export function queueRoutes({
       const { queue, workerId, mayWait } = readQueueRequest(call.input, request);
       if (call === method.pollJobs) drops.noteWorker(context, queue, workerId);
       const endUser = byKey.includes(call) && endUserOf(context);
+      if (endUser) return endUserJobs.serve(endUser, call, request, context);
       const send = (inner: MessageContext) => callCoordinator(upstreams, call, request, inner, random, queue);
-      const serve = (): Promise<RawMessage> => {
-        if (endUser) return endUserJobs.serve(endUser, call, request, context);
-        return mayWait ? untilDraining(context, send) : send(context);
-      };
-      return returnsJobs.includes(call) ? budgets.read(context, bounds, serve) : serve();
+      return mayWait ? untilDraining(context, send) : send(context);
     };
   return serviceRoutes(
     QueueService,
@@ -65,7 +51,7 @@ export function queueRoutes({
         for (const { queue, workerId } of readPolls(request)) {
           if (rights.allows('READ', 'topic', queue)) drops.noteWorker(context, queue, workerId);
         }
-        return budgets.read(context, bounds, () => callNamedBroker(upstreams, method.pollQueues, request, context));
+        return callNamedBroker(upstreams, method.pollQueues, request, context);
       },
       listQueues: forward(method.listQueues),
       describeQueue: forward(method.describeQueue),
@@ -81,9 +67,7 @@ export function queueRoutes({
       listSchedules: forward(method.listSchedules, schedules),
       deleteSchedule: forward(method.deleteSchedule, schedules),
       shareWaits: (request, context) =>
-        budgets.read(context, bounds, () =>
-          untilDraining(context, (inner) => callNamedBroker(upstreams, method.shareWaits, request, inner)),
-        ),
+        untilDraining(context, (inner) => callNamedBroker(upstreams, method.shareWaits, request, inner)),
     },
     {},
   );

@@ -1,9 +1,8 @@
 /** The services that a gateway's client listener mounts, apart from health and reflection. */
 
-import { AuthService } from '@fleetmq/gen/client/auth';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { metadataRoutes } from '@fleetmq/metadata/link';
-import { type ServiceRoutes, typedAsRaw, typedRoutes } from '@fleetmq/rpc';
+import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { protectClientRoutes, topicAccessOf } from '@fleetmq/security/gate';
 import { releaseVersion } from '@fleetmq/shared';
 import { ConditionCollector } from '../shell/conditions/collect.ts';
@@ -23,6 +22,7 @@ import { monitoringRoutes } from './monitoring.ts';
 import { producerRoutes } from './producer.ts';
 import { queueRoutes } from './queue.ts';
 import { streamingRoutes } from './streaming.ts';
+import { withWaitingRawReads, withWaitingTypedReads } from './waiting-reads.ts';
 
 export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
   const { config, ports, watch, latest } = node;
@@ -59,7 +59,7 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
     keyRoutes(node),
     messageRoutes(node, bounds, scopedLimits),
     typedRoutes(MetadataService, metadataRoutes({ ...metadata, gatewayClock: ports.clock })),
-    queueRoutes({ ...ports, ...node, bounds }),
+    queueRoutes({ ...ports, ...node }),
     monitoringRoutes(node.upstreams),
     conditionRoutes(new ConditionCollector({ ...ports, ...node, incarnationId: node.reporter.incarnationId })),
     backupRoutes(node.upstreams),
@@ -67,8 +67,8 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
     erasureRoutes(node),
     adminRoutes(node),
     streamingRoutes(node),
-    withRawWhoAmI(node.logins.routes),
-  ];
+    node.logins.routes,
+  ].map((each) => withWaitingRawReads(each, node.budgets));
   node.conditions.watch(() => scopedLimits.findings(node.conditions.node));
   const protect = (all: readonly ServiceRoutes[]): readonly ServiceRoutes[] =>
     protectClientRoutes(
@@ -76,11 +76,6 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
       node.logins,
       all.map((each) => scopedLimits.applyTo(each)),
     );
-  const guarded = protect(routes);
+  const guarded = protect(routes).map((each) => withWaitingTypedReads(each, node.budgets));
   return [...guarded, ...protect([feedRoutes(node, guarded)])];
-}
-
-/** Every page calls it when it connects, and a raw route is served without the Connect library. */
-function withRawWhoAmI(routes: ServiceRoutes): ServiceRoutes {
-  return { ...routes, raw: typedAsRaw(routes).filter(({ method }) => method === AuthService.method.whoAmI) };
 }

@@ -20,7 +20,7 @@ function start() {
   const events = [];
   function read({ values = createContextValues(), signal = new AbortController().signal } = {}) {
     const call = { connection: {}, values, signal, adopt: ({ bytes }) => events.push(`adopted ${bytes / mib}`) };
-    return budgets.read(call, { bytesMax: 3 * mib }, async () => {
+    return budgets.read(call, async () => {
       events.push('read');
       return { pieces: [new Uint8Array(2 * mib)], release: () => events.push('freed') };
     });

@@ -34,6 +34,7 @@ const mebibyte = 2 ** 20;
 const batchPatienceMs = 500;
 /** Cursors and timestamps can make a response slightly longer when it is read again. */
 const slackBytes = 1_024;
+const responses: Measure<RawMessage> = { sizeOf, free: discardMessage };
 
 export class Budgets {
   /** For the responses to backends. */
@@ -74,16 +75,15 @@ export class Budgets {
     return this.#budgetOf(call).claim(call.connection);
   }
 
-  /** Serves a unary call that is safe to repeat. `read` gets the bounds, lowered to the allowance of the call's connection. */
-  async read(
-    call: RawContext,
-    bounds: FetchBounds,
-    read: (bounds: FetchBounds) => Promise<RawMessage>,
-  ): Promise<RawMessage> {
-    const budget = this.#budgetOf(call);
-    const allowed = { ...bounds, bytesMax: Math.min(bounds.bytesMax, budget.allowanceOf(call.connection)) };
-    const claim = budget.claim(call.connection);
-    const response = await readWithin(claim, call, () => read(allowed), { sizeOf, free: discardMessage });
+  /** Lowers the size of a read to the allowance of the call's connection. */
+  boundsFor(call: Caller, bounds: FetchBounds): FetchBounds {
+    return { ...bounds, bytesMax: Math.min(bounds.bytesMax, this.#budgetOf(call).allowanceOf(call.connection)) };
+  }
+
+  /** Serves a unary call that is harmless to repeat. */
+  async read(call: RawContext, read: () => Promise<RawMessage>): Promise<RawMessage> {
+    const claim = this.claimFor(call);
+    const response = await readWithin(claim, call, read, responses);
     if (claim.bytes > 0) call.adopt(claim);
     return response;
   }
