@@ -5,7 +5,7 @@
 import type { DescMethod } from '@bufbuild/protobuf';
 import { QueueService } from '@fleetmq/gen/client/queue';
 import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { type RawRoute, type ServiceRoutes, traitsOf, typedAsRaw } from '@fleetmq/rpc';
+import { type RawRoute, type RawUnaryHandler, type ServiceRoutes, traitsOf, typedAsRaw } from '@fleetmq/rpc';
 import type { Budgets } from '../shell/budgets.ts';
 
 /** A repeated poll of the same worker gets the same jobs. */
@@ -32,5 +32,6 @@ function isRepeatable(method: DescMethod): boolean {
 
 function waiting(route: RawRoute, budgets: Budgets): RawRoute {
   if (route.kind !== 'unary' || !isRepeatable(route.method)) return route;
-  return { ...route, handler: (request, context) => budgets.read(context, () => route.handler(request, context)) };
+  const handler: RawUnaryHandler = (request, context) => budgets.read(context, () => route.handler(request, context));
+  return { ...route, handler };
 }

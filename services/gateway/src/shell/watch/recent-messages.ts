@@ -1,6 +1,6 @@
 /**
  * Opens each record once for all the feeds that send it at about the same time, so that they share its encodings. A message is
- * reused only for equal bytes, so no caller can get another's. Everything is forgotten after a second, or at the size limit.
+ * reused only for equal bytes, so no caller can get another's. Messages are forgotten after a second, or at the size limit.
  */
 import type { Timer, Timers } from '@fleetmq/shared';
 import type { HistoryPage } from '../../wire/keys.ts';
@@ -17,7 +17,10 @@ const keepMs = 1_000;
 const bytesMax = 512 * 1024;
 /** A message's objects, and the encodings of a short one. */
 const overheadBytes = 4_096;
-/** The latest message of this size has a place of its own, so that other traffic cannot displace it during its broadcast. */
+/**
+ * The latest message of this size has a place of its own for as long as it is in use. Each copy of its encodings would count against
+ * the memory for responses, so other traffic must not displace it during its broadcast.
+ */
 const longBytes = 64 * 1024;
 
 export class RecentMessages implements Disposable {
@@ -26,6 +29,7 @@ export class RecentMessages implements Disposable {
   readonly #recent = new Map<number, Recent>();
   #bytes = 0;
   #long: Recent | undefined;
+  #isLongUsed = false;
   #timer: Timer | undefined;
 
   constructor(timers: Timers) {
@@ -35,7 +39,9 @@ export class RecentMessages implements Disposable {
   /** `frame` is an entry of `batches`, with one record or an erasure marker. */
   open(partition: number, frame: Uint8Array): PlacedMessage | PlacedErasure {
     const hash = hashOf(partition, frame);
-    const known = frame.length >= longBytes ? this.#long : this.#recent.get(hash);
+    const isLong = frame.length >= longBytes;
+    this.#isLongUsed ||= isLong;
+    const known = isLong ? this.#long : this.#recent.get(hash);
     const isSame = known?.message.partition === partition && (known.frame === frame || isEqual(known.frame, frame));
     if (isSame) return known.message;
     const entry = openEntry(partition, frame);
@@ -59,7 +65,7 @@ export class RecentMessages implements Disposable {
   }
 
   #add(hash: number, recent: Recent): void {
-    this.#timer ??= this.#timers.after(keepMs, () => this[Symbol.dispose]());
+    this.#timer ??= this.#timers.after(keepMs, () => this.#expire());
     if (recent.frame.length >= longBytes) {
       this.#long = recent;
       return;
@@ -68,6 +74,13 @@ export class RecentMessages implements Disposable {
     if (this.#bytes + bytes > bytesMax) this.#forget();
     this.#recent.set(hash, recent);
     this.#bytes += bytes;
+  }
+
+  #expire(): void {
+    this.#forget();
+    if (!this.#isLongUsed) this.#long = undefined;
+    this.#isLongUsed = false;
+    this.#timer = this.#long && this.#timers.after(keepMs, () => this.#expire());
   }
 
   #forget(): void {
