@@ -154,7 +154,7 @@ test('24 simultaneous History calls for records of 15 MiB wait for memory, and a
     assert.equal(refused.length, 0, `${refused.length} calls were refused: ${refused[0]?.body}`);
     for (const [index, { body }] of responses.entries()) {
       const [{ text, data }] = JSON.parse(body).messages;
-      assertSame([text ?? Buffer.from(data, 'base64')], [textOf(keys[index])]);
+      assertSame([text || Buffer.from(data, 'base64')], [textOf(keys[index])]);
     }
     assert.ok(peakBytes < 420 * mib, peak);
   });
