@@ -3,8 +3,10 @@
  * A broker before 0.6.0 has no index, and is not asked again for a while.
  */
 import { KeyIndexService } from '@fleetmq/gen/broker/keys';
+import { ordinaryBytesMax } from '@fleetmq/record/internal';
 import { DomainError, isDomainError, Semaphore } from '@fleetmq/shared';
 import type { Leader } from '../../domain/locate.ts';
+import { configOf } from '../../domain/topic-config.ts';
 import { encodeLookup, type Found, type Lookup, type LookupRange, readLookupResults } from '../../wire/key-lookup.ts';
 import type { Log } from '../follow/log-reads.ts';
 import { type AttemptOptions, callLeaders, type PartOutcome } from '../routing/leader-calls.ts';
@@ -44,7 +46,26 @@ export class KeyLookups {
   }
 
   /** Returns a result for each range. A leader without an index gives UNIMPLEMENTED. */
-  async lookUp(lookup: Lookup, ranges: readonly LookupRange[], signal: AbortSignal): Promise<LookupResult[]> {
+  lookUp(lookup: Lookup, ranges: readonly LookupRange[], signal: AbortSignal): Promise<LookupResult[]> {
+    const { image } = this.#upstreams;
+    const topic = image.topicByName(lookup.topic);
+    const recordBytesMax = topic === undefined ? 0 : configOf(topic, image.cluster).maxMessageBytes;
+    if (recordBytesMax <= ordinaryBytesMax) return this.#lookUp(lookup, ranges, signal);
+    return this.#withMemory(recordBytesMax, signal, () => this.#lookUp(lookup, ranges, signal));
+  }
+
+  /** A lookup that may find a large record waits here, where that does not count against the leader's timeout. */
+  async #withMemory<Result>(bytes: number, signal: AbortSignal, work: () => Promise<Result>): Promise<Result> {
+    const claim = this.#upstreams.batchBudget.claim({});
+    await claim.wait(bytes, signal);
+    try {
+      return await work();
+    } finally {
+      claim.release();
+    }
+  }
+
+  async #lookUp(lookup: Lookup, ranges: readonly LookupRange[], signal: AbortSignal): Promise<LookupResult[]> {
     const parts = ranges.map((range): Part => ({ ...range, topic: lookup.topic, result: undefined }));
     await callLeaders(this.#upstreams, {
       parts,
