@@ -25,7 +25,7 @@ after(async () => {
 });
 
 /** A producer that writes to the topic with its own name. */
-async function producerOf(name, { keepsEpoch, transactionTimeoutMs = 60_000, wire = kafka }) {
+async function producerOf(name, { keepsEpoch, transactionTimeoutMs = 60_000 }) {
   await fleet.client.admin.createTopic(name, { partitions: 1, ifNotExists: true });
   const self = { transactionalId: name, producerId: -1n, producerEpoch: -1 };
   let sequence = 0;
@@ -33,7 +33,7 @@ async function producerOf(name, { keepsEpoch, transactionTimeoutMs = 60_000, wir
     Object.assign(self, { producerId, producerEpoch });
     sequence = 0;
   };
-  const init = async () => adopt(await wire.call(InitProducerId, { ...self, transactionTimeoutMs }));
+  const init = async () => adopt(await kafka.call(InitProducerId, { ...self, transactionTimeoutMs }));
   await init();
   return {
     self,
@@ -47,21 +47,21 @@ async function producerOf(name, { keepsEpoch, transactionTimeoutMs = 60_000, wir
       };
       const {
         resultsByTopicV3AndBelow: [topic],
-      } = await wire.call(AddPartitionsToTxn, request);
+      } = await kafka.call(AddPartitionsToTxn, request);
       return errorOf({ errorCode: topic.resultsByPartition[0].partitionErrorCode });
     },
     write: (value, baseSequence = sequence++) =>
-      wire.produce(name, [{ value }], { ...self, baseSequence, version: keepsEpoch ? 7 : 12 }),
+      kafka.produce(name, [{ value }], { ...self, baseSequence, version: keepsEpoch ? 7 : 12 }),
     async commitOffset(committedOffset) {
-      if (keepsEpoch) await wire.call(AddOffsetsToTxn, { ...self, groupId: name });
+      if (keepsEpoch) await kafka.call(AddOffsetsToTxn, { ...self, groupId: name });
       const topics = [{ name, partitions: [{ committedOffset }] }];
       return errorOf(
-        (await wire.call(TxnOffsetCommit, { ...self, groupId: name, topics }, keepsEpoch ? 2 : 5)).topics[0]
+        (await kafka.call(TxnOffsetCommit, { ...self, groupId: name, topics }, keepsEpoch ? 2 : 5)).topics[0]
           .partitions[0],
       );
     },
-    async end(committed) {
-      const response = await wire.call(EndTxn, { ...self, committed }, keepsEpoch ? 2 : 5);
+    async end(committed, version = keepsEpoch ? 2 : 5) {
+      const response = await kafka.call(EndTxn, { ...self, committed }, version);
       if (!keepsEpoch && response.errorCode === 0) adopt(response);
       return errorOf(response);
     },
@@ -111,32 +111,26 @@ for (const keepsEpoch of [true, false]) {
     if (keepsEpoch) await producer.begin();
     await producer.write('first half');
     await waitFor('the abort', () => isIdle(name));
-    const code = keepsEpoch ? 'INVALID_PRODUCER_EPOCH' : 'TRANSACTION_ABORTABLE';
-    if (keepsEpoch) assert.equal(await producer.begin(), code);
+    // These are the responses of Kafka 4.4.
+    if (keepsEpoch) {
+      assert.deepEqual(
+        [await producer.begin(), await producer.end(true, 1)],
+        ['PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH'],
+      );
+    }
     assert.deepEqual(
-      [await producer.write('second half'), await producer.end(true), await producer.end(false)],
-      [code, code, 'NONE'],
+      [await producer.write('second half'), await producer.commitOffset(1n)],
+      ['INVALID_PRODUCER_EPOCH', 'INVALID_PRODUCER_EPOCH'],
+    );
+    assert.deepEqual(
+      [await producer.end(true), await producer.end(false)],
+      keepsEpoch ? ['PRODUCER_FENCED', 'PRODUCER_FENCED'] : ['INVALID_TXN_STATE', 'NONE'],
     );
     if (keepsEpoch) await producer.init().then(producer.begin);
     await producer.write('again');
     assert.deepEqual([await producer.end(true), (await committed(name)).values], ['NONE', ['again']]);
   });
 }
-
-test('Kafka Streams is fenced when its transaction times out, and its next producer continues', async () => {
-  using wire = await connectWire(fleet.url);
-  wire.setClientId('orders-5b0c-StreamThread-12-producer');
-  const producer = await producerOf('streams', { keepsEpoch: false, transactionTimeoutMs: 2_000, wire });
-  await producer.write('first half');
-  await waitFor('the abort', () => isIdle('streams'));
-  assert.deepEqual(
-    [await producer.write('second half'), await producer.commitOffset(1n), await producer.end(true)],
-    Array(3).fill('INVALID_PRODUCER_EPOCH'),
-  );
-  const next = await producerOf('streams', { keepsEpoch: false, wire });
-  await next.write('again');
-  assert.deepEqual([await next.end(true), (await committed('streams')).values], ['NONE', ['again']]);
-});
 
 test('a kept epoch deduplicates across transactions and failovers, and cannot write outside a transaction', async () => {
   const producer = await producerOf('continued', { keepsEpoch: true });

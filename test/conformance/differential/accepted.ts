@@ -156,16 +156,10 @@ export const accepted: Readonly<Record<string, readonly Rule[]>> = {
     ['listings/old/restarted', /lastSequence$/, '-1', number],
     ['mistakes/old/partition without records', /(highWatermark|lastStableOffset|position)$/, '4', '3'],
   ],
-  'Transaction timeouts': [
-    [/^timeouts\/new/, any, /^(INVALID_PRODUCER_EPOCH|PRODUCER_FENCED)$/, 'TRANSACTION_ABORTABLE'],
-    [/^timeouts\/old/, any, 'PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH'],
-    ['timeouts/old/abort', 'EndTxn', /^(INVALID_PRODUCER_EPOCH|PRODUCER_FENCED)$/, 'NONE'],
-    [/^timeouts\/\w+\/commit$/, 'EndTxn', 'INVALID_TXN_STATE', /^(INVALID_PRODUCER_EPOCH|TRANSACTION_ABORTABLE)$/],
-  ],
   'Evicted transactional IDs': [],
   'Transaction errors': [
     ['mistakes/old/late write', 'Produce', 'TRANSACTION_ABORTABLE', 'INVALID_TXN_STATE'],
-    [/commit after abort$/, 'EndTxn', 'INVALID_TXN_STATE', /^(INVALID_PRODUCER_EPOCH|TRANSACTION_ABORTABLE)$/],
+    ['mistakes/old/commit after abort', 'EndTxn', 'INVALID_TXN_STATE', /^(INVALID_PRODUCER_EPOCH|PRODUCER_FENCED)$/],
     [/wrong producer$/, any, 'INVALID_PRODUCER_ID_MAPPING', /^(INVALID_PRODUCER_EPOCH|PRODUCER_FENCED)$/],
   ],
 };

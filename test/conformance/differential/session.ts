@@ -31,8 +31,6 @@ export class Session {
   readonly prefix: string;
   /** The same for both servers. Record timestamps are relative to it. */
   readonly nowMs: number;
-  /** Undefined for the wire client's default. */
-  clientId: string | undefined;
   readonly #sockets = new DisposableStack();
   readonly #idle = [];
   #case: { name: string; hash: number; steps: Step[]; random: ReturnType<typeof seededRandom>; names: number };
@@ -96,7 +94,6 @@ export class Session {
   send(api, request, version = api.maxVersion) {
     return this.until(`a final response to ${api.name}`, async () => {
       const wire = this.#idle.pop() ?? (await this.connect());
-      wire.setClientId(this.clientId);
       const timer = setTimeout(() => wire.socket.destroy(new Error(`${api.name} got no response`)), timeoutMs);
       try {
         const response = await wire.call(api, request, version);

@@ -252,19 +252,25 @@ public class Client extends Checks {
     assertEqual(values(topic), List.of(expected));
   }
 
-  /** The producer learns of the timeout from its next write, or from its commit. */
+  /** A producer that learns of the timeout from a write can abort and continue. One that learns of it from its commit must be replaced. */
   static void transactionTimeout() throws Exception {
     var topic = createTopic("java-timeout", 1);
     var partition = new TopicPartition(topic, 0);
     try (var producer = producer("transactional.id=java-slow", "transaction.timeout.ms=5000"); var consumer = consumer()) {
-      producer.initTransactions();
-      for (Work next : List.<Work>of(() -> producer.send(new ProducerRecord<>(topic, "late")).get(), producer::commitTransaction)) {
+      Work timeOut = () -> {
         producer.beginTransaction();
         long offset = producer.send(new ProducerRecord<>(topic, "abandoned")).get().offset();
         waitFor("the abort", () -> consumer.endOffsets(List.of(partition)).get(partition) > offset);
-        assertThrows(TransactionAbortableException.class, next);
-        producer.abortTransaction();
-      }
+      };
+      producer.initTransactions();
+      timeOut.run();
+      assertThrows(InvalidProducerEpochException.class, () -> producer.send(new ProducerRecord<>(topic, "late")).get());
+      producer.abortTransaction();
+      timeOut.run();
+      assertThrows(InvalidTxnStateException.class, producer::commitTransaction);
+    }
+    try (var producer = producer("transactional.id=java-slow")) {
+      producer.initTransactions();
       commit(producer, topic, "recovered");
     }
     waitForValues(topic, "recovered");

@@ -18,7 +18,6 @@ export async function connectWire(url: string, tls = undefined) {
   let buffered = Buffer.alloc(0);
   const chunks = [];
   let correlationId = 0;
-  let clientId = 'wire';
   socket.on('error', () => undefined);
   socket.on('data', (chunk) => {
     chunks.push(chunk);
@@ -35,7 +34,9 @@ export async function connectWire(url: string, tls = undefined) {
   void closed.then(() => waiting.splice(0).map(({ reject }) => reject(new Error('the connection was closed'))));
 
   const send = (api, body, version = api.maxVersion) =>
-    socket.write(Buffer.concat(encodeRequest(api, { version, correlationId: ++correlationId, clientId }, body)));
+    socket.write(
+      Buffer.concat(encodeRequest(api, { version, correlationId: ++correlationId, clientId: 'wire' }, body)),
+    );
   const nextFrame = () =>
     new Promise((resolve, reject) =>
       socket.closed ? reject(new Error('the connection was closed')) : waiting.push({ resolve, reject }),
@@ -55,9 +56,6 @@ export async function connectWire(url: string, tls = undefined) {
     closed,
     send,
     nextFrame,
-    setClientId(id = 'wire') {
-      clientId = id;
-    },
     call,
     /** Writes one batch to partition 0. Returns its offset, or the name of its error. */
     async produce(name, records, { version = 11, acks = -1, transactionalId = null, ...batch } = {}) {

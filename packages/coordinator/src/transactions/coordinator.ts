@@ -215,7 +215,7 @@ export class TransactionCoordinator {
       return { answer: { producerEpoch, keepsEpoch: false }, records: [] };
     const kept = known.kept ?? { producerEpoch: current(known, request).producerEpoch, isExpired: false };
     if (kept.producerEpoch !== producerEpoch) throw fenced(known, request);
-    if (kept.isExpired && purpose !== 'end') throw aborted(transactionalId, producerEpoch);
+    if (kept.isExpired) throw aborted(transactionalId, producerEpoch);
     const answer = { producerEpoch: known.producerEpoch, keepsEpoch: true };
     const opened = recordOf({ ...known, kept, phase: 'open' });
     if (known.phase === 'open') return { answer, records: kept === known.kept ? [] : [opened] };

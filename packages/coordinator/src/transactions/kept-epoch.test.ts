@@ -66,10 +66,7 @@ test('after a timeout, the producer cannot open another transaction until it ren
   resolve('open');
   timeOut();
   log.moveOn();
-  assert.deepEqual(
-    [resolve('open'), resolve('write'), end(resolve('end'), true)],
-    new Array(3).fill('TRANSACTION_ABORTED'),
-  );
+  assert.deepEqual([resolve('open'), resolve('write'), resolve('end')], new Array(3).fill('TRANSACTION_ABORTED'));
   assert.deepEqual([init(0), init(0), resolve('open'), resolve('open', 3)], [3, 3, 'PRODUCER_FENCED', 3]);
 });
 

@@ -148,8 +148,7 @@ export function timeouts(s) {
     abort: (producer) => producer.end(false),
     'own epoch bump': (producer) => producer.init(producer.identity),
   };
-  return s.each({ old: true, new: false, streams: false }, async (keepsEpoch, kind) => {
-    s.clientId = kind === 2 ? 'app-StreamThread-1-producer' : undefined;
+  return s.each({ old: true, new: false }, async (keepsEpoch) => {
     const topic = await createTopic(s, Object.keys(requests).length);
     await s.each(requests, async (request, index) => {
       const producer = await transactionalProducer(s, { ...topic, partitions: [index] }, keepsEpoch);
@@ -160,7 +159,6 @@ export function timeouts(s) {
       await producer.init();
       await compareRecords(s, topic, index, { isolationLevel: 1 });
     });
-    s.clientId = undefined;
   });
 }
 

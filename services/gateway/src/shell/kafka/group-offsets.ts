@@ -21,7 +21,6 @@ import type { Rights } from '@fleetmq/security';
 import { chunksOf, DomainError, errorName, formatTopicPartition, isDomainError } from '@fleetmq/shared';
 import { authorizeGroup, callerOf, groupErrors, hasParityLevel } from './group-calls.ts';
 import type { Handler, KafkaSession } from './session.ts';
-import { timedOutErrors } from './timed-out.ts';
 import { assertMayWrite, resolveIdentity, transactionErrors } from './transactions.ts';
 
 const { commitClassicOffsets, deleteClassicOffsets, describeClassicGroup } = KafkaGroupService.method;
@@ -45,17 +44,13 @@ interface CommitKind {
 export const offsetCommit: Handler<OffsetCommitRequest, OffsetCommitResponse> = (request, { session, version }) =>
   commit(session, request, { errors: groupErrors, fields: async () => ({ classicOnly: version < 9 }) });
 
-export const txnOffsetCommit: Handler<TxnOffsetCommitRequest, TxnOffsetCommitResponse> = (
-  request,
-  { session, version, clientId },
-) => {
+export const txnOffsetCommit: Handler<TxnOffsetCommitRequest, TxnOffsetCommitResponse> = (request, { session }) => {
   const { transactionalId } = request;
   return commit(session, request, {
     errors: {
-      ...transactionErrors(),
-      ...timedOutErrors(version >= 5, clientId),
+      // No version of this request gets PRODUCER_FENCED from Kafka.
+      ...transactionErrors(false),
       ...groupErrors,
-      PRODUCER_FENCED: 'INVALID_PRODUCER_EPOCH',
       STALE_MEMBER_EPOCH: 'ILLEGAL_GENERATION',
     },
     authorize: () => assertMayWrite(session, transactionalId),

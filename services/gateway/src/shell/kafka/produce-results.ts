@@ -11,7 +11,6 @@ import type { ProduceRequest, ProduceResponse } from '@fleetmq/kafka/messages';
 import { DomainError, InvalidRecords, type TopicPartitionName } from '@fleetmq/shared';
 import type { WriteResult } from './batch-stream.ts';
 import type { KafkaCall } from './session.ts';
-import { timedOutErrors } from './timed-out.ts';
 
 export type PartitionResult = Init<ProduceResponse['responses'][number]['partitionResponses'][number]>;
 
@@ -31,17 +30,16 @@ const produceErrors: ErrorTable = {
   OUT_OF_ORDER_SEQUENCE: 'OUT_OF_ORDER_SEQUENCE_NUMBER',
   UNKNOWN_PRODUCER: 'UNKNOWN_PRODUCER_ID',
   PRODUCER_FENCED: 'INVALID_PRODUCER_EPOCH',
+  TRANSACTION_ABORTED: 'INVALID_PRODUCER_EPOCH',
   TRANSACTION_NOT_OPEN: 'INVALID_TXN_STATE',
 };
-/** From this version, a client may give each transaction its own epoch. */
-export const ownEpochsVersion = 12;
 /** These are logged, because most clients show only Kafka's error code, which does not name their cause. */
 const unexplainedCodes: ReadonlySet<string> = new Set(['SCHEMA_VIOLATION', 'SCHEMA_NOT_FOUND', 'LIMIT_EXCEEDED']);
 
 export function resultOf(
   target: TopicPartitionName,
   outcome: WriteResult | KafkaError,
-  { version, session, clientId }: KafkaCall,
+  { session }: KafkaCall,
 ): PartitionResult {
   const index = target.partition;
   if ('appendTimeMs' in outcome) {
@@ -52,8 +50,7 @@ export function resultOf(
       logStartOffset: BigInt(outcome.logStartOffset),
     };
   }
-  const errors = { ...produceErrors, ...timedOutErrors(version >= ownEpochsVersion, clientId) };
-  const { errorCode, errorMessage } = failureOf(outcome, errors);
+  const { errorCode, errorMessage } = failureOf(outcome, produceErrors);
   if (unexplainedCodes.has(outcome.code)) {
     session.warn({ ...target, reason: outcome.message }, 'Kafka records refused');
   }

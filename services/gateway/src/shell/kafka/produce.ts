@@ -30,13 +30,16 @@ import { BatchStream, type WriteResult } from './batch-stream.ts';
 import { untilResponsive } from './log-offsets.ts';
 import { assertPossible, topicNames, unknownTopicId } from './partitions.ts';
 import { PendingWrites } from './pending-writes.ts';
-import { ownEpochsVersion, type PartitionResult, responseOf, resultOf } from './produce-results.ts';
+import { type PartitionResult, responseOf, resultOf } from './produce-results.ts';
 import { Rewinds, type SentBatch } from './rewinds.ts';
 import { SequenceStarts } from './sequence-starts.ts';
 import type { KafkaCall, KafkaSession } from './session.ts';
 import { noteLeaders, producerStateErrors } from './stale-refusals.ts';
 import { type ResolvedIdentity, resolveIdentity } from './transactions.ts';
 import { transcode } from './transcode.ts';
+
+/** From this version, a client may give each transaction its own epoch. */
+const ownEpochsVersion = 12;
 
 const acknowledgmentLevels: Readonly<Record<number, AcknowledgmentLevel>> = {
   0: AcknowledgmentLevel.ACK_NONE,

@@ -31,7 +31,6 @@ import { isDomainError, randomId } from '@fleetmq/shared';
 import { isKnown, locate } from '../../domain/locate.ts';
 import { idFault } from './group-calls.ts';
 import type { Handler, KafkaSession } from './session.ts';
-import { timedOutErrors } from './timed-out.ts';
 
 const { initTransaction, commitTransaction, abortTransaction } = ProducerService.method;
 const { resolveTransaction, endResolvedTransaction } = KafkaTransactionService.method;
@@ -47,14 +46,15 @@ export interface ResolvedIdentity extends ProducerIdentity {
   readonly continuedEpochs: number;
 }
 
-/** Versions before KIP-588 do not know PRODUCER_FENCED. */
-export function transactionErrors(knowsFenced = true): ErrorTable {
+/** Kafka fences a producer whose transaction has timed out. Versions before KIP-588 do not know PRODUCER_FENCED. */
+export function transactionErrors(knowsFenced: boolean): ErrorTable {
+  const fenced = knowsFenced ? 'PRODUCER_FENCED' : 'INVALID_PRODUCER_EPOCH';
   return {
     ...coordinatorErrors,
     UNAUTHORIZED: 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
     UNKNOWN_PRODUCER: 'INVALID_PRODUCER_ID_MAPPING',
-    PRODUCER_FENCED: knowsFenced ? 'PRODUCER_FENCED' : 'INVALID_PRODUCER_EPOCH',
-    TRANSACTION_ABORTED: 'INVALID_PRODUCER_EPOCH',
+    PRODUCER_FENCED: fenced,
+    TRANSACTION_ABORTED: fenced,
     TRANSACTION_COMMITTED: 'INVALID_TXN_STATE',
     TRANSACTION_NOT_OPEN: 'INVALID_TXN_STATE',
   };
@@ -175,10 +175,14 @@ export const addOffsetsToTxn: Handler<AddOffsetsToTxnRequest, AddOffsetsToTxnRes
     return resolveIdentity(session, request, TransactionPurpose.OPEN);
   });
 
-export const endTxn: Handler<EndTxnRequest, EndTxnResponse> = (request, { session, version, clientId }) => {
+export const endTxn: Handler<EndTxnRequest, EndTxnResponse> = (request, { session, version }) => {
   const { transactionalId, committed } = request;
   const hasOwnEpochs = version >= 5;
-  const errors = { ...transactionErrors(version >= 2), ...timedOutErrors(hasOwnEpochs, clientId) };
+  const errors: ErrorTable = {
+    ...transactionErrors(version >= 2),
+    // Kafka takes the epoch before a timeout for that of a retry, so it accepts an abort and refuses a commit.
+    ...(hasOwnEpochs && { TRANSACTION_ABORTED: 'INVALID_TXN_STATE' }),
+  };
   return attempt(errors, async () => {
     if (hasOwnEpochs) {
       const end = { transactionalId, ...session.producerOf(request) };
