@@ -93,3 +93,18 @@ test('Pull continues from the cursor of a group with the longest ID', async () =
   const { cursor } = await pull({ wait: '0s' });
   await pull({ cursor, leave: true });
 });
+
+test("FleetMQ's own client accepts the same IDs as the cluster", async () => {
+  await using fleet = await startFleet({ controllers: 1, brokers: 1, topics: { events: { partitions: 1 } } });
+  const { client } = fleet;
+  const id = 'ä'.repeat(512);
+  await client.producer().send('events', 'input');
+  await using producer = client.transactionalProducer({ transactionalId: id });
+  await using consumer = client.consumer({ topic: 'events', group: id, from: 'earliest', commit: 'manual' });
+  for await (const _ of consumer) {
+    await producer.transaction((tx) => tx.send('events', 'output'), { consumer });
+    break;
+  }
+  assert.equal((await client.admin.transactions.describe(id)).transaction.transactionalId, id);
+  assert.throws(() => client.transactionalProducer({ transactionalId: `${id}x` }), /1 to 1,024 bytes/);
+});
