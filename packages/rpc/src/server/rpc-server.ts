@@ -200,14 +200,18 @@ function acceptingFor(owner: SniffingServer): Server {
   return server.on('drop', () => owner.emit('drop'));
 }
 
+const nodeDefaultBacklog = 511;
+
 function listen(server: Server, owner: SniffingServer, address: RpcServerOptions['listen']): Promise<number> {
   const { host, port } = address;
+  // All clients may reconnect at once, and one that does not fit waits a second or more to repeat its SYN. The kernel caps this value.
+  const backlog = Math.max(owner.maxConnections, nodeDefaultBacklog);
   return new Promise((resolve, reject) => {
     server.once('error', (error: NodeJS.ErrnoException) => {
       const why = error.code === 'EADDRINUSE' ? 'the port is in use by another process' : error.message;
       const text = `cannot listen on ${host}:${port}: ${why}`;
       void owner.drain(0).then(() => reject(new DomainError('INVALID_CONFIG', text, { cause: error })));
     });
-    server.listen({ host, port }, () => resolve((server.address() as AddressInfo).port));
+    server.listen({ host, port, backlog }, () => resolve((server.address() as AddressInfo).port));
   });
 }
