@@ -305,6 +305,55 @@ describe('the Helm chart', { skip: spawnSync('helm', ['version']).status !== 0 &
     assert.match(malformed.stderr, /bootstrap\.reset needs.*invalid origin "example\.com".*add --no-hooks/s);
   });
 
+  test("the check judges each role's settings under that role's memory limit, and not under its own", async () => {
+    const limitsOf = (...values) => {
+      const { metadata, spec } = checkOf(render(...values)).spec.template;
+      const stated = ['controller', 'broker', 'gateway'].map(
+        (role) => parse(metadata.annotations[`fleetmq/${role}`]).memory?.['limit-bytes'],
+      );
+      return [spec.containers[0].resources.limits.memory, ...stated];
+    };
+    const limit = (role, quantity) => `${role}.resources.limits.memory=${quantity}`;
+    assert.deepEqual(limitsOf(), Array(4).fill(undefined));
+    assert.deepEqual(limitsOf(limit('upgradeCheck', '300Mi')), ['300Mi', '4GiB', '4GiB', '4GiB']);
+    assert.deepEqual(limitsOf(limit('controller', '256Mi'), limit('broker', '1.5Gi'), limit('gateway', '500M')), [
+      '512Mi',
+      '268435456',
+      '1610612736',
+      '500000000',
+    ]);
+    assert.deepEqual(
+      limitsOf(
+        limit('controller', '3e8'),
+        limit('broker', 2 ** 33),
+        limit('gateway', '2Gi'),
+        'gateway.config.memory.limit-bytes=1GiB',
+      ),
+      ['512Mi', '300000000', '8589934592', '1GiB'],
+    );
+
+    // This buffer is too small for the default size of a request, unless a limit shrinks that.
+    const small = ['security.mode=open', 'broker.config.limits.pending-bytes=16MiB'];
+    const ownLimit = 'env[0].name=FLEETMQ_MEMORY_LIMIT_BYTES,env[0].valueFrom.resourceFieldRef.resource=limits.memory';
+    assert.equal((await runCheck([], [...small, ownLimit, limit('broker', '512Mi')])).failure, undefined);
+    assert.match(
+      (await runCheck([], [...small, limit('broker', '8Gi')])).stderr,
+      /brokers would not start.*pending-bytes/s,
+    );
+  });
+
+  test("offers a PodMonitor that scrapes every pod's ops port, and copies the labels that the alerts use", () => {
+    assert.ok(!render().some(({ kind }) => kind === 'PodMonitor'));
+    const manifests = render('podMonitor.enabled=true,podMonitor.labels.release=prometheus');
+    const { metadata, spec } = find(manifests, 'PodMonitor', 'mq-fleetmq');
+    assert.deepEqual([metadata.namespace, metadata.labels.release], ['orders', 'prometheus']);
+    assert.deepEqual(spec.podTargetLabels, ['app.kubernetes.io/name', 'app.kubernetes.io/instance']);
+    for (const { template } of manifests.filter(isWorkload).map((workload) => workload.spec)) {
+      assert.partialDeepStrictEqual(template.metadata.labels, spec.selector.matchLabels);
+      assert.ok(template.spec.containers[0].ports.some(({ name }) => name === spec.podMetricsEndpoints[0].port));
+    }
+  });
+
   test('the check allows an upgrade of a cluster that does not respond, and needs no Secret that is new', async () => {
     const token = 'env[0].name=TOKEN,env[0].valueFrom.secretKeyRef.name=new,env[0].valueFrom.secretKeyRef.key=token';
     for (const values of [

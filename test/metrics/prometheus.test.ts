@@ -26,6 +26,12 @@ test('every alert fires in a test', () => {
   assert.deepEqual(distinct(readDeployed('prometheus/alerts.test.yml'), /FleetMQ\w+/g), names);
 });
 
+test("no query selects by a label whose value the Prometheus Operator's targets replace", () => {
+  for (const text of [alerts, readDeployed('grafana/dashboards/fleetmq.json')]) {
+    assert.deepEqual(distinct(text, /\b(service|pod|container|endpoint)(?=[=!])/g), []);
+  }
+});
+
 describe('a cluster under load', { ...needsPrometheus }, () => {
   const stack = new AsyncDisposableStack();
   let fleet: TestFleet;

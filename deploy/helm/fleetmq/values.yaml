@@ -32,6 +32,14 @@ backup:
 # Environment variables for every service, such as [{ name: OTEL_EXPORTER_OTLP_ENDPOINT, value: 'http://collector:4318' }].
 env: []
 
+# A PodMonitor for the Prometheus Operator, whose CRDs must be installed.
+podMonitor:
+  enabled: false
+  # What your Prometheus selects PodMonitors by, such as { release: kube-prometheus-stack }.
+  labels: {}
+  # The alerts need a scrape at least once a minute.
+  interval: 30s
+
 # For every pod. On OpenShift, which assigns the IDs itself, set the three that are 1000 to null.
 podSecurityContext:
   runAsNonRoot: true
@@ -51,7 +59,7 @@ upgradeCheck:
   enabled: true
   # Includes the time to pull the image. Keep it below Helm's --timeout.
   timeoutSeconds: 240
-  # The default requests 100m and 256Mi, with limits of 1 CPU and 512Mi.
+  # The default requests 100m and 256Mi, with a limit of 1 CPU. If every role has a memory limit, it has one of 512Mi.
   resources: {}
   podAnnotations: {}
 

@@ -7,8 +7,7 @@ anything, so it carries the new settings itself, and every Secret and ConfigMap 
 {{- $roles := list "controller" "broker" "gateway" }}
 {{- $isSecured := eq .Values.security.mode "secured" }}
 {{- $issues := and $isSecured (not .Values.controller.tlsSecret) }}
-{{- $small := dict "requests" (dict "cpu" "100m" "memory" "256Mi") "limits" (dict "cpu" "1" "memory" "512Mi") }}
-{{- $scope := dict "root" . "role" "controller" "resources" ($check.resources | default $small) -}}
+{{- $scope := dict "root" . "role" "controller" "resources" (include "fleetmq.checkResources" . | fromJson) -}}
 metadata:
   labels:
     {{- include "fleetmq.selector" (dict "root" . "role" "upgrade-check") | nindent 4 }}
@@ -106,9 +105,36 @@ spec:
     {{- end }}
 {{- end }}
 
-{{/* A role's configuration file, completed with what its first pod gets from the environment. */}}
+{{/*
+The check's resources as JSON. If a role has no memory limit, the check has none either, so that it finds the same one as that
+role's pods, such as the default of a LimitRange.
+*/}}
+{{- define "fleetmq.checkResources" -}}
+{{- $limits := dict "cpu" "1" "memory" "512Mi" }}
+{{- range $role := list "controller" "broker" "gateway" }}
+  {{- if not (include "fleetmq.memoryLimit" (index $.Values $role).resources) }}{{ $_ := unset $limits "memory" }}{{ end }}
+{{- end }}
+{{- $small := dict "requests" (dict "cpu" "100m" "memory" "256Mi") "limits" $limits }}
+{{- (.Values.upgradeCheck | default dict).resources | default $small | toJson }}
+{{- end }}
+
+{{/* Takes a container's resources, and returns its memory limit in bytes, or nothing. Kubernetes' notation differs from ours. */}}
+{{- define "fleetmq.memoryLimit" -}}
+{{- with ((. | default dict).limits | default dict).memory }}
+  {{- $number := regexFind "^[+0-9.]+([eE][-+]?[0-9]+)?" (toString .) }}
+  {{- $units := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 0x400 "Mi" 0x100000 "Gi" 0x40000000 "Ti" 0x10000000000 }}
+  {{- with mulf $number (get $units (trimPrefix $number (toString .))) | ceil | int64 }}{{ . }}{{ end }}
+{{- end }}
+{{- end }}
+
+{{/* A role's configuration file, completed with what its first pod gets from its environment and its cgroup. */}}
 {{- define "fleetmq.checkedConfig" -}}
 {{- $given := dict }}
+{{- /* Defaults shrink under a memory limit, so the check's own must not apply. From 4 GiB, none shrinks. */}}
+{{- $limit := include "fleetmq.memoryLimit" (index .root.Values .role).resources }}
+{{- if or $limit (include "fleetmq.memoryLimit" (include "fleetmq.checkResources" .root | fromJson)) }}
+  {{- $_ := set $given "memory" (dict "limit-bytes" ($limit | default "4GiB")) }}
+{{- end }}
 {{- if eq .role "controller" }}
   {{- $quorum := dict "peers" (include "fleetmq.controllers" .) }}
   {{- if include "fleetmq.joins" .root }}{{ $_ := set $quorum "join" true }}{{ end }}
@@ -131,7 +157,8 @@ spec:
 
 {{/*
 The value `env` as JSON, since its variables can be settings too. NODE_OPTIONS is left out, because it may load a file from a
-volume that only the services mount, and so is a variable that refers to one of their containers.
+volume that only the services mount, and so is a variable that refers to one of their containers, or that would state
+the check's own memory limit.
 */}}
 {{- define "fleetmq.checkedEnv" -}}
 {{- $variables := list }}
@@ -139,7 +166,9 @@ volume that only the services mount, and so is a variable that refers to one of 
   {{- range $kind, $source := $variable.valueFrom }}
     {{- if has $kind (list "secretKeyRef" "configMapKeyRef") }}{{ $_ := set $source "optional" true }}{{ end }}
   {{- end }}
-  {{- $isForService := or (eq $variable.name "NODE_OPTIONS") (dig "valueFrom" "resourceFieldRef" "containerName" "" $variable) }}
+  {{- $resource := dig "valueFrom" "resourceFieldRef" dict $variable }}
+  {{- $isOwnLimit := and $resource (eq $variable.name "FLEETMQ_MEMORY_LIMIT_BYTES") }}
+  {{- $isForService := or (eq $variable.name "NODE_OPTIONS") $resource.containerName $isOwnLimit }}
   {{- if not $isForService }}{{ $variables = append $variables $variable }}{{ end }}
 {{- end }}
 {{- toJson $variables }}

@@ -12,7 +12,7 @@ export function addProcessMetrics(
     .gauges({
       name: 'fleetmq_build_info',
       help: 'Always 1; the labels identify the build.',
-      labels: ['service', 'version', 'node'],
+      labels: ['role', 'version', 'node'],
     })
     .series(build.service, build.version, process.version).value = 1;
   metrics.observed({ name: 'fleetmq_start_time_seconds', help: 'When the process started, in Unix time.' }, () =>
