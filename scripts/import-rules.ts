@@ -106,13 +106,15 @@ const productRules: Readonly<Record<string, readonly Ban[]>> = {
   'packages/metadata/link/**': [only(`${server} shared/connect-errors metadata metadata/wire`)],
   'packages/security/src/**': [only('shared metadata')],
   'packages/security/scram/**': [only('shared')],
-  'packages/security/login/**': [only(`${server} shared/runtime/identity ${metadata} security security/scram`)],
+  'packages/security/login/**': [
+    only(`${server} shared/runtime/http-proxy shared/runtime/identity ${metadata} security security/scram`),
+  ],
   'packages/security/gate/**': [only(`${server} ${metadata} security security/login`)],
   'packages/kafka/src/**': [only('shared record record/codecs/node')],
   'packages/{query,schema}/src/**': [
     only('shared shared/runtime/job-process shared/runtime/memory-limit record record/codecs/node schema schema/cache'),
   ],
-  'packages/telemetry/src/**': [only(`${server} security/gate`)],
+  'packages/telemetry/src/**': [only(`${server} shared/runtime/http-proxy security/gate`)],
   'packages/certificates/src/**': [only('shared shared/runtime/fleet shared/runtime/identity shared/runtime/rename')],
   'packages/nestjs/src/**': [only('client/node')],
   ...Object.fromEntries(clientLayers.map(clientLayerRules)),

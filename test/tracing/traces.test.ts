@@ -94,7 +94,7 @@ test('one trace runs from the application through the gateway and the broker to 
   };
   const messaging = (operation) => ({
     ...position,
-    'messaging.system': 'fleetmq',
+    'messaging.system.name': 'fleetmq',
     'messaging.operation.name': operation,
     'messaging.operation.type': operation,
   });
@@ -106,7 +106,7 @@ test('one trace runs from the application through the gateway and the broker to 
   });
   assert.deepEqual(broker.events[0].attributes, { ...position, 'messaging.batch.message_count': 1 });
   assert.equal(broker.attributes['rpc.method'], 'rustmq.client.ProducerService/ProduceStream');
-  assert.equal(broker.attributes['rpc.response.status_code'], 'OK');
+  assert.equal(broker.attributes['rpc.status_code'], 'OK');
   assert.equal(broker.resource['service.instance.id'], 'broker-1');
   assert.equal(broker.resource['deployment.environment.name'], 'test');
   const [record] = await readAll(topic);

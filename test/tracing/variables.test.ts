@@ -10,6 +10,7 @@ import { readPage } from '../docs/testing/markdown.ts';
 import { start, traceIdOf, whoAmI } from './testing/traced-cluster.ts';
 
 const covered = new Set();
+const sum = (values) => values.reduce((total, value) => total + value, 0);
 
 function testVariables(names, body) {
   for (const name of names) covered.add(name);
@@ -145,6 +146,66 @@ testVariables(['OTEL_SERVICE_NAME', 'OTEL_RESOURCE_ATTRIBUTES'], async (t) => {
   assert.partialDeepStrictEqual((await exportedSpan(cluster)).resource, expected);
 });
 
+testVariables(['OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE'], async (t) => {
+  for (const [preference, expected] of [
+    ['', 'cumulative'],
+    ['Delta', 'delta'],
+    ['lowmemory', 'delta'],
+  ]) {
+    await t.test(`"${preference}"`, async (t) => {
+      await using cluster = await startWith(t, {
+        OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE: preference,
+        OTEL_METRIC_EXPORT_INTERVAL: '100',
+        OTEL_TRACES_SAMPLER: 'parentbased_always_off',
+      });
+      const { fleet, receiver } = cluster;
+      const exportsOf = (name) =>
+        receiver.metrics.filter((each) => each.service === 'fleetmq-gateway' && each.name === name);
+      const counters = () => exportsOf('fleetmq_spans_recorded_total');
+      const awaitExports = () => {
+        const count = counters().length + 2;
+        return waitFor('two more exports', () => counters().length >= count);
+      };
+      await whoAmI(fleet.url, traceIdOf(1));
+      await awaitExports();
+      receiver.state.isRefusing = true;
+      await whoAmI(fleet.url, traceIdOf(2));
+      await waitFor('refused exports', () => receiver.state.refusals > 9);
+      receiver.state.isRefusing = false;
+      await awaitExports();
+
+      const histograms = exportsOf('fleetmq_request_duration_seconds');
+      const calls = histograms.flatMap(({ points }) => points.filter(({ labels }) => labels.method === 'WhoAmI'));
+      const total = (values) => (expected === 'delta' ? sum(values) : values.at(-1));
+      assert.deepEqual([counters()[0].temporality, histograms[0].temporality], [expected, expected]);
+      assert.equal(total(counters().map(({ points }) => points[0].value)), 2);
+      assert.equal(total(calls.map(({ count }) => count)), 2);
+      assert.equal(total(calls.map(({ counts }) => sum(counts))), 2);
+      const [previous, last] = counters().slice(-2);
+      assert.equal(last.start, expected === 'delta' ? previous.end : previous.start);
+      assert.equal(exportsOf('fleetmq_build_info').at(-1).points[0].value, 1);
+    });
+  }
+});
+
+for (const prefix of ['OTEL', 'OTEL_SPAN']) {
+  const names = [`${prefix}_ATTRIBUTE_COUNT_LIMIT`, `${prefix}_ATTRIBUTE_VALUE_LENGTH_LIMIT`];
+  testVariables(names, async (t) => {
+    await using cluster = await startWith(t, { [names[0]]: '1', [names[1]]: '7' });
+    assert.deepEqual((await exportedSpan(cluster)).attributes, { 'rpc.system.name': 'connect' });
+  });
+}
+
+testVariables(['OTEL_SPAN_EVENT_COUNT_LIMIT', 'OTEL_EVENT_ATTRIBUTE_COUNT_LIMIT'], async (t) => {
+  await using cluster = await startWith(t, { OTEL_SPAN_EVENT_COUNT_LIMIT: '1', OTEL_EVENT_ATTRIBUTE_COUNT_LIMIT: '2' });
+  await cluster.fleet.client.producer().send('t', 'value');
+  const { events } = await waitFor('the append', () => cluster.receiver.spans.find(({ events }) => events.length > 0));
+  assert.deepEqual(
+    events.map(({ attributes }) => Object.keys(attributes).length),
+    [2],
+  );
+});
+
 testVariables(['OTEL_BSP_SCHEDULE_DELAY'], async (t) => {
   const { mock } = t.mock.method(globalThis, 'setTimeout');
   await using cluster = await startWith(t, { OTEL_BSP_SCHEDULE_DELAY: '37' });
@@ -164,7 +225,7 @@ testVariables(['OTEL_BSP_MAX_QUEUE_SIZE'], async (t) => {
 
 for (const [name, value, signals] of [
   ['OTEL_TRACES_EXPORTER', 'none', { traces: false, metrics: true }],
-  ['OTEL_METRICS_EXPORTER', 'none', { traces: true, metrics: false }],
+  ['OTEL_METRICS_EXPORTER', 'None', { traces: true, metrics: false }],
   ['OTEL_SDK_DISABLED', 'true', undefined],
 ]) {
   testVariables([name], async (t) => {

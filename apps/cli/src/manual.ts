@@ -29,10 +29,12 @@ export async function findGatewayManual(
   const probe = async (address: string): Promise<string> => {
     const base = address.includes('://') ? address : `${tls === undefined ? 'http' : 'https'}://${address}`;
     const url = new URL(`${base.replace(/\/+$/, '')}/docs/`);
+    const { agentFor } = await import('@fleetmq/shared/runtime/http-proxy');
     const { request } = await (url.protocol === 'https:' ? import('node:https') : import('node:http'));
     // A proxy may respond to /docs/ with another application's page, which is unlikely to have this one too.
     const page = new URL('operating/runbooks.html', url);
-    const options = { ...(tls as RequestOptions), method: 'HEAD', agent: false, signal: limit };
+    const agent = agentFor(url, { timeout: probeTimeoutMs });
+    const options = { ...(tls as RequestOptions), method: 'HEAD', agent, signal: limit };
     const status = await new Promise((resolve, reject) => {
       request(page, options, (response) => resolve(response.statusCode))
         .on('error', reject)

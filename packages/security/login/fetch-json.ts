@@ -5,9 +5,11 @@ import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { createSecureContext, getCACertificates, type SecureContext } from 'node:tls';
 import { DomainError } from '@fleetmq/shared';
+import { agentFor } from '@fleetmq/shared/runtime/http-proxy';
 import { asTrustAnchors } from '@fleetmq/shared/runtime/identity';
 
 const bytesMax = 1024 * 1024;
+const tunnelTimeoutMs = 5_000;
 /** Kubernetes' API server serves its keys only with the second type. */
 const accept = 'application/json, application/jwk-set+json';
 
@@ -23,13 +25,14 @@ export function createJsonFetcher(
   if (tokenFile !== undefined) readSetting('token-file', tokenFile);
   let secureContext: SecureContext | undefined;
   return async (url, signal) => {
-    const { get } = new URL(url).protocol === 'https:' ? https : http;
+    const destination = new URL(url);
+    const { get } = destination.protocol === 'https:' ? https : http;
     try {
       // Node's default is its bundled list, which lacks the CAs that an operator has installed on the machine.
       secureContext ??= createSecureContext({ ca: ca ?? [...getCACertificates(), ...getCACertificates('system')] });
       const token = tokenFile === undefined ? undefined : (await readFile(tokenFile, 'utf8')).trim();
       const headers = { accept, 'user-agent': 'fleetmq', ...(token && { authorization: `Bearer ${token}` }) };
-      const options = { secureContext, signal, agent: false, headers };
+      const options = { signal, headers, agent: agentFor(destination, { secureContext, timeout: tunnelTimeoutMs }) };
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
         get(url, options, resolve).on('error', reject);
       });

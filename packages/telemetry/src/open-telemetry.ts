@@ -7,6 +7,7 @@
  */
 import type { Logger } from '@fleetmq/shared';
 import type { Telemetry, TelemetryOptions } from './telemetry.ts';
+import { otlpVariable, type Signal, variable } from './variables.ts';
 
 const off: Telemetry = { traced: (_, routes) => routes, [Symbol.asyncDispose]: () => Promise.resolve() };
 
@@ -17,11 +18,12 @@ export async function openTelemetry(options: TelemetryOptions): Promise<Telemetr
   return startSdk(options, signals);
 }
 
-function isExported(signal: 'TRACES' | 'METRICS', logger: Logger): boolean {
-  const endpoint = variable(`OTEL_EXPORTER_OTLP_${signal}_ENDPOINT`, 'OTEL_EXPORTER_OTLP_ENDPOINT');
-  const protocol = variable(`OTEL_EXPORTER_OTLP_${signal}_PROTOCOL`, 'OTEL_EXPORTER_OTLP_PROTOCOL');
+function isExported(signal: Signal, logger: Logger): boolean {
+  const endpoint = otlpVariable(signal, 'ENDPOINT');
+  const protocol = otlpVariable(signal, 'PROTOCOL');
   const exporter = variable(`OTEL_${signal}_EXPORTER`);
-  const isDisabled = variable('OTEL_SDK_DISABLED')?.value.toLowerCase() === 'true' || exporter?.value === 'none';
+  const isDisabled =
+    variable('OTEL_SDK_DISABLED')?.value.toLowerCase() === 'true' || exporter?.value.toLowerCase() === 'none';
   if (endpoint === undefined || isDisabled) return false;
   const refuse = (reason: string): false => {
     logger.error({ reason }, `${signal.toLowerCase()} are not exported`);
@@ -31,16 +33,11 @@ function isExported(signal: 'TRACES' | 'METRICS', logger: Logger): boolean {
   if (!/^https?:$/.test(URL.parse(endpoint.value)?.protocol ?? '')) {
     return refuse(`${endpoint.name} is not an http:// or https:// URL`);
   }
-  if (protocol !== undefined && protocol.value !== 'http/protobuf') {
+  if (protocol !== undefined && protocol.value.toLowerCase() !== 'http/protobuf') {
     return refuse(`${protocol.name} is "${protocol.value}", expected http/protobuf (a collector's port 4318)`);
   }
-  if (exporter !== undefined && !/(^|,)\s*otlp\s*(,|$)/.test(exporter.value)) {
+  if (exporter !== undefined && !/(^|,)\s*otlp\s*(,|$)/i.test(exporter.value)) {
     return refuse(`${exporter.name} is "${exporter.value}", expected otlp or none`);
   }
   return true;
-}
-
-/** Returns the first of these variables that is not empty. */
-function variable(...names: string[]): { readonly name: string; readonly value: string } | undefined {
-  return names.map((name) => ({ name, value: process.env[name]?.trim() ?? '' })).find(({ value }) => value !== '');
 }

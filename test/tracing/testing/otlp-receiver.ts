@@ -17,7 +17,7 @@ export async function startOtlpReceiver(tls) {
   const spans = [];
   const metrics = [];
   /** While `isStalled` is set, the responses wait in `stalled`. */
-  const state = { isStalled: false, stalled: [], headers: {} };
+  const state = { isStalled: false, stalled: [], isRefusing: false, refusals: 0, headers: {} };
   const receive = async (request, response) => {
     response.setHeader('access-control-allow-origin', '*').setHeader('access-control-allow-headers', 'content-type');
     const isCompressed = request.headers['content-encoding'] === 'gzip';
@@ -27,7 +27,10 @@ export async function startOtlpReceiver(tls) {
       state.stalled.push(response);
       return;
     }
-    if (request.url === '/v1/traces') spans.push(...itemsOf(body, spanOf));
+    if (state.isRefusing) {
+      state.refusals++;
+      response.statusCode = 400;
+    } else if (request.url === '/v1/traces') spans.push(...itemsOf(body, spanOf));
     else if (request.url === '/v1/metrics') metrics.push(...itemsOf(body, metricOf));
     else response.statusCode = 404;
     response.end();
@@ -132,5 +135,16 @@ function metricOf(metric) {
           }
         : { labels: attributesOf(point(7)), value: double(point(4)) },
     );
-  return { name: text(metric(1)), unit: text(metric(3)), type, points };
+  const data = fieldsOf(metric(number)[0]);
+  const temporality = [undefined, 'delta', 'cumulative'][data(2)[0]];
+  const first = fieldsOf(data(1)[0]);
+  return {
+    name: text(metric(1)),
+    unit: text(metric(3)),
+    type,
+    temporality,
+    start: first(2)[0],
+    end: first(3)[0],
+    points,
+  };
 }

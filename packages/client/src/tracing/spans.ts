@@ -16,7 +16,7 @@ import { propertyOf } from '../values/thrown.ts';
 
 export function messagingAttributes(operation: 'send' | 'process'): Attributes {
   return {
-    'messaging.system': 'fleetmq',
+    'messaging.system.name': 'fleetmq',
     'messaging.operation.name': operation,
     'messaging.operation.type': operation,
   };

@@ -11,10 +11,11 @@ import { detectResources, envDetector, type Resource, resourceFromAttributes } f
 import { type SpanExporter, TracerProvider } from '@opentelemetry/sdk-trace';
 import type { Telemetry, TelemetryOptions } from '../telemetry.ts';
 import { ExportHealth } from './export-health.ts';
+import { exporterOptions } from './exporter-options.ts';
 import { MetricExport } from './metric-export.ts';
 import { ServerTracer } from './server-tracer.ts';
 import { traceRoutes } from './trace-routes.ts';
-import { batcherFromEnv, samplerFromEnv } from './trace-variables.ts';
+import { batcherFromEnv, samplerFromEnv, spanLimitsFromEnv } from './trace-variables.ts';
 
 /** How long a shutdown waits for the collector. */
 const flushMs = 1_000;
@@ -28,6 +29,7 @@ export function startSdk(options: TelemetryOptions, signals: Record<'traces' | '
     ? new TracerProvider({
         resource,
         sampler: samplerFromEnv(),
+        spanLimits: spanLimitsFromEnv(),
         spanProcessors: [batcherFromEnv(spanExporter(options))],
       })
     : undefined;
@@ -59,7 +61,7 @@ function resourceOf({ role, config, version }: TelemetryOptions): Resource {
 }
 
 function spanExporter({ metrics, logger, conditions }: TelemetryOptions): SpanExporter {
-  const otlp = new OTLPTraceExporter();
+  const otlp = new OTLPTraceExporter(exporterOptions('TRACES'));
   const health = new ExportHealth('traces', logger, conditions);
   const exported = metrics.counter({
     name: 'fleetmq_spans_exported',

@@ -50,7 +50,7 @@ export class ServerSpan implements RequestSpan {
     // A failure in the response body leaves the call's own status OK.
     const status = failure instanceof Error ? errorCatalogue[failure.code].status : 'ok';
     const grpcStatus = status.replace('canceled', 'cancelled').toUpperCase();
-    span.setAttribute('rpc.response.status_code', this.#isGrpc ? grpcStatus : status);
+    span.setAttribute('rpc.status_code', this.#isGrpc ? grpcStatus : status);
     if (failure !== undefined) {
       const { code, message } = failure;
       span.setAttributes({ 'fleetmq.error.code': code, 'fleetmq.error.message': message });

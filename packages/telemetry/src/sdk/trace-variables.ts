@@ -1,6 +1,6 @@
 /**
- * Builds the sampler and the batching of spans from the standard variables. OpenTelemetry reads these only in its `sdk-node`
- * package, which installs one global SDK, whereas each node needs its own. An invalid value is logged, and the default is used.
+ * Builds the sampler, the limits and the batching of spans from the standard variables. OpenTelemetry reads these only in its
+ * `sdk-node` package, which installs one global SDK, whereas each node needs its own. An invalid value is logged, and the default is used.
  *
  * Variables: https://opentelemetry.io/docs/specs/otel/configuration/sdk-environment-variables/
  */
@@ -13,6 +13,7 @@ import {
   ParentBasedSampler,
   type Sampler,
   type SpanExporter,
+  type SpanLimits,
   TraceIdRatioBasedSampler,
 } from '@opentelemetry/sdk-trace';
 
@@ -33,6 +34,17 @@ function samplerNamed(name: string): Sampler | undefined {
   if (ratio >= 0 && ratio <= 1) return new TraceIdRatioBasedSampler(ratio);
   diag.warn(`OTEL_TRACES_SAMPLER_ARG is ${ratio}, expected a number from 0 to 1; using 1`);
   return new AlwaysOnSampler();
+}
+
+export function spanLimitsFromEnv(): SpanLimits {
+  const attributes = getNumberFromEnv('OTEL_ATTRIBUTE_COUNT_LIMIT') ?? 128;
+  const valueLength = getNumberFromEnv('OTEL_ATTRIBUTE_VALUE_LENGTH_LIMIT') ?? Number.POSITIVE_INFINITY;
+  return {
+    attributeCountLimit: getNumberFromEnv('OTEL_SPAN_ATTRIBUTE_COUNT_LIMIT') ?? attributes,
+    attributeValueLengthLimit: getNumberFromEnv('OTEL_SPAN_ATTRIBUTE_VALUE_LENGTH_LIMIT') ?? valueLength,
+    eventCountLimit: getNumberFromEnv('OTEL_SPAN_EVENT_COUNT_LIMIT') ?? 128,
+    attributePerEventCountLimit: getNumberFromEnv('OTEL_EVENT_ATTRIBUTE_COUNT_LIMIT') ?? attributes,
+  };
 }
 
 export function batcherFromEnv(exporter: SpanExporter): BatchSpanProcessor {

@@ -1,11 +1,10 @@
 /** Configures the AWS SDK's client: its timeouts, proxies, credentials and checksums. Only the worker thread may load this module. */
 import { createHash } from 'node:crypto';
 import http, { IncomingMessage } from 'node:http';
-import https from 'node:https';
 import { S3Client } from '@aws-sdk/client-s3';
+import { agentFor, type Destination, proxyFor } from '@fleetmq/shared/runtime/http-proxy';
 import { ReloadingCredentials } from './s3-credentials.ts';
 import { type S3Failure, statusOf } from './s3-failures.ts';
-import { type Destination, proxyFor } from './s3-proxy.ts';
 import type { S3Options } from './s3-store.ts';
 
 type Handler = S3Client['config']['requestHandler'];
@@ -27,12 +26,15 @@ export async function createClient(
   // Instance and container credentials use this thread's global agent, which NODE_USE_ENV_PROXY points at the proxy.
   http.globalAgent = new http.Agent();
   const region = options.region ?? (await new S3Client({}).config.region().catch(() => 'us-east-1'));
-  const handlers = new Map<string | undefined, Handler>();
+  const handlers = new Map<string, Handler>();
   const handle: Handler['handle'] = async (request, requestOptions) => {
-    const proxy = proxyFor(request as Destination, process.env);
+    const destination = request as Destination;
+    const proxy = proxyFor(destination, process.env);
     onRequest(proxy?.origin);
-    const handler = handlers.get(proxy?.href) ?? createHandler(proxy?.href, idleMs);
-    handlers.set(proxy?.href, handler);
+    const route = `${destination.protocol} ${proxy?.href}`;
+    const handler = handlers.getOrInsertComputed(route, () =>
+      createHandler(proxy && agentFor(destination, { keepAlive: true, timeout: idleMs }), idleMs),
+    );
     const output = await handler.handle(request, requestOptions);
     // The SDK's own timeout does not reliably cover a response's body.
     const { body } = output.response as { body?: unknown };
@@ -60,9 +62,8 @@ export async function createClient(
   return client;
 }
 
-function createHandler(proxy: string | undefined, idleMs: number): Handler {
-  const options = { keepAlive: true, timeout: idleMs, proxyEnv: { HTTP_PROXY: proxy, HTTPS_PROXY: proxy } };
-  const agents = proxy && { httpAgent: new http.Agent(options), httpsAgent: new https.Agent(options) };
+function createHandler(proxyAgent: http.Agent | undefined, idleMs: number): Handler {
+  const agents = proxyAgent && { httpAgent: proxyAgent, httpsAgent: proxyAgent };
   // The SDK exposes its handler only through a client.
   return new S3Client({ requestHandler: { connectionTimeout: idleMs, socketTimeout: idleMs, ...agents } }).config
     .requestHandler;

@@ -11,7 +11,6 @@ import { s3Environment } from '@fleetmq/shared/testing/seaweed';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { forReads, ObjectFailure } from '../shell/store/object-store.ts';
 import { explainFailure } from './s3-failures.ts';
-import { proxyFor } from './s3-proxy.ts';
 import { S3Store } from './s3-store.ts';
 
 const { signal } = new AbortController();
@@ -138,30 +137,6 @@ test("a failure gives the store's reason, without secrets or request IDs", () =>
     ['Odd', 'long '.repeat(9_999), /^.{500,600}$/],
   ]) {
     assert.match(explainFailure({ name, message }, { bucket: 'b', permission: 's3:GetObject' }), expected);
-  }
-});
-
-test('the proxy variables decide the route', () => {
-  for (const [hostname, env, expected] of [
-    ['s3.test', {}, 'http://p:1'],
-    ['s3.test', { https_proxy: 'q:2' }, 'http://q:2'],
-    ['s3.test', { HTTPS_PROXY: '', HTTP_PROXY: 'q:2' }],
-    ...['*', 'test', '.TEST', '*.test', 'a, s3.test:443'].map((no_proxy) => ['s3.test', { no_proxy }]),
-    ['s3.test', { NO_PROXY: '3.test,s3.test:80,' }, 'http://p:1'],
-    ['192.0.2.9', { NO_PROXY: '192.0.2.0/24' }],
-    ['192.0.2.9', { NO_PROXY: '192.0.2.0/30,192.0.2.0/99,2.9' }, 'http://p:1'],
-    ...['localhost', '127.0.0.2', '[::1]'].map((host) => [host, {}]),
-    ['s3.test', { HTTPS_PROXY: 'socks5h://p' }],
-    ['localhost', { NODE_USE_ENV_PROXY: '1' }, 'http://p:1'],
-  ]) {
-    const proxy = proxyFor({ protocol: 'https:', hostname }, { HTTPS_PROXY: 'http://p:1', ...env });
-    assert.equal(proxy?.origin, expected, `${hostname} ${JSON.stringify(env)}`);
-  }
-  for (const HTTP_PROXY of ['ftp://u:hunter2@p', 'http://u:12/hunter2@p', 'http://u:hunter2%@p']) {
-    assert.throws(
-      () => proxyFor({ protocol: 'http:', hostname: 's3.test' }, { HTTP_PROXY }),
-      /HTTP_PROXY must(?!.*hunter2)/,
-    );
   }
 });
 

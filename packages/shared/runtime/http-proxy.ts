@@ -1,13 +1,26 @@
 /**
- * Decides which proxy a request uses. Node's agents speak to the proxy, but their own rules would ignore common values:
- * a proxy without a scheme, and subdomains and CIDR blocks in NO_PROXY.
+ * Decides which proxy an outbound HTTP request of a server or the CLI uses. Node's agents speak to the proxy, but their own rules
+ * would ignore common values: a proxy without a scheme, and subdomains and CIDR blocks in NO_PROXY.
  */
+import http from 'node:http';
+import https from 'node:https';
 import { BlockList, isIP } from 'node:net';
 
 export interface Destination {
   readonly protocol: string;
   readonly hostname: string;
-  readonly port?: number | undefined;
+  /** Empty or absent for the protocol's default. */
+  readonly port?: number | string | undefined;
+}
+
+/**
+ * Returns an agent for the requests to one destination. Set its `timeout`, because a request's signal cannot end the wait for a
+ * proxy's tunnel. Throws as `proxyFor` does.
+ */
+export function agentFor(destination: Destination, options: https.AgentOptions): http.Agent {
+  const proxy = proxyFor(destination, process.env)?.href;
+  const { Agent } = destination.protocol === 'https:' ? https : http;
+  return new Agent({ ...options, proxyEnv: { HTTP_PROXY: proxy, HTTPS_PROXY: proxy } });
 }
 
 /** Throws for a proxy that cannot be used, without repeating its URL, which may hold a password. */
@@ -15,7 +28,7 @@ export function proxyFor({ protocol, hostname, port }: Destination, env: NodeJS.
   const read = (name: string): string => (env[name.toLowerCase()] || env[name] || '').trim();
   const [variable, defaultPort] = protocol === 'https:' ? ['HTTPS_PROXY', 443] : ['HTTP_PROXY', 80];
   const value = read(variable);
-  // A SOCKS proxy is meant for other programs, and must not stop a backup that can reach its store directly.
+  // A SOCKS proxy is meant for other programs, and must not stop a request that can reach its destination directly.
   if (value === '' || /^socks\w*:\/\//i.test(value)) return undefined;
   const exempt =
     read('NO_PROXY')
@@ -24,7 +37,7 @@ export function proxyFor({ protocol, hostname, port }: Destination, env: NodeJS.
   // A proxy on another machine cannot reach this one's loopback, so that takes Node's explicit switch.
   const loopback = env['NODE_USE_ENV_PROXY'] === '1' ? [] : ['localhost', '127.0.0.0/8', '0.0.0.0', '::1'];
   const host = hostname.toLowerCase().replace(/[[\]]/g, '');
-  if ([...exempt, ...loopback].some((entry) => matches(entry, host, port ?? defaultPort))) return undefined;
+  if ([...exempt, ...loopback].some((entry) => matches(entry, host, Number(port || defaultPort)))) return undefined;
   const url = URL.parse(value.includes('://') ? value : `http://${value}`);
   if (url !== null && /^https?:\/\/[^/]+\/[^@]*$/.test(url.href) && !/%(?![\da-f]{2})/i.test(url.href)) return url;
   throw new Error(
