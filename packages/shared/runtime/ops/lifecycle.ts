@@ -28,6 +28,7 @@ import { memoryLimitBytes } from '../host/memory-limit.ts';
 import { heapGrowthFlag, startProcessBudget } from '../host/process-budget.ts';
 import { createLogger, describeError, type LeveledLogger, type LogLevel } from './logger.ts';
 import { refusalCode } from './refusal-code.ts';
+import { neverBlockOn } from './standard-output.ts';
 import { onStopSignals } from './stop-signals.ts';
 
 /** Reports a fatal error, which shuts the service down with exit code 1, or with 2 if a restart cannot help. */
@@ -105,11 +106,12 @@ const EXIT = { failed: 1, portInUse: 3 } as const;
 export async function runService<Schema extends ConfigSchema, Service extends AsyncDisposable>(
   definition: ServiceDefinition<Schema, Service>,
 ): Promise<void> {
+  neverBlockOn(process.stderr);
   const loaded = configure(definition);
   if (loaded === undefined) return;
   if (process.argv.includes(checkConfig)) return await check(definition, loaded.config);
-  // The reader of the ready line may have exited, or stdout may be on a full disk.
-  process.stdout.on('error', () => undefined);
+  // What `configure` prints is a command's result, which must wait for its reader.
+  neverBlockOn(process.stdout);
   const { config } = loaded;
   const { display } = definition;
   const state = { isVerbose: loaded.origins.get('log.level')?.kind !== 'default', isReady: false };

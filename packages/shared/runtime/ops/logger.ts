@@ -1,11 +1,13 @@
 /**
  * Implements the Logger port on pino. It writes one JSON object per line to stderr, which leaves stdout for program output.
- * Writes are synchronous, so that a crash loses no log lines; this is affordable because data paths log nothing per request.
+ * It never waits for the reader of stderr (standard-output.ts), and reports the lines that were dropped as a result.
  * Errors are printed with their code and chain of causes, and secrets are redacted by field name.
  */
 import type { Logger } from '@fleetmq/shared';
 import pino from 'pino';
+import type { DroppedLines, LineKind } from './line-buffer.ts';
 import { logContext } from './log-context.ts';
+import { standardOutput } from './standard-output.ts';
 
 export const logLevels = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 export type LogLevel = (typeof logLevels)[number];
@@ -56,17 +58,35 @@ export function createLogger(options: LoggerOptions = {}): LeveledLogger {
     },
     options.destination ?? standardError(),
   );
+  if (options.destination === undefined) standardOutput(2).buffer.onDropped = (lines) => reportDropped(root, lines);
   return new PinoLogger(root, { level: options.level ?? 'info' });
 }
 
-/** The maximum size of the lines buffered while stderr's disk is full. */
-const waitingBytesMax = 1024 * 1024;
-
-/** Retries failed writes with the next line, and drops lines if the buffer is full. Logging never stops a service. */
+/** Before each write, pino sets `lastLevel` and `lastObj` on a destination that has its metadata symbol. */
 function standardError(): pino.DestinationStream {
-  const destination = pino.destination({ fd: 2, sync: true, maxLength: waitingBytesMax });
-  destination.on('error', () => undefined);
+  const output = standardOutput(2);
+  const destination = {
+    [pino.symbols.needsMetadataGsym]: true,
+    lastLevel: 0,
+    lastObj: {} as Record<string, unknown>,
+    write(line: string): void {
+      let kind: LineKind = 'ordinary';
+      if (destination.lastObj['audit'] === true) kind = 'audit';
+      else if (pino.levels.labels[destination.lastLevel] === 'error') kind = 'error';
+      output.write(line, kind);
+    },
+  };
   return destination;
+}
+
+/** These lines appear at every log level. Lost audit lines have their own, which a filter for the audit log finds. */
+function reportDropped(root: pino.Logger, { audit, other }: DroppedLines): void {
+  // The line that prompts the report may belong to a request.
+  logContext.exit(() => {
+    if (other > 0) root.warn({ dropped: other }, 'log lines were dropped because stderr could not take them');
+    if (audit > 0)
+      root.warn({ audit: true, dropped: audit }, 'audit lines were dropped because stderr could not take them');
+  });
 }
 
 class PinoLogger implements LeveledLogger {

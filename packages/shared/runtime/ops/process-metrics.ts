@@ -1,7 +1,8 @@
-/** Metrics that every process has: build, start time, memory, CPU time, open files and event loop delay. */
+/** Metrics that every process has: build, start time, memory, CPU time, open files, dropped log lines and event loop delay. */
 import { countOpenFiles, openFilesLimit } from '../disk/open-files.ts';
 import { observeEventLoop } from './event-loop-metrics.ts';
 import type { MetricsRegistry, Reading } from './metrics.ts';
+import { droppedLogLines } from './standard-output.ts';
 
 /** Adds the process metrics to the registry. Disposing of the result stops the measurement. */
 export function addProcessMetrics(
@@ -33,6 +34,14 @@ export function addProcessMetrics(
       labels: ['mode'],
     },
     () => Object.entries(process.cpuUsage()).map(([mode, micros]) => ({ labels: [mode], value: micros / 1e6 })),
+  );
+  metrics.observedCounter(
+    {
+      name: 'fleetmq_log_lines_dropped',
+      help: 'Log lines that were dropped because stderr could not take them, by kind: audit or other.',
+      labels: ['kind'],
+    },
+    () => Object.entries(droppedLogLines()).map(([kind, value]) => ({ labels: [kind], value })),
   );
   // These have no series where there is no /proc.
   metrics.sampled(
