@@ -5,6 +5,7 @@ import { setDefaultCACertificates } from 'node:tls';
 import { isDeepStrictEqual } from 'node:util';
 import { codec, connect } from '@fleetmq/client/page';
 import { connect as connectFull } from '@fleetmq/client/web';
+import { subjectHeader } from '@fleetmq/shared/internal';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { startSecondGateway } from '../query/testing/query-calls.ts';
@@ -75,6 +76,23 @@ test("pages and the full client see each other, and a page's subject cannot be f
   await lists(ann.presence, ['ann reading', 'bot idle'], 20);
   await bot.close();
   await lists(ann.presence, ['ann reading']);
+});
+
+test("a pause of the gateway does not count toward a tab's presence", async () => {
+  const ann = await pageOf('ann', 'paused');
+  const value = JSON.stringify({ tab: 'silent', sequence: 1, ttlMs: 50_000, ageMs: 0, state: 'here' });
+  await backend.producer().send({ topic: 'presence', key: 'paused', value, headers: { [subjectHeader]: 'bob' } });
+  ann.presence.set('here');
+  await lists(ann.presence, ['ann here', 'bob here']);
+  const runningMs = fleet.clock.runningMs.bind(fleet.clock);
+  const skippedMs = fleet.clock.skippedMs.bind(fleet.clock);
+  // The pause stays in the clock, because time that has been left out never returns.
+  Object.assign(fleet.clock, { runningMs: () => runningMs() - 60_000, skippedMs: () => skippedMs() - 60_000 });
+  fleet.clock.advance(60_000);
+  ann.presence.set('back');
+  await lists(ann.presence, ['ann back', 'bob here']);
+  await lists(ann.presence, ['ann back'], 1_000);
+  ann.leave();
 });
 
 test('one write renews all tabs of a gateway with their latest states, and sends their watchers nothing', async () => {

@@ -42,7 +42,15 @@ import {
   type Timers,
   toSafeInteger,
 } from '@fleetmq/shared';
-import { BusySet, type Finding, LimitExceeded, type Subject, SupervisedTask, Waiters } from '@fleetmq/shared/internal';
+import {
+  afterRunning,
+  BusySet,
+  type Finding,
+  LimitExceeded,
+  type Subject,
+  SupervisedTask,
+  Waiters,
+} from '@fleetmq/shared/internal';
 import { authorityOf, type ControllerAddress, joinAddresses } from './addresses.ts';
 import { errorOf } from './errors.ts';
 import { lockImage, unlockImage } from './image-lock.ts';
@@ -292,7 +300,7 @@ export class MetadataWatch implements AsyncDisposable {
    * own code has a bug.
    */
   async #follow(address: ControllerAddress): Promise<boolean> {
-    const { timers, transportOf, watcher, silenceMaxMs = 6_000 } = this.#options;
+    const { transportOf, watcher, silenceMaxMs = 6_000 } = this.#options;
     const silence = new AbortController();
     const onSilence = (): void =>
       silence.abort(new DomainError('TIMEOUT', `no message received for ${silenceMaxMs} ms`));
@@ -304,7 +312,7 @@ export class MetadataWatch implements AsyncDisposable {
     const client = createClient(ControllerBrokerService, transportOf(address));
     const messages = client.watchMetadata(request, { signal })[Symbol.asyncIterator]();
     this.#parts = [];
-    let timer: Timer = timers.after(silenceMaxMs, onSilence);
+    let timer: Timer = afterRunning(this.#options, silenceMaxMs, onSilence);
     let heard = false;
     for (;;) {
       const message = await this.#nextMessage(messages, address);
@@ -313,7 +321,7 @@ export class MetadataWatch implements AsyncDisposable {
       heard = true;
       const local = message.snapshotPart ? undefined : this.#localController();
       if (local !== undefined && authorityOf(local) !== authorityOf(address)) break;
-      timer = timers.after(silenceMaxMs, onSilence);
+      timer = afterRunning(this.#options, silenceMaxMs, onSilence);
     }
     // A transport may keep an abandoned stream open until the server ends it. Only the signal reliably closes it.
     silence.abort();

@@ -59,11 +59,15 @@ test('an expression that overruns its deadline fails alone, and its process is k
 
 test('a job that gets no CPU time has four deadlines', { skip: process.platform !== 'linux' }, async () => {
   let expire: () => void;
-  const after = (_, callback) => {
-    expire = callback;
+  let nowMs = 0;
+  const after = (delayMs, callback) => {
+    expire = () => {
+      nowMs += delayMs;
+      callback();
+    };
     return { cancel: () => undefined };
   };
-  using evaluator = start({ timers: { after } });
+  using evaluator = start({ clock: { monotonicMs: () => nowMs }, timers: { after } });
   await count(evaluator);
   async function starve(deadlines) {
     const { pid } = evaluator;

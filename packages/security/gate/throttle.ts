@@ -25,7 +25,7 @@ import {
   WireReader,
   whenAborted,
 } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { LimitExceeded, runningMs } from '@fleetmq/shared/internal';
 import type { AccessGate } from './access-gate.ts';
 import { type CallValues, callerOf, userOf } from './admission.ts';
 import { type Context, type Handler, isRaw, streamsRequests, streamsResponses } from './handlers.ts';
@@ -82,8 +82,8 @@ class Meter {
     const hasCursor = this.#method === MessageService.method.pull || this.#method === MessageService.method.work;
     await this.#wait(this.#unaryDelayMs(request, hasCursor || reportsOnly !== undefined));
     const hold = hasCursor ? this.#holdReads() : undefined;
-    const startedAtMs = clock.monotonicMs();
-    const chargeTime = () => this.#charge('requestMsPerSecond', clock.monotonicMs() - startedAtMs);
+    const startedAtMs = runningMs(clock);
+    const chargeTime = () => this.#charge('requestMsPerSecond', runningMs(clock) - startedAtMs);
     try {
       const pending = handler(reportsOnly ?? request, this.#context);
       // Waiting for records or for acknowledgments costs the node nothing.

@@ -12,6 +12,7 @@ import { readFileSync } from 'node:fs';
 import { flushCompileCache } from 'node:module';
 import { createContext, Script } from 'node:vm';
 import {
+  type Clock,
   DomainError,
   type ErrorName,
   isDomainError,
@@ -20,12 +21,13 @@ import {
   type Timer,
   type Timers,
 } from '@fleetmq/shared';
-import { LimitExceeded, shortages } from '@fleetmq/shared/internal';
+import { afterRunning, LimitExceeded, shortages } from '@fleetmq/shared/internal';
 import { collect, externalBytes } from './host/collector.ts';
 import { detectedMemoryLimit, statedMemoryLimit } from './host/host-memory.ts';
 import { MemoryGuard } from './host/memory-guard.ts';
 import { allocatorEnvironment, formatMemoryLimit, memoryLimitBytes, semiSpaceFlag } from './host/memory-limit.ts';
 import { noteShortage, notingShortage } from './host/shortage-log.ts';
+import { nodeClock } from './ports/node-clock.ts';
 
 /** The input and the result of each kind of job. Both are plain data. */
 export type JobTable<Jobs> = { readonly [Name in keyof Jobs]: { readonly input: unknown; readonly result: unknown } };
@@ -43,6 +45,8 @@ export interface JobProcessOptions {
   readonly onAborted: (excess: 'time' | 'memory') => DomainError;
   /** Whether clients should retry a job whose child was killed for lack of memory. Default: false. */
   readonly isKillRetriable?: boolean;
+  /** Default: Node's. */
+  readonly clock?: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
 }
@@ -177,7 +181,8 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
 
   #nextOutcome(withinMs: number): Promise<Outcome> {
     return new Promise((resolve) => {
-      const timer = this.#options.timers.after(withinMs, () => this.#onOutcome?.({ kind: 'overdue' }));
+      const { clock = nodeClock, timers } = this.#options;
+      const timer = afterRunning({ clock, timers }, withinMs, () => this.#onOutcome?.({ kind: 'overdue' }));
       this.#onOutcome = (outcome) => {
         timer.cancel();
         this.#onOutcome = undefined;

@@ -36,6 +36,7 @@ export * from './memory/memory-governor.ts';
 export type { MemoryUseName } from './memory/memory-uses.ts';
 export * from './memory/server-buffers.ts';
 export * from './portable.ts';
+export * from './ports/running-time.ts';
 export { equalBytes } from './protobuf/equal-bytes.ts';
 export * from './protobuf/error-fields.ts';
 export * from './protobuf/implied-fields.ts';

@@ -26,6 +26,9 @@ export class SimProcess {
   readonly #originMs: number;
   #isAlive = true;
   #isPaused = false;
+  #pausedAtMs = 0;
+  /** The total length of the pauses that have ended, in the run's time. */
+  #pausedMs = 0;
   #held: (() => void)[] = [];
   #wallSkewMs = 0;
   #turns = 0;
@@ -77,11 +80,13 @@ export class SimProcess {
   }
 
   pause(): void {
+    if (!this.#isPaused) this.#pausedAtMs = this.#time.nowMs;
     this.#isPaused = true;
   }
 
   /** Runs the deferred work in order, each item as a separate event. */
   resume(): void {
+    if (this.#isPaused) this.#pausedMs += this.#time.nowMs - this.#pausedAtMs;
     this.#isPaused = false;
     const held = this.#held;
     this.#held = [];
@@ -105,6 +110,8 @@ export class SimProcess {
 
   readonly clock: Clock = {
     monotonicMs: () => this.#originMs + this.#time.nowMs * this.#rate,
+    runningMs: () =>
+      this.#originMs + ((this.#isPaused ? this.#pausedAtMs : this.#time.nowMs) - this.#pausedMs) * this.#rate,
     wallMs: () => wallStartMs + this.#wallSkewMs + this.#time.suspendedMs + this.#time.nowMs * this.#rate,
   };
 

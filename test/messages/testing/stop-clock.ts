@@ -3,7 +3,9 @@ export function stopClock(t, clock) {
   const start = clock.after.bind(clock);
   const waiting = new Set();
   let nowMs = clock.monotonicMs();
+  const pausedMs = nowMs - clock.runningMs();
   t.mock.method(clock, 'monotonicMs', () => nowMs);
+  t.mock.method(clock, 'runningMs', () => nowMs - pausedMs);
   t.mock.method(clock, 'after', (delayMs, run) => {
     if (delayMs === 0) return start(0, run);
     const entry = { dueMs: nowMs + delayMs, run };

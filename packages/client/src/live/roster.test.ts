@@ -13,7 +13,7 @@ function room() {
       .at(timeMs)
       .members.map(({ subject, state }) => `${subject} ${state}`)
       .join();
-  return { store, at };
+  return { roster, store, at };
 }
 
 test("a user stays until its last tab leaves, with the state that was set last, whatever the tabs' clocks say", () => {
@@ -64,4 +64,13 @@ test('a minute of typing takes one write in each half of forMs, and never lapses
     assert.equal(at(nowMs + 2_000), 'ann typing');
   }
   assert.equal(writes, 24);
+});
+
+test("a server's pause extends the tabs that were present, but not a state with its own lifetime", () => {
+  const { roster, store, at } = room();
+  store('ann', 0, new Heartbeats('1').next(own('here', 0), 0));
+  store('bob', 0, new Heartbeats('2').next(own('typing', 0, 5_000), 0));
+  store('eve', 0, new Heartbeats('3').leave(0));
+  roster.extend(200_000);
+  assert.deepEqual([at(249_999), at(250_000)], ['ann here,bob undefined', '']);
 });

@@ -17,6 +17,7 @@ import {
 
 /** The time and the cluster state at the moment of a call. */
 export interface CallMoment {
+  /** The running time, which leaves out the pauses of this process. All timeouts use it. */
   readonly nowMs: number;
   /** The time to store, in milliseconds since 1970-01-01 UTC. It may jump, but is never earlier than the true time. */
   readonly wallMs: number;

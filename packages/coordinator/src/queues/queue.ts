@@ -104,7 +104,7 @@ export class Queue implements QueueSteps {
     this.#onEvent = onEvent;
     this.#moment = moment;
     table.storesChanges ||= moment.hasChangeRecords === true;
-    this.index = new JobIndex(table, moment.wallMs, moment.nowMs + moment.settings.leaseMs + queueLeaderLeaseMs);
+    this.index = new JobIndex(table, moment.wallMs, moment.runningMs + moment.settings.leaseMs + queueLeaderLeaseMs);
     this.schedule = this.index.schedule;
     this.rate = new RateWindow(table);
     this.losses = new Losses(table);
@@ -283,7 +283,7 @@ export class Queue implements QueueSteps {
     this.table.storesChanges ||= moment.hasChangeRecords === true;
     schedule.advance(moment.wallMs);
     this.countdowns.advance(moment);
-    for (let job = schedule.expiredAt(moment.nowMs); job !== undefined; job = schedule.expiredAt(moment.nowMs))
+    for (let job = schedule.expiredAt(moment.runningMs); job !== undefined; job = schedule.expiredAt(moment.runningMs))
       this.#attempts.expire(job, moment);
     this.#moment = moment;
     for (const job of [...this.index.holders]) this.#discardIfReplaced(job);

@@ -251,8 +251,10 @@ export interface QueueSettings {
 
 /** The current time, settings and feature levels, which the broker passes in because the queue has no clock of its own. */
 export interface QueueMoment {
-  /** The monotonic time, which leases use. */
+  /** The monotonic time. */
   readonly nowMs: number;
+  /** The time without the pauses of this process, which leases use. */
+  readonly runningMs: number;
   /** The wall-clock time, which delays use. */
   readonly wallMs: number;
   readonly settings: QueueSettings;

@@ -31,6 +31,7 @@ export class Harness {
   get moment() {
     return {
       nowMs: this.timeMs,
+      runningMs: this.timeMs,
       wallMs: this.timeMs + this.clockErrorMs,
       settings: this.settings,
       hasJobOptions: this.settings.hasJobOptions,

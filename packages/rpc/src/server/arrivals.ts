@@ -7,6 +7,8 @@
  */
 import type { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
+import { afterRunning } from '@fleetmq/shared/internal';
+import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 
 const startsPerTurn = 8;
 /** Far more than a ClientHello. */
@@ -37,8 +39,8 @@ export class Arrivals {
    */
   addSocket(socket: Socket, timeoutMs: number, start: () => void): void {
     const chunks: Buffer[] = [];
-    const timer = setTimeout(() => socket.destroy(), timeoutMs);
-    const stopTimer = (): void => clearTimeout(timer);
+    const timer = afterRunning({ clock: nodeClock, timers: nodeTimers }, timeoutMs, () => socket.destroy());
+    const stopTimer = (): void => timer.cancel();
     const handOver = (): void => {
       if (socket.readableEnded) return;
       stopTimer();

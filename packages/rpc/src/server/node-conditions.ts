@@ -10,6 +10,7 @@ import {
   crashesAfter,
   crashFindings,
   type Finding,
+  peerClock,
   type Run,
   type Subject,
 } from '@fleetmq/shared/internal';
@@ -39,7 +40,8 @@ const gatewaysMax = 1_000;
 const keptMs = 600_000;
 
 export function nodeConditionRoutes(options: NodeConditionOptions): ServiceRoutes {
-  const { conditions, clock, ledControllerIds = () => [], refresh } = options;
+  const { conditions, ledControllerIds = () => [], refresh } = options;
+  const clock = peerClock(options.clock);
   /** By incarnation, with the longest silence first. */
   const reports = new Map<string, KeptReport>();
   const forgetOld = (nowMs: number): void => {

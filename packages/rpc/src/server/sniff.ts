@@ -1,6 +1,7 @@
 /** Recognizes a connection's protocol by its first bytes. */
 import type { Socket } from 'node:net';
-import { peerDeadline } from '../lane/after-poll.ts';
+import { afterRunning } from '@fleetmq/shared/internal';
+import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 
 export type Protocol = 'http1' | 'http2' | 'kafka';
 
@@ -13,7 +14,7 @@ export function sniffProtocol(
   onProtocol: (protocol: Protocol | 'other') => void,
 ): () => void {
   let head: Buffer = Buffer.alloc(0);
-  const cancelDeadline = peerDeadline(timeoutMs, () => decide('other'));
+  const deadline = afterRunning({ clock: nodeClock, timers: nodeTimers }, timeoutMs, () => decide('other'));
   const look = (): void => {
     const chunk = socket.read() as Buffer | null;
     if (chunk === null) return;
@@ -22,7 +23,7 @@ export function sniffProtocol(
     if (protocol !== undefined) decide(protocol);
   };
   const stop = (): void => {
-    cancelDeadline();
+    deadline.cancel();
     socket.off('readable', look);
   };
   const decide = (protocol: Protocol | 'other'): void => {

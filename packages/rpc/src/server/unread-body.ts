@@ -7,6 +7,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Readable, Writable } from 'node:stream';
 import { ConnectError } from '@connectrpc/connect';
 import { isDomainError } from '@fleetmq/shared';
+import { afterRunning } from '@fleetmq/shared/internal';
+import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 import { cancelledByClient } from '../call/call.ts';
 import { toConnectError } from '../call/errors.ts';
 import type { NodeHandler } from './rpc-server-limits.ts';
@@ -55,11 +57,10 @@ export function closeAfterRequest(request: IncomingMessage, response: ServerResp
 export function limitRequest(request: IncomingMessage, response: ServerResponse, timeoutMs: number): void {
   if (request.complete || request.destroyed) return;
   const { socket } = request;
-  const timer = setTimeout(() => {
+  const timer = afterRunning({ clock: nodeClock, timers: nodeTimers }, timeoutMs, () => {
     if (request.complete) return;
     if (!response.headersSent && socket.writable) socket.write(timedOut);
     socket.destroy();
-  }, timeoutMs);
-  timer.unref();
-  request.once('close', () => clearTimeout(timer));
+  });
+  request.once('close', () => timer.cancel());
 }

@@ -3,15 +3,29 @@
  * the monotonic clock, and fires immediately if the delay exceeds 2^31-1 ms.
  * Timers deliberately keep the process alive, so that a leaked one shows up as a process or test that does not exit.
  */
+import { setInterval as setRealInterval } from 'node:timers';
 import { assert, type Clock, type Timer, type Timers } from '@fleetmq/shared';
-import { BulkScheduler } from '@fleetmq/shared/internal';
+import { BulkScheduler, PauseDetector } from '@fleetmq/shared/internal';
 import { afterAccepting } from './accept-priority.ts';
 
 /** The longest delay that Node's timers support, about 24.8 days. */
 const NODE_DELAY_MAX_MS = 2 ** 31 - 1;
 
+/** It starts on first use, so that a process which judges nobody has no timer for it. */
+let pauses: PauseDetector | undefined;
+
+function detectPauses(): PauseDetector {
+  const detector = new PauseDetector(performance.now());
+  setRealInterval(() => detector.tick(performance.now()), PauseDetector.tickMs).unref();
+  return detector;
+}
+
 export const nodeClock: Clock = {
   monotonicMs: () => performance.now(),
+  runningMs() {
+    pauses ??= detectPauses();
+    return pauses.runningMs(performance.now());
+  },
   wallMs: () => Date.now(),
 };
 

@@ -76,6 +76,17 @@ export class Roster<State> {
     }
   }
 
+  /** Extends every tab's presence by a pause of the server, during which no heartbeat could arrive. */
+  extend(pauseMs: number): void {
+    for (const tabs of this.#subjects.values()) {
+      for (const [name, tab] of tabs) {
+        if (tab.heartbeat.ttlMs === 0) continue;
+        const stateUntilMs = tab.stateUntilMs + (tab.heartbeat.forMs === undefined ? pauseMs : 0);
+        tabs.set(name, { ...tab, timeMs: tab.timeMs + pauseMs, untilMs: tab.untilMs + pauseMs, stateUntilMs });
+      }
+    }
+  }
+
   /** Returns who is present, and until when that holds without another heartbeat. */
   at(nowMs: number): { readonly members: RosterMember<State>[]; readonly untilMs: number } {
     this.remove(({ timeMs }) => timeMs + ttlMaxMs <= nowMs);

@@ -10,6 +10,8 @@ export interface Clock {
   monotonicMs(): number;
   /** Milliseconds since 1970-01-01 UTC. It may jump. Use it for record timestamps, retention and display. */
   wallMs(): number;
+  /** Like `monotonicMs`, without the time in which this process was paused. Only servers use it. */
+  runningMs?(): number;
   /** How far a test has advanced this clock in total. Such a jump is not a pause of the process. */
   skippedMs?(): number;
 }

@@ -150,7 +150,9 @@ export const queueMutants: readonly FleetMutant[] = [
     caughtBy: 'a job or key has one worker at a time',
     fixed,
     apply: () =>
-      method(Queue.prototype, 'advance').withArguments(([moment]) => [{ ...moment, nowMs: moment.nowMs + 1_000 }]),
+      method(Queue.prototype, 'advance').withArguments(([moment]) => [
+        { ...moment, runningMs: moment.runningMs + 1_000 },
+      ]),
   },
   {
     name: 'lost-lease-not-signalled',

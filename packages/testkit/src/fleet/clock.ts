@@ -4,6 +4,7 @@
  * result.
  */
 import { type Clock, DomainError, type Timer, type Timers } from '@fleetmq/shared';
+import { runningMs } from '@fleetmq/shared/internal';
 import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 
 /**
@@ -35,6 +36,10 @@ export class ShiftedClock implements FleetClock {
 
   monotonicMs(): number {
     return nodeClock.monotonicMs() + this.#aheadMs;
+  }
+
+  runningMs(): number {
+    return runningMs(nodeClock) + this.#aheadMs;
   }
 
   wallMs(): number {

@@ -118,10 +118,10 @@ export class FollowerAccount {
     this.#markAtMs = nowMs;
   }
 
-  /** Discounts a stall of the leader, so that it does not count as the follower's lag. */
-  forgive(pauseMs: number, nowMs: number): void {
-    this.#caughtUpAtMs = Math.min(nowMs, this.#caughtUpAtMs + pauseMs);
-    this.#markAtMs = Math.min(nowMs, this.#markAtMs + pauseMs);
+  /** Leaves a period in which the partition was idle out of the follower's lag. */
+  discount(idleMs: number, nowMs: number): void {
+    this.#caughtUpAtMs = Math.min(nowMs, this.#caughtUpAtMs + idleMs);
+    this.#markAtMs = Math.min(nowMs, this.#markAtMs + idleMs);
   }
 
   isLagging(nowMs: number, lagMaxMs: number): boolean {

@@ -19,6 +19,7 @@ function leaderOf(start: Partial<LeaderStart> = {}): LeaderState {
     highWatermark: 90,
     minInsyncReplicas: 2,
     nowMs: 0,
+    monotonicMs: 0,
     ...start,
   });
 }

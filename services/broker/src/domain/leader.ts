@@ -30,7 +30,9 @@ export interface LeaderStart {
   /** The high watermark that this replica knew before the election. */
   readonly highWatermark: number;
   readonly minInsyncReplicas: number;
+  /** The time by which lag is measured, which leaves out the pauses of this process. */
   readonly nowMs: number;
+  readonly monotonicMs: number;
 }
 
 /** Returns the broker epoch of a broker that may be in an ISR now, and undefined for any other broker. */
@@ -61,7 +63,7 @@ export class LeaderState {
     this.localId = start.localId;
     this.leaderEpoch = start.leaderEpoch;
     this.epochStartOffset = start.endOffset;
-    this.sinceMs = start.nowMs;
+    this.sinceMs = start.monotonicMs;
     this.isr = new IsrState(start.inSyncReplicas, start.partitionEpoch);
     this.#replicas = start.replicas;
     this.#durableEndOffset = start.durableEndOffset;
@@ -258,7 +260,7 @@ export class LeaderState {
    * only after it has deleted its records before `logStart`, because it may be the next leader.
    */
   maintainIsr(nowMs: number, lagMaxMs: number, liveEpoch: LiveBrokerEpoch, logStart = 0): IsrProposal | undefined {
-    this.#forgivePause(nowMs, lagMaxMs);
+    this.#discountIdleTime(nowMs, lagMaxMs);
     for (const follower of this.#followers.values()) follower.noteProgress(this.#durableEndOffset, nowMs);
     const isLagging = (id: number): boolean => this.#isLagging(id, nowMs, lagMaxMs);
     const { pending, committed } = this.isr;
@@ -281,12 +283,12 @@ export class LeaderState {
     return this.#followers.get(brokerId)?.brokerEpoch ?? 0;
   }
 
-  /** A leader that has stalled cannot tell who lagged in the meantime, so the pause does not count as lag. */
-  #forgivePause(nowMs: number, lagMaxMs: number): void {
-    const pauseMs = nowMs - this.#maintainedAtMs;
+  /** A settled partition is not maintained, and the time until its next write must not count as lag. */
+  #discountIdleTime(nowMs: number, lagMaxMs: number): void {
+    const idleMs = nowMs - this.#maintainedAtMs;
     this.#maintainedAtMs = nowMs;
-    if (pauseMs < lagMaxMs / 2) return;
-    for (const follower of this.#followers.values()) follower.forgive(pauseMs, nowMs);
+    if (idleMs < lagMaxMs / 2) return;
+    for (const follower of this.#followers.values()) follower.discount(idleMs, nowMs);
   }
 
   #isLagging(brokerId: number, nowMs: number, lagMaxMs: number): boolean {

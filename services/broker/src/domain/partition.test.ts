@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Assignment, PartitionState } from './partition.ts';
 
-const facts = { endOffset: 100, durableEndOffset: 100, minInsyncReplicas: 2, nowMs: 0 };
+const facts = { endOffset: 100, durableEndOffset: 100, minInsyncReplicas: 2, nowMs: 0, monotonicMs: 0 };
 const assignment = (fields: Partial<Assignment> = {}): Assignment => ({
   leaderId: 1,
   leaderEpoch: 3,

@@ -26,7 +26,9 @@ export interface ReplicaFacts {
   readonly endOffset: number;
   readonly durableEndOffset: number;
   readonly minInsyncReplicas: number;
+  /** The time by which lag is measured, which leaves out the pauses of this process. */
   readonly nowMs: number;
+  readonly monotonicMs: number;
 }
 
 export type Role = 'offline' | 'follower' | 'leader';

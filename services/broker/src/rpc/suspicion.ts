@@ -1,6 +1,7 @@
 /** Passes dropped connections to the coordinators, whether a gateway or this broker's client listener has seen them. */
 import { SuspicionService } from '@fleetmq/gen/broker/suspicion';
 import { DropWatch, type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
+import { runningMs } from '@fleetmq/shared/internal';
 import { gracePeriods } from '../shell/configured-limits.ts';
 import type { RpcContext } from './context.ts';
 
@@ -9,7 +10,7 @@ const suspect = {
     const { memberMs } = gracePeriods(config);
     if (memberMs === undefined) return;
     const { coordinator } = await groups.hostOf(groupId, 'internal');
-    coordinator.suspect(groupId, memberId, memberMs, clock.monotonicMs());
+    coordinator.suspect(groupId, memberId, memberMs, runningMs(clock));
   },
   async worker({ queues, config }: RpcContext, queue: string, workerId: string): Promise<void> {
     const { workerMs } = gracePeriods(config);

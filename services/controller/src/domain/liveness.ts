@@ -1,5 +1,5 @@
 /**
- * Tracks which broker sessions have expired. Callers pass in readings of the leader's monotonic clock, so the wall
+ * Tracks which broker sessions have expired. Callers pass in the leader's running time, so the wall
  * clock plays no part (P23). Nothing here proposes commands or waits.
  *
  * The table is meaningful only on the leader. A new leader calls `restart`, which gives every broker a full session
@@ -59,13 +59,6 @@ export class Liveness {
     this.#heard.clear();
     this.#suspects.clear();
     this.#startMs = nowMs;
-  }
-
-  /** Call this after this process has stalled, because heartbeats may be waiting unread in its sockets. */
-  excuse(stallMs: number, nowMs: number): void {
-    const shifted = (atMs: number): number => Math.min(nowMs, atMs + stallMs);
-    this.#startMs = shifted(this.#startMs);
-    for (const [brokerId, heard] of this.#heard) this.#heard.set(brokerId, { ...heard, atMs: shifted(heard.atMs) });
   }
 
   /** Records that the broker registered or sent a heartbeat. */

@@ -182,10 +182,11 @@ function createPeers(
   { config, ports, opened }: Start,
   parts: Pick<RaftPeersOptions, 'identity' | 'driver' | 'transportTo' | 'onHeard' | 'onRemoved'>,
 ): RaftPeers {
-  const { timers, checksum, logger } = ports;
+  const { clock, timers, checksum, logger } = ports;
   return opened.use(
     new RaftPeers({
       ...parts,
+      clock,
       timers,
       checksum,
       logger,

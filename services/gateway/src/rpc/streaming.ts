@@ -14,7 +14,13 @@ import { decodeRequest } from '../wire/decode-request.ts';
 
 export function streamingRoutes(node: GatewayNode): ServiceRoutes {
   const { queries, loads, ports, config } = node;
-  const loading = { loads, checksum: ports.checksum, timers: ports.timers, idleMs: config.load['idle-ms'] };
+  const loading = {
+    loads,
+    checksum: ports.checksum,
+    clock: ports.clock,
+    timers: ports.timers,
+    idleMs: config.load['idle-ms'],
+  };
   return serviceRoutes(
     StreamingService,
     {

@@ -95,7 +95,7 @@ export class Attempts {
     job.waitMs = 0;
     job.holdsQueue &&= false;
     job.expiredLease &&= undefined;
-    job.lease = { workerId, requestId, expiresAtMs: moment.nowMs + moment.settings.leaseMs };
+    job.lease = { workerId, requestId, expiresAtMs: moment.runningMs + moment.settings.leaseMs };
     this.#index.update(job, 'same error');
   }
 
@@ -125,13 +125,13 @@ export class Attempts {
     return true;
   }
 
-  extend(job: Job, { nowMs, settings }: QueueMoment, progress = ''): void {
+  extend(job: Job, { runningMs, settings }: QueueMoment, progress = ''): void {
     // The job is usually in the heap of running jobs. It can be in another one if the stored state had two started jobs with the
     // same key.
     const { heap, lease } = job;
     assert(heap !== undefined && lease !== undefined, 'only a running job has a lease to extend');
     heap.remove(job);
-    lease.expiresAtMs = nowMs + settings.leaseMs;
+    lease.expiresAtMs = runningMs + settings.leaseMs;
     heap.push(job);
     if (progress === '') return;
     const others = this.#index.progressLength - (lease.progress?.length ?? 0);

@@ -20,3 +20,20 @@ for (const [state, expectedMs] of [
     assert.equal(probes.roundTripMs, expectedMs);
   });
 }
+
+test("a pause of this broker does not count as a peer's silence", () => {
+  const brokers = [1, 2].map((id) => ({ brokerId: id, brokerEpoch: id, state: 'active' }));
+  const time = { monotonicMs: 0, runningMs: 0 };
+  const probes = new PeerProbes({
+    localId: 2,
+    image: { version: 0, brokers: () => brokers },
+    clock: { monotonicMs: () => time.monotonicMs, runningMs: () => time.runningMs },
+    stopping: new AbortController().signal,
+    ping: () => Promise.withResolvers().promise,
+  });
+  probes.pingAll();
+  time.monotonicMs = 60_000;
+  assert.deepEqual(probes.lost(), []);
+  time.runningMs = 2_000;
+  assert.partialDeepStrictEqual(probes.lost(), [{ brokerId: 1, ageMs: 2_000 }]);
+});

@@ -8,6 +8,7 @@
  */
 import type { BrokerImage, MetadataImage } from '@fleetmq/metadata';
 import { type BrokerId, type Clock, isDomainError } from '@fleetmq/shared';
+import { peerClock } from '@fleetmq/shared/internal';
 
 export interface PeerProbesOptions {
   readonly localId: number;
@@ -34,6 +35,8 @@ interface Probe {
   roundTripMs?: number;
   /** When the first ping that has no response yet was sent. */
   waitingSinceMs?: number | undefined;
+  /** The same moment by `peerClock`, because a pause of this broker is not the peer's silence. */
+  silentSinceMs?: number | undefined;
   closedAtMs?: number | undefined;
 }
 
@@ -68,8 +71,12 @@ export class PeerProbes {
   lost(): LostPeer[] {
     if (this.#options.stopping.aborted) return [];
     const nowMs = this.#options.clock.monotonicMs();
-    return this.#probes.flatMap(({ peer, roundTripMs, waitingSinceMs = nowMs, closedAtMs }) => {
-      const ageMs = Math.min(Math.floor(nowMs - (closedAtMs ?? waitingSinceMs)), 2 ** 31);
+    const peerNowMs = peerClock(this.#options.clock).monotonicMs();
+    return this.#probes.flatMap(({ peer, roundTripMs, silentSinceMs = peerNowMs, closedAtMs }) => {
+      const ageMs = Math.min(
+        Math.floor(closedAtMs === undefined ? peerNowMs - silentSinceMs : nowMs - closedAtMs),
+        2 ** 31,
+      );
       // A refusal from a peer that has never responded is no sign that it has died.
       const closed = closedAtMs !== undefined && roundTripMs !== undefined;
       const { brokerId, brokerEpoch } = peer;
@@ -124,13 +131,13 @@ export class PeerProbes {
     const sentAtMs = clock.monotonicMs();
     probe.isInFlight = true;
     probe.waitingSinceMs ??= sentAtMs;
+    probe.silentSinceMs ??= peerClock(clock).monotonicMs();
     try {
       await ping(probe.peer);
-      [probe.roundTripMs, probe.waitingSinceMs, probe.closedAtMs] = [
-        clock.monotonicMs() - sentAtMs,
-        undefined,
-        undefined,
-      ];
+      probe.roundTripMs = clock.monotonicMs() - sentAtMs;
+      probe.waitingSinceMs = undefined;
+      probe.silentSinceMs = undefined;
+      probe.closedAtMs = undefined;
     } catch (error) {
       if (!isDomainError(error)) throw error;
       this.noteClosed(probe.peer.brokerId);

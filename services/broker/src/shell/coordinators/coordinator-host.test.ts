@@ -48,6 +48,7 @@ test('if part of a change is refused, nothing after it is stored, and the coordi
         tell({ baseOffset: log.endOffset - 1 } as never);
       },
     },
+    clock: { monotonicMs: () => 0 },
     moment: () => ({ nowMs: 0, wallMs: 0 }) as never,
   });
   await assert.rejects(
@@ -90,6 +91,7 @@ test('barriers and idle records count as idle until a change, compaction or 4 Mi
         tell({});
       },
     },
+    clock: { monotonicMs: () => 0 },
     moment: () => ({ nowMs: 0 }),
   });
   const counts = [];
@@ -100,4 +102,40 @@ test('barriers and idle records count as idle until a change, compaction or 4 Mi
   assert.deepEqual(counts, [1, 0, 1, 0, 1, 2, 3, 0, 1, 2]);
   log.compactedOffset = 9;
   assert.equal(host.idleOffsets, 1);
+});
+
+test("the leader's lease runs out during a pause, although the coordinator's timeouts do not advance", async () => {
+  const log = { startOffset: 0, endOffset: 0 };
+  const leader = { leaderEpoch: 1, highWatermark: 0 };
+  let monotonicMs = 0;
+  const host = await CoordinatorHost.load({
+    kind: {
+      create: () => new Machine(),
+      encode: (record) => ({ key: Uint8Array.of(record), value: new Uint8Array(1) }),
+      leaseMs: 2_000,
+    },
+    leaderEpoch: 1,
+    checksum: nodeChecksum,
+    replica: {
+      config: { maxMessageBytes: 1_000 },
+      state: { leader },
+      log,
+      openLog: () => log,
+      acks: { wait: (_, { done }) => done(undefined) },
+    },
+    producer: {
+      appendBatch(_, __, tell) {
+        leader.highWatermark = ++log.endOffset;
+        tell({});
+      },
+    },
+    clock: { monotonicMs: () => monotonicMs },
+    moment: () => ({ nowMs: 0 }),
+  });
+  await host.call(() => ({ records: [1] }));
+  await host.call(() => ({ records: [] }));
+  assert.equal(log.endOffset, 1);
+  monotonicMs = 5_000;
+  await host.call(() => ({ records: [] }));
+  assert.equal(log.endOffset, 2);
 });

@@ -9,7 +9,15 @@
 import { barrierRecord, type CallMoment, type Decision, type StoredRecord } from '@fleetmq/coordinator';
 import type { PartitionLog } from '@fleetmq/log';
 import { BatchBuilder, FrameCursor, isGap, nextValidFrame, openBatch, viewRecords } from '@fleetmq/record';
-import { assert, type Checksum, DomainError, isDomainError, type Offset, type Semaphore } from '@fleetmq/shared';
+import {
+  assert,
+  type Checksum,
+  type Clock,
+  DomainError,
+  isDomainError,
+  type Offset,
+  type Semaphore,
+} from '@fleetmq/shared';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { ackLevel, ackRule } from '../../domain/custom-acks.ts';
 import type { Replica } from '../partitions/replica.ts';
@@ -64,6 +72,8 @@ export interface HostOptions<Machine extends Coordinator<Record>, Record> {
   readonly leaderEpoch: number;
   readonly checksum: Checksum;
   readonly producer: Pick<Producer, 'appendBatch'>;
+  /** The leader's lease must run out during a pause, so it cannot use the time of `moment`. */
+  readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly moment: () => CallMoment;
 }
 
@@ -192,9 +202,9 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
 
   /** Renews the lease during its second half, so that callers rarely have to wait for it. */
   async #untilLeading(): Promise<void> {
-    const { kind, moment } = this.#options;
+    const { kind, clock } = this.#options;
     const { leaseMs = Number.POSITIVE_INFINITY } = kind;
-    const ageMs = moment().nowMs - this.#ledAtMs;
+    const ageMs = clock.monotonicMs() - this.#ledAtMs;
     if (leaseMs === Number.POSITIVE_INFINITY || ageMs < leaseMs / 2) return;
     this.#renewing ??= this.read(() => undefined).finally(() => {
       this.#renewing = undefined;
@@ -294,7 +304,7 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
   async #append(records: readonly StoredRecord[], isIdle: boolean, onAppended: () => void): Promise<void> {
     const { replica, producer, checksum } = this.#options;
     const { topic, partition, config } = replica;
-    const { nowMs } = this.#options.moment();
+    const nowMs = this.#options.clock.monotonicMs();
     const builder = new BatchBuilder({ recordBytesMax: config.maxMessageBytes, initialBytes: 256 });
     for (const { key, value } of records) builder.append(key, value);
     const log = replica.openLog();
@@ -335,9 +345,9 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
   }
 
   async #untilCommitted(): Promise<void> {
-    const { replica, moment } = this.#options;
+    const { replica, clock } = this.#options;
     if (!this.isCurrent) throw this.#end('its leader has changed');
-    const deadlineMs = moment().nowMs + commitTimeoutMs;
+    const deadlineMs = clock.monotonicMs() + commitTimeoutMs;
     await new Promise<void>((resolve, reject) => {
       const done = (error: DomainError | undefined): void => {
         if (error === undefined) resolve();

@@ -27,6 +27,7 @@ import {
   randomId,
   type Timers,
 } from '@fleetmq/shared';
+import { runningMs } from '@fleetmq/shared/internal';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { Alarm } from '../alarm.ts';
 import type { Partitions } from '../partitions/partitions.ts';
@@ -195,9 +196,9 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
     const known = this.#hostings.get(replica.partition);
     const isSame = known?.replica === replica && known.leaderEpoch === leaderEpoch;
     if (isSame && known.host?.isCurrent !== false) return known;
-    const { checksum, producer, logger } = this.#options;
+    const { checksum, producer, clock, logger } = this.#options;
     const moment = (): CallMoment => this.#moment();
-    const loading = CoordinatorHost.load({ kind: this.#kind, replica, leaderEpoch, checksum, producer, moment });
+    const loading = CoordinatorHost.load({ kind: this.#kind, replica, leaderEpoch, checksum, producer, clock, moment });
     const hosting: Hosting<CoordinatorHost<Machine, Record>> = { replica, leaderEpoch, loading, host: undefined };
     this.#hostings.set(replica.partition, hosting);
     this.wake();
@@ -212,10 +213,10 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
   }
 
   #moment(): CallMoment {
-    const { watch, matcher } = this.#options;
-    const { monotonicMs, latestMs, earliestMs } = this.#wall.now();
+    const { watch, matcher, clock } = this.#options;
+    const { latestMs, earliestMs } = this.#wall.now();
     return {
-      nowMs: monotonicMs,
+      nowMs: runningMs(clock),
       wallMs: latestMs,
       earliestMs,
       topics: (name) => watch.image.topicByName(name),

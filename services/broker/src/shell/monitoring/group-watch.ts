@@ -5,7 +5,7 @@
 import type { Group, GroupCoordinator, OffsetAnswer } from '@fleetmq/coordinator';
 import { effectiveTopicConfig, type MetadataImage } from '@fleetmq/metadata';
 import { type Clock, formatTopicPartition, type Logger, loadGroupPrefix, type Timers } from '@fleetmq/shared';
-import { type Conditions, type Finding, SupervisedTask } from '@fleetmq/shared/internal';
+import { type Conditions, type Finding, runningMs, SupervisedTask } from '@fleetmq/shared/internal';
 import type { BrokerConfig } from '../../config.ts';
 import { advanceTrack, groupFindings, type Observation, type Reading } from '../../domain/group-health.ts';
 import { measureLag, type PartitionLag } from '../coordinators/group-lag.ts';
@@ -39,7 +39,7 @@ export function watchGroups(broker: WatchedBroker, logger: Logger): AsyncDisposa
   conditions.watch(() => findings);
   const task = new SupervisedTask({ name: "measuring the groups' lag", clock, logger, conditions }, async (signal) => {
     known = await observe(broker, known, signal);
-    const time = { nowMs: clock.monotonicMs(), stallMs: config.broker['stall-warning-ms'] };
+    const time = { nowMs: runningMs(clock), stallMs: config.broker['stall-warning-ms'] };
     const found = known.entries().flatMap(([groupId, each]) => groupFindings(groupId, [...each.values()], time));
     findings = found.take(findingsMax).toArray();
   });
@@ -55,7 +55,7 @@ async function observe(broker: WatchedBroker, known: Observations, signal: Abort
       .map((group) => ({ groupId: group.groupId, offsets: positionsOf(coordinator, group, watch.image) })),
   );
   const lags = await measureLag(groups, peers.lagLookups(signal));
-  const nowMs = clock.monotonicMs();
+  const nowMs = runningMs(clock);
   const observed = new Map<string, Map<string, Observation>>();
   for (const [groupIndex, { groupId, offsets }] of groups.entries()) {
     const own = observed.getOrInsert(groupId, new Map());

@@ -3,7 +3,7 @@
  * else notices them. An attempt is timed from the first look at it, and so again after a failover.
  */
 import type { Clock } from '@fleetmq/shared';
-import { countOf, type Finding } from '@fleetmq/shared/internal';
+import { countOf, type Finding, runningMs } from '@fleetmq/shared/internal';
 import type { QueueRunner } from '../queues/queue-runner.ts';
 
 interface Sighting {
@@ -24,7 +24,7 @@ export class StalledJobs {
 
   /** Names the job that has stalled longest, and counts the others. Call it every few seconds. */
   findings({ queue, topic }: QueueRunner): Finding[] {
-    const nowMs = this.#clock.monotonicMs();
+    const nowMs = runningMs(this.#clock);
     let oldest: { readonly name: string; readonly workerId: string; readonly ageMs: number } | undefined;
     let count = 0;
     for (const [workerId, jobs] of queue.index.workers) {

@@ -1,6 +1,7 @@
 /** The unfinished transactions that this broker coordinates, each of which holds back READ_COMMITTED consumers. */
 import type { TransactionalProducer } from '@fleetmq/coordinator';
 import type { Clock } from '@fleetmq/shared';
+import { runningMs } from '@fleetmq/shared/internal';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { Transactions } from '../coordinators/transactions.ts';
 
@@ -25,7 +26,7 @@ export function unfinishedTransactions(
   transactions: Transactions,
   clock: Clock,
 ): (Pick<TransactionalProducer, 'transactionalId' | 'phase'> & { readonly ageMs: number })[] {
-  const nowMs = clock.monotonicMs();
+  const nowMs = runningMs(clock);
   return [...transactions.hosts()].flatMap(({ coordinator }) =>
     [...coordinator.producers.keys()]
       .map((transactionalId) => coordinator.producerOf(transactionalId))

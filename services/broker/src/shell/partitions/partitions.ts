@@ -317,7 +317,7 @@ export class Partitions {
       waitersMax: limits.ackWaitersMax,
       pendingBudget,
       listener,
-      monotonicMs: () => clock.monotonicMs(),
+      clock,
       wallMs: () => clock.wallMs(),
     });
     this.#replicas.getOrInsertComputed(topicId, () => new Map()).set(number, replica);

@@ -25,7 +25,7 @@ async function openReplica(...batches: readonly number[]): Promise<Replica> {
     waitersMax: 10,
     pendingBudget: new ByteBudget('batches', 1_000_000),
     listener: { onProgress() {}, onRoleChange() {}, onFailure() {}, onAckWaiting() {} },
-    monotonicMs: () => 0,
+    clock: { monotonicMs: () => 0, wallMs: () => 0 },
   });
   const onDurable = (end: number): void => replica.onDurable(end);
   const { timers } = new HandClock();

@@ -19,7 +19,15 @@ import {
 } from '@fleetmq/metadata';
 import { holdsExpiry, holdsTombstones, type ImportPosition, importIdOf } from '@fleetmq/metadata/internal';
 import { UnreadableFrameError } from '@fleetmq/record';
-import { assert, DomainError, formatTopicPartition, isDomainError, type LeaderEpoch } from '@fleetmq/shared';
+import {
+  assert,
+  type Clock,
+  DomainError,
+  formatTopicPartition,
+  isDomainError,
+  type LeaderEpoch,
+} from '@fleetmq/shared';
+import { peerClock } from '@fleetmq/shared/internal';
 import { Exposure } from '../../domain/exposure.ts';
 import { type Assignment, PartitionState, type RoleChange } from '../../domain/partition.ts';
 import type { RebuildPermit } from '../../domain/rebuild-permit.ts';
@@ -72,7 +80,7 @@ export interface ReplicaOptions {
   /** The budget for the bytes of all logs that are not durable yet. */
   readonly pendingBudget: ByteBudget;
   readonly listener: ReplicaListener;
-  readonly monotonicMs: () => number;
+  readonly clock: Clock;
   readonly wallMs?: () => number;
 }
 
@@ -84,6 +92,8 @@ export class Replica {
   readonly acks: Acknowledgments;
   readonly #name: string;
   readonly #options: ReplicaOptions;
+  /** Measures the followers' lag. */
+  readonly #peerClock: Clock;
   config: TopicConfig;
   replicationFactor: number;
   /** The log has committed records that its leader lacks, so a rebuild must not discard it. */
@@ -130,7 +140,8 @@ export class Replica {
       waitersMax,
       onWaiting: (deadlineMs) => listener.onAckWaiting(deadlineMs),
     });
-    this.#pending = new PendingBytes(options.pendingBudget, options.monotonicMs);
+    this.#peerClock = peerClock(options.clock);
+    this.#pending = new PendingBytes(options.pendingBudget, () => options.clock.monotonicMs());
   }
 
   get name(): string {
@@ -251,7 +262,8 @@ export class Replica {
       endOffset: log.endOffset,
       durableEndOffset: log.durableEndOffset,
       minInsyncReplicas,
-      nowMs: this.#options.monotonicMs(),
+      nowMs: this.#peerClock.monotonicMs(),
+      monotonicMs: this.#options.clock.monotonicMs(),
     });
     if (change !== undefined) this.#onChange(change);
     // Another replica is now in sync, so it can take over and this corrupt log can be rebuilt from it.
@@ -448,7 +460,7 @@ export class Replica {
     if (leader === undefined) return;
     leader.onFollowerStart(brokerId, startOffset);
     if (this.#startWaiters.size > 0) this.#wakeStartWaiters();
-    const moved = leader.onFollowerDurable(brokerId, end, brokerEpoch, this.#options.monotonicMs());
+    const moved = leader.onFollowerDurable(brokerId, end, brokerEpoch, this.#peerClock.monotonicMs());
     if (moved) this.#onWatermark();
     this.acks.advance();
   }

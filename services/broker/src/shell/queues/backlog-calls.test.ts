@@ -8,7 +8,7 @@ import { Pager } from './pager.ts';
 
 /** A runner that has read one job, and reads no further. Its clock advances with each attempt to catch up. */
 function stalledRunner(findEnd) {
-  const moment = { nowMs: 0, wallMs: 1, settings: {} };
+  const moment = { nowMs: 0, runningMs: 0, wallMs: 1, settings: {} };
   const queue = new Queue(new QueueCoordinator().open('t'), defaultQueueLimits, moment, () => undefined);
   queue.add(jobOfRecord(0, { offset: 0, key: undefined, headers: [] }, 1));
   queue.table.setCursor(0, 1);

@@ -21,7 +21,12 @@ async function start() {
   const log = { start: 0, frames: [0, 1, 2, 3, 4].map(frameAt), error: undefined };
   const messages = [];
   const table = new QueueCoordinator().open('t');
-  const queue = new Queue(table, defaultQueueLimits, { nowMs: 0, wallMs: 1, settings: {} }, () => undefined);
+  const queue = new Queue(
+    table,
+    defaultQueueLimits,
+    { nowMs: 0, runningMs: 0, wallMs: 1, settings: {} },
+    () => undefined,
+  );
   const cache = new LRUCache({ max: 100 });
   const read = async ({ offset, maxBytes }) => {
     if (log.error !== undefined) throw log.error;

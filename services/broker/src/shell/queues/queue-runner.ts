@@ -28,6 +28,7 @@ import {
 } from '@fleetmq/coordinator/internal';
 import { effectiveQueueConfig, type QueueConfig, type TopicImage } from '@fleetmq/metadata';
 import { DomainError, pause, type Semaphore } from '@fleetmq/shared';
+import { runningMs } from '@fleetmq/shared/internal';
 import type { BoundedWall } from '../../domain/bounded-wall.ts';
 import type { KeptKeys } from '../../domain/job-keys.ts';
 import type { JobView, Polled } from '../../wire/queue.ts';
@@ -111,7 +112,7 @@ export class QueueRunner implements Disposable {
       // The worker may be cut off. A lease to its waiting poll would not reach it, and would make its completion count no longer.
       if (event === 'expired') this.#waiters.endOf(table.getLoaded(job)?.lease?.workerId);
     });
-    this.#silence = new WorkerSilence(this.queue, options.clock.monotonicMs());
+    this.#silence = new WorkerSilence(this.queue, runningMs(options.clock));
     this.#waiters = new WaitingPolls(topic.name, options.timers);
     const logger = options.logger.child({ queue: topic.name });
     this.backlogIds = new BacklogIds(this.queue, this.readers, { ...options, logger });
@@ -195,7 +196,7 @@ export class QueueRunner implements Disposable {
     this.wake();
   }
 
-  /** After an outage of this broker, it renews the leases, so that nothing can expire them with the new time. */
+  /** While commits are stalled, it renews the leases, so that nothing can expire them with the new time. */
   moment(): QueueMoment & { readonly settings: QueueConfig } {
     const moment = this.#readMoment();
     this.#silence.observe(moment, this.#options.clock.skippedMs?.());
@@ -210,6 +211,7 @@ export class QueueRunner implements Disposable {
     );
     return {
       nowMs: now.monotonicMs,
+      runningMs: runningMs(this.#options.clock),
       wallMs: now.latestMs,
       settings: this.#settings,
       readUpToMs,
@@ -352,7 +354,7 @@ export class QueueRunner implements Disposable {
   apply(poll: Poll): AppliedPoll {
     const { workerId, reports } = poll;
     const moment = this.moment();
-    this.#silence.onPoll(workerId, moment.nowMs);
+    this.#silence.onPoll(workerId, moment.runningMs);
     // A last report ends a cancelled job, and the response must still name it.
     const cancelled = this.#cancelledOf(workerId);
     const refusedReports: number[] = [];
@@ -463,7 +465,7 @@ export class QueueRunner implements Disposable {
   #expirePresumedDead(): void {
     const moment = this.moment();
     this.#silence.expireExcused(moment);
-    for (const workerId of this.#silence.takeDropped(moment.nowMs, this.hasWaitingPolls)) {
+    for (const workerId of this.#silence.takeDropped(moment.runningMs, this.hasWaitingPolls)) {
       const jobs = this.expiresEarly ? this.queue.expireWorker(workerId, moment) : 0;
       const reason = 'its connection was dropped, and it stayed silent for groups.disconnect-grace-ms';
       const fields = { queue: this.#topic.name, workerId, jobs, reason };

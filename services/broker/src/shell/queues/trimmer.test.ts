@@ -5,7 +5,13 @@ import { eraseJob, UnfinishedRuns } from '@fleetmq/coordinator/internal';
 import { Trimmer } from './trimmer.ts';
 
 test('the list names an erased unread job, but not the job that has taken its offset under another leader', async () => {
-  const moment = { nowMs: 0, wallMs: 9_000, settings: { leaseMs: 1, keepResultsMs: 0 }, hasJobOptions: true };
+  const moment = {
+    nowMs: 0,
+    runningMs: 0,
+    wallMs: 9_000,
+    settings: { leaseMs: 1, keepResultsMs: 0 },
+    hasJobOptions: true,
+  };
   const queue = new Queue(new QueueCoordinator().open('t'), {}, moment, () => undefined);
   const erased = { partition: 0, offset: 2, key: 0, id: '', addedMs: 1, dueMs: 0, error: '' };
   eraseJob(queue, erased, moment);

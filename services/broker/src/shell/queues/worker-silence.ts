@@ -1,6 +1,6 @@
 /**
- * Decides what the silence of one queue's workers means. While the coordinator cannot respond, because its process is paused
- * or its commits have stalled, no worker can extend a lease, so all leases are renewed, as after a failover.
+ * Decides what the silence of one queue's workers means. While the coordinator's commits are stalled, no worker can extend a
+ * lease, so all leases are renewed, as after a failover. All times are running times, so a pause of the process needs no renewal.
  *
  * Invariant: renewals cannot keep a dead worker's jobs forever. A worker that stays silent after one loses its jobs once the
  * coordinator has been responsive for the length of a lease, however many outages interrupt that time.
@@ -34,12 +34,12 @@ export class WorkerSilence {
    * that of the clock: a test that advances its clock expects leases to expire.
    */
   observe(moment: QueueMoment, skippedMs = 0): void {
-    const { nowMs, settings } = moment;
+    const { runningMs: nowMs, settings } = moment;
     this.#responsiveAtMs = Math.min(nowMs, this.#responsiveAtMs + skippedMs - this.#skippedMs);
     this.#skippedMs = skippedMs;
+    if (this.#commitsInFlight === 0) this.#onResponsive(nowMs);
     // Workers extend a lease after a third of its time, so it survives a shorter outage.
     const isOutage = nowMs - this.#responsiveAtMs > Math.max(outageMinMs, settings.leaseMs / 3);
-    if (this.#commitsInFlight === 0) this.#onResponsive(nowMs);
     if (!isOutage || nowMs < this.#renewedAtMs + renewalMs) return;
     this.#renewedAtMs = nowMs;
     this.#queue.renewLeases(moment);
@@ -53,9 +53,9 @@ export class WorkerSilence {
   }
 
   /** The moment must have been observed. */
-  onCommitEnded({ nowMs }: QueueMoment): void {
+  onCommitEnded({ runningMs }: QueueMoment): void {
     this.#commitsInFlight--;
-    this.#onResponsive(nowMs);
+    this.#onResponsive(runningMs);
   }
 
   onPoll(workerId: string, nowMs: number): void {
@@ -69,8 +69,8 @@ export class WorkerSilence {
     this.#excused.clear(workerId);
   }
 
-  onDropped(workerId: string, graceMs: number, { nowMs }: QueueMoment): void {
-    if (this.#queue.index.workers.has(workerId)) this.#dropped.suspect(workerId, graceMs, nowMs);
+  onDropped(workerId: string, graceMs: number, { runningMs }: QueueMoment): void {
+    if (this.#queue.index.workers.has(workerId)) this.#dropped.suspect(workerId, graceMs, runningMs);
   }
 
   /** Returns the workers that have been silent for the grace period since their connections were dropped, each only once. */

@@ -21,6 +21,7 @@ import {
   type Timers,
   type TopicId,
 } from '@fleetmq/shared';
+import { peerClock } from '@fleetmq/shared/internal';
 import type { IsrProposal } from '../../domain/isr.ts';
 import { assignmentFromProto } from '../../wire/partition.ts';
 import { Alarm } from '../alarm.ts';
@@ -60,9 +61,9 @@ export class IsrProposer {
   #isAwake = false;
 
   constructor(options: IsrProposerOptions) {
-    this.#options = options;
+    this.#options = { ...options, clock: peerClock(options.clock) };
     this.#calls = new Semaphore(options.callsMax);
-    this.#alarm = new Alarm({ ...options, onRing: (nowMs) => this.#look(nowMs) });
+    this.#alarm = new Alarm({ ...this.#options, onRing: (nowMs) => this.#look(nowMs) });
   }
 
   /** Call this when a partition that this broker leads has changed, or a broker has joined or left. */

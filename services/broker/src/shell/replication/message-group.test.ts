@@ -105,7 +105,7 @@ async function openLeader(partition: number, replicator: Replicator, { timers }:
       onFailure() {},
       onAckWaiting() {},
     },
-    monotonicMs: () => 0,
+    clock: { monotonicMs: () => 0, wallMs: () => 0 },
   });
   const onDurable = (end: number): void => replica.onDurable(end);
   replica.attach(await openLog({ disk: new MemoryDisk(), folder: 'l', checksum: tableChecksum, timers, onDurable }));

@@ -8,6 +8,7 @@
  * time that it ends a stream, until the batch gets through.
  */
 import { type Clock, DomainError, isDomainError, type Timer, type Timers } from '@fleetmq/shared';
+import { afterRunning, peerClock } from '@fleetmq/shared/internal';
 
 export interface HeartbeatLimits {
   /** A broker that has been silent for this long is sent a heartbeat. Default 1 s. */
@@ -40,12 +41,12 @@ export class PeerHeartbeat {
   #wasSilentAtMs = 0;
 
   constructor(options: PeerHeartbeatOptions) {
-    this.#options = options;
+    this.#options = { ...options, clock: peerClock(options.clock) };
   }
 
   /**
-   * When the broker was last heard from. It is never further back than the tolerated silence, because this process may
-   * be the one that stalled.
+   * When the broker was last heard from, by `peerClock`. It is never further back than the tolerated silence, so that a
+   * partition which has just got this leader leaves the follower time to connect.
    */
   get heardAtMs(): number {
     const { clock, limits } = this.#options;
@@ -82,13 +83,13 @@ export class PeerHeartbeat {
   }
 
   async #ask(): Promise<void> {
-    const { clock, timers, limits, ask, onSilent } = this.#options;
+    const { clock, limits, ask, onSilent } = this.#options;
     const askedAtMs = clock.monotonicMs();
     const asking = new AbortController();
     this.#asking = asking;
     if (askedAtMs - this.#wasSilentAtMs > patienceMs) this.#patience = 1;
     const timeoutMs = limits.heartbeatTimeoutMs * this.#patience;
-    this.#timer = timers.after(timeoutMs, () => {
+    this.#timer = afterRunning(this.#options, timeoutMs, () => {
       asking.abort(new DomainError('TIMEOUT', `no heartbeat response within ${timeoutMs} ms`));
     });
     try {

@@ -97,6 +97,7 @@ class Cluster implements Disposable {
   readonly #sessions: BrokerSessions;
   #nowMs = 0;
   #look = (): void => undefined;
+  #pausedMs = 0;
   #tell = (_: { readonly isLeader: boolean }): void => undefined;
 
   constructor(takesOver: boolean) {
@@ -105,7 +106,11 @@ class Cluster implements Disposable {
       this.machine.do(command);
     };
     this.#sessions = sessionsOf(this.machine, propose, {
-      clock: { monotonicMs: () => this.#nowMs, wallMs: () => this.#nowMs },
+      clock: {
+        monotonicMs: () => this.#nowMs,
+        runningMs: () => this.#nowMs - this.#pausedMs,
+        wallMs: () => this.#nowMs,
+      },
       timers: {
         every: (_: number, callback: () => void) => {
           this.#look = callback;
@@ -145,6 +150,7 @@ class Cluster implements Disposable {
   /** Blocks the event loop. Its timers then run before it reads any socket. */
   stall(forMs: number): void {
     this.#nowMs += forMs;
+    this.#pausedMs += forMs;
     this.#look();
   }
 
@@ -217,7 +223,7 @@ test("a stall of the leader's own event loop does not count as a broker's silenc
   await cluster.pass(1_800, [1, 2]);
   cluster.stall(1_400);
   assert.deepEqual(cluster.fenced, []);
-  await cluster.pass(4_100, [1, 2]);
+  await cluster.pass(4_400, [1, 2]);
   assert.deepEqual(cluster.fenced, [3]);
 });
 

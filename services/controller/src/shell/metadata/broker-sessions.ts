@@ -2,8 +2,8 @@
  * Manages broker sessions on the leader: registration, heartbeats, and fencing when a session expires.
  *
  * Heartbeats are not written to the log; only their consequences are (fence, unfence, drain and leadership transfer).
- * Sessions use the monotonic clock. After an election, or a long pause of this process, every broker gets a full session
- * timeout, because the missed heartbeats may be this node's fault. A shorter pause does not count as silence.
+ * Sessions use running time, so a pause of this process does not count as silence. After an election, every broker gets a full
+ * session timeout.
  * `domain/liveness.ts` decides which sessions have expired, and `domain/apply/apply-brokers.ts` applies the result.
  */
 
@@ -18,7 +18,7 @@ import {
   type Timer,
   type Timers,
 } from '@fleetmq/shared';
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { mapConcurrently, peerClock } from '@fleetmq/shared/internal';
 import { type DrainWork, drainWork, requireBroker, requireLife } from '../../domain/apply/apply-brokers.ts';
 import { reportLastsMs } from '../../domain/broker-links.ts';
 import type { BrokerLife, ElectLeader, MetadataCommand, RegisterBroker } from '../../domain/commands.ts';
@@ -73,6 +73,9 @@ export class BrokerSessions implements Disposable {
   readonly versions: BrokerVersions;
   readonly slow: SlowBrokers;
   readonly #options: BrokerSessionsOptions;
+  /** What a heartbeat has reported grows old during a pause too. */
+  readonly #realClock: Clock;
+  readonly #reportedAtMs = new Map<BrokerId, number>();
   readonly #liveness: Liveness;
   readonly #provenLogs = new ProvenLogs((partition, brokerId) => this.#unfit.couldCommit(partition, brokerId));
   readonly #failures = new Map<BrokerId, FailureReport>();
@@ -82,16 +85,15 @@ export class BrokerSessions implements Disposable {
   #isElecting = false;
   /** Brokers whose fence command is in flight. */
   readonly #fencing = new Set<BrokerId>();
-  readonly #checkMs: number;
   readonly #ticker: Timer;
   readonly #suspicionTimers = new Map<BrokerId, Timer>();
-  #checkedAtMs: number;
   #wasLeader = false;
   /** The leadership transfer attempted because no broker was heard. There is only one until a broker is heard. */
   #handingOver: { readonly atMs: number; wasInVain: boolean } | undefined;
 
   constructor(options: BrokerSessionsOptions) {
-    this.#options = options;
+    this.#options = { ...options, clock: peerClock(options.clock) };
+    this.#realClock = options.clock;
     this.versions = new BrokerVersions(options.view, options.timers);
     this.#liveness = new Liveness(options);
     this.slow = new SlowBrokers(options);
@@ -99,11 +101,9 @@ export class BrokerSessions implements Disposable {
     // A broker that has not reported to this leader may be full too.
     const canServe = (election: ElectLeader): boolean => this.#isHeard(election.targetId) && this.#isSound(election);
     this.#unfit = new UnfitLeaders({ ...options, logs: this, canServe, tryPropose });
-    this.#checkMs = Math.max(10, options.sessionTimeoutMs / 10);
-    this.#checkedAtMs = options.clock.monotonicMs();
-    this.#ticker = options.timers.every(this.#checkMs, () => this.#check());
+    this.#ticker = options.timers.every(Math.max(10, options.sessionTimeoutMs / 10), () => this.#check());
     options.leadership.addListener(({ isLeader }) => {
-      if (isLeader && !this.#wasLeader) this.#elected(options.clock.monotonicMs());
+      if (isLeader && !this.#wasLeader) this.#elected(this.#options.clock.monotonicMs());
       this.#wasLeader = isLeader;
     });
   }
@@ -216,7 +216,9 @@ export class BrokerSessions implements Disposable {
   #isHeard(brokerId: BrokerId): boolean {
     const { view, clock, sessionTimeoutMs } = this.#options;
     const broker = view().broker(brokerId);
-    return broker !== undefined && this.#liveness.isHeard(broker, reportLastsMs(sessionTimeoutMs), clock.monotonicMs());
+    const withinMs = reportLastsMs(sessionTimeoutMs);
+    const ageMs = this.#realClock.monotonicMs() - (this.#reportedAtMs.get(brokerId) ?? Number.NEGATIVE_INFINITY);
+    return broker !== undefined && ageMs < withinMs && this.#liveness.isHeard(broker, withinMs, clock.monotonicMs());
   }
 
   #isFull(brokerId: BrokerId): boolean {
@@ -269,6 +271,7 @@ export class BrokerSessions implements Disposable {
   #elected(nowMs: number): void {
     this.#liveness.restart(nowMs);
     this.#provenLogs.restart();
+    this.#reportedAtMs.clear();
     this.#failures.clear();
     this.#unfit.disks.restart();
     this.#deletionPaused.clear();
@@ -280,6 +283,7 @@ export class BrokerSessions implements Disposable {
 
   #heard(life: BrokerLife): void {
     this.#liveness.heard(life, this.#options.clock.monotonicMs());
+    this.#reportedAtMs.set(life.brokerId, this.#realClock.monotonicMs());
     this.#handingOver = undefined;
   }
 
@@ -331,17 +335,9 @@ export class BrokerSessions implements Disposable {
   }
 
   #check(): void {
-    const { view, leadership, clock, sessionTimeoutMs, isRunning } = this.#options;
-    const nowMs = clock.monotonicMs();
-    const pauseMs = nowMs - this.#checkedAtMs - this.#checkMs;
-    this.#checkedAtMs = nowMs;
+    const { view, leadership, clock, isRunning } = this.#options;
     if (!leadership.isReady) return;
-    if (pauseMs > sessionTimeoutMs / 2) {
-      // This process was paused, so heartbeats may be waiting unread in its sockets.
-      this.#liveness.restart(nowMs);
-      return;
-    }
-    if (pauseMs > this.#checkMs / 2) this.#liveness.excuse(pauseMs, nowMs);
+    const nowMs = clock.monotonicMs();
     const brokers = view().brokers();
     const overdue = this.#liveness.overdue(brokers, nowMs).filter(({ brokerId }) => !isRunning?.(brokerId));
     if (overdue.length > 0 && this.#liveness.isDeaf(brokers, nowMs) && this.#handsOver(nowMs)) return;

@@ -14,7 +14,15 @@ import {
   type VoteResponse,
 } from '@fleetmq/gen/controller/raft';
 import { type Message, type MessageType, payloadSize } from '@fleetmq/raft';
-import { type Checksum, DomainError, isDomainError, type Logger, type Timers, unreachable } from '@fleetmq/shared';
+import {
+  type Checksum,
+  type Clock,
+  DomainError,
+  isDomainError,
+  type Logger,
+  type Timers,
+  unreachable,
+} from '@fleetmq/shared';
 import * as wire from '../../wire/raft-messages.ts';
 import type { RaftDriver } from './raft-driver.ts';
 import type { RaftIdentity } from './raft-identity.ts';
@@ -35,6 +43,7 @@ export interface RaftPeersOptions {
   /** Called when a controller rejects a vote request because this node was removed. */
   readonly onRemoved: (by: number) => void;
   readonly checksum: Checksum;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
   /** The heartbeat interval. */

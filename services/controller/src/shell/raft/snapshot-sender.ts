@@ -17,7 +17,8 @@ import {
 } from '@fleetmq/gen/controller/raft';
 import { apiVersion } from '@fleetmq/metadata';
 import type { Message, Snapshot } from '@fleetmq/raft';
-import { type Checksum, DomainError, type Logger, type Timers, toSafeInteger } from '@fleetmq/shared';
+import { type Checksum, type Clock, DomainError, type Logger, type Timers, toSafeInteger } from '@fleetmq/shared';
+import { afterRunning } from '@fleetmq/shared/internal';
 import { configurationToProto } from '../../wire/raft-entries.ts';
 import * as wire from '../../wire/raft-messages.ts';
 import type { RaftDriver } from './raft-driver.ts';
@@ -29,6 +30,7 @@ export interface SnapshotSenderOptions {
   /** Throws unless the response comes from this controller. */
   readonly check: (controllerId: number, envelope: RaftEnvelope | undefined) => Promise<void>;
   readonly checksum: Checksum;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
   /** The snapshot bytes per message, at most 1 MiB. Default 256 KiB. */
@@ -107,14 +109,18 @@ export class SnapshotSender {
   }
 
   async #call(transfer: Transfer, from: number, signal: AbortSignal): Promise<InstallSnapshotResponse> {
-    const { client, check, timers, stallTimeoutMs, answerTimeoutMs } = this.#options;
+    const { client, check, stallTimeoutMs, answerTimeoutMs } = this.#options;
     const { message, giveUp } = transfer;
     const timeOut = (what: string) => (): void => giveUp.abort(new DomainError('TIMEOUT', what));
-    let patience = timers.after(stallTimeoutMs, timeOut(`no chunk was accepted for ${stallTimeoutMs} ms`));
+    let patience = afterRunning(
+      this.#options,
+      stallTimeoutMs,
+      timeOut(`no chunk was accepted for ${stallTimeoutMs} ms`),
+    );
     const onProgress = (isLast: boolean): void => {
       patience.cancel();
       const [ms, what] = isLast ? [answerTimeoutMs, 'no response'] : [stallTimeoutMs, 'no chunk was accepted'];
-      patience = timers.after(ms, timeOut(`${what} for ${ms} ms`));
+      patience = afterRunning(this.#options, ms, timeOut(`${what} for ${ms} ms`));
     };
     try {
       const response = await client(message.to).installSnapshot(this.#parts(transfer, from, onProgress), { signal });

@@ -10,7 +10,7 @@ import {
 } from '@fleetmq/gen/controller/raft';
 import { createMessage, emptyConfState, type Message } from '@fleetmq/raft';
 import { DomainError, type LogIndex, silentLogger, type Term, type Timers } from '@fleetmq/shared';
-import { nodeChecksum, nodeTimers } from '@fleetmq/shared/node';
+import { nodeChecksum, nodeClock, nodeTimers } from '@fleetmq/shared/node';
 import { SnapshotReceiver } from './snapshot-receiver.ts';
 import { SnapshotSender } from './snapshot-sender.ts';
 
@@ -60,6 +60,7 @@ class Link {
       }),
     );
     this.#sender = new SnapshotSender({
+      clock: nodeClock,
       client: () => createClient(ControllerRaftService, transport),
       driver: {
         step: () => undefined,

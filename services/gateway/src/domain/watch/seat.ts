@@ -1,6 +1,7 @@
 /**
  * A tab that a gateway keeps in a room for a page's Watch. It decides when the gateway writes for that tab, and what. The records
- * are the heartbeats that `Roster` reads, so a page that writes its own sees these tabs too. All times are the gateway's wall clock.
+ * are the heartbeats that `Roster` reads, so a page that writes its own sees these tabs too. Times are the gateway's wall clock, except for
+ * the grace period, which is in running time.
  *
  * A page's change of state can arrive at any gateway, and has the time in microseconds as its sequence number. A seat only adds 1
  * to the latest number that it knows, so it never undoes a change that it has not seen yet.
@@ -46,13 +47,13 @@ export class Seat {
     this.#leavesAtMs = Number.POSITIVE_INFINITY;
   }
 
-  release(nowMs: number): void {
+  release(runningMs: number): void {
     assert(this.isHeld, 'a seat is released only by a stream that holds it');
-    if (--this.#streams === 0) this.#leavesAtMs = nowMs + graceMs;
+    if (--this.#streams === 0) this.#leavesAtMs = runningMs + graceMs;
   }
 
-  hasLeft(nowMs: number): boolean {
-    return nowMs >= this.#leavesAtMs;
+  hasLeft(runningMs: number): boolean {
+    return runningMs >= this.#leavesAtMs;
   }
 
   /** Takes a stored heartbeat of this tab. Returns false if the page has moved to another gateway, so that this one must not leave. */
@@ -66,10 +67,10 @@ export class Seat {
     return this.isHeld || gateway === this.#gateway;
   }
 
-  next(nowMs: number): Heartbeat {
+  next(nowMs: number, hasLeft = false): Heartbeat {
     const head = { tab: this.tab, sequence: ++this.#sequence, gateway: this.#gateway };
     this.isUrgent = false;
-    if (this.hasLeft(nowMs)) return { ...head, ttlMs: 0, ageMs: 0 };
+    if (hasLeft) return { ...head, ttlMs: 0, ageMs: 0 };
     const lifetime = this.#stateUntilMs === undefined ? {} : { forMs: Math.round(this.#stateUntilMs - nowMs) };
     return { ...head, ttlMs: visibleTtlMs, ageMs: Math.round(nowMs - this.#setAtMs), ...lifetime, state: this.#state };
   }

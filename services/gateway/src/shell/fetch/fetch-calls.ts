@@ -14,6 +14,7 @@ import { storedInflationLimits } from '@fleetmq/record';
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { chunksOf, DomainError, isDomainError, type Lease, whenAborted } from '@fleetmq/shared';
+import { afterRunning, runningMs } from '@fleetmq/shared/internal';
 import type { Leader } from '../../domain/locate.ts';
 import {
   type Failure,
@@ -76,7 +77,7 @@ interface Group {
 const deadlineDefaultMs = 60_000;
 /** Even a fetch that does not long-poll waits this long for a leader to be found. */
 export const patienceMs = 500;
-/** How much later than the requested wait a leader's response to a long poll may arrive. */
+/** How much later, in running time, than the requested wait a leader's response to a long poll may arrive. */
 const graceMs = 2_000;
 /** A fetch without records waits at least this long for those being loaded, because an empty response looks like the end. */
 const storeWaitMs = 2_000;
@@ -170,10 +171,11 @@ class PartitionsFetch {
   readonly leases: Lease[] = [];
   readonly #slots: readonly Slot[];
   readonly #startedAtMs: number;
+  readonly #startedRunningMs: number;
   readonly #budgetMs: number;
   /** The duration of the long poll, measured from `#startedAtMs`. */
   #waitMs: number;
-  /** How long to keep looking for leaders, measured from `#startedAtMs`. */
+  /** How long to keep looking for leaders, measured from `#startedRunningMs`. */
   #patienceMs: number;
 
   constructor(upstreams: Upstreams, ask: FetchParams, context: FetchContext) {
@@ -187,6 +189,7 @@ class PartitionsFetch {
       failure: undefined,
     }));
     this.#startedAtMs = upstreams.clock.monotonicMs();
+    this.#startedRunningMs = runningMs(upstreams.clock);
     this.#budgetMs = budgetMs(context.deadlineMs, deadlineDefaultMs);
     this.#waitMs = Math.min(ask.maxWaitMs, this.#budgetMs);
     this.#patienceMs = Math.min(this.#budgetMs, Math.max(this.#waitMs, patienceMs));
@@ -211,8 +214,10 @@ class PartitionsFetch {
       if (this.#slots.some(({ outage }) => outage !== undefined)) this.#waitUntil(patienceMs);
       else if (this.#awaitsStore()) this.#waitUntil(Math.max(this.#waitMs, storeWaitMs));
       else if (this.#slots.every((slot) => slot.fetched !== undefined)) break;
-      if (this.#spentMs() >= this.#patienceMs) break;
-      if (!draining.aborted) await this.#upstreams.beforeRetry(attempt, this.#patienceMs - this.#spentMs(), signal);
+      const ranMs = runningMs(this.#upstreams.clock) - this.#startedRunningMs;
+      const leftMs = Math.min(this.#patienceMs - ranMs, this.#budgetMs - this.#spentMs());
+      if (leftMs <= 0) break;
+      if (!draining.aborted) await this.#upstreams.beforeRetry(attempt, leftMs, signal);
     }
     if (this.#awaitsStore() && !this.#hasNews()) {
       const error = new DomainError('NOT_AVAILABLE', 'the records are still being read from the store');
@@ -342,11 +347,8 @@ class PartitionsFetch {
     const { leader, slots, lateReads } = group;
     const entries = slots.map((slot) => slot.entry);
     const message = joinRequest(this.#ask.common, entries, encodeBudget(budget));
-    const timeoutMs = Math.min(Math.max(1, this.#budgetMs - this.#spentMs()), budget.maxWaitMs + graceMs);
-    const options = { signal, timeoutMs, headers: forwardedHeaders(this.#context) };
     const send = async (): Promise<readonly Result[]> => {
-      const { fetch: method } = ConsumerService.method;
-      const answer = await this.#upstreams.transportTo(leader).rawUnary(method, message, options);
+      const answer = await this.#call(leader, message, budget.maxWaitMs + graceMs, signal);
       const lease = this.#upstreams.leaseOf(answer);
       // A late response outlives this fetch.
       if (lease !== undefined && !group.isLate) this.leases.push(lease);
@@ -366,6 +368,24 @@ class PartitionsFetch {
       if (signal.aborted) return;
       if (isRefusedWhole(thrown)) throw thrown;
       for (const slot of slots) takeFailure(slot, thrown);
+    }
+  }
+
+  /** Rejects with TIMEOUT at the caller's deadline, or once the leader has not responded for `withinMs` of running time. */
+  async #call(leader: Leader, message: RawMessage, withinMs: number, signal: AbortSignal): Promise<Uint8Array> {
+    signal.throwIfAborted();
+    const ending = new AbortController();
+    const stopListening = whenAborted(signal, () => ending.abort(signal.reason));
+    const timer = afterRunning(this.#upstreams, withinMs, () => {
+      ending.abort(new DomainError('TIMEOUT', `its leader did not respond within ${Math.round(withinMs)} ms`));
+    });
+    const timeoutMs = Math.max(1, this.#budgetMs - this.#spentMs());
+    const options = { signal: ending.signal, timeoutMs, headers: forwardedHeaders(this.#context) };
+    try {
+      return await this.#upstreams.transportTo(leader).rawUnary(ConsumerService.method.fetch, message, options);
+    } finally {
+      timer.cancel();
+      stopListening();
     }
   }
 

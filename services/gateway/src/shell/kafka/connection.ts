@@ -26,7 +26,7 @@ import {
 } from '@fleetmq/kafka/messages';
 import { type KafkaSocket, messageLength, notTaken } from '@fleetmq/rpc';
 import { DomainError } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { LimitExceeded, runningMs } from '@fleetmq/shared/internal';
 import type { BrokerAddress, KafkaBrokers } from '../../domain/kafka-brokers.ts';
 import type { GatewayNode } from '../node.ts';
 import { withoutRecords } from './fetch.ts';
@@ -95,7 +95,7 @@ export class KafkaConnection {
     this.#session = new KafkaSession({ ...options, login: this.#login });
     this.#producer = new KafkaProducer(this.#session);
     this.#nextFetch = new NextFetch(this.#session, options.readAheads);
-    this.#openedAtMs = this.#nowMs();
+    this.#openedAtMs = this.#runningMs();
   }
 
   async run(): Promise<void> {
@@ -115,11 +115,11 @@ export class KafkaConnection {
     const nowMs = this.#nowMs();
     const { idle, request, response } = this.#dueAtMs;
     const timeout = (text: string): void => this.#fail(new DomainError('TIMEOUT', text));
-    if (nowMs >= idle) this.#options.socket.destroy();
-    else if (nowMs >= request) timeout('a request did not arrive within limits.request-ms');
+    if (this.#runningMs() >= idle) this.#options.socket.destroy();
+    else if (this.#runningMs() >= request) timeout('a request did not arrive within limits.request-ms');
     else if (nowMs >= response) timeout('the client did not read a response within limits.stall-ms');
     else if (this.#login.hasLapsed) this.#fail(lapsed());
-    else if (!this.#login.isDone && nowMs - this.#openedAtMs >= limits['request-ms']) {
+    else if (!this.#login.isDone && this.#runningMs() - this.#openedAtMs >= limits['request-ms']) {
       timeout('the client did not log in within limits.request-ms');
     }
     this.#producer.expire(nowMs);
@@ -141,7 +141,7 @@ export class KafkaConnection {
   async #read(): Promise<Uint8Array | undefined> {
     const { config, gate } = this.#options.node;
     while (this.#isPipelineFull()) await this.#producesInFlight[0];
-    this.#dueAtMs.idle = this.#nowMs() + idleMs;
+    this.#dueAtMs.idle = this.#runningMs() + idleMs;
     const size = await this.#reader.readSize();
     this.#dueAtMs.idle = never;
     if (size === undefined) return undefined;
@@ -150,7 +150,7 @@ export class KafkaConnection {
       : loginLimit;
     if (size > bytesMax)
       throw new DomainError('REQUEST_TOO_LARGE', `a request of ${size} bytes exceeds ${name} (${bytesMax})`);
-    this.#dueAtMs.request = this.#nowMs() + config.limits['request-ms'];
+    this.#dueAtMs.request = this.#runningMs() + config.limits['request-ms'];
     if (size > freeBytes && !gate.quotas.isEmpty) await this.#waitForQuota();
     return this.#reader.read(size);
   }
@@ -168,7 +168,7 @@ export class KafkaConnection {
     const meter = this.#meterOf(decodeRequestHeader(start));
     this.#dueAtMs.request = never;
     await meter.waitUntilWithin();
-    this.#dueAtMs.request = this.#nowMs() + this.#options.node.config.limits['request-ms'];
+    this.#dueAtMs.request = this.#runningMs() + this.#options.node.config.limits['request-ms'];
   }
 
   /** Throws UNAUTHENTICATED if the client may not send the request yet. */
@@ -196,10 +196,10 @@ export class KafkaConnection {
     if (api !== Produce) await this.#responses;
     if (bytes.length <= freeBytes && meter.isOver) await meter.waitUntilWithin();
     const startedAtMs = this.#nowMs();
+    const chargedFromMs = this.#runningMs();
     const finish = async (response: object | undefined, waitedMs: number): Promise<void> => {
-      const durationMs = this.#nowMs() - startedAtMs;
-      this.#options.onRequest?.(api.name, durationMs);
-      const throttleTimeMs = meter.charge(response, durationMs - waitedMs);
+      this.#options.onRequest?.(api.name, this.#nowMs() - startedAtMs);
+      const throttleTimeMs = meter.charge(response, this.#runningMs() - chargedFromMs - waitedMs);
       if (response !== undefined) await this.#respond(request, { ...response, throttleTimeMs }, budget);
     };
     if (api !== Produce) {
@@ -213,10 +213,10 @@ export class KafkaConnection {
 
     meter.chargeProduced(bytes.length);
     const { response } = await this.#producer.submit(request.body as ProduceRequest, call);
-    const submittedAtMs = this.#nowMs();
+    const submittedAtMs = this.#runningMs();
     this.#responses = Promise.all([response, this.#responses])
       .then(([result]) =>
-        finish(result instanceof DomainError ? this.#fail(result) : result, this.#nowMs() - submittedAtMs),
+        finish(result instanceof DomainError ? this.#fail(result) : result, this.#runningMs() - submittedAtMs),
       )
       .catch((error: unknown) => this.#fail(error))
       .finally(() => {
@@ -255,6 +255,10 @@ export class KafkaConnection {
     const { socket, onFailure } = this.#options;
     if (!socket.closed.aborted) onFailure(error);
     socket.destroy();
+  }
+
+  #runningMs(): number {
+    return runningMs(this.#options.node.ports.clock);
   }
 
   #nowMs(): number {

@@ -3,7 +3,17 @@
 import { type BulkLoadRequest, BulkLoadRequestSchema, type LoadChunkRequest } from '@fleetmq/gen/streaming/stream';
 import type { RawContext } from '@fleetmq/rpc';
 import { isThrottled } from '@fleetmq/security/gate';
-import { type Checksum, concatBytes, DomainError, gather, pause, type Timer, type Timers } from '@fleetmq/shared';
+import {
+  type Checksum,
+  type Clock,
+  concatBytes,
+  DomainError,
+  gather,
+  pause,
+  type Timer,
+  type Timers,
+} from '@fleetmq/shared';
+import { afterRunning } from '@fleetmq/shared/internal';
 import type { Chunk } from '../../domain/load/input.ts';
 import { InputFault, invalid } from '../../domain/load/rows.ts';
 import { decodeRequest } from '../../wire/decode-request.ts';
@@ -14,6 +24,7 @@ import type { LoadCall, LoadSession } from './session.ts';
 export interface LoadCallDeps {
   readonly loads: Loads;
   readonly checksum: Checksum;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly idleMs: number;
 }
@@ -90,14 +101,14 @@ function endOf({ input }: LoadSession): Chunk {
 
 /** Throws when the stream is idle for too long, when its credentials end, and when the gateway shuts down. */
 async function* requestGroups(
-  { timers, idleMs }: LoadCallDeps,
+  { clock, timers, idleMs }: LoadCallDeps,
   requests: AsyncIterable<Uint8Array>,
   context: RawContext,
 ): AsyncGenerator<BulkLoadRequest[], undefined> {
   const idle = new AbortController();
   const timeout = new DomainError('TIMEOUT', `the stream was silent for ${idleMs} ms (see load.idle-ms)`);
   const watch = (): Timer =>
-    timers.after(idleMs, () => {
+    afterRunning({ clock, timers }, idleMs, () => {
       // The stream is not idle if a request has arrived and is being throttled by a quota.
       if (isThrottled(context)) timer = watch();
       else idle.abort(timeout);

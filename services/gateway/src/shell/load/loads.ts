@@ -13,6 +13,7 @@ import {
   type MemoryShare,
   memoryBudgetLimit,
   memoryBudgetText,
+  runningMs,
 } from '@fleetmq/shared/internal';
 import { checkSpec } from '../../domain/load/spec.ts';
 import { type LoadCall, LoadSession, type SessionDeps } from './session.ts';
@@ -72,7 +73,7 @@ export class Loads implements Disposable {
       callerOf(call.context)?.principal,
     ]);
     for (const [each, { sinceMs }] of this.#waiting) {
-      if (upstreams.clock.monotonicMs() - sinceMs > settings['idle-ms']) this.#waiting.delete(each);
+      if (runningMs(upstreams.clock) - sinceMs > settings['idle-ms']) this.#waiting.delete(each);
     }
     const waiting = resumes ? this.#waiting.get(key) : undefined;
     if (waiting === undefined) this.#makeRoom();
@@ -86,7 +87,7 @@ export class Loads implements Disposable {
         this.#leased--;
         if (!lease.isKept) return;
         this.#waiting.delete(key);
-        this.#waiting.set(key, { session, sinceMs: upstreams.clock.monotonicMs() });
+        this.#waiting.set(key, { session, sinceMs: runningMs(upstreams.clock) });
       },
     };
     return lease;
@@ -120,7 +121,7 @@ export class Loads implements Disposable {
     const isAtLimit = count >= settings.concurrent;
     if (count === 0 || (!isAtLimit && this.#memory.allows((count + 1) * loadBytes))) return;
     const [oldest] = this.#waiting;
-    if (oldest === undefined || upstreams.clock.monotonicMs() - oldest[1].sinceMs < abandonedMs) {
+    if (oldest === undefined || runningMs(upstreams.clock) - oldest[1].sinceMs < abandonedMs) {
       if (!isAtLimit)
         throw this.#limitLog.refusal(memoryBudgetText('loads'), { ...memoryBudgetLimit, retryAfterMs: 500 });
       const text = `this gateway is running its limit of ${settings.concurrent} loads (see load.concurrent)`;

@@ -2,6 +2,7 @@
 
 import type { RawContext } from '@fleetmq/rpc';
 import { type Clock, DomainError, pause, type Timers, whenAborted } from '@fleetmq/shared';
+import { runningMs } from '@fleetmq/shared/internal';
 
 /** How long a query that is paused or stopped, or a stream without a query, waits for its caller. */
 const idleMaxMs = 5 * 60_000;
@@ -57,7 +58,7 @@ export class QueryControl {
   async *waitUntil(isMet: () => boolean, { clock, timers }: Ports, context: RawContext): AsyncGenerator<void> {
     const { signal, draining } = context;
     const isWaiting = (): boolean => !isMet() && !this.closing.aborted && !draining.aborted;
-    let idleUntilMs = clock.monotonicMs() + idleMaxMs;
+    let idleUntilMs = runningMs(clock) + idleMaxMs;
     while (isWaiting()) {
       const updates = this.#updates;
       await pause(timers, heartbeatMs, signal, (wake) => {
@@ -66,8 +67,8 @@ export class QueryControl {
       });
       this.#wake = undefined;
       signal.throwIfAborted();
-      if (this.#updates > updates) idleUntilMs = clock.monotonicMs() + idleMaxMs;
-      else if (clock.monotonicMs() >= idleUntilMs) this.close();
+      if (this.#updates > updates) idleUntilMs = runningMs(clock) + idleMaxMs;
+      else if (runningMs(clock) >= idleUntilMs) this.close();
       else if (isWaiting()) yield;
     }
   }

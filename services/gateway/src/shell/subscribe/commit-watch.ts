@@ -3,6 +3,7 @@
  * often while records or a rebalance wait for a commit, about once a second otherwise, and never while everything is committed.
  */
 import { isDomainError } from '@fleetmq/shared';
+import { runningMs } from '@fleetmq/shared/internal';
 import type { MemberPartitions } from '../../domain/member-partitions.ts';
 import { fetchCommitted, type MemberCalls } from '../routing/group-offsets.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
@@ -60,8 +61,7 @@ export class CommitWatch {
 
   get #relaxedMs(): number {
     const { upstreams, partitions } = this.#options;
-    const waitedMs =
-      partitions.uncommitted.length === 0 ? 0 : upstreams.clock.monotonicMs() - partitions.waitingSinceMs;
+    const waitedMs = partitions.uncommitted.length === 0 ? 0 : runningMs(upstreams.clock) - partitions.waitingSinceMs;
     return Math.min(relaxedMs.max, Math.max(relaxedMs.min, waitedMs / 2));
   }
 
@@ -73,7 +73,7 @@ export class CommitWatch {
     try {
       const results = await fetchCommitted(member(), targets, { requireStable: false });
       const offsets = targets.map((target, index) => ({ ...target, offset: Number(results[index]?.offset ?? 0n) }));
-      partitions.noteCommitted(offsets, upstreams.clock.monotonicMs());
+      partitions.noteCommitted(offsets, runningMs(upstreams.clock));
     } catch (error) {
       // The heartbeats go to the same coordinator, and end the stream if the failure is permanent.
       if (!isDomainError(error)) throw error;

@@ -3,6 +3,8 @@
  * member's heartbeats and applies each new assignment to the subscription. It commits at most a partition's start, because
  * only the caller knows which records it has processed. A partition's records are sent only once a heartbeat has reported
  * its start, against which the coordinator checks the member's transactions.
+ *
+ * The member's progress and releases are timed in running time. Only the stream's end is in monotonic time.
  */
 
 import { ConsumerService, type SubscribeRequest } from '@fleetmq/gen/client/consumer';
@@ -10,7 +12,7 @@ import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import type { RawContext } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError, isDomainError, type Random, type TopicPartitionName } from '@fleetmq/shared';
-import type { Conditions } from '@fleetmq/shared/internal';
+import { type Conditions, runningClock, runningMs } from '@fleetmq/shared/internal';
 import type { MemberPartitions } from '../../domain/member-partitions.ts';
 import type { MemberProgress } from '../../domain/member-progress.ts';
 import { stepAfter } from '../../domain/retry.ts';
@@ -67,13 +69,17 @@ export class Membership {
     this.#options = options;
     this.#partitions = options.partitions;
     this.#memberEpoch = options.request.memberEpoch;
-    this.#beatAtMs = options.upstreams.clock.monotonicMs();
+    this.#beatAtMs = runningMs(options.upstreams.clock);
     this.#commits = new CommitWatch({
       ...options,
       member: () => this.#calls(this.#ending.signal),
       isActive: () => this.#isActive,
     });
-    this.#progress = new ProgressWatch({ ...options, commits: this.#commits, clock: options.upstreams.clock });
+    this.#progress = new ProgressWatch({
+      ...options,
+      commits: this.#commits,
+      clock: runningClock(options.upstreams.clock),
+    });
   }
 
   /** Starts the heartbeats. Call it once. */
@@ -139,7 +145,7 @@ export class Membership {
           return;
         }
       }
-      const releaseMs = this.#partitions.nextReleaseMs - upstreams.clock.monotonicMs();
+      const releaseMs = this.#partitions.nextReleaseMs - runningMs(upstreams.clock);
       await upstreams.pause(Math.max(0, Math.min(nextMs, releaseMs)), signal);
     }
   }
@@ -160,7 +166,7 @@ export class Membership {
     partitions.end(subscription.takeEnded());
     partitions.releaseDeleted((topic) => upstreams.image.topicByName(topic)?.topicId);
     delivery.dropUnread();
-    const sentAtMs = upstreams.clock.monotonicMs();
+    const sentAtMs = runningMs(upstreams.clock);
     const owned = partitions.ownedAt(sentAtMs);
     // A released partition no longer counts toward the window.
     if (delivery.isBlocked) subscription.resume();
@@ -192,7 +198,7 @@ export class Membership {
     if (answer.assignment === undefined && this.#announced !== undefined) return nextMs;
 
     const assignment = answer.assignment?.partitions ?? [];
-    const { gone, added } = partitions.assign(assignment, upstreams.clock.monotonicMs(), deadlineMs);
+    const { gone, added } = partitions.assign(assignment, runningMs(upstreams.clock), deadlineMs);
     if (gone.length > 0) {
       subscription.remove(gone);
       delivery.dropUnread();

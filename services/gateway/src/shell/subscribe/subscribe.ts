@@ -11,6 +11,7 @@ import type { RawContext } from '@fleetmq/rpc';
 import { isEndedByServer } from '@fleetmq/rpc/internal';
 import { rightsOf } from '@fleetmq/security/gate';
 import { type Checksum, DomainError, toSafeInteger } from '@fleetmq/shared';
+import { runningClock } from '@fleetmq/shared/internal';
 import { deniedLocation } from '../../domain/locate.ts';
 import { MemberPartitions } from '../../domain/member-partitions.ts';
 import { MemberProgress } from '../../domain/member-progress.ts';
@@ -58,7 +59,7 @@ function subscribeAsMember(
   const uncommittedMax = request.maxUncommitted === 0 ? undefined : request.maxUncommitted;
   const processingTimeoutMs = durationFromProto(request.processingTimeout, 'processing_timeout') || undefined;
   const partitions = new MemberPartitions({ releaseDelayMs, expectsCommits: commitsStart, uncommittedMax });
-  const delivery = new MemberDelivery(partitions, upstreams.clock);
+  const delivery = new MemberDelivery(partitions, runningClock(upstreams.clock));
   const subscription = new Subscription(upstreams, request, [], [], context, options, delivery);
   const membership = new Membership({
     upstreams,

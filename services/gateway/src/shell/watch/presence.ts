@@ -6,7 +6,7 @@ import type { TopicImage } from '@fleetmq/metadata';
 import { rightsOf } from '@fleetmq/security/gate';
 import { endUserOf } from '@fleetmq/security/gate/internal';
 import { randomId } from '@fleetmq/shared';
-import { type Heartbeat, nextSlice } from '@fleetmq/shared/internal';
+import { type Heartbeat, nextSlice, runningMs } from '@fleetmq/shared/internal';
 import { invalid } from '../../domain/messages/publish.ts';
 import type { RoomFeed, TabState } from '../../domain/watch/feeds.ts';
 import { changeOf, Seat } from '../../domain/watch/seat.ts';
@@ -123,7 +123,7 @@ async function enter(call: FeedCall, room: Room, tab: TabState, held: Disposable
   const { seat } = charged;
   room.seats.set(key, charged);
   seat.hold();
-  held.defer(() => seat.release(clock.wallMs()));
+  held.defer(() => seat.release(runningMs(clock)));
 }
 
 /** The seat outlasts the call, so this keeps nothing else of it. */

@@ -15,7 +15,15 @@ import {
   type Timers,
   topicReplaced,
 } from '@fleetmq/shared';
-import { type KeySelection, Roster, subjectHeader, toLatin1, ttlMaxMs, Waiters } from '@fleetmq/shared/internal';
+import {
+  type KeySelection,
+  Roster,
+  runningMs,
+  subjectHeader,
+  toLatin1,
+  ttlMaxMs,
+  Waiters,
+} from '@fleetmq/shared/internal';
 import type { Seat } from '../../domain/watch/seat.ts';
 import { fetchBounds } from '../../wire/fetch.ts';
 import { type PlacedMessage, sizeOfAll } from '../../wire/watch/placed-message.ts';
@@ -79,6 +87,8 @@ export class Room {
   #states = new Map<string, string>();
   #timer: Timer | undefined;
   #listedAtMs = Number.NEGATIVE_INFINITY;
+  /** The total length of this process's pauses that the roster already allows for. */
+  #pausedMs = 0;
 
   constructor(deps: FollowDeps, ports: RoomPorts, topic: TopicImage, name: string, opener: Account) {
     this.#deps = deps;
@@ -143,10 +153,20 @@ export class Room {
     if (author === undefined || record.value === undefined) return;
     const subject = decoder.decode(author);
     const text = decoder.decode(record.value);
+    this.#allowForPauses();
     const tab = this.roster.add({ subject, text, partition, offset: record.offset, timeMs: appendTimeMs });
     if (tab === undefined) return;
     const key = seatKeyOf(subject, tab.heartbeat.tab);
     if (this.seats.get(key)?.seat.observe(tab) === false) this.seats.delete(key);
+  }
+
+  /** Heartbeats expire by the wall clock, which continues during a pause. */
+  #allowForPauses(): void {
+    const { clock } = this.#ports;
+    const pauseMs = Math.floor(clock.monotonicMs() - runningMs(clock) - this.#pausedMs);
+    if (pauseMs <= 0) return;
+    this.#pausedMs += pauseMs;
+    this.roster.extend(pauseMs);
   }
 
   #listAfter(delayMs: number): void {
@@ -159,6 +179,7 @@ export class Room {
   #list(): void {
     const { clock, checksum } = this.#ports;
     const nowMs = clock.wallMs();
+    this.#allowForPauses();
     const present = this.roster.at(nowMs);
     const members = present.members.map(({ subject, state }) => ({ subject, state: JSON.stringify(state) ?? '' }));
     const before = this.#states;

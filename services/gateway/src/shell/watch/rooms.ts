@@ -8,6 +8,7 @@ import {
   type Conditions,
   type Heartbeat,
   presenceHeartbeatMs,
+  runningMs,
   SupervisedTask,
   subjectHeader,
 } from '@fleetmq/shared/internal';
@@ -117,12 +118,12 @@ export class Rooms implements AsyncDisposable {
     // The topic may be gone. If it is not, the pages enter again, and those that do not expire.
     if (room.failure !== undefined) seats.clear();
     for (const [key, { seat, charge }] of seats) {
-      const hasLeft = seat.hasLeft(nowMs);
+      const hasLeft = seat.hasLeft(runningMs(this.#deps.clock));
       if (hasLeft) seats.delete(key);
       if (!hasLeft && !isRenewing && !seat.isUrgent) continue;
       // A page's own heartbeat would not get through either.
       if (!hasLeft && charge(0) > presenceHeartbeatMs) continue;
-      const message = heartbeatMessage(name, seat.next(nowMs), seat.subject);
+      const message = heartbeatMessage(name, seat.next(nowMs, hasLeft), seat.subject);
       charge(chargedBytesOf(message));
       yield { topic, seat, message };
     }

@@ -6,7 +6,15 @@ import type { Caller } from '@fleetmq/security';
 import { callerOf } from '@fleetmq/security/gate';
 import { isSubjectRevoked, revocationKeyOf } from '@fleetmq/security/internal';
 import { isDomainError, pause, whenAborted } from '@fleetmq/shared';
-import { deferred, type Heartbeat, nextSlice, parseHeartbeat, subjectHeader, ttlMaxMs } from '@fleetmq/shared/internal';
+import {
+  afterRunning,
+  deferred,
+  type Heartbeat,
+  nextSlice,
+  parseHeartbeat,
+  subjectHeader,
+  ttlMaxMs,
+} from '@fleetmq/shared/internal';
 import type { Publication } from '../../domain/messages/publish.ts';
 import { graceMs } from '../../domain/watch/seat.ts';
 import { type MessageContext, ownContext, within } from '../messages/calls.ts';
@@ -78,7 +86,7 @@ export class TabGuards {
   async #run(guard: Guard): Promise<void> {
     const { ports, upstreams } = this.#node;
     const { ending, heartbeat } = guard;
-    const expiry = ports.timers.after(Math.min(Math.ceil(heartbeat.ttlMs), ttlMaxMs), () => ending.abort());
+    const expiry = afterRunning(ports, Math.min(Math.ceil(heartbeat.ttlMs), ttlMaxMs), () => ending.abort());
     const stopListening = whenAborted(upstreams.stopped, () => ending.abort());
     try {
       while (!ending.signal.aborted && (await this.#awaitChange(guard))) await nextSlice(ports.timers);
