@@ -117,6 +117,7 @@ test('no timeout counts a pause of the cluster, and each still runs out afterwar
   const probes = await Promise.all(
     Object.entries(subjects).map(async ([name, start]) => [name, await start()] as const),
   );
+  for (const [name, exists] of probes) assert.ok(await exists(), name);
   const fetching = consumer.fetch({
     partitions: [{ topicPartition: { topic, partition: 0 }, fetchOffset: 1n }],
     maxWait: { seconds: 2n },
