@@ -170,6 +170,7 @@ test('every process reports its build, memory, event loop lag and start time', (
   const text = metrics.print();
   assert.match(text, /fleetmq_build_info\{service="broker",version="0\.1\.0",node="v\d+[^"]*"\} 1\n/);
   assert.match(text, /fleetmq_memory_bytes\{kind="rss"\} [1-9]\d+\n/);
+  assert.match(text, /fleetmq_log_lines_dropped_total\{kind="audit"\} 0\n/);
   assert.match(text, /fleetmq_event_loop_lag_seconds\{quantile="0\.99"\} \d/);
   assert.match(text, /fleetmq_start_time_seconds 1\d{9}\n/);
 });
