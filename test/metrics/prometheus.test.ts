@@ -26,10 +26,12 @@ test('every alert fires in a test', () => {
   assert.deepEqual(distinct(readDeployed('prometheus/alerts.test.yml'), /FleetMQ\w+/g), names);
 });
 
-test("no query selects by a label whose value the Prometheus Operator's targets replace", () => {
+test("no query or metric has a label whose value the Prometheus Operator's targets replace", () => {
   for (const text of [alerts, readDeployed('grafana/dashboards/fleetmq.json')]) {
     assert.deepEqual(distinct(text, /\b(service|pod|container|endpoint)(?=[=!])/g), []);
   }
+  const reference = readDeployed('../docs/reference/metrics.md');
+  assert.deepEqual(distinct(reference, /`(service|pod|namespace|container|endpoint|job|instance)`/g), []);
 });
 
 describe('a cluster under load', { ...needsPrometheus }, () => {

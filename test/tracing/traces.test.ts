@@ -291,7 +291,7 @@ test('every role exports the metrics of /metrics', async () => {
     const { unit, points } = latest('fleetmq_request_duration_seconds');
     const [{ labels, count, counts, bounds }] = points;
     assert.deepEqual([unit, bounds[0], counts.length], ['s', 0.0001, bounds.length + 1]);
-    assert.deepEqual(Object.keys(labels), ['service', 'method', 'code']);
+    assert.deepEqual(Object.keys(labels), ['rpc_service', 'method', 'code']);
     assert.equal(
       counts.reduce((sum, each) => sum + each),
       count,

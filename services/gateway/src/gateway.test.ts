@@ -85,7 +85,7 @@ describe('a gateway for all clients', () => {
     const metrics = await (await fetch(`http://${host}:${port}/metrics`)).text();
     assert.match(
       metrics,
-      /fleetmq_request_duration_seconds_count\{service="grpc.health.v1.Health",method="Check",code="OK"\} 2/,
+      /fleetmq_request_duration_seconds_count\{rpc_service="grpc.health.v1.Health",method="Check",code="OK"\} 2/,
     );
   });
 });

@@ -8,7 +8,7 @@ export function observeCalls(registry: MetricsRegistry): (observation: CallObser
   const durations = registry.histograms({
     name: 'fleetmq_request_duration_seconds',
     help: 'Call duration from the request to the end of the response. An error in the response body counts as OK here, but not in the counters of writes.',
-    labels: ['service', 'method', 'code'],
+    labels: ['rpc_service', 'method', 'code'],
     bounds: latencyBounds,
   });
   // Cache the series, because a lookup by labels costs more than the rest of a call's metrics.

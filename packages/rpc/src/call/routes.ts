@@ -38,7 +38,7 @@ export interface RawContext {
   readonly onClose?: ((callback: () => void) => void) | undefined;
   /** Takes over the memory that the handler has reserved for its next response, and frees it once that has been sent. */
   adopt(claim: Claim): void;
-  /** When the client last took a part of a large response, on the monotonic clock. */
+  /** When the client last took a part of a large response, in running time. */
   readonly readAtMs?: number | undefined;
   /** Abandons a client that does not read, even if the outcome is decided. The lane resets the stream with ENHANCE_YOUR_CALM. */
   readonly giveUp?: ((reason: DomainError) => void) | undefined;

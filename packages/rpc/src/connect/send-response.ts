@@ -45,6 +45,8 @@ export async function sendResponse(
       chunk = await chunks?.next();
     }
     if (answer.trailer !== undefined) response.addTrailers(trailersOf(answer, response));
+    // The last bytes may still be in the buffer.
+    response.setTimeout(environment.limits.stallMs);
     response.end();
   } catch (error) {
     chunks?.throw?.(error).catch(() => undefined);

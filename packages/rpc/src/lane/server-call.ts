@@ -8,6 +8,7 @@
 
 import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 import type { DomainError, Timer } from '@fleetmq/shared';
+import { afterRunning } from '@fleetmq/shared/internal';
 import { Call, type CallSource, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
 import { previousAttemptsHeader } from '../call/retry-policy.ts';
@@ -109,12 +110,12 @@ export class ServerCall implements CallSource {
 
   /** Reads the only request, and runs the handler once the client has ended its half of the stream. */
   #readOne(): void {
-    const { limits, buffers, timers } = this.#environment;
+    const { limits, buffers } = this.#environment;
     const { readMaxBytes, requestTimeoutMs } = limits;
     const onLarge = (bytes: number): void => void this.#pauseForMemory(bytes);
     const compressed = this.#gzip?.marked;
     const request = new SingleRequest(readMaxBytes, { buffers, letGo: letGoOfChunk, compressed, onLarge });
-    this.#timer = timers.after(requestTimeoutMs, () => this.#call.fail(noRequestWithin(requestTimeoutMs)));
+    this.#timer = afterRunning(this.#environment, requestTimeoutMs, () => this.#call.fail(noRequestWithin(requestTimeoutMs)));
     this.#read(
       (chunk) => request.push(chunk),
       () => void this.#run(request.finish()),

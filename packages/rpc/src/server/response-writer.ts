@@ -6,7 +6,7 @@
  * reading, and Node never has more than one slice of a stream, which keeps its own limit on a connection's memory out of reach.
  */
 import { assert, type DomainError, type Timer } from '@fleetmq/shared';
-import { type Claim, LimitExceeded } from '@fleetmq/shared/internal';
+import { afterRunning, type Claim, LimitExceeded, runningMs } from '@fleetmq/shared/internal';
 import type { Call } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
 import type { OnLeft } from '../call/push.ts';
@@ -166,7 +166,7 @@ export class ResponseWriter {
       if (isCurrent) this.#finish(false);
       return;
     }
-    this.#call.readAtMs = this.#environment.clock.monotonicMs();
+    this.#call.readAtMs = runningMs(this.#environment.clock);
     if (sending.leftBytes > 0) {
       this.#writeSlice(sending);
       return;
@@ -212,19 +212,19 @@ export function budgetFull(): DomainError {
   });
 }
 
-/** Calls back once the client has taken no slice for `limitMs`, counted from now at the earliest. */
+/** Calls back once the client has taken no slice for `limitMs` of running time, counted from now at the earliest. */
 export function afterSilence(
   call: Pick<Call, 'readAtMs'>,
-  { clock, timers }: CallEnvironment,
+  environment: CallEnvironment,
   limitMs: number,
   onSilence: () => void,
 ): Timer {
   const check = (): void => {
-    const leftMs = (call.readAtMs ?? Number.NEGATIVE_INFINITY) + limitMs - clock.monotonicMs();
-    if (leftMs > 0) timer = timers.after(leftMs, check);
+    const leftMs = (call.readAtMs ?? Number.NEGATIVE_INFINITY) + limitMs - runningMs(environment.clock);
+    if (leftMs >= 1) timer = afterRunning(environment, leftMs, check);
     else onSilence();
   };
-  let timer = timers.after(limitMs, check);
+  let timer = afterRunning(environment, limitMs, check);
   return { cancel: () => timer.cancel() };
 }
 

@@ -11,7 +11,7 @@
 import * as http2 from 'node:http2';
 import type { Socket } from 'node:net';
 import { type Logger, TokenBucket } from '@fleetmq/shared';
-import { peerDeadline } from '../lane/after-poll.ts';
+import { peerDeadline } from './peer-deadline.ts';
 import { headerBytes } from '../lane/client-headers.ts';
 import { letGoOfStream } from '../lane/closed-stream.ts';
 import type { Lane } from '../lane/server.ts';
@@ -226,11 +226,11 @@ export class Http2Half {
 
   #serveNode(stream: http2.ServerHttp2Stream, headers: http2.IncomingHttpHeaders, rawHeaders: string[]): void {
     if (!this.#options.isRequestStream(headers[':path'] ?? '')) {
-      const timer = setTimeout(() => {
+      const cancelDeadline = peerDeadline(this.#limits.requestTimeoutMs, () => {
         // A request can be complete although nothing has read it, as a GET is.
         if (stream.state.remoteClose !== 1) stream.close(http2.constants.NGHTTP2_CANCEL);
-      }, this.#limits.requestTimeoutMs);
-      stream.once('close', () => clearTimeout(timer));
+      });
+      stream.once('close', cancelDeadline);
     }
     // This inactivity timeout also fires when there is nothing to write.
     stream.setTimeout(this.#limits.stallMs, () => {

@@ -20,6 +20,7 @@ export interface Exchange extends Outlet {
 /** An `error` event is followed by `close`, and would end the process without a listener. */
 const ignoreError = (): void => undefined;
 
+/** It stops the listener's inactivity timeout. A `ResponseWriter` limits stalls itself, and leaves out the pauses of this process. */
 export function exchangeOf(...[request, response]: Parameters<NodeHandler>): Exchange {
   const connection = connectionOf(request);
   if ('stream' in request) return new Http2Exchange(connection, request.stream);
@@ -35,6 +36,7 @@ class Http2Exchange implements Exchange {
     this.connection = connection;
     this.input = stream;
     this.output = stream;
+    stream.setTimeout(0);
   }
 
   get isGone(): boolean {
@@ -74,6 +76,7 @@ class Http1Exchange implements Exchange {
     this.input = request;
     this.output = response;
     response.on('error', ignoreError);
+    response.setTimeout(0);
   }
 
   get isGone(): boolean {

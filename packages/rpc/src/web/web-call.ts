@@ -7,6 +7,7 @@
  */
 import type { OutgoingHttpHeaders } from 'node:http';
 import type { DomainError, Timer } from '@fleetmq/shared';
+import { afterRunning } from '@fleetmq/shared/internal';
 import { Call, type CallSource, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
 import { type OnLeft, pushKey } from '../call/push.ts';
@@ -74,8 +75,6 @@ export class WebCall implements CallSource {
       ...webWriting,
       convert: protocol.convert,
     });
-    // The writer limits stalls itself, without restarting a timer on every write.
-    if ('stream' in request) request.stream.setTimeout(0);
   }
 
   readonly onClose = (callback: () => void): void => {
@@ -91,11 +90,11 @@ export class WebCall implements CallSource {
   /** Starts the call. It never throws. */
   serve(): void {
     const { input } = this.#exchange;
-    const { limits, timers } = this.#environment;
+    const { limits } = this.#environment;
     this.#exchange.onClose(() => this.#closed());
     this.#call.values.set(pushKey, (response, onLeft) => this.#push(response, onLeft));
     if (this.#call.admit(this.#protocol.timeoutMs).isOver) return;
-    this.#timer = timers.after(limits.requestTimeoutMs, () =>
+    this.#timer = afterRunning(this.#environment, limits.requestTimeoutMs, () =>
       this.#call.fail(noRequestWithin(limits.requestTimeoutMs)),
     );
     input.on('data', (chunk: Buffer) => this.#guard(() => this.#protocol.receive(chunk)));

@@ -27,13 +27,14 @@ import { LimitExceeded } from '../conditions/limit-exceeded.ts';
 import type { DomainError } from '../errors/errors.ts';
 import { deferred } from '../portable.ts';
 import type { Clock, Timer, Timers } from '../ports/ports.ts';
+import { runningMs } from '../ports/running-time.ts';
 import { CountedBuffers, type Span, spanOf, spansOf } from './counted-buffers.ts';
 import { ordinaryBufferBytesMax } from './large-buffers.ts';
 
 export interface MessageBudgetOptions {
   readonly bytesMax: number;
   readonly patienceMs: number;
-  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly clock: Pick<Clock, 'monotonicMs' | 'runningMs'>;
   readonly timers: Pick<Timers, 'after'>;
   /** Called when a claim starts to wait. */
   readonly onWait?: () => void;
@@ -41,7 +42,7 @@ export interface MessageBudgetOptions {
 
 /** The call that a message is sent to. */
 export interface Recipient {
-  /** When its client last took a part of a message, on the monotonic clock. */
+  /** When its client last took a part of a message, in running time. */
   readonly readAtMs?: number | undefined;
   readonly giveUp?: ((reason: DomainError) => void) | undefined;
 }
@@ -222,7 +223,7 @@ export class MessageBudget {
 
   #evictUntil(isEnough: () => boolean, factor: number, helps: (entry: Entry) => boolean): boolean {
     const { clock, patienceMs } = this.#options;
-    const nowMs = clock.monotonicMs();
+    const nowMs = runningMs(clock);
     for (const entry of this.#entries) {
       if (nowMs - entry.sinceMs < factor * patienceMs) return false;
       const { recipient, sinceMs } = entry;
@@ -305,7 +306,7 @@ export class MessageBudget {
     connection.bytes += entry.addedBytes;
     this.#entries.delete(entry);
     if (entry.bytes === 0) return;
-    entry.sinceMs = this.#options.clock.monotonicMs();
+    entry.sinceMs = runningMs(this.#options.clock);
     this.#entries.add(entry);
   }
 }

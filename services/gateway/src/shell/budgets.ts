@@ -18,7 +18,7 @@ type Caller = Pick<RawContext, 'connection' | 'values'>;
 
 interface BudgetsOptions {
   readonly limits: Pick<GatewayConfig['limits'], 'answer-bytes' | 'answer-patience-ms'>;
-  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly limitLog: LimitLog;
 }
