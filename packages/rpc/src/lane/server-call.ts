@@ -115,7 +115,9 @@ export class ServerCall implements CallSource {
     const onLarge = (bytes: number): void => void this.#pauseForMemory(bytes);
     const compressed = this.#gzip?.marked;
     const request = new SingleRequest(readMaxBytes, { buffers, letGo: letGoOfChunk, compressed, onLarge });
-    this.#timer = afterRunning(this.#environment, requestTimeoutMs, () => this.#call.fail(noRequestWithin(requestTimeoutMs)));
+    this.#timer = afterRunning(this.#environment, requestTimeoutMs, () =>
+      this.#call.fail(noRequestWithin(requestTimeoutMs)),
+    );
     this.#read(
       (chunk) => request.push(chunk),
       () => void this.#run(request.finish()),

@@ -1,8 +1,8 @@
 /** Where a `ResponseWriter` writes: an HTTP/2 stream, or the response of an HTTP/1.1 connection. */
 import type { ServerHttp2Stream } from 'node:http2';
 import type { Writable } from 'node:stream';
-import { peerDeadline } from './peer-deadline.ts';
 import { connectionOfSession, type PeerConnection } from './connection.ts';
+import { peerDeadline } from './peer-deadline.ts';
 import { markAbandoned } from './server-ends.ts';
 
 export interface Outlet {

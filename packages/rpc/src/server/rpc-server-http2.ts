@@ -11,7 +11,6 @@
 import * as http2 from 'node:http2';
 import type { Socket } from 'node:net';
 import { type Logger, TokenBucket } from '@fleetmq/shared';
-import { peerDeadline } from './peer-deadline.ts';
 import { headerBytes } from '../lane/client-headers.ts';
 import { letGoOfStream } from '../lane/closed-stream.ts';
 import type { Lane } from '../lane/server.ts';
@@ -25,6 +24,7 @@ import {
 } from './connection.ts';
 import { isAged, limitAge } from './connection-age.ts';
 import { relayOf, sendGoAwayNotice } from './goaway-notice.ts';
+import { peerDeadline } from './peer-deadline.ts';
 import type { ListenerLimits, NodeHandler } from './rpc-server-limits.ts';
 import { markAbandoned } from './server-ends.ts';
 
