@@ -351,6 +351,14 @@ export const DurationField = {
   nanos: 2 as Field<2, 'varint'>,
 } as const;
 
+/** rustmq.broker.FoundRecord */
+export const FoundRecordField = {
+  key: 1 as Field<1, 'bytes'>,
+  offset: 2 as Field<2, 'varint'>,
+  appendTimeMs: 3 as Field<3, 'varint'>,
+  frame: 4 as Field<4, 'bytes'>,
+} as const;
+
 /** rustmq.broker.IdleMember */
 export const IdleMemberField = {
   groupId: 1 as Field<1, 'bytes'>,
@@ -364,6 +372,23 @@ export const IdleMemberField = {
 export const KeepMembersRequestField = {
   version: 1 as Field<1, 'bytes'>,
   members: 2 as Field<2, 'bytes'>,
+} as const;
+
+/** rustmq.broker.KeyRangeResult */
+export const KeyRangeResultField = {
+  errorCode: 1 as Field<1, 'varint'>,
+  errorMessage: 2 as Field<2, 'bytes'>,
+  resumeOffset: 3 as Field<3, 'varint'>,
+  records: 4 as Field<4, 'bytes'>,
+  continuation: 5 as Field<5, 'bytes'>,
+  reachedOffset: 6 as Field<6, 'varint'>,
+  logStartOffset: 7 as Field<7, 'varint'>,
+  endOffset: 8 as Field<8, 'varint'>,
+} as const;
+
+/** rustmq.broker.LookUpKeysResponse */
+export const LookUpKeysResponseField = {
+  results: 1 as Field<1, 'bytes'>,
 } as const;
 
 /** rustmq.broker.ReplicateDataRequest */

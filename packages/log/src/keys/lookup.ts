@@ -356,7 +356,8 @@ class Lookup {
   #emit(record: FoundRecord): void {
     if (!this.#budget.admit(record)) throw interruption;
     // The frame shares its memory with the other matches of its batch, in a buffer of the batch's size.
-    this.#records.push({ ...record, frame: record.frame.slice() });
+    const { frame } = record;
+    this.#records.push(2 * frame.length > frame.buffer.byteLength ? record : { ...record, frame: frame.slice() });
     this.#count++;
   }
 

@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { encodeJson, longJsonLength } from './long-json.ts';
 
-test('the pieces mean what JSON.stringify writes, and a long string is one buffer', () => {
+test('the pieces mean what JSON.stringify writes, and a long string is one buffer', async () => {
   const long = fc
     .string({ unit: 'binary', minLength: 1 })
     .map((text) => `x${text}`.repeat(longJsonLength / text.length + 1));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue(), long, (other, text) => {
       const value = { other, items: [{ text }, text] };
       const pieces = encodeJson(value);

@@ -1,14 +1,18 @@
 /** KeyIndexService, on the internal listener only. */
 import { KeyIndexService } from '@fleetmq/gen/broker/keys';
-import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
-import { keyLookupOf, rangeResultToProto } from '../wire/keys.ts';
+import { readVersion } from '@fleetmq/metadata';
+import { type RawContext, readRequestField, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
+import { decodeRequest } from '@fleetmq/rpc/internal';
+import { encodeLookupResults, keyLookupOf } from '../wire/keys.ts';
 import type { RpcContext } from './context.ts';
 
+const method = KeyIndexService.method.lookUpKeys;
+
 export function keyIndexRoutes({ keyLookups }: RpcContext): ServiceRoutes {
-  return typedRoutes(KeyIndexService, {
-    async lookUpKeys(request, { signal }) {
-      const results = await keyLookups.lookUp(keyLookupOf(request), signal);
-      return { results: results.map((result) => rangeResultToProto(result, request.omitsFrames)) };
-    },
-  });
+  async function lookUpKeys(bytes: Uint8Array, { signal }: RawContext): Promise<Uint8Array> {
+    readRequestField(method, bytes, 'version', readVersion);
+    const request = decodeRequest(method, bytes);
+    return encodeLookupResults(await keyLookups.lookUp(keyLookupOf(request), signal), request.omitsFrames);
+  }
+  return serviceRoutes(KeyIndexService, { lookUpKeys }, {});
 }

@@ -75,7 +75,7 @@ function internalRoutes(context: RpcContext): readonly ServiceRoutes[] {
     kafkaGroupRoutes(context),
     kafkaTransactionRoutes(context),
     producerStateRoutes(context),
-    onLane(keyIndexRoutes(context)),
+    keyIndexRoutes(context),
     queueRoutes(context),
     queuePeerRoutes(context),
     suspicionRoutes(context),

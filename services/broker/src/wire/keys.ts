@@ -1,13 +1,7 @@
 /** Converts the messages of LookUpKeys (broker/keys.proto). A continuation only narrows its request, so it needs no signature. */
-import type { MessageInitShape } from '@bufbuild/protobuf';
-import {
-  type KeyRange,
-  type KeyRangeResultSchema,
-  type LookUpKeysRequest,
-  LookupOrder,
-} from '@fleetmq/gen/broker/keys';
+import { type KeyRange, type LookUpKeysRequest, LookupOrder } from '@fleetmq/gen/broker/keys';
 import type { KeySelection } from '@fleetmq/gen/client/keys';
-import type { ErrorCode } from '@fleetmq/gen/common/errors';
+import { FoundRecordField, KeyRangeResultField, LookUpKeysResponseField } from '@fleetmq/gen/internal';
 import {
   type FoundRecord,
   KeyRanges,
@@ -53,7 +47,6 @@ const prefixesMax = 32;
 const responseBytesMax = 3 * 1024 * 1024;
 const continuationVersion = 1;
 const continuationBytesMax = 2 * selectedKeyBytesMax;
-const nothing: Uint8Array = new Uint8Array(0);
 
 const orders = new Map<LookupOrder, KeyLookup['order']>([
   [LookupOrder.OLDEST_FIRST, 'oldest-first'],
@@ -77,27 +70,40 @@ export function keyLookupOf(request: LookUpKeysRequest): KeyLookup {
   };
 }
 
-export function rangeResultToProto(
-  result: RangeResult,
-  omitsFrames: boolean,
-): MessageInitShape<typeof KeyRangeResultSchema> {
+/** Returns a LookUpKeysResponse. The protobuf library would copy each frame once for each level of nesting. */
+export function encodeLookupResults(results: readonly RangeResult[], omitsFrames: boolean): Uint8Array {
+  const frameBytes = omitsFrames
+    ? 0
+    : results
+        .flatMap(({ records }) => records)
+        .reduce((sum, { key, frame }) => sum + key.length + frame.length + 48, 0);
+  const writer = new WireWriter(frameBytes + 256 * results.length);
+  for (const result of results) {
+    const start = writer.beginMessage(LookUpKeysResponseField.results);
+    writeRangeResult(writer, result, omitsFrames);
+    writer.endMessage(start);
+  }
+  return writer.finish();
+}
+
+function writeRangeResult(writer: WireWriter, result: RangeResult, omitsFrames: boolean): void {
   const { error, continuation } = result;
   const { errorCode = 0, errorMessage = '' } = error === undefined ? {} : toResultError(error);
-  return {
-    errorCode: errorCode as ErrorCode,
-    errorMessage,
-    resumeOffset: BigInt(error instanceof UnreadableFrameError ? error.resumeOffset : 0),
-    records: result.records.map(({ key, offset, appendTimeMs, frame }) => ({
-      key,
-      offset: BigInt(offset),
-      appendTimeMs: BigInt(appendTimeMs),
-      frame: omitsFrames ? nothing : frame,
-    })),
-    continuation: continuation === undefined ? nothing : encodeContinuation(continuation),
-    reachedOffset: BigInt(result.reachedOffset),
-    logStartOffset: BigInt(result.logStartOffset),
-    endOffset: BigInt(result.endOffset),
-  };
+  writer.varintField(KeyRangeResultField.errorCode, errorCode);
+  writer.textField(KeyRangeResultField.errorMessage, errorMessage);
+  writer.varintField(KeyRangeResultField.resumeOffset, error instanceof UnreadableFrameError ? error.resumeOffset : 0);
+  for (const { key, offset, appendTimeMs, frame } of result.records) {
+    const start = writer.beginMessage(KeyRangeResultField.records);
+    writer.bytesField(FoundRecordField.key, key);
+    writer.varintField(FoundRecordField.offset, offset);
+    writer.varintField(FoundRecordField.appendTimeMs, appendTimeMs);
+    if (!omitsFrames) writer.bytesField(FoundRecordField.frame, frame);
+    writer.endMessage(start);
+  }
+  if (continuation !== undefined) writer.bytesField(KeyRangeResultField.continuation, encodeContinuation(continuation));
+  writer.varintField(KeyRangeResultField.reachedOffset, result.reachedOffset);
+  writer.varintField(KeyRangeResultField.logStartOffset, result.logStartOffset);
+  writer.varintField(KeyRangeResultField.endOffset, result.endOffset);
 }
 
 function keysOf(selection: KeySelection | undefined): KeyRanges {

@@ -4,6 +4,7 @@
  */
 import type { TopicImage } from '@fleetmq/metadata';
 import { concatBytes } from '@fleetmq/shared';
+import { ordinaryBufferBytesMax } from '@fleetmq/shared/internal';
 import { LRUCache } from 'lru-cache';
 import { valueAgeMaxMs } from '../../domain/cache-age.ts';
 import { NewestPage, type PlacedRecord } from '../../domain/keys/newest.ts';
@@ -107,6 +108,8 @@ function onlyAdds({ records, reached, start, end }: Found, { logStarts, endOffse
 
 /** The records of a lookup are views of a response, which may be far larger. */
 function withOwnBytes(page: Kept): Kept {
+  // Such a record fills its response.
+  if (page.records.length === 1 && sizeOf(page, '') > ordinaryBufferBytesMax) return page;
   const bytes = concatBytes(page.records.map(({ record }) => record.encoded));
   let end = 0;
   const records = page.records.map(({ partition, record }) => {
