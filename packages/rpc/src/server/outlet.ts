@@ -4,6 +4,7 @@ import type { Writable } from 'node:stream';
 import { connectionOfSession, type PeerConnection } from './connection.ts';
 import { peerDeadline } from './peer-deadline.ts';
 import { markAbandoned } from './server-ends.ts';
+import { roundsOf, type SliceRounds } from './slice-rounds.ts';
 
 export interface Outlet {
   readonly connection: PeerConnection;
@@ -12,6 +13,8 @@ export interface Outlet {
   readonly isGone: boolean;
   /** How much the client lets the server send before it has read anything. */
   readonly windowBytes: number;
+  /** Present if other calls share the connection. */
+  readonly rounds?: SliceRounds | undefined;
 }
 
 /** RFC 9113, section 6.9.2. */
@@ -27,6 +30,9 @@ export function streamOutlet(stream: ServerHttp2Stream, connection: PeerConnecti
     },
     get windowBytes(): number {
       return windowOf(stream);
+    },
+    get rounds(): SliceRounds | undefined {
+      return roundsOf(stream.session);
     },
   };
 }

@@ -7,7 +7,7 @@
  */
 import { assert, type DomainError, type Timer } from '@fleetmq/shared';
 import { afterRunning, type Claim, LimitExceeded, runningMs } from '@fleetmq/shared/internal';
-import type { Call } from '../call/call.ts';
+import { type Call, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
 import type { OnLeft } from '../call/push.ts';
 import {
@@ -50,6 +50,7 @@ interface Sending {
   readonly onLeft: OnLeft | undefined;
   readonly stall: Timer;
   readonly slices: Iterator<Uint8Array[], void>;
+  readonly leaveRounds: (() => void) | undefined;
   readonly isLast: boolean;
   leftBytes: number;
 }
@@ -125,8 +126,9 @@ export class ResponseWriter {
     const { stallMs } = this.#environment.limits;
     const stall = afterSilence(call, this.#environment, stallMs, () => call.giveUp?.(notRead(stallMs)));
     const slices = slicesOf(piecesOf(frame), this.#sliceBytes());
-    this.#sending = { frame, claim, onLeft, stall, slices, isLast, leftBytes: messageLength(frame) };
-    this.#writeSlice(this.#sending);
+    const leaveRounds = this.#outlet.rounds?.join();
+    this.#sending = { frame, claim, onLeft, stall, slices, leaveRounds, isLast, leftBytes: messageLength(frame) };
+    this.#scheduleSlice(this.#sending);
   }
 
   /** A client reports what it has read after about half of its window, so smaller slices would show nothing more. */
@@ -139,8 +141,18 @@ export class ResponseWriter {
     return Math.max(sliceBytesMin, Math.min(sliceBytes, Math.floor(windowBytes / 2)));
   }
 
+  #scheduleSlice(sending: Sending): void {
+    const { rounds } = this.#outlet;
+    if (rounds === undefined) this.#writeSlice(sending);
+    else rounds.schedule(() => this.#writeSlice(sending));
+  }
+
   #writeSlice(sending: Sending): void {
-    const { output } = this.#outlet;
+    const { output, isGone } = this.#outlet;
+    if (isGone || sending !== this.#sending) {
+      this.#onWritten(sending, cancelledByClient);
+      return;
+    }
     const { convert } = this.#options;
     const slice = sending.slices.next().value as Uint8Array[];
     sending.leftBytes -= messageLength(slice);
@@ -168,7 +180,7 @@ export class ResponseWriter {
     }
     this.#call.readAtMs = runningMs(this.#environment.clock);
     if (sending.leftBytes > 0) {
-      this.#writeSlice(sending);
+      this.#scheduleSlice(sending);
       return;
     }
     discardMessage(sending.frame);
@@ -180,6 +192,7 @@ export class ResponseWriter {
     this.#sending = undefined;
     this.#whenIdle = undefined;
     sending?.stall.cancel();
+    sending?.leaveRounds?.();
     sending?.claim?.release(wasSent);
     next?.();
     sending?.onLeft?.(wasSent);

@@ -6,6 +6,7 @@ import { connectionOf, type PeerConnection, whenClosed } from '../server/connect
 import { type Outlet, resetStream, windowOf } from '../server/outlet.ts';
 import type { NodeHandler } from '../server/rpc-server-limits.ts';
 import { markAbandoned } from '../server/server-ends.ts';
+import { roundsOf, type SliceRounds } from '../server/slice-rounds.ts';
 
 export interface Exchange extends Outlet {
   readonly input: Readable;
@@ -45,6 +46,10 @@ class Http2Exchange implements Exchange {
 
   get windowBytes(): number {
     return windowOf(this.output);
+  }
+
+  get rounds(): SliceRounds | undefined {
+    return roundsOf(this.output.session);
   }
 
   get hasBegun(): boolean {
