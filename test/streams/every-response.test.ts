@@ -94,7 +94,7 @@ const whenNothingIsUnread = (server) =>
 async function gather(responseBytes, arrive) {
   const wave = (count) => {
     const begun = Promise.all(Array.from({ length: count }, arrive));
-    return Promise.race([begun.then(() => true), sleep(2_000, false, { ref: false })]);
+    return Promise.race([begun.then(() => true), sleep(700, false, { ref: false })]);
   };
   let left = responseBytes < mib / 2 ? 100 : Math.ceil(limitBytes / responseBytes);
   for (let isServed = true; isServed && left > 0; left -= 5) isServed = await wave(5);

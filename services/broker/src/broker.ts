@@ -296,6 +296,8 @@ async function openListeners(
       listen: config.listen.internal,
       services: telemetry.traced('internal', brokerRoutes(node, 'internal')),
       limits: { ...internalLimits, stallMs: limits.stallMs, drainMs: limits.drainMs },
+      // A gateway's connection carries the calls of all its clients.
+      claimFor: (call) => node.budgets.responses.claim(call),
     }),
   };
 }

@@ -189,7 +189,6 @@ export const unaryRows = [
       );
     },
     request: ({ name }) => ({ groupId: name }),
-    hasText: true,
   },
   {
     method: consumer.listGroups,

@@ -14,6 +14,7 @@ import type { QueueRunner } from '../shell/queues/queue-runner.ts';
 import type { Poll } from '../shell/queues/waiting-polls.ts';
 import { type Polled, pollQueuesResponse, pollResponse, reportsFromProto } from '../wire/queue.ts';
 import type { RpcContext } from './context.ts';
+import { turnToEncode } from './job-responses.ts';
 
 /** How a request waits, in its own call or in a session. */
 export interface Waiting {
@@ -43,6 +44,8 @@ export async function pollOne(context: RpcContext, request: PollJobsRequest, wai
       },
     },
   );
+  const turn = turnToEncode(context.timers, polled.jobs);
+  if (turn !== undefined) await turn;
   const response = encode(context, runner, polled, Math.floor(leasedAtMs - arrivedAtMs));
   countDelivery(context, runner, polled, response);
   return { response, atMs: leasedAtMs };
@@ -56,6 +59,10 @@ export async function pollMany(context: RpcContext, request: PollQueuesRequest, 
   context.assertServing();
   const polls = request.polls.map((each) => admit(context, each, rights, request.overQuota));
   const outcomes = await pollTogether(polls, context.timers);
+  await turnToEncode(
+    context.timers,
+    outcomes.flatMap((outcome) => (isDomainError(outcome) ? [] : outcome.jobs)),
+  );
   let bytes = 0;
   const responses = outcomes.map((outcome, index) => {
     if (isDomainError(outcome)) return failedPollResponse(outcome);

@@ -60,6 +60,7 @@ import { erasureCursorFromProto, erasureCursorToProto, erasurePhase } from '../w
 import { extentFromProto, readFromProto, resultToProto } from '../wire/queue-reads.ts';
 import type { RpcContext } from './context.ts';
 import { streamCalls } from './erasure.ts';
+import { turnToEncode } from './job-responses.ts';
 import { pollMany, pollOne, type Waiting } from './queue-polls.ts';
 import { scheduleCalls } from './queue-schedules.ts';
 import { serveWaits } from './queue-waits.ts';
@@ -311,6 +312,7 @@ async function awaitResults(
     clock,
     timers,
   });
+  await turnToEncode(timers, ended);
   // An ACL may have been removed during the wait.
   rights.require('READ', 'topic', queue);
   return awaitResponse(ended, localId);

@@ -68,7 +68,7 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
     adminRoutes(node),
     streamingRoutes(node),
     node.logins.routes,
-  ].map((each) => withWaitingRawReads(each, node.budgets));
+  ].map((each) => withWaitingRawReads(each, node));
   node.conditions.watch(() => scopedLimits.findings(node.conditions.node));
   const protect = (all: readonly ServiceRoutes[]): readonly ServiceRoutes[] =>
     protectClientRoutes(
@@ -76,6 +76,6 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
       node.logins,
       all.map((each) => scopedLimits.applyTo(each)),
     );
-  const guarded = protect(routes).map((each) => withWaitingTypedReads(each, node.budgets));
+  const guarded = protect(routes).map((each) => withWaitingTypedReads(each, node));
   return [...guarded, ...protect([feedRoutes(node, guarded)])];
 }

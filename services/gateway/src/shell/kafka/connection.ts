@@ -265,8 +265,9 @@ export class KafkaConnection {
     this.#refusedBytes = 0;
     await pause(node.ports.timers, memoryWaitMs, socket.closed, (wake) => {
       void waiting.then(wake);
-      return () => ending.abort();
+      return () => undefined;
     });
+    ending.abort();
   }
 
   async #write(pieces: readonly Uint8Array[]): Promise<void> {
