@@ -62,5 +62,11 @@ export function limitRequest(request: IncomingMessage, response: ServerResponse,
     if (!response.headersSent && socket.writable) socket.write(timedOut);
     socket.destroy();
   });
-  request.once('close', () => timer.cancel());
+  // A request that is incomplete when its response ends may never close.
+  const stop = (): void => {
+    timer.cancel();
+    socket.off('close', stop);
+  };
+  request.once('close', stop);
+  socket.once('close', stop);
 }

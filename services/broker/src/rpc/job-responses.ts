@@ -9,7 +9,10 @@ import type { JobView } from '../wire/queue.ts';
 const bulkBytes = 128 * 1024;
 
 /** Await a result that is not undefined just before encoding the jobs. It makes a large response bulk work. */
-export function turnToEncode(timers: Timers, jobs: readonly Pick<JobView, 'record' | 'result'>[]): Promise<void> | undefined {
+export function turnToEncode(
+  timers: Timers,
+  jobs: readonly Pick<JobView, 'record' | 'result'>[],
+): Promise<void> | undefined {
   let bytes = 0;
   for (const { record, result } of jobs) bytes += (record?.length ?? 0) + (result?.length ?? 0);
   return bytes < bulkBytes ? undefined : nextSlice(timers);

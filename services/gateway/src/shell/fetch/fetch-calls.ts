@@ -14,7 +14,7 @@ import { storedInflationLimits } from '@fleetmq/record';
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { chunksOf, DomainError, isDomainError, type Lease, whenAborted } from '@fleetmq/shared';
-import { afterRunning, runningMs } from '@fleetmq/shared/internal';
+import { runningMs } from '@fleetmq/shared/internal';
 import type { Leader } from '../../domain/locate.ts';
 import {
   type Failure,
@@ -78,7 +78,7 @@ interface Group {
 const deadlineDefaultMs = 60_000;
 /** Even a fetch that does not long-poll waits this long for a leader to be found. */
 export const patienceMs = 500;
-/** How much later, in running time, than the requested wait a leader's response to a long poll may arrive. */
+/** How much later than the requested wait a leader's response to a long poll may arrive. After a pause, the poll is retried. */
 const graceMs = 2_000;
 /** A fetch without records waits at least this long for those being loaded, because an empty response looks like the end. */
 const storeWaitMs = 2_000;
@@ -345,8 +345,11 @@ class PartitionsFetch {
     const { leader, slots, lateReads } = group;
     const entries = slots.map((slot) => slot.entry);
     const message = joinRequest(this.#ask.common, entries, encodeBudget(budget));
+    const timeoutMs = Math.min(Math.max(1, this.#budgetMs - this.#spentMs()), budget.maxWaitMs + graceMs);
+    const options = { signal, timeoutMs, headers: forwardedHeaders(this.#context) };
     const send = async (): Promise<readonly Result[]> => {
-      const answer = await this.#call(leader, message, budget.maxWaitMs + graceMs, signal);
+      const { fetch: method } = ConsumerService.method;
+      const answer = await this.#upstreams.transportTo(leader).rawUnary(method, message, options);
       const lease = this.#upstreams.leaseOf(answer);
       // A late response outlives this fetch.
       if (lease !== undefined && !group.isLate) this.leases.push(lease);
@@ -366,24 +369,6 @@ class PartitionsFetch {
       if (signal.aborted) return;
       if (isRefusedWhole(thrown)) throw thrown;
       for (const slot of slots) takeFailure(slot, thrown);
-    }
-  }
-
-  /** Rejects with TIMEOUT at the caller's deadline, or once the leader has not responded for `withinMs` of running time. */
-  async #call(leader: Leader, message: RawMessage, withinMs: number, signal: AbortSignal): Promise<Uint8Array> {
-    signal.throwIfAborted();
-    const ending = new AbortController();
-    const stopListening = whenAborted(signal, () => ending.abort(signal.reason));
-    const timer = afterRunning(this.#upstreams, withinMs, () => {
-      ending.abort(new DomainError('TIMEOUT', `its leader did not respond within ${Math.round(withinMs)} ms`));
-    });
-    const timeoutMs = Math.max(1, this.#budgetMs - this.#spentMs());
-    const options = { signal: ending.signal, timeoutMs, headers: forwardedHeaders(this.#context) };
-    try {
-      return await this.#upstreams.transportTo(leader).rawUnary(ConsumerService.method.fetch, message, options);
-    } finally {
-      timer.cancel();
-      stopListening();
     }
   }
 
