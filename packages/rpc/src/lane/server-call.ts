@@ -14,7 +14,7 @@ import type { CallEnvironment } from '../call/environment.ts';
 import { previousAttemptsHeader } from '../call/retry-policy.ts';
 import { headerReader, type RawRoute, streamsRequests } from '../call/routes.ts';
 import { connectionOfSession, type PeerConnection } from '../server/connection.ts';
-import { resetStream, streamOutlet } from '../server/outlet.ts';
+import { resetStream, StreamOutlet } from '../server/outlet.ts';
 import { afterSilence, ResponseWriter } from '../server/response-writer.ts';
 import { afterPoll } from './after-poll.ts';
 import { frameOf, type RawMessage } from './frames.ts';
@@ -223,7 +223,7 @@ export class ServerCall implements CallSource {
   }
 
   #openWriter(bufferBytes: number): ResponseWriter {
-    const outlet = streamOutlet(this.#stream, this.connection);
+    const outlet = new StreamOutlet(this.connection, this.#stream);
     this.#writer = new ResponseWriter(this.#call, this.#environment, outlet, { bufferBytes });
     return this.#writer;
   }

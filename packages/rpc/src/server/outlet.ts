@@ -21,24 +21,26 @@ export interface Outlet {
 const defaultWindowBytes = 65_535;
 const resetWithinMs = 5_000;
 
-export function streamOutlet(stream: ServerHttp2Stream, connection: PeerConnection): Outlet {
-  return {
-    connection,
-    output: stream,
-    get isGone(): boolean {
-      return stream.destroyed || stream.closed;
-    },
-    get windowBytes(): number {
-      return windowOf(stream);
-    },
-    get rounds(): SliceRounds | undefined {
-      return roundsOf(stream.session);
-    },
-  };
-}
+export class StreamOutlet implements Outlet {
+  readonly connection: PeerConnection;
+  readonly output: ServerHttp2Stream;
 
-export function windowOf({ session }: ServerHttp2Stream): number {
-  return session?.remoteSettings.initialWindowSize ?? defaultWindowBytes;
+  constructor(connection: PeerConnection, stream: ServerHttp2Stream) {
+    this.connection = connection;
+    this.output = stream;
+  }
+
+  get isGone(): boolean {
+    return this.output.destroyed || this.output.closed;
+  }
+
+  get windowBytes(): number {
+    return this.output.session?.remoteSettings.initialWindowSize ?? defaultWindowBytes;
+  }
+
+  get rounds(): SliceRounds | undefined {
+    return roundsOf(this.output.session);
+  }
 }
 
 /**

@@ -13,7 +13,7 @@ const budget = new MessageBudget({ bytesMax: 2 ** 20, patienceMs: 60_000, clock:
 const releases = [];
 function claimFor({ connection }) {
   const claim = budget.claim(connection);
-  const { release } = claim;
+  const release = claim.release.bind(claim);
   claim.release = (wasRead) => {
     if (claim.bytes > 0) releases.push([claim.bytes > text.length, wasRead]);
     release(wasRead);

@@ -243,6 +243,8 @@ class Listener {
       const connection = describeConnection(socket, protocol);
       const { connectionAge } = this.#limits;
       if (connectionAge !== undefined) limitAge(connection, connectionAge.maxMs);
+      // Each pipelined request waits for the socket to close.
+      socket.setMaxListeners(0);
       this.#http1.emit('connection', socket);
     }
   }

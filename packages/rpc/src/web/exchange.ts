@@ -3,10 +3,9 @@ import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:
 import { constants, type ServerHttp2Stream } from 'node:http2';
 import type { Readable } from 'node:stream';
 import { connectionOf, type PeerConnection, whenClosed } from '../server/connection.ts';
-import { type Outlet, resetStream, windowOf } from '../server/outlet.ts';
+import { type Outlet, resetStream, StreamOutlet } from '../server/outlet.ts';
 import type { NodeHandler } from '../server/rpc-server-limits.ts';
 import { markAbandoned } from '../server/server-ends.ts';
-import { roundsOf, type SliceRounds } from '../server/slice-rounds.ts';
 
 export interface Exchange extends Outlet {
   readonly input: Readable;
@@ -28,28 +27,13 @@ export function exchangeOf(...[request, response]: Parameters<NodeHandler>): Exc
   return new Http1Exchange(connection, request, response as ServerResponse);
 }
 
-class Http2Exchange implements Exchange {
-  readonly connection: PeerConnection;
+class Http2Exchange extends StreamOutlet implements Exchange {
   readonly input: ServerHttp2Stream;
-  readonly output: ServerHttp2Stream;
 
   constructor(connection: PeerConnection, stream: ServerHttp2Stream) {
-    this.connection = connection;
+    super(connection, stream);
     this.input = stream;
-    this.output = stream;
     stream.setTimeout(0);
-  }
-
-  get isGone(): boolean {
-    return this.output.destroyed || this.output.closed;
-  }
-
-  get windowBytes(): number {
-    return windowOf(this.output);
-  }
-
-  get rounds(): SliceRounds | undefined {
-    return roundsOf(this.output.session);
   }
 
   get hasBegun(): boolean {

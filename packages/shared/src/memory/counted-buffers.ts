@@ -7,9 +7,10 @@ import { assert } from '../assert.ts';
 import { BusyMap } from '../collections/busy-collections.ts';
 import { ordinaryBufferBytesMax } from './large-buffers.ts';
 
-/** A part of a buffer. For memory that does not exist yet, any object can stand for the buffer. */
+/** A part of a buffer. */
 export interface Span {
-  readonly buffer: object;
+  /** Undefined for memory that is neither shared nor large. Any object can stand for a buffer that does not exist yet. */
+  readonly buffer: object | undefined;
   readonly bufferBytes: number;
   readonly bytes: number;
 }
@@ -18,7 +19,7 @@ export interface Span {
 const sharedBytesMin = 2_048;
 
 export function spanOf(bytes: number): Span {
-  return { buffer: {}, bufferBytes: bytes, bytes };
+  return { buffer: bytes > ordinaryBufferBytesMax ? {} : undefined, bufferBytes: bytes, bytes };
 }
 
 export function spansOf(views: readonly Uint8Array[]): Span[] {
@@ -65,6 +66,10 @@ export class CountedBuffers {
   }
 
   #change({ buffer, bufferBytes }: Span, bytes: number): void {
+    if (buffer === undefined) {
+      this.#bytes += bytes;
+      return;
+    }
     const before = this.#used.get(buffer) ?? 0;
     const after = before + bytes;
     assert(after >= 0, 'more bytes of a buffer were released than were counted');

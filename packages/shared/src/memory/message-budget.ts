@@ -69,14 +69,48 @@ interface Connection {
   allowanceBytes: number;
 }
 
-interface Entry {
+/** The budget's side of a claim's methods. */
+interface Ledger {
+  reserve(entry: Entry, bytes: number): boolean;
+  wait(entry: Entry, bytes: number, signal: AbortSignal): Promise<void>;
+  hold(entry: Entry, buffers: readonly Uint8Array[]): boolean;
+  release(entry: Entry, wasRead: boolean | undefined): void;
+}
+
+class Entry implements Claim {
   readonly connection: Connection;
-  spans: readonly Span[];
-  bytes: number;
+  spans: readonly Span[] = [];
+  bytes = 0;
   /** The part of `bytes` that no earlier claim had. */
-  addedBytes: number;
-  sinceMs: number;
+  addedBytes = 0;
+  sinceMs = 0;
   recipient: Recipient | undefined;
+  readonly #ledger: Ledger;
+
+  constructor(ledger: Ledger, connection: Connection) {
+    this.#ledger = ledger;
+    this.connection = connection;
+  }
+
+  reserve(bytes: number): boolean {
+    return bytes === this.bytes || this.#ledger.reserve(this, bytes);
+  }
+
+  wait(bytes: number, signal: AbortSignal): Promise<void> {
+    return this.#ledger.wait(this, bytes, signal);
+  }
+
+  hold(buffers: readonly Uint8Array[]): boolean {
+    return this.#ledger.hold(this, buffers);
+  }
+
+  watch(recipient: Recipient): void {
+    this.recipient = recipient;
+  }
+
+  release(wasRead?: boolean): void {
+    if (this.bytes > 0) this.#ledger.release(this, wasRead);
+  }
 }
 
 interface Waiter {
@@ -112,6 +146,12 @@ export class MessageBudget {
   readonly #waiters = new Set<Waiter>();
   /** The sizes for which a waiter has found no capacity. Later claims of such a size must not pass it. */
   readonly #blocked = new Set<Size>();
+  readonly #ledger: Ledger = {
+    reserve: (entry, bytes) => this.#reserve(entry, bytes) === undefined,
+    wait: (entry, bytes, signal) => this.#wait(entry, bytes, signal),
+    hold: (entry, buffers) => this.#hold(entry, spansOf(buffers)),
+    release: (entry, wasRead) => this.#release(entry, wasRead),
+  };
   #prefersNewest = false;
   #check: { readonly timer: Timer; readonly delayMs: number } | undefined;
 
@@ -126,20 +166,7 @@ export class MessageBudget {
 
   /** `owner` is the caller's connection, or any object that stands for it. */
   claim(owner: object): Claim {
-    const connection = this.#connectionOf(owner);
-    const entry: Entry = { connection, spans: [], bytes: 0, addedBytes: 0, sinceMs: 0, recipient: undefined };
-    return {
-      get bytes(): number {
-        return entry.bytes;
-      },
-      reserve: (bytes) => this.#reserve(entry, bytes) === undefined,
-      wait: (bytes, signal) => this.#wait(entry, bytes, signal),
-      hold: (buffers) => this.#hold(entry, spansOf(buffers)),
-      watch: (recipient) => {
-        entry.recipient = recipient;
-      },
-      release: (wasRead) => this.#release(entry, wasRead),
-    };
+    return new Entry(this.#ledger, this.#connectionOf(owner));
   }
 
   /** Returns how large a connection's next response should be. Responses shrink as the memory fills, so that few have to wait. */
@@ -163,14 +190,15 @@ export class MessageBudget {
   }
 
   #connectionOf(owner: object): Connection {
-    const connection = this.#connections.get(owner) ?? { bytes: 0, allowanceBytes: firstAllowanceBytes };
+    const known = this.#connections.get(owner);
+    if (known !== undefined) return known;
+    const connection = { bytes: 0, allowanceBytes: firstAllowanceBytes };
     this.#connections.set(owner, connection);
     return connection;
   }
 
   /** Returns undefined if it has succeeded. */
   #reserve(entry: Entry, bytes: number): Shortage | undefined {
-    if (bytes === entry.bytes) return undefined;
     const grows = bytes > entry.bytes;
     if (grows && this.#blocked.has(sizeClassOf(bytes))) return 'total';
     const before = entry.spans;
@@ -239,7 +267,7 @@ export class MessageBudget {
 
   async #wait(entry: Entry, bytes: number, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
-    this.#release(entry, undefined);
+    entry.release();
     if (this.#reserve(entry, bytes) === undefined) return;
     const { promise, resolve, reject } = deferred<void>();
     const waiter = { entry, bytes, grant: resolve };
@@ -286,7 +314,6 @@ export class MessageBudget {
 
   #release(entry: Entry, wasRead: boolean | undefined): void {
     const { connection, bytes } = entry;
-    if (bytes === 0) return;
     if (wasRead === true) connection.allowanceBytes = Math.max(connection.allowanceBytes, allowanceGrowth * bytes);
     if (wasRead === false) connection.allowanceBytes = firstAllowanceBytes;
     entry.recipient = undefined;
