@@ -1,0 +1,90 @@
+/** A read that finds the memory for responses full is dropped and repeated. Its caller notices only a delay. */
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { startFleet } from '@fleetmq/testkit';
+import { textOf } from '../large-records/testing/records.ts';
+import { Stream, transports } from '../streams/testing/transports.ts';
+import { recordsOf, stubsOf } from '../stubs/testing/stubs.ts';
+
+const gateway = { 'limits.answer-bytes': '1 MiB', 'limits.fetch-bytes': '512 KiB', 'limits.answer-patience-ms': '1h' };
+const fleet = await startFleet({ controllers: 1, brokers: 1, settings: { gateway } });
+after(() => fleet[Symbol.asyncDispose]());
+const { admin } = fleet.client;
+const texts = Array.from({ length: 12 }, (_, index) => textOf(String(index), 300_000));
+
+async function fill(topic, values = texts) {
+  const producer = fleet.client.producer({ compression: 'none' });
+  for (const text of values) await producer.send(topic, text, { key: 'k' });
+}
+
+await admin.topics.create('unread', { partitions: 1 });
+await fill('unread', [textOf('', 700_000)]);
+
+/** Starts the call while an unread response takes the memory, and frees that once `isWaiting` holds. */
+async function behindUnread(call, isWaiting) {
+  const request = { topic: 'unread', keys: ['k'] };
+  using unread = new Stream(transports[0], MessageService.method.history, {
+    url: fleet.url,
+    request,
+    reader: () => undefined,
+  });
+  await unread.begun;
+  let hasEnded = false;
+  const result = call().finally(() => (hasEnded = true));
+  await waitFor('the first read', isWaiting, { retryErrors: true });
+  assert.ok(!hasEnded);
+  unread[Symbol.dispose]();
+  return await result;
+}
+
+test("a group's first Pull joins once", async () => {
+  using rpc = stubsOf(fleet.url);
+  await admin.topics.create('pulled', { partitions: 1 });
+  await fill('pulled', texts.slice(0, 1));
+  const members = async () => (await rpc.DescribeGroup({ groupId: 'billing' })).members;
+  const { messages } = await behindUnread(
+    () => rpc.Pull({ topic: 'pulled', group: 'billing', asText: true }),
+    async () => (await members()).length > 0,
+  );
+  assert.deepEqual([messages.map(({ text }) => text === texts[0]), (await members()).length], [[true], 1]);
+});
+
+test("a worker's first Work gets the job that it has leased, in its first attempt", async () => {
+  using rpc = stubsOf(fleet.url);
+  await admin.queues.create('jobs', { partitions: 1 });
+  await fill('jobs', texts.slice(0, 1));
+  const { jobs } = await behindUnread(
+    () => rpc.Work({ queue: 'jobs', asText: true, wait: { seconds: 20 } }),
+    async () => (await rpc.DescribeQueue({ queue: 'jobs' })).runningJobs === 1,
+  );
+  assert.deepEqual(
+    jobs.map(({ text, attempt }) => [text === texts[0], attempt]),
+    [[true, 1]],
+  );
+});
+
+test('subscriptions that together exceed the memory get every record once, in order', async () => {
+  await admin.topics.create('backlog', { partitions: 1 });
+  await fill('backlog');
+  async function subscribe(index) {
+    using rpc = stubsOf(fleet.url);
+    const groupId = `group-${index}`;
+    const joined =
+      index % 2 === 0 && (await rpc.JoinGroup({ groupId, topics: ['backlog'], sessionTimeout: { seconds: 300 } }));
+    const partitions = [{ topicPartition: { topic: 'backlog' }, start: { offset: 0 } }];
+    const call = rpc.Subscribe(
+      joined
+        ? { groupId, memberId: joined.memberId, memberEpoch: joined.memberEpoch, maxUncommitted: 100 }
+        : { partitions },
+    );
+    const offsets = [];
+    for await (const response of call) {
+      offsets.push(...response.partitions.flatMap(recordsOf).map(({ offset }) => offset));
+      if (offsets.length >= texts.length) return offsets;
+    }
+  }
+  const all = await Promise.all(Array.from({ length: 20 }, (_, index) => subscribe(index)));
+  assert.deepEqual(all, Array(20).fill([...texts.keys()]));
+});
