@@ -3,13 +3,14 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { startFleet } from '@fleetmq/testkit';
+import { startTestFleet } from '@fleetmq/testkit';
 import { textOf } from '../large-records/testing/records.ts';
+import { scrape } from '../metrics/testing/scrape.ts';
 import { Stream, transports } from '../streams/testing/transports.ts';
 import { recordsOf, stubsOf } from '../stubs/testing/stubs.ts';
 
-const gateway = { 'limits.answer-bytes': '1 MiB', 'limits.fetch-bytes': '512 KiB', 'limits.answer-patience-ms': '1h' };
-const fleet = await startFleet({ controllers: 1, brokers: 1, settings: { gateway } });
+const gateway = ['--limits.answer-bytes=1MiB', '--limits.fetch-bytes=512KiB', '--limits.answer-patience-ms=1h'];
+const fleet = await startTestFleet({ controllers: 1, brokers: 1, flags: { gateway } });
 after(() => fleet[Symbol.asyncDispose]());
 const { admin } = fleet.client;
 const texts = Array.from({ length: 12 }, (_, index) => textOf(String(index), 300_000));
@@ -22,8 +23,13 @@ async function fill(topic, values = texts) {
 await admin.topics.create('unread', { partitions: 1 });
 await fill('unread', [textOf('', 700_000)]);
 
-/** Starts the call while an unread response takes the memory, and frees that once `isWaiting` holds. */
-async function behindUnread(call, isWaiting) {
+async function isWaiting() {
+  const { sum } = await scrape(fleet.processes.member('gateway').listeners.ops);
+  return sum('fleetmq_gateway_waiting_reads') === 1;
+}
+
+/** Starts the call while an unread response takes the memory, and frees that once the call waits. */
+async function behindUnread(call) {
   const request = { topic: 'unread', keys: ['k'] };
   using unread = new Stream(transports[0], MessageService.method.history, {
     url: fleet.url,
@@ -31,10 +37,8 @@ async function behindUnread(call, isWaiting) {
     reader: () => undefined,
   });
   await unread.begun;
-  let hasEnded = false;
-  const result = call().finally(() => (hasEnded = true));
-  await waitFor('the first read', isWaiting, { retryErrors: true });
-  assert.ok(!hasEnded);
+  const result = call();
+  await waitFor('the call to wait', isWaiting);
   unread[Symbol.dispose]();
   return await result;
 }
@@ -44,10 +48,7 @@ test("a group's first Pull joins once", async () => {
   await admin.topics.create('pulled', { partitions: 1 });
   await fill('pulled', texts.slice(0, 1));
   const members = async () => (await rpc.DescribeGroup({ groupId: 'billing' })).members;
-  const { messages } = await behindUnread(
-    () => rpc.Pull({ topic: 'pulled', group: 'billing', asText: true }),
-    async () => (await members()).length > 0,
-  );
+  const { messages } = await behindUnread(() => rpc.Pull({ topic: 'pulled', group: 'billing', asText: true }));
   assert.deepEqual([messages.map(({ text }) => text === texts[0]), (await members()).length], [[true], 1]);
 });
 
@@ -55,10 +56,7 @@ test("a worker's first Work gets the job that it has leased, in its first attemp
   using rpc = stubsOf(fleet.url);
   await admin.queues.create('jobs', { partitions: 1 });
   await fill('jobs', texts.slice(0, 1));
-  const { jobs } = await behindUnread(
-    () => rpc.Work({ queue: 'jobs', asText: true, wait: { seconds: 20 } }),
-    async () => (await rpc.DescribeQueue({ queue: 'jobs' })).runningJobs === 1,
-  );
+  const { jobs } = await behindUnread(() => rpc.Work({ queue: 'jobs', asText: true, wait: { seconds: 20 } }));
   assert.deepEqual(
     jobs.map(({ text, attempt }) => [text === texts[0], attempt]),
     [[true, 1]],

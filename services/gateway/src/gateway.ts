@@ -241,6 +241,10 @@ function addNodeMetrics(
   addQueryMetrics(metrics, node.queries, evaluator);
   addKeyMetrics(metrics, node.keys);
   observeResponses(metrics, 'fleetmq_gateway', node.budgets);
+  metrics.observed(
+    { name: 'fleetmq_gateway_waiting_reads', help: 'Reads that wait for the memory of their response.' },
+    () => node.budgets.waiting,
+  );
 }
 
 function addQueryMetrics(metrics: MetricsRegistry, queries: Queries, evaluator: ProcessEvaluator): void {

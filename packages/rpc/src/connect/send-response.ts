@@ -7,17 +7,25 @@ import type { ServerResponse } from 'node:http';
 import type { Writable } from 'node:stream';
 import type { ContextValues } from '@connectrpc/connect';
 import type { UniversalServerResponse } from '@connectrpc/connect/protocol';
-import { isDomainError } from '@fleetmq/shared';
+import { type DomainError, isDomainError } from '@fleetmq/shared';
 import { cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
+import { toConnectError } from '../call/errors.ts';
 import { previousAttemptsHeader } from '../call/retry-policy.ts';
 import { headerReader } from '../call/routes.ts';
-import { decodeStatusMessage, encodeStatusMessage, errorOfTrailers, pushbackOf } from '../lane/status.ts';
+import {
+  decodeStatusMessage,
+  encodeStatusMessage,
+  errorOfTrailers,
+  errorTrailers,
+  pushbackOf,
+} from '../lane/status.ts';
 import { refuse } from '../server/refusals.ts';
 import { ResponseWriter, webWriting } from '../server/response-writer.ts';
 import type { NodeHandler } from '../server/rpc-server-limits.ts';
 import { exchangeOf } from '../web/exchange.ts';
 import { callKey, reservedKey } from './connect-call.ts';
+import { endStreamFrame } from './server-stream.ts';
 
 type Response = Parameters<NodeHandler>[1];
 
@@ -52,12 +60,26 @@ export async function sendResponse(
     chunks?.throw?.(error).catch(() => undefined);
     if (isDomainError(error) && error.code === 'LIMIT_EXCEEDED') {
       if (response.headersSent) values.get(callKey)?.giveUp?.(error);
-      else refuse(429, error, response.req, response);
+      else sendRefusal(error, answer, response);
     }
     throw error;
   } finally {
     chunks?.return?.().catch(() => undefined);
   }
+}
+
+/** Replaces a response of which nothing was sent. In every protocol but unary Connect, a client would see only an HTTP status. */
+function sendRefusal(error: DomainError, { header }: UniversalServerResponse, response: Response): void {
+  const contentType = header?.get('content-type') ?? '';
+  if (!/^application\/(grpc|connect\+)/.test(contentType)) {
+    refuse(429, error, response.req, response);
+    return;
+  }
+  const isGrpc = contentType.startsWith('application/grpc');
+  const headers = { 'content-type': contentType, ...(isGrpc && errorTrailers(error)) };
+  for (const [name, value] of Object.entries(headers)) response.setHeader(name, value);
+  if (isGrpc) response.end();
+  else response.end(endStreamFrame(toConnectError(error)));
 }
 
 /** Connect and gRPC-Web have their status in the body. */

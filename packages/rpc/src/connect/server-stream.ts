@@ -47,14 +47,18 @@ interface Route {
 
 const endStream = createEndStreamSerialization(undefined);
 
+/** Returns the last frame of a Connect stream. */
+export function endStreamFrame(error: ConnectError | undefined): Uint8Array {
+  return encodeEnvelope(endStreamFlag, endStream.serialize({ metadata: new Headers(), ...(error && { error }) }));
+}
+
 const connect: Protocol = {
   isSimple: (headers, options) =>
     (headers['connect-protocol-version'] === '1' || !options.requireConnectProtocolHeader) &&
     headers['connect-content-encoding'] === undefined &&
     /^[1-9]\d{0,9}$/.test(String(headers['connect-timeout-ms'] ?? 1)),
   timeoutMs: (headers) => Number(headers['connect-timeout-ms']) || undefined,
-  statusFrame: (error) =>
-    encodeEnvelope(endStreamFlag, endStream.serialize({ metadata: new Headers(), ...(error && { error }) })),
+  statusFrame: endStreamFrame,
 };
 
 const grpcWeb: Protocol = {

@@ -39,7 +39,7 @@ for (const caller of callers(server.address.url)) {
 
       const unread = budget.claim({});
       unread.hold([new Uint8Array(2 * budget.bytesMax)]);
-      await assert.rejects(call(caller.client), /response buffer is full|HTTP 429/);
+      await assert.rejects(call(caller.client), /response buffer is full/);
       assert.equal((await caller.client.updateQuery({ queryId: 'small' })).errorMessage, 'small');
       unread.release();
     }

@@ -164,6 +164,11 @@ export class MessageBudget {
     return this.#buffers.bytes;
   }
 
+  /** The number of claims that wait for memory. */
+  get waiting(): number {
+    return this.#waiters.size;
+  }
+
   /** `owner` is the caller's connection, or any object that stands for it. */
   claim(owner: object): Claim {
     return new Entry(this.#ledger, this.#connectionOf(owner));

@@ -67,6 +67,10 @@ export class Budgets {
     return this.general.bytes + this.#scoped.bytes;
   }
 
+  get waiting(): number {
+    return this.general.waiting + this.#scoped.waiting;
+  }
+
   get evictions(): number {
     return this.general.evictions + this.#scoped.evictions;
   }
