@@ -81,6 +81,35 @@ describe('with grpc-js, 100 subscriptions behind a backlog do not disturb writes
   });
 });
 
+test(
+  '900 visitors who are far behind in 50 partitions neither stop the server nor block History',
+  needsRoot,
+  async () => {
+    await using server = await startServer({ limitBytes });
+    using rpc = stubsOf(server.url);
+    await rpc.CreateTopic({ name: topic, partitionCount: 50 });
+    const historyOf = (query) => rpc['MessageService.History']({ topic, ...query });
+    const { newer } = await historyOf({ keyPrefixes: ['k'] });
+    for (let index = 0; index < 60; index++)
+      await rpc.Publish({ topic, messages: [{ key: `k${index}`, text: textOf('', 900_000) }] });
+    await rpc.Publish({ topic, messages: [{ key: 'small', text: 'found' }] });
+    const findSmall = async () => (await historyOf({ keys: ['small'], asText: true })).messages[0].text;
+    // This builds the indexes, which is bulk work that the visitors would delay.
+    assert.equal(await findSmall(), 'found');
+
+    using streams = new DisposableStack();
+    const events = transports.find(({ isEvents }) => isEvents);
+    const query = { topic, key_prefixes: 'k', cursor: newer };
+    const options = { url: server.url, query, request: {}, reader: () => undefined };
+    await server.survives(async () => {
+      const visitors = times(900, () => streams.use(new Stream(events, watch, options)));
+      await Promise.all(visitors.map(({ begun }) => begun));
+      await waitFor('unread responses', async () => (await server.unreadBytes()) > 16 * mib, patiently);
+      assert.equal(await findSmall(), 'found');
+    });
+  },
+);
+
 describe('a large message reaches 60 visitors on their open streams', needsRoot, () => {
   const forPages = transports.filter(({ name }) => /server-sent|Connect/.test(name));
 

@@ -26,7 +26,7 @@ export const listenerSettings = {
     .describe('A call that has ended is reset if its client reads nothing of the rest of its response for this long.'),
   'stall-ms': setting
     .duration({ default: '60s', min: '1s', max: '1h' })
-    .describe('A call is reset if its client reads nothing for this long. A client that keeps reading is never reset.'),
+    .describe('A call is reset if its client reads nothing for this long. It is no deadline for a whole response.'),
   'answer-bytes': setting
     .size({
       default: '64 MiB',

@@ -26,6 +26,8 @@ export interface Lookup {
   readonly limit?: number;
   readonly maxBytes?: number;
   readonly omitsFrames?: boolean;
+  /** Whether it is for a subscriber that is behind. This is not sent. */
+  readonly isCatchUp?: boolean;
 }
 
 /** See KeyRange. */

@@ -67,7 +67,7 @@ export class KeyBlocks extends CachedBlocks {
     const share = lookupBytes.total / (upstreams.image.topicByName(log.topic)?.partitionCount ?? 1);
     const maxBytes = Math.ceil(Math.min(lookupBytes.max, Math.max(lookupBytes.min, share)));
     const block = new OpenBlock(offset, upstreams.clock.monotonicMs());
-    const lookup = { ...log, selection, order: 'oldest-first', maxBytes } as const;
+    const lookup = { ...log, selection, order: 'oldest-first', maxBytes, isCatchUp: true } as const;
     const [found] = await lookups.lookUp(lookup, [{ partition: log.partition, from: offset }], signal);
     if (lacksIndex(found)) return undefined;
     if (found instanceof Error) throw found;

@@ -5,6 +5,7 @@
 import { KeyIndexService } from '@fleetmq/gen/broker/keys';
 import { ordinaryBytesMax } from '@fleetmq/record/internal';
 import { DomainError, isDomainError, Semaphore } from '@fleetmq/shared';
+import { collectIfScarce } from '@fleetmq/shared/runtime/internal';
 import type { Leader } from '../../domain/locate.ts';
 import { configOf } from '../../domain/topic-config.ts';
 import { encodeLookup, type Found, type Lookup, type LookupRange, readLookupResults } from '../../wire/key-lookup.ts';
@@ -20,6 +21,14 @@ interface Part extends LookupRange {
   result: LookupResult;
 }
 
+/** The lookups for one topic's subscribers that are behind. */
+interface CatchUps {
+  /** The largest response, which decays with each smaller one. */
+  recentBytes: number;
+}
+
+/** Each response is copied several times on its way to a subscriber, so few large ones are read at once. */
+const largeCatchUps = { bytesMin: 384 * 1024, decay: 0.95, callsMax: 4 };
 const timeoutMs = 10_000;
 const recheckIndexMs = 10_000;
 const noContent = new Uint8Array(0);
@@ -31,6 +40,9 @@ export class KeyLookups {
   readonly #callsMax: number;
   readonly #permits = new Map<number, Semaphore>();
   readonly #lacksIndexUntilMs = new Map<number | undefined, number>();
+  /** By topic. They have turns of their own, so that a crowd of subscribers does not delay `History`. */
+  readonly #catchUps = new WeakMap<object, CatchUps>();
+  readonly #largeCatchUps = new Semaphore(largeCatchUps.callsMax);
 
   /** `callsMax` applies to each broker. Further calls wait, and topics take turns. */
   constructor(upstreams: Upstreams, callsMax: number) {
@@ -91,8 +103,16 @@ export class KeyLookups {
     const request = encodeLookup(lookup, parts.slice(0, leaderEntriesMax));
     const call = (): Promise<Uint8Array> =>
       upstreams.transportTo(leader).rawUnary(KeyIndexService.method.lookUpKeys, request, options);
+    const topic = upstreams.image.topicByName(lookup.topic) ?? this;
+    const catchUps = lookup.isCatchUp
+      ? this.#catchUps.getOrInsertComputed(topic, () => ({ recentBytes: 0 }))
+      : undefined;
     try {
-      const response = await permits.run(call, upstreams.image.topicByName(lookup.topic), options.signal);
+      const response = await permits.run(
+        catchUps ? () => this.#catchUp(catchUps, call) : call,
+        catchUps ?? topic,
+        options.signal,
+      );
       this.loadedBytes += response.length;
       const results = readLookupResults(response);
       for (const [index, part] of parts.entries()) part.result = results[index];
@@ -102,6 +122,14 @@ export class KeyLookups {
         this.#lacksIndexUntilMs.set(leader.brokerId, upstreams.clock.monotonicMs() + recheckIndexMs);
       throw error;
     }
+  }
+
+  async #catchUp(catchUps: CatchUps, call: () => Promise<Uint8Array>): Promise<Uint8Array> {
+    const isLarge = catchUps.recentBytes >= largeCatchUps.bytesMin;
+    const response = await (isLarge ? this.#largeCatchUps.run(call, catchUps) : call());
+    catchUps.recentBytes = Math.max(response.length, largeCatchUps.decay * catchUps.recentBytes);
+    if (isLarge) collectIfScarce();
+    return response;
   }
 }
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { OpenBlock } from '../../domain/keys/block.ts';
+import { LoadWindow } from '../../domain/keys/load-window.ts';
 import { KeyReader } from './key-reader.ts';
 import { LoadedBlocks } from './loaded-blocks.ts';
 
@@ -18,7 +19,13 @@ async function readAll(tail, loads, erasedBefore = 0) {
   const load = async () => loads.shift();
   const blocks = { deps: {}, finderOf: () => () => undefined, load, reload: load, loaded: new LoadedBlocks(1_000) };
   const selection = { keys: new Set(['k']), prefixes: [] };
-  const owner = { blocks, selection, mayUse: ({ readAtMs }) => readAtMs >= 100, schedule: () => undefined };
+  const owner = {
+    blocks,
+    loads: new LoadWindow(),
+    selection,
+    mayUse: ({ readAtMs }) => readAtMs >= 100,
+    schedule: () => undefined,
+  };
   const reader = new KeyReader(owner, { tail, start: 0, erasedBefore }, 0, 0);
   const values = [];
   for (let turn = 0; turn < 5; turn++) {
@@ -41,4 +48,19 @@ test('a reader that has joined a load from long before its subscription loads ag
 test('a cached record that a marker may have erased is read again', async () => {
   assert.deepEqual(await readAll(blockOf(100, 'erased', 'kept'), [blockOf(100)], 1), []);
   assert.deepEqual(await readAll(blockOf(100, 'cached'), [blockOf(100, 'stored')], 1), ['stored']);
+});
+
+test('the readers of one subscription wait for its window before they load', async () => {
+  let loads = 0;
+  const load = async () => ++loads && blockOf(100, Uint8Array.of(1));
+  const blocks = { deps: {}, finderOf: () => () => undefined, load, loaded: new LoadedBlocks(1_000) };
+  const selection = { keys: new Set(['k']), prefixes: [] };
+  const owner = { blocks, loads: new LoadWindow(), selection, mayUse: () => true, schedule: () => undefined };
+  const feed = { tail: new OpenBlock(2, 100), start: 0, erasedBefore: 0 };
+  const readers = Array.from({ length: 10 }, () => new KeyReader(owner, feed, 0, 0));
+  const readEach = () => readers.flatMap((reader) => reader.read({ bytes: 1_000, blocks: 10 })).length;
+  assert.deepEqual([readEach(), loads], [0, 2]);
+  await nextTurn();
+  for (const reader of owner.loads.takeDeferred()) reader.resume();
+  assert.deepEqual([readEach(), loads], [2, 6]);
 });

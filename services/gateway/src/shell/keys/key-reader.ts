@@ -8,13 +8,16 @@
 
 import { assert, DomainError, isDomainError } from '@fleetmq/shared';
 import { type Block, type Match, OpenBlock } from '../../domain/keys/block.ts';
+import type { LoadWindow } from '../../domain/keys/load-window.ts';
 import { isTransient } from '../follow/log-reads.ts';
 import type { Borrower } from './cached-blocks.ts';
 import type { KeyBlocks } from './key-blocks.ts';
 import type { KeyFeed } from './key-feed.ts';
+import { bytesOf } from './loaded-blocks.ts';
 
 export interface ReaderOwner extends Borrower {
   readonly blocks: KeyBlocks;
+  readonly loads: LoadWindow<KeyReader>;
   /** Whether the block's values are recent enough for this subscription. */
   mayUse(block: Block): boolean;
   /** Makes the subscription call `read` again. */
@@ -39,7 +42,7 @@ export class KeyReader {
   readonly #owner: ReaderOwner;
   readonly #awaited: number;
   #next: number;
-  #state: 'behind' | 'loading' | 'live' = 'behind';
+  #state: 'behind' | 'deferred' | 'loading' | 'live' = 'behind';
   /** Whether the log is known to reach the start offset. */
   #isInLog = false;
   /** The offsets of all its records since it was last live, unless there are too many. */
@@ -96,6 +99,13 @@ export class KeyReader {
     return records;
   }
 
+  /** The owner's window may have capacity for its load now. */
+  resume(): void {
+    assert(this.#state === 'deferred', 'only a deferred reader of keys is resumed');
+    this.#state = 'behind';
+    this.#owner.schedule(this);
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#owner.blocks.loaded.delete(this);
@@ -118,16 +128,16 @@ export class KeyReader {
     const { loaded } = owner.blocks;
     // The leader decides whether an offset is out of range, because the feed may be behind.
     if (loaded.get(this) === undefined && (!this.#isInLog || this.#next < start)) {
-      void this.#await(owner.blocks.reload(log, this.#next, owner));
+      this.#load(() => owner.blocks.reload(log, this.#next, owner));
       return;
     }
     const find = this.#next < tail.from ? owner.blocks.finderOf(log) : undefined;
     while (this.#state === 'behind' && this.#next < tail.to && allowance.bytes > 0 && allowance.blocks-- > 0) {
       const block = loaded.get(this) ?? (this.#next >= tail.from ? tail : find?.(this.#next));
-      if (block === undefined) void this.#await(owner.blocks.load(log, this.#next, tail.from, owner));
+      if (block === undefined) this.#load(() => owner.blocks.load(log, this.#next, tail.from, owner));
       else this.#take(block, allowance, records);
     }
-    if (this.#state === 'loading') return;
+    if (this.#state !== 'behind') return;
     if (this.#next < tail.to) owner.schedule(this);
     else this.#goLive();
   }
@@ -148,7 +158,7 @@ export class KeyReader {
     for (const { offset, encoded } of this.#matchesIn(block)) {
       this.#next = offset;
       if (encoded === undefined || !isRecent || (!isLoaded && offset < this.feed.erasedBefore)) {
-        void this.#await(owner.blocks.reload(this.feed.log, offset, owner));
+        this.#load(() => owner.blocks.reload(this.feed.log, offset, owner));
         return;
       }
       if (allowance.bytes <= 0) {
@@ -169,19 +179,27 @@ export class KeyReader {
     return tail.pick(arrivals.filter((offset) => offset >= this.#next));
   }
 
+  /** A reader whose last load has failed is outside the window, so that it delays the others only once. */
+  #load(load: () => Promise<Block>): void {
+    if (this.failure !== undefined || this.#owner.loads.begin(this)) void this.#await(load());
+    else this.#state = 'deferred';
+  }
+
   async #await(load: Promise<Block>): Promise<void> {
-    const { blocks, signal } = this.#owner;
+    const { blocks, loads, signal } = this.#owner;
     const { upstreams, logger } = blocks.deps;
     assert(this.#state === 'behind', 'a reader of keys loads one block at a time, and only while it is behind');
     this.#state = 'loading';
     try {
       const block = await load;
+      loads.end(this, bytesOf(block));
       if (!this.#isClosed) blocks.loaded.set(this, block);
       this.failure = undefined;
       // A new leader returns nothing until it has caught up.
       if (this.#isInLog && block.to === this.#next) await upstreams.pause(retryMs, signal);
       this.#isInLog = true;
     } catch (error) {
+      loads.end(this, 0);
       if (!isDomainError(error)) logger.error({ err: error, ...this.feed.log }, 'reading keys failed');
       const cause = isDomainError(error) ? error : new DomainError('UNKNOWN_ERROR', 'internal error');
       this.failure = isTransient(cause) ? new DomainError('NOT_AVAILABLE', cause.message) : cause;

@@ -7,6 +7,7 @@ import { assert, DomainError, type Timer, whenAborted } from '@fleetmq/shared';
 import { type KeySelection, nextSlice } from '@fleetmq/shared/internal';
 import { valueAgeMaxMs } from '../../domain/cache-age.ts';
 import type { Block, KeyedRecord } from '../../domain/keys/block.ts';
+import { LoadWindow } from '../../domain/keys/load-window.ts';
 import type { KeyStart, KeySubscriptionRequest, KeyUpdate, PartitionUpdate } from '../../wire/keys.ts';
 import { nextHeartbeatAtMs, type Pacer } from '../pacer.ts';
 import { type Borrower, blocksPerTurn } from './cached-blocks.ts';
@@ -24,6 +25,7 @@ const ended = new DomainError('CANCELLED', 'the subscription has ended');
 
 export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
   readonly blocks: KeyBlocks;
+  readonly loads: LoadWindow<KeyReader> = new LoadWindow();
   readonly selection: KeySelection;
   readonly owner: string | undefined;
   readonly charge: Borrower['charge'];
@@ -211,6 +213,7 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
       reader.close();
       this.#readers.delete(reader.feed.log.partition);
     }
+    if (this.loads.hasDeferred) for (const reader of this.loads.takeDeferred()) reader.resume();
     return updates;
   }
 

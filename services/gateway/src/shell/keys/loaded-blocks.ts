@@ -44,6 +44,6 @@ export class LoadedBlocks {
 }
 
 /** A sealed block belongs to the cache, which counts it. */
-function bytesOf(block: Block): number {
+export function bytesOf(block: Block): number {
   return block instanceof OpenBlock ? block.bytes : 0;
 }
