@@ -91,7 +91,8 @@ test("a pause of the gateway does not count toward a tab's presence", async () =
   fleet.clock.advance(60_000);
   ann.presence.set('back');
   await lists(ann.presence, ['ann back', 'bob here']);
-  await lists(ann.presence, ['ann back'], 1_000);
+  for (let round = 0; round < 3; round++) await nextRound('paused', 1);
+  await lists(ann.presence, ['ann back']);
   ann.leave();
 });
 
