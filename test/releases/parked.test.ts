@@ -37,6 +37,12 @@ async function assertParked(client, name, { lastDueMs }) {
   assert.deepEqual(await runJobs(client, name, waiting + 1, 10), [...parkedValues('waiting'), 'new']);
 }
 
+/** A concurrent worker has two requests in flight, whose responses can pass each other, so this ignores the order. */
+async function assertEachRuns(client, state) {
+  const values = await runJobs(client, 'parked', parkedCounts[state], 500);
+  assert.deepEqual(values.toSorted(), parkedValues(state).toSorted());
+}
+
 for (const { version, parked } of releases().filter((release) => 'parked' in release)) {
   for (const isUpgraded of [false, true]) {
     test(`the queues of release ${version}, ${isUpgraded ? 'upgraded' : 'at their level'}`, async (t) => {
@@ -95,9 +101,9 @@ for (const { version, parked } of releases().filter((release) => 'parked' in rel
       await t.test('after a year of maintenance, the jobs run with their own or their saved values', async () => {
         await age(fleet, 365);
         assert.deepEqual((await runJobs(client, 'held', 2)).sort(), ['held up', 'saved']);
-        assert.deepEqual(await runJobs(client, 'parked', parkedCounts.delayed, 500), parkedValues('delayed').reverse());
+        await assertEachRuns(client, 'delayed');
         await queues.retry('parked', 'dead');
-        assert.deepEqual(await runJobs(client, 'parked', parkedCounts.dead, 500), parkedValues('dead'));
+        await assertEachRuns(client, 'dead');
       });
     });
   }
