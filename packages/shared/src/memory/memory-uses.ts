@@ -22,6 +22,9 @@ export const memoryUses = {
   'key-cache': { setting: 'keys.cache-bytes' },
   'key-index-cache': {},
   'append-cache': {},
+  'backend-responses': {},
+  'scoped-responses': {},
+  'broker-responses': {},
   'broker-buffers': { setting: 'limits.idle-buffer-bytes' },
   'gateway-buffers': { setting: 'limits.idle-buffer-bytes' },
 } as const satisfies Record<string, MemoryUse>;

@@ -7,17 +7,18 @@
  * - `hold` is for a message that exists and cannot be produced again, such as a broadcast. Sending it is the fastest way to free it,
  *   so it never waits, and is refused only at twice the limit. A reserved message is never refused, even if encoding has enlarged it.
  *
- * Three rules keep callers that do not read from harming those that do:
+ * These rules keep callers that read slowly, or not at all, from harming the others:
  *
  * - The last quarter of the limit is for small messages, and a connection's responses start small and grow as it reads them.
- * - A claim that finds no capacity evicts the oldest messages of which nothing has been read for `patienceMs`. If its own connection
- *   has unread messages too, it is ten times as patient, so that slow readers delay each other instead of resetting each other.
+ * - When the limit is reached, the messages that are waiting for their clients move to `SpareMemory`, where they are never evicted.
+ * - A claim that still finds no capacity evicts the oldest messages of which nothing has been read for `patienceMs`. If its own
+ *   connection has unread messages too, it is ten times as patient, so that slow readers delay each other instead of resetting each other.
  * - Connections that have read a response wait first. Of the others, the newest and the oldest alternate, so that a crowd which
  *   does not read cannot delay a later caller for long.
  *
  * A large record can exceed the whole limit, so the largest buffer is left out of every comparison with it.
  *
- * Invariant: `bytes` is the memory of all claims, in which a shared buffer counts once.
+ * Invariant: each claim counts either against the limit or in the spare memory, and in each a shared buffer counts once.
  */
 
 import { assert } from '../assert.ts';
@@ -30,12 +31,15 @@ import type { Clock, Timer, Timers } from '../ports/ports.ts';
 import { runningMs } from '../ports/running-time.ts';
 import { CountedBuffers, type Span, spanOf, spansOf } from './counted-buffers.ts';
 import { ordinaryBufferBytesMax } from './large-buffers.ts';
+import { SpareMemory, type SpareSource } from './spare-memory.ts';
 
 export interface MessageBudgetOptions {
   readonly bytesMax: number;
   readonly patienceMs: number;
   readonly clock: Pick<Clock, 'monotonicMs' | 'runningMs'>;
   readonly timers: Pick<Timers, 'after'>;
+  /** Without it, slow clients' messages keep counting against the limit. */
+  readonly spare?: SpareSource;
   /** Called when a claim starts to wait. */
   readonly onWait?: () => void;
 }
@@ -67,6 +71,8 @@ interface Connection {
   /** What its claims have added to the total. */
   bytes: number;
   allowanceBytes: number;
+  /** When it got its first message, or last left one unread. */
+  sinceMs: number;
 }
 
 /** The budget's side of a claim's methods. */
@@ -84,6 +90,7 @@ class Entry implements Claim {
   /** The part of `bytes` that no earlier claim had. */
   addedBytes = 0;
   sinceMs = 0;
+  isSpare = false;
   recipient: Recipient | undefined;
   readonly #ledger: Ledger;
 
@@ -139,7 +146,9 @@ export class MessageBudget {
   /** The number of calls that were ended to free their memory. */
   evictions = 0;
   readonly #options: MessageBudgetOptions;
+  /** The memory that counts against the limit. */
   readonly #buffers = new CountedBuffers();
+  readonly #spare: SpareMemory | undefined;
   /** The claims that have memory, oldest first. */
   readonly #entries = new BusySet<Entry>();
   readonly #connections = new WeakMap<object, Connection>();
@@ -153,15 +162,18 @@ export class MessageBudget {
     release: (entry, wasRead) => this.#release(entry, wasRead),
   };
   #prefersNewest = false;
+  #dividesAtMs = 0;
   #check: { readonly timer: Timer; readonly delayMs: number } | undefined;
 
   constructor(options: MessageBudgetOptions) {
     this.#options = options;
     this.bytesMax = options.bytesMax;
+    this.#spare = options.spare && new SpareMemory(options.spare, options.bytesMax, () => this.#shrink());
   }
 
+  /** The memory of all claims. */
   get bytes(): number {
-    return this.#buffers.bytes;
+    return this.#buffers.bytes + (this.#spare?.buffers.bytes ?? 0);
   }
 
   /** The number of claims that wait for memory. */
@@ -187,17 +199,19 @@ export class MessageBudget {
   /** Returns whether half of the memory is free, after evicting what it can for that. */
   freeHalf(): boolean {
     const isHalfFree = (): boolean => this.#freeBytes >= this.bytesMax / 2;
-    return isHalfFree() || this.#evictUntil(isHalfFree, 1, () => true);
+    if (isHalfFree()) return true;
+    this.#divideIfDue();
+    return isHalfFree() || this.#evictUntil(isHalfFree, 1, ({ isSpare }) => !isSpare);
   }
 
   get #freeBytes(): number {
-    return this.bytesMax - this.bytes + this.#buffers.largestBytes;
+    return this.bytesMax - this.#buffers.bytes + this.#buffers.largestBytes;
   }
 
   #connectionOf(owner: object): Connection {
     const known = this.#connections.get(owner);
     if (known !== undefined) return known;
-    const connection = { bytes: 0, allowanceBytes: firstAllowanceBytes };
+    const connection = { bytes: 0, allowanceBytes: firstAllowanceBytes, sinceMs: runningMs(this.#options.clock) };
     this.#connections.set(owner, connection);
     return connection;
   }
@@ -215,11 +229,11 @@ export class MessageBudget {
   }
 
   #shortageOfReserved({ bytes, connection }: Entry): Shortage | undefined {
-    const { largestBytes } = this.#buffers;
+    const largestBytes = Math.max(this.#buffers.largestBytes, this.#spare?.buffers.largestBytes ?? 0);
     const connectionBytes = connection.bytes >= largestBytes ? connection.bytes - largestBytes : connection.bytes;
     const connectionMax = this.bytesMax * (bytes > smallBytesMax ? 1 / 2 : 5 / 8);
     if (connectionBytes > Math.max(bytes, connectionMax)) return 'connection';
-    return this.#entries.size === 1 || this.#freeBytes >= this.#keptFrom(bytes) ? undefined : 'total';
+    return this.#buffers.bytes === bytes || this.#freeBytes >= this.#keptFrom(bytes) ? undefined : 'total';
   }
 
   #hold(entry: Entry, spans: readonly Span[]): boolean {
@@ -233,8 +247,8 @@ export class MessageBudget {
   #shortageOfHeld({ addedBytes }: Entry): Shortage | undefined {
     const { largeBytes, largestBytes } = this.#buffers;
     const exemptBytes = Math.max(Math.min(largeBytes, heldLargeBytes), largestBytes);
-    const freeBytes = 2 * this.bytesMax - this.bytes + exemptBytes;
-    return this.#entries.size === 1 || freeBytes >= this.#keptFrom(addedBytes) ? undefined : 'total';
+    const freeBytes = 2 * this.bytesMax - this.#buffers.bytes + exemptBytes;
+    return this.#buffers.bytes === addedBytes || freeBytes >= this.#keptFrom(addedBytes) ? undefined : 'total';
   }
 
   /** Returns the memory that a message of this size must leave for small ones. */
@@ -242,16 +256,59 @@ export class MessageBudget {
     return bytes > smallBytesMax ? this.bytesMax / 4 : 0;
   }
 
-  /** Evicts other claims while `shortageOf` reports a shortage. Returns the one that remains. */
+  /** Moves or evicts other claims while `shortageOf` reports a shortage. Returns the one that remains. */
   #makeCapacity(entry: Entry, shortageOf: () => Shortage | undefined): Shortage | undefined {
+    if (shortageOf() === undefined) return undefined;
+    this.#divideIfDue();
     const shortage = shortageOf();
     if (shortage === undefined) return undefined;
     const { connection } = entry;
     const isSlowItself = connection.bytes - entry.addedBytes > smallBytesMax;
     const helps = (other: Entry): boolean =>
-      other !== entry && (shortage === 'total' || other.connection === connection);
+      other !== entry && (shortage === 'total' ? !other.isSpare : other.connection === connection);
     this.#evictUntil(() => shortageOf() === undefined, isSlowItself ? patience.mutual : 1, helps);
     return shortageOf();
+  }
+
+  #divideIfDue(): void {
+    if (runningMs(this.#options.clock) >= this.#dividesAtMs) this.#divide();
+  }
+
+  /**
+   * Fills the spare memory with the messages that are waiting for their clients. The oldest connections come first, so a crowd
+   * that does not read cannot displace the slow readers that were there before it.
+   */
+  #divide(): void {
+    const spare = this.#spare;
+    if (spare === undefined) return;
+    const nowMs = runningMs(this.#options.clock);
+    const checkMs = this.#options.patienceMs / checksPerPatience;
+    this.#dividesAtMs = nowMs + checkMs / 2;
+    const slow = [...this.#entries].filter(({ recipient, sinceMs }) => recipient && nowMs - sinceMs >= checkMs);
+    slow.sort((left, right) => left.connection.sinceMs - right.connection.sinceMs);
+    const bytesMax = spare.bytesMax;
+    for (const entry of slow) this.#move(entry, false);
+    for (const entry of slow) {
+      this.#move(entry, true);
+      if (spare.buffers.bytes > bytesMax) this.#move(entry, false);
+    }
+  }
+
+  #move(entry: Entry, isSpare: boolean): void {
+    this.#buffersOf(entry).remove(entry.spans);
+    entry.isSpare = isSpare;
+    this.#buffersOf(entry).add(entry.spans);
+  }
+
+  #buffersOf({ isSpare }: Entry): CountedBuffers {
+    return isSpare && this.#spare !== undefined ? this.#spare.buffers : this.#buffers;
+  }
+
+  /** The process needs spare memory back. What does not fit in the limit either is evicted, unless it is being read. */
+  #shrink(): void {
+    this.#divide();
+    const fits = (): boolean => this.#freeBytes >= 0;
+    if (!fits()) this.#evictUntil(fits, 1, ({ isSpare }) => !isSpare);
   }
 
   #evictUntil(isEnough: () => boolean, factor: number, helps: (entry: Entry) => boolean): boolean {
@@ -320,7 +377,10 @@ export class MessageBudget {
   #release(entry: Entry, wasRead: boolean | undefined): void {
     const { connection, bytes } = entry;
     if (wasRead === true) connection.allowanceBytes = Math.max(connection.allowanceBytes, allowanceGrowth * bytes);
-    if (wasRead === false) connection.allowanceBytes = firstAllowanceBytes;
+    if (wasRead === false) {
+      connection.allowanceBytes = firstAllowanceBytes;
+      connection.sinceMs = runningMs(this.#options.clock);
+    }
     entry.recipient = undefined;
     this.#count(entry, []);
     if (this.#waiters.size > 0) this.#checkAfter(0);
@@ -329,7 +389,8 @@ export class MessageBudget {
   /** Replaces what the claim counts. */
   #count(entry: Entry, spans: readonly Span[]): void {
     const { connection } = entry;
-    this.#buffers.remove(entry.spans);
+    this.#buffersOf(entry).remove(entry.spans);
+    entry.isSpare = false;
     connection.bytes -= entry.addedBytes;
     assert(connection.bytes >= 0, 'a connection has released more bytes than it had');
     entry.spans = spans;

@@ -442,6 +442,7 @@ function createBudgets({
     responses: new MessageBudget({
       bytesMax: limits['answer-bytes'],
       patienceMs: limits['answer-patience-ms'],
+      spare: { memoryBudget, use: 'broker-responses' },
       clock,
       timers,
     }),

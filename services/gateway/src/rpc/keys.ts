@@ -36,9 +36,8 @@ export function keyRoutes(node: GatewayNode): ServiceRoutes {
         return encodeLast(await findLast(keys, call, config.keys['search-records']));
       },
       async history(request: Uint8Array, context: RawContext) {
-        const { bytesMax, bytesDefault } = budgets.boundsFor(context, fetchBounds);
         const call = await admitKeyRead(node, readHistoryRequest(request), context);
-        const page = await readHistory(keys, call, Math.min(bytesMax, bytesDefault));
+        const page = await readHistory(keys, call, budgets.pageBytesFor(context, fetchBounds));
         for (const { partition, record } of page.records)
           assertFrameFits({ topic: page.topic.name, partition }, record.encoded, messageBytesMax);
         return encodeHistory(page);

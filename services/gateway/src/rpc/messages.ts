@@ -82,11 +82,9 @@ export function messageRoutes(node: GatewayNode, bounds: FetchBounds, limits: Sc
       watch: (request: Uint8Array, context: RawContext) =>
         new WatchCall(node, limits, readWatch(request), context).serve(),
       async history(request: Uint8Array, context: RawContext) {
-        const { bytesMax, bytesDefault } = budgets.boundsFor(context, bounds);
+        const bytesMax = budgets.pageBytesFor(context, bounds);
         const query = readHistoryQuery(request);
-        const page = await readMessageHistory(node, query, context, Math.min(bytesMax, bytesDefault)).catch(
-          rethrowForStubs,
-        );
+        const page = await readMessageHistory(node, query, context, bytesMax).catch(rethrowForStubs);
         return new HistoryResponse(page, recentMessages.messagesOf(page), query.asText);
       },
       async getJob(request: Uint8Array, context: RawContext) {

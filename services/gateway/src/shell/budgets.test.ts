@@ -4,7 +4,7 @@ import { setImmediate as settle } from 'node:timers/promises';
 import { createContextValues } from '@connectrpc/connect';
 import { ownCallValues } from '@fleetmq/security/gate';
 import { DomainError, silentLogger } from '@fleetmq/shared';
-import { LimitLog } from '@fleetmq/shared/internal';
+import { LimitLog, MemoryBudget } from '@fleetmq/shared/internal';
 import { HandClock } from '@fleetmq/shared/testing';
 import { Budgets } from './budgets.ts';
 
@@ -14,7 +14,12 @@ const mib = 2 ** 20;
 function start() {
   const time = new HandClock();
   const limits = { 'answer-bytes': 16 * mib, 'answer-patience-ms': 1_000 };
-  const budgets = new Budgets({ limits, ...time, limitLog: new LimitLog(silentLogger, time.clock) });
+  const budgets = new Budgets({
+    limits,
+    ...time,
+    memoryBudget: new MemoryBudget(),
+    limitLog: new LimitLog(silentLogger, time.clock),
+  });
   const unread = [1, 2, 3, 4].map(() => budgets.claimFor({ connection: {}, values: createContextValues() }));
   for (const claim of unread) assert.ok(claim.reserve(3 * mib));
   const events = [];

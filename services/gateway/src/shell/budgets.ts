@@ -8,7 +8,13 @@ import { discardMessage, sizeOf, uncountedBytesMax } from '@fleetmq/rpc/internal
 import { rightsOf } from '@fleetmq/security/gate';
 import { isScoped } from '@fleetmq/security/internal';
 import type { Clock, Timers } from '@fleetmq/shared';
-import { type Claim, type LimitLog, MessageBudget } from '@fleetmq/shared/internal';
+import {
+  type Claim,
+  type LimitLog,
+  type MemoryBudget,
+  type MemoryUseName,
+  MessageBudget,
+} from '@fleetmq/shared/internal';
 import { collectIfScarce } from '@fleetmq/shared/runtime/internal';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import type { GatewayConfig } from '../config.ts';
@@ -21,6 +27,7 @@ interface BudgetsOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly limitLog: LimitLog;
+  readonly memoryBudget: MemoryBudget;
 }
 
 /** How `readWithin` measures and frees what it has read. */
@@ -44,22 +51,31 @@ export class Budgets {
   /** For the responses to scoped tokens, so that slow visitors take nothing from backends. */
   readonly #scoped: MessageBudget;
 
-  constructor({ limits, clock, timers, limitLog }: BudgetsOptions) {
-    const create = (bytesMax: number, patienceMs: number, warning: string): MessageBudget =>
-      new MessageBudget({ bytesMax, patienceMs, clock, timers, onWait: () => limitLog.warn(warning) });
-    const forResponses = (name: string): MessageBudget =>
-      create(
-        limits['answer-bytes'],
-        limits['answer-patience-ms'],
-        `reads are waiting, because the gateway's ${name} is full of unread responses (see limits.answer-bytes)`,
-      );
-    this.general = forResponses('response buffer');
-    this.#scoped = forResponses('response buffer for scoped tokens');
-    this.batches = create(
-      scaleToMemory(96 * mebibyte, 24 * mebibyte),
-      batchPatienceMs,
-      'large batches are waiting for each other; a memory limit of 512 MiB allows two at a time, and 2 GiB five',
-    );
+  constructor({ limits, clock, timers, limitLog, memoryBudget }: BudgetsOptions) {
+    const forResponses = (name: string, use: MemoryUseName): MessageBudget =>
+      new MessageBudget({
+        bytesMax: limits['answer-bytes'],
+        patienceMs: limits['answer-patience-ms'],
+        spare: { memoryBudget, use },
+        clock,
+        timers,
+        onWait: () =>
+          limitLog.warn(
+            `reads are waiting, because the gateway's ${name} is full of unread responses (see limits.answer-bytes)`,
+          ),
+      });
+    this.general = forResponses('response buffer', 'backend-responses');
+    this.#scoped = forResponses('response buffer for scoped tokens', 'scoped-responses');
+    this.batches = new MessageBudget({
+      bytesMax: scaleToMemory(96 * mebibyte, 24 * mebibyte),
+      patienceMs: batchPatienceMs,
+      clock,
+      timers,
+      onWait: () =>
+        limitLog.warn(
+          'large batches are waiting for each other; a memory limit of 512 MiB allows two at a time, and 2 GiB five',
+        ),
+    });
   }
 
   /** The memory of all responses. */
@@ -82,6 +98,11 @@ export class Budgets {
   /** Lowers the size of a read to the allowance of the call's connection. */
   boundsFor(call: Caller, bounds: FetchBounds): FetchBounds {
     return { ...bounds, bytesMax: Math.min(bounds.bytesMax, this.#budgetOf(call).allowanceOf(call.connection)) };
+  }
+
+  /** Returns the size of a page of `History`, whose request cannot name one. */
+  pageBytesFor(call: Caller, { bytesMax, bytesDefault }: FetchBounds): number {
+    return Math.min(bytesMax, bytesDefault, this.#budgetOf(call).allowanceOf(call.connection));
   }
 
   /** Serves a unary call that is harmless to repeat. */

@@ -123,7 +123,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
   const sampling = conditions.sample(timers);
   const reporter = new ConditionReporter({ ...ports, conditions, watch });
   const limitLog = new LimitLog(logger, clock, conditions);
-  const budgets = new Budgets({ limits: config.limits, clock, timers, limitLog });
+  const budgets = new Budgets({ limits: config.limits, clock, timers, limitLog, memoryBudget });
   const upstreams = new Upstreams({ ...ports, watch, latest, batchBudget: budgets.batches });
   const { later = (run) => timers.after(0, run) } = ports;
   const followers = new Followers(upstreams, logger);

@@ -20,6 +20,7 @@ test('a batch that exceeds the available memory once it is read is refused and f
   const log = { startOffset: 0, deletedEndOffset: 0, endOffset: 1, lastStableOffset: () => 1, read, readRecent() {} };
   const leader = { highWatermark: 1, leaderEpoch: 0, servable: true };
   const partitions = {
+    byName: () => undefined,
     leading: () => ({ topicId, config: {}, startOffset: 0, state: { leader }, openLog: () => log }),
   };
   const fetcher = new Fetcher({

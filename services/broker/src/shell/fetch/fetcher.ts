@@ -203,6 +203,8 @@ export class Fetcher {
       const mustFit = bytes > 0;
       const wanted = ask.maxBytes === 0 ? left : Math.min(left, ask.maxBytes);
       const reading = this.read(ask, mustFit ? wanted : Math.max(1, wanted), context, mustFit);
+      // Otherwise, the reservations of the reads that wait for their turn would leave no memory for the one that has it.
+      if (reading instanceof Promise && this.#mayFindLarge(ask.target)) claim.reserve(Math.min(bytes, claim.bytes));
       let answer = reading instanceof Promise ? await reading : reading;
       // A batch that fitted as stored may have grown. The response is then full, so no more is decompressed in vain.
       if (mustFit && answer.batches.length > 0 && bytes + answer.batches.length > grownBytesMax) {
@@ -461,8 +463,13 @@ export class Fetcher {
 
   #readStored(replica: Replica, request: ReadRequest, context: ReadContext): Promise<LogRead> {
     const read = (): Promise<LogRead> => readWhole(this.#options.remoteReader, replica, request, context);
-    if (replica.config.maxMessageBytes <= ordinaryBytesMax) return read();
+    if (!allowsLarge(replica)) return read();
     return this.#passes.lend(() => this.#largeReads.run(read, context.holder, context.signal), context.holder);
+  }
+
+  #mayFindLarge({ topic, partition }: TopicPartitionName): boolean {
+    const replica = this.#options.partitions.byName(topic, partition);
+    return replica !== undefined && allowsLarge(replica);
   }
 
   #withoutAborted(read: ReadAnswer, aborted: readonly EndedTransaction[]): ReadAnswer {
@@ -497,6 +504,10 @@ export interface Located {
   /** The record's timestamp, if it was looked up by time. */
   readonly timestampMs: number | undefined;
   readonly leaderEpoch: number;
+}
+
+function allowsLarge({ config }: Replica): boolean {
+  return config.maxMessageBytes > ordinaryBytesMax;
 }
 
 function responseBufferFull({ bytes }: MessageBudget): DomainError {

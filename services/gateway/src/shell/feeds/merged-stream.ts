@@ -39,6 +39,8 @@ const startsPerStep = 32;
 const linger = { baseMs: 20, perFeedMs: 1, maxMs: 500 };
 /** A waiting response of this size costs less than its feed does. */
 const uncountedBytes = 2_048;
+/** A larger response is counted before the transport gets it, where a refusal would end the whole stream. */
+const pushedBytesMax = 64 * 1024;
 const streamEnded = new DomainError('CANCELLED', 'the stream of feeds has ended');
 const done: IteratorResult<RawMessage> = { done: true, value: undefined };
 
@@ -118,9 +120,10 @@ export class MergedStream implements AsyncIterableIterator<RawMessage> {
 
   /** `isNews` says whether a long poll should end soon. Throws LIMIT_EXCEEDED if the response has to wait, and finds no memory. */
   send(message: RawMessage, isNews: boolean, onLeft?: OnLeft): Sending {
+    const mayPush = this.#resume !== undefined && sizeOf(message) <= pushedBytesMax;
+    const sending = mayPush && this.#push?.(message, onLeft) === true ? undefined : this.#enqueue(message, onLeft);
     if (isNews) this.#noteNews();
-    if (this.#resume !== undefined && this.#push?.(message, onLeft) === true) return undefined;
-    return this.#enqueue(message, onLeft);
+    return sending;
   }
 
   /** Drops the responses that are waiting. Only the first call counts. */

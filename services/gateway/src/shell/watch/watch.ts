@@ -4,14 +4,16 @@
  */
 import { type RawContext, type RawMessage, toDomainError } from '@fleetmq/rpc';
 import { DomainError } from '@fleetmq/shared';
-import type { WatchedFeed } from '../../domain/watch/feeds.ts';
+import type { MessageFeed, WatchedFeed } from '../../domain/watch/feeds.ts';
+import { readPosition } from '../../wire/watch/cursors.ts';
 import type { WatchParams } from '../../wire/watch/requests.ts';
 import { failureOf } from '../../wire/watch/responses.ts';
-import { responseTo, type Update } from '../../wire/watch/watch-response.ts';
-import { MergedStream, pollBytesPerFeed, type Sending } from '../feeds/merged-stream.ts';
+import { responseTo } from '../../wire/watch/watch-response.ts';
+import { MergedStream } from '../feeds/merged-stream.ts';
 import type { GatewayNode } from '../node.ts';
 import type { ScopedLimits } from '../scoped-limits.ts';
 import { type FeedCall, feedCallOf, type SendUpdate } from './feed-call.ts';
+import { FeedSender } from './feed-sender.ts';
 import { watchJob } from './jobs.ts';
 import { watchMessages } from './messages.ts';
 import { watchRoom } from './presence.ts';
@@ -47,42 +49,42 @@ export class WatchCall {
 
   async #run(index: number): Promise<void> {
     const { ports, conditions } = this.#node;
-    const { feeds, asText, continuesOnError, maxWaitMs } = this.#params;
-    let sentCursor = '';
-    let sentBytes = 0;
-    const onSent = (cursor: string, bytes: number): void => {
-      sentCursor = cursor;
-      sentBytes += bytes;
-      if (maxWaitMs > 0 && sentBytes >= pollBytesPerFeed) this.#stream.end();
-    };
-    const send = (update: Update): Sending => {
-      const { cursor, isNews } = update;
-      const response = responseTo(index, update, asText);
-      const bytes = response.size;
-      const sending = this.#stream.send(response, isNews);
-      if (sending !== undefined) return sending.then(() => onSent(cursor, bytes));
-      onSent(cursor, bytes);
-      return undefined;
-    };
+    const { feeds, asText, continuesOnError } = this.#params;
+    using sender = new FeedSender(this.#stream, this.#params, index);
     try {
       using _admitted = this.#limits.admitFeed(this.#context);
-      await this.#follow((feeds[index] as () => WatchedFeed)(), send);
+      await this.#follow((feeds[index] as () => WatchedFeed)(), sender);
     } catch (thrown) {
       if (!continuesOnError || this.#stream.signal.aborted) throw thrown;
       const error = toDomainError(thrown, ports.logger);
       if (error.code === 'LIMIT_EXCEEDED') conditions.noteRefusal(error);
-      await this.#stream.send(responseTo(index, failureOf(error, sentCursor), asText), true);
+      await this.#stream.send(responseTo(index, failureOf(error, sender.cursor), asText), true);
     }
   }
 
-  #follow(feed: WatchedFeed, send: SendUpdate): Promise<void> {
+  #follow(feed: WatchedFeed, sender: FeedSender): Promise<void> {
     const call = this.#call.forFeed();
-    if (feed.kind === 'messages') return watchMessages(call, feed, this.#params.continuesOnError, send);
+    if (feed.kind === 'messages') return this.#followMessages(call, feed, sender);
+    const send: SendUpdate = (update) => sender.send(update);
     if (feed.kind === 'job') return watchJob(call, feed, send);
     if (feed.enter !== undefined) {
       const lifetimeMs = presenceMs.min + presenceMs.spread * this.#node.ports.random.next();
       this.#stream.endAfter(lifetimeMs, new DomainError('NOT_AVAILABLE', `to stay in the room, ${resume}`));
     }
     return watchRoom(call, feed, send);
+  }
+
+  /** If an update finds no memory, the feed drops it, waits, and reads again from the last one that it has sent. */
+  async #followMessages(call: FeedCall, feed: MessageFeed, sender: FeedSender): Promise<void> {
+    const send: SendUpdate = (update) => sender.send(update);
+    for (;;) {
+      const rest = sender.cursor === '' ? feed : { ...feed, from: readPosition(sender.cursor) };
+      try {
+        return await watchMessages(call, rest, this.#params.continuesOnError, send);
+      } catch (error) {
+        if (!sender.wasRefused) throw error;
+      }
+      await sender.waitForMemory(call.newClaim());
+    }
   }
 }
