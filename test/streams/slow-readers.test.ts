@@ -104,11 +104,39 @@ test(
     await server.survives(async () => {
       const visitors = times(900, () => streams.use(new Stream(events, watch, options)));
       await Promise.all(visitors.map(({ begun }) => begun));
-      await waitFor('unread responses', async () => (await server.unreadBytes()) > 16 * mib, patiently);
+      await waitFor('unread responses', async () => (await server.unreadBytes()) > 2 * mib, patiently);
       assert.equal(await findSmall(), 'found');
     });
   },
 );
+
+test('40 visitors behind a slow proxy keep their streams, and do not hold up a fast one', needsRoot, async () => {
+  await using server = await startServer({ limitBytes });
+  using rpc = stubsOf(server.url);
+  await rpc.CreateTopic({ name: topic, partitionCount: 1 });
+  const publish = (key, text) => rpc.Publish({ topic, messages: [{ key, text }] });
+  const documentBytes = 900_000;
+  await publish('fast', textOf('', documentBytes));
+
+  // For the server, a slow reader behind a fast link looks like one that pauses for many seconds.
+  using streams = new DisposableStack();
+  const resumed = Promise.withResolvers();
+  const reader = (body, take) => resumed.promise.then(() => body.on('data', take));
+  const visitors = [];
+  for (let index = 0; index < 40; index++) {
+    const key = `slow-${index}`;
+    await publish(key, textOf(key, documentBytes) + markOf('document'));
+    visitors.push(streams.use(new Stream(transports[0], watch, { url: server.url, ...watching(key), reader })));
+    const isUnread = async () => (await server.unreadBytes()) > visitors.length * documentBytes;
+    await waitFor(`${visitors.length} unread documents`, isUnread, { intervalMs: 20 });
+  }
+  const { messages } = await rpc['MessageService.History']({ topic, keys: ['fast'], asText: true });
+  assert.equal(messages[0].text.length, documentBytes);
+
+  resumed.resolve();
+  await waitFor('all documents', () => visitors.every(({ marks, isClosed }) => marks.has('document') || isClosed));
+  assert.equal(visitors.filter(({ isClosed }) => isClosed).length, 0);
+});
 
 describe('a large message reaches 60 visitors on their open streams', needsRoot, () => {
   const forPages = transports.filter(({ name }) => /server-sent|Connect/.test(name));
@@ -235,9 +263,10 @@ describe('limits.stall-ms', () => {
       body.on('data', async (chunk) => {
         take(chunk);
         dueMs = Math.max(dueMs, performance.now() - 500) + chunk.length / bytesPerMs;
-        if (dueMs <= performance.now()) return;
+        const earlyMs = dueMs - performance.now();
+        if (earlyMs <= 0) return;
         body.pause();
-        await sleep(dueMs - performance.now());
+        await sleep(earlyMs);
         body.resume();
       });
     }

@@ -3,6 +3,7 @@
 export * from './async/bulk-scheduler.ts';
 export * from './async/bulk-work.ts';
 export * from './async/map-concurrently.ts';
+export { Pacer } from './async/pacer.ts';
 export * from './async/polled-stream.ts';
 export * from './async/relaying.ts';
 export * from './async/waiters.ts';

@@ -1,12 +1,16 @@
 /** Every transport counts its large responses in the listener's budget. test/streams has the clients that do not read. */
 import assert from 'node:assert/strict';
+import { Writable } from 'node:stream';
 import { after, test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MessageBudget } from '@fleetmq/shared/internal';
 import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import * as fc from 'fast-check';
+import { createCallEnvironment } from '../call/environment.ts';
 import { slicesOf } from '../lane/frames.ts';
 import { callers, collect, startServer } from '../testing/rpc-server.ts';
+import { ResponseWriter, webWriting } from './response-writer.ts';
 
 const text = 'x'.repeat(700_000);
 const budget = new MessageBudget({ bytesMax: 2 ** 20, patienceMs: 60_000, clock: nodeClock, timers: nodeTimers });
@@ -45,6 +49,23 @@ for (const caller of callers(server.address.url)) {
     }
   });
 }
+
+test('large responses for many callers leave turns for other work, and a small one does not wait for them', async () => {
+  const environment = createCallEnvironment({}, { clock: nodeClock, timers: nodeTimers });
+  const frame = new Uint8Array(2 ** 20);
+  const sent = [];
+  function send(name, bytes) {
+    // Like a kernel with a large buffer, it takes everything at once.
+    const output = new Writable({ write: (_chunk, _encoding, done) => done() });
+    const outlet = { connection: {}, output, isGone: false, windowBytes: Number.POSITIVE_INFINITY };
+    new ResponseWriter({}, environment, outlet, webWriting).write(bytes, undefined, () => sent.push(name));
+  }
+  for (let count = 0; count < 300; count++) send('large', frame);
+  await nextTurn();
+  send('small', frame.subarray(0, 20_000));
+  await waitFor('all responses', () => sent.length === 301);
+  assert.equal(sent[0], 'small');
+});
 
 test('slices have the bytes of their pieces, and all but the last are full', async () => {
   await fc.assert(

@@ -6,7 +6,9 @@
  * reading, and Node never has more than one slice of a stream, which keeps its own limit on a connection's memory out of reach.
  */
 import { assert, type DomainError, type Timer } from '@fleetmq/shared';
-import { afterRunning, type Claim, LimitExceeded, runningMs } from '@fleetmq/shared/internal';
+import { afterRunning, type Claim, LimitExceeded, Pacer, runningMs } from '@fleetmq/shared/internal';
+import { nodeClock } from '@fleetmq/shared/node';
+import { afterAccepting } from '@fleetmq/shared/runtime/internal';
 import { type Call, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
 import type { OnLeft } from '../call/push.ts';
@@ -42,6 +44,11 @@ export const uncountedBytesMax: number = 8 * 1024;
 export const webWriting: WriterOptions = { bufferBytes: uncountedBytesMax, sparesTls: true };
 /** With its HTTP/2 and TLS headers, this fits in 32 KiB. Its base64 needs no padding. */
 const sliceBytesMin = 31_998;
+/**
+ * Paces the frames that have several slices. The kernel takes megabytes from each connection without blocking, so a large response
+ * for each of a thousand callers would otherwise be written in one turn of the event loop, which then lasts for seconds.
+ */
+const pacer = new Pacer(nodeClock, afterAccepting);
 
 /** The frame that a busy writer is sending. */
 interface Sending {
@@ -52,6 +59,7 @@ interface Sending {
   readonly slices: Iterator<Uint8Array[], void>;
   readonly leaveRounds: (() => void) | undefined;
   readonly isLast: boolean;
+  readonly isPaced: boolean;
   leftBytes: number;
 }
 
@@ -125,9 +133,12 @@ export class ResponseWriter {
     const call = this.#call;
     const { stallMs } = this.#environment.limits;
     const stall = afterSilence(call, this.#environment, stallMs, () => call.giveUp?.(notRead(stallMs)));
-    const slices = slicesOf(piecesOf(frame), this.#sliceBytes());
+    const sliceBytes = this.#sliceBytes();
+    const slices = slicesOf(piecesOf(frame), sliceBytes);
     const leaveRounds = this.#outlet.rounds?.join();
-    this.#sending = { frame, claim, onLeft, stall, slices, leaveRounds, isLast, leftBytes: messageLength(frame) };
+    const leftBytes = messageLength(frame);
+    const isPaced = leftBytes > sliceBytes;
+    this.#sending = { frame, claim, onLeft, stall, slices, leaveRounds, isLast, isPaced, leftBytes };
     this.#scheduleSlice(this.#sending);
   }
 
@@ -143,8 +154,10 @@ export class ResponseWriter {
 
   #scheduleSlice(sending: Sending): void {
     const { rounds } = this.#outlet;
-    if (rounds === undefined) this.#writeSlice(sending);
-    else rounds.schedule(() => this.#writeSlice(sending));
+    const write = (): void => this.#writeSlice(sending);
+    const start = sending.isPaced ? (): void => pacer.run(write) : write;
+    if (rounds === undefined) start();
+    else rounds.schedule(start);
   }
 
   #writeSlice(sending: Sending): void {

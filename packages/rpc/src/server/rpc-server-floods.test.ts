@@ -93,6 +93,30 @@ test('during rapid resets, only the first few streams and one that stays open ar
   assert.equal(served, 10);
 });
 
+test('a client that replaces all its calls at once keeps its connection', async () => {
+  const streamsMax = 128;
+  const server = createSniffingServer(() => undefined, { limits: { streamsPerConnectionMax: streamsMax } });
+  await using stack = new AsyncDisposableStack();
+  stack.defer(() => server.drain(0));
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const socket = net.connect((server.address() as AddressInfo).port, '127.0.0.1').resume();
+  stack.defer(() => void socket.destroy());
+  const idsFrom = (first) => Array.from({ length: streamsMax }, (_, index) => first + 2 * index);
+  const open = (ids) => ids.map((id) => streamFrames(id, false));
+  socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
+  socket.write(Buffer.concat([Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]), ...open(idsFrom(1))]));
+  await waitFor('the first calls', () => server.activeCalls === streamsMax);
+
+  // The limit on streams applies once the client has acknowledged it.
+  socket.write(Buffer.from([0, 0, 0, 4, 1, 0, 0, 0, 0]));
+  const cancellations = idsFrom(1).map((id) => streamFrames(id, true).subarray(-13));
+  socket.write(Buffer.concat([...cancellations, ...open(idsFrom(1_001))]));
+  await waitFor('the cancellations', () => server.activeCalls === 0);
+  socket.write(streamFrames(2_001, false));
+  await waitFor('the next call', () => server.activeCalls === 1 || socket.destroyed);
+  assert.equal(server.activeCalls, 1);
+});
+
 /** Returns the number of calls that were cancelled before the connection closed. */
 async function cancelUntilClosed(session: http2.ClientHttp2Session, path: string): Promise<number> {
   let count = 0;

@@ -331,7 +331,9 @@ function createServer(limits: ListenerLimits): http2.Http2Server {
     // stream gives Node one slice of its response at a time.
     maxSessionMemory: 32 + limits.streamsPerConnectionMax,
     maxSessionInvalidFrames: 50,
-    maxSessionRejectedStreams: 50,
+    // Node counts a cancelled stream until the next turn, and refuses the streams that replace it meanwhile. A client that does so
+    // with all its calls must keep its connection. Source: Http2Session::CanAddStream in Node's src/node_http2.cc.
+    maxSessionRejectedStreams: 8 * limits.streamsPerConnectionMax,
     maxOutstandingPings: 10,
     maxSettings: 32,
     streamResetBurst: limits.resetsBurst * nodeResets,

@@ -3,14 +3,23 @@ import { test } from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';
 import { HandClock } from '@fleetmq/shared/testing';
 import * as fc from 'fast-check';
+import { MemoryBudget } from './memory-budget.ts';
 import { MessageBudget } from './message-budget.ts';
 
 const [kib, mib] = [2 ** 10, 2 ** 20];
 const never = new AbortController().signal;
 
-function start(bytesMax = 16 * mib) {
+/** With a `memoryBudget`, it has spare memory. */
+function start(memoryBudget = undefined) {
   const time = new HandClock();
-  const budget = new MessageBudget({ bytesMax, patienceMs: 1_000, clock: time.clock, timers: time.timers });
+  const spare = memoryBudget && { memoryBudget, use: 'backend-responses' };
+  const budget = new MessageBudget({
+    bytesMax: 16 * mib,
+    patienceMs: 1_000,
+    spare,
+    clock: time.clock,
+    timers: time.timers,
+  });
   const [evicted, granted] = [[], []];
   /** Reserves a response that nobody reads, unless the test moves `readAtMs`. */
   function send(name, bytes, connection = {}) {
@@ -106,6 +115,48 @@ test('a slow reader waits ten times as long before it evicts', async () => {
   assert.deepEqual([evicted, granted], [['first'], ['third']]);
 });
 
+test('slow clients neither delay others nor are evicted while the process has memory to spare', async () => {
+  const { budget, fill, send, pass, evicted } = start(new MemoryBudget());
+  for (let round = 1; round <= 6; round++) {
+    assert.ok(fill().every(Boolean));
+    assert.equal(send('in the same burst', 3 * mib), undefined);
+    assert.equal(budget.bytes, round * 12 * mib);
+    await pass(5_000);
+  }
+  assert.deepEqual(evicted, []);
+});
+
+test('a crowd that does not read cannot displace a slow reader that was there before it', async () => {
+  const { budget, send, pass, evicted } = start(new MemoryBudget());
+  const connection = {};
+  let message = send('slow', 3 * mib, connection);
+  for (let round = 0; round < 30; round++) {
+    await pass(1_500);
+    message.release(true);
+    message = send('slow', 3 * mib, connection);
+    assert.ok(message);
+    await pass(1_500);
+    while (send('crowd', 3 * mib));
+    assert.ok(budget.bytes <= 5 * budget.bytesMax);
+  }
+  assert.deepEqual([...new Set(evicted)], ['crowd']);
+});
+
+test('spare memory is given back when the process needs it, but not from a message that is being read', async () => {
+  const memoryBudget = new MemoryBudget();
+  const { budget, fill, pass, time, evicted } = start(memoryBudget);
+  const messages = [];
+  for (let round = 0; round < 4; round++) {
+    messages.push(...fill());
+    await pass(2_000);
+  }
+  const read = messages[5];
+  read.recipient.readAtMs = time.clock.monotonicMs();
+  memoryBudget.totalBytes = 0;
+  memoryBudget.shrinkCaches();
+  assert.deepEqual([budget.bytes, evicted.length, read.bytes], [18 * mib, 10, 3 * mib]);
+});
+
 test('known readers wait first, then the oldest and the newest alternate, and nobody passes them', async () => {
   const { send, wait, fill, pass, granted } = start();
   const known = {};
@@ -166,8 +217,8 @@ test('in any order of calls, the memory stays within its limits, and every waite
   });
   const memory = new Uint8Array(15 * mib);
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
-      const { budget, pass, time } = start();
+    fc.asyncProperty(fc.array(step, { maxLength: 60 }), fc.boolean(), async (steps, hasSpare) => {
+      const { budget, pass, time } = start(hasSpare ? new MemoryBudget() : undefined);
       const connections = [{}, {}, {}, {}, {}];
       const claims = Array.from({ length: 12 }, (_, index) => budget.claim(connections[index % 5]));
       const waiting = new Set();
@@ -182,11 +233,12 @@ test('in any order of calls, the memory stays within its limits, and every waite
         claim.watch({});
         await pass(ms);
         assert.ok(budget.bytes <= claims.reduce((sum, each) => sum + each.bytes, 0));
-        assert.ok(budget.bytes <= 2 * budget.bytesMax + 48 * mib);
+        assert.ok(budget.bytes <= (hasSpare ? 6 : 2) * budget.bytesMax + 48 * mib);
       }
       await pass(12 * 10_000);
       assert.equal(waiting.size, 0);
       for (const claim of claims) claim.release();
+      await pass(0);
       assert.deepEqual([budget.bytes, time.timerCount], [0, 0]);
     }),
   );

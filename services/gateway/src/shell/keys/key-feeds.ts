@@ -2,14 +2,13 @@
 
 import type { TopicImage } from '@fleetmq/metadata';
 import { assert, DomainError, type Logger, type Timer, type TopicId } from '@fleetmq/shared';
-import type { LimitLog, MemoryBudget } from '@fleetmq/shared/internal';
+import { type LimitLog, type MemoryBudget, Pacer } from '@fleetmq/shared/internal';
 import type { GatewayConfig } from '../../config.ts';
 import { callsOf } from '../../domain/call-shares.ts';
 import { SubscriberMap } from '../../domain/keys/subscriber-map.ts';
 import { CountLimit } from '../count-limit.ts';
 import type { Followers } from '../follow/followers.ts';
 import type { Log } from '../follow/log-reads.ts';
-import { Pacer } from '../pacer.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 import { KeyBlocks } from './key-blocks.ts';
 import { KeyFeed, type Subscriber } from './key-feed.ts';

@@ -4,12 +4,12 @@
  */
 
 import { assert, DomainError, type Timer, whenAborted } from '@fleetmq/shared';
-import { type KeySelection, nextSlice } from '@fleetmq/shared/internal';
+import { type KeySelection, nextSlice, type Pacer } from '@fleetmq/shared/internal';
 import { valueAgeMaxMs } from '../../domain/cache-age.ts';
+import { nextHeartbeatAtMs } from '../../domain/heartbeat-time.ts';
 import type { Block, KeyedRecord } from '../../domain/keys/block.ts';
 import { LoadWindow } from '../../domain/keys/load-window.ts';
 import type { KeyStart, KeySubscriptionRequest, KeyUpdate, PartitionUpdate } from '../../wire/keys.ts';
-import { nextHeartbeatAtMs, type Pacer } from '../pacer.ts';
 import { type Borrower, blocksPerTurn } from './cached-blocks.ts';
 import type { KeyBlocks } from './key-blocks.ts';
 import type { KeyCall } from './key-calls.ts';

@@ -22,11 +22,10 @@ import {
 } from '@fleetmq/gen/client/consumer';
 import { DomainError, isDomainError, whenAborted } from '@fleetmq/shared';
 import type { LimitLog } from '@fleetmq/shared/internal';
-import { BusyMap } from '@fleetmq/shared/internal';
+import { BusyMap, Pacer } from '@fleetmq/shared/internal';
 import type { GatewayConfig } from '../../config.ts';
 import { readSubscribeResponse } from '../../wire/subscribe.ts';
 import { CountLimit } from '../count-limit.ts';
-import { Pacer } from '../pacer.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 import type { SourceMessage, SubscriptionSource } from './subscription-source.ts';
 

@@ -4,9 +4,9 @@
  */
 
 import type { DomainError, Lease } from '@fleetmq/shared';
+import type { Pacer } from '@fleetmq/shared/internal';
 import type { Leader } from '../../domain/locate.ts';
 import type { SubscribeResponse } from '../../wire/subscribe.ts';
-import type { Pacer } from '../pacer.ts';
 
 export interface SourceMessage extends SubscribeResponse {
   readonly kind: 'message';

@@ -34,14 +34,15 @@ import {
   type TopicPartitionName,
   whenAborted,
 } from '@fleetmq/shared';
+import type { Pacer } from '@fleetmq/shared/internal';
 import { BusySet, type Claim, type Conditions } from '@fleetmq/shared/internal';
+import { nextHeartbeatAtMs } from '../../domain/heartbeat-time.ts';
 import type { Leader } from '../../domain/locate.ts';
 import { isPassing, type PartitionResult, type Reader, SubscriptionState } from '../../domain/subscription.ts';
 import { errorResult, fetchLayout, fieldHeader } from '../../wire/entries.ts';
 import { clampBytes, type FetchBounds } from '../../wire/fetch.ts';
 import { fittingResult } from '../../wire/oversized-result.ts';
 import type { Budgets } from '../budgets.ts';
-import { nextHeartbeatAtMs, type Pacer } from '../pacer.ts';
 import { forwardedHeaders, leaderEntriesMax, type Upstreams } from '../routing/upstreams.ts';
 import type { MemberDelivery, News } from './member-delivery.ts';
 import type { SharedUpstreams } from './shared-upstream.ts';

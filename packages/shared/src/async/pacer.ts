@@ -1,10 +1,11 @@
 /**
- * Spreads the wakeups of many subscriptions over turns of the event loop, in order, so that other calls are served meanwhile. The
- * turns must stay short under any load, because Node accepts only one new connection in each.
+ * Spreads the wakeups of many streams over turns of the event loop, in order, so that other calls are served meanwhile. Unlike bulk
+ * work, they run at once while there are few. The turns must stay short under any load, because Node accepts only one new connection in each.
  *
  * A subscription that has to wait for its turn finds more records when it comes, so an overloaded gateway sends larger batches.
  */
-import { type Clock, Ring } from '@fleetmq/shared';
+import { Ring } from '../collections/ring.ts';
+import type { Clock } from '../ports/ports.ts';
 
 /** The count also limits the work that the wakeups leave for later, such as Node's sending over HTTP/2. */
 const perTurn = { wakeups: 64, ms: 1 };
@@ -12,7 +13,7 @@ const perTurn = { wakeups: 64, ms: 1 };
 export class Pacer {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #later: (run: () => void) => void;
-  /** Each subscription waits here at most once. */
+  /** Each stream waits here at most once. */
   readonly #waiting = new Ring<() => void>(Number.MAX_SAFE_INTEGER);
   /** These are refilled only once one is used up, so that occasional wakeups need no further turn. */
   #leftWakeups = perTurn.wakeups;
@@ -41,7 +42,7 @@ export class Pacer {
   #schedule(): void {
     this.#isScheduled = true;
     if (this.#hasAllowance) {
-      queueMicrotask(() => this.#runDue());
+      void Promise.resolve().then(() => this.#runDue());
       return;
     }
     this.#later(() => {
@@ -61,10 +62,4 @@ export class Pacer {
     this.#isScheduled = false;
     if (this.#waiting.size > 0) this.#schedule();
   }
-}
-
-/** Returns when a heartbeat is due. It is slightly early, so that many are sent together: waking the process for each costs more. */
-export function nextHeartbeatAtMs(nowMs: number, intervalMs: number): number {
-  const stepMs = Math.ceil(intervalMs / 40);
-  return Math.floor((nowMs + intervalMs) / stepMs) * stepMs;
 }
